@@ -32,15 +32,15 @@ class PageRequestTest {
     for (Bytes start : List.of(Bytes.EMPTY, Bytes.of("b"))) {
       Range range = Range.of(start, Bytes.of("c"));
       for (int i = 0; i < 4 * KEYS.size(); i++) {
-        ScanSpec read;
+        ScanSpec spec;
         try {
-          read =
+          spec =
               new PageRequest(scan(range), 1, withValidChecksum(i % 4, KEYS.get(i / 4))).toScan();
-        } catch (IllegalArgumentException refused) {
+        } catch (IllegalArgumentException e) {
           continue;
         }
         accepted++;
-        Range narrowed = Range.of(Bytes.wrap(read.start()), Bytes.wrap(read.end()));
+        Range narrowed = Range.of(Bytes.wrap(spec.start()), Bytes.wrap(spec.end()));
         assertThat(KEYS).filteredOn(narrowed::contains).allMatch(range::contains);
       }
     }
@@ -48,7 +48,7 @@ class PageRequestTest {
   }
 
   @Test
-  void aCorruptTokenIsRefused() {
+  void rejectsACorruptToken() {
     ScanSpec all = scan(Range.all());
     KeyValue entry = new KeyValue(Bytes.fromHex("fbff3e3f"), Bytes.EMPTY);
     String token = new PageRequest(all, 1, null).toPage(List.of(entry, entry)).next().orElseThrow();
@@ -63,7 +63,7 @@ class PageRequestTest {
   }
 
   @Test
-  void beforeKeepsExactlyTheKeysBelow() {
+  void rangeBeforeContainsExactlyTheKeysBelowTheBound() {
     for (Range range : List.of(Range.all(), Range.of(Bytes.of("b"), Bytes.of("c")))) {
       for (Bytes bound : KEYS) {
         assertThat(KEYS.stream().filter(range.before(bound)::contains).toList())

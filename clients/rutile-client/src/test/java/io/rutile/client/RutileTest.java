@@ -95,7 +95,7 @@ class RutileTest {
   }
 
   /** Responds to the next command with {@code first}. Later commands succeed. */
-  private void once(CompletableFuture<Response.Builder> first) {
+  private void respondOnceWith(CompletableFuture<Response.Builder> first) {
     AtomicBoolean used = new AtomicBoolean();
     cluster.script = request -> used.getAndSet(true) ? succeed(request) : first;
   }
@@ -123,11 +123,11 @@ class RutileTest {
 
   @Test
   void aPutIsResentOnANewStreamUnlessItIsAtomic() {
-    once(breakStream(Status.INTERNAL));
+    respondOnceWith(breakStream(Status.INTERNAL));
     db.raw().put(KEY, KEY);
     assertThat(cluster.received).hasSize(2);
 
-    once(breakStream(Status.UNAVAILABLE));
+    respondOnceWith(breakStream(Status.UNAVAILABLE));
     assertThatThrownBy(() -> db.raw().atomic().put(KEY, KEY))
         .isInstanceOf(UndeterminedException.class);
     assertThat(cluster.received).hasSize(3);
@@ -144,18 +144,19 @@ class RutileTest {
 
   @Test
   void anAtomicPutThatAStartingStoreRefusesIsRetried() {
-    once(breakStream(Status.UNAVAILABLE.withDescription("the server is not ready yet")));
+    respondOnceWith(breakStream(Status.UNAVAILABLE.withDescription("the server is not ready yet")));
     db.raw().atomic().put(KEY, KEY);
     assertThat(cluster.received).hasSize(2);
   }
 
   @Test
   void storeNotMatchOpensNewConnections() {
-    Response.Builder wrong = Response.newBuilder();
-    wrong.getRawPutBuilder().getRegionErrorBuilder().getStoreNotMatchBuilder();
+    Response.Builder storeNotMatch = Response.newBuilder();
+    storeNotMatch.getRawPutBuilder().getRegionErrorBuilder().getStoreNotMatchBuilder();
     // PD and the two stores account for three connections.
     cluster.script =
-        request -> cluster.connections.get() > 3 ? succeed(request) : completedFuture(wrong);
+        request ->
+            cluster.connections.get() > 3 ? succeed(request) : completedFuture(storeNotMatch);
     db.raw().atomic().put(KEY, KEY);
     assertThat(cluster.connections).hasValueGreaterThan(3);
   }
@@ -163,14 +164,14 @@ class RutileTest {
   @Test
   void staleCommandMakesAtomicWriteUndeterminedButRetriesRead() {
     Error.Builder stale = Error.newBuilder().setStaleCommand(StaleCommand.getDefaultInstance());
-    once(
+    respondOnceWith(
         completedFuture(
             Response.newBuilder().setRawPut(RawPutResponse.newBuilder().setRegionError(stale))));
     assertThatThrownBy(() -> db.raw().atomic().put(KEY, KEY))
         .isInstanceOf(UndeterminedException.class);
     assertThat(cluster.received).hasSize(1);
 
-    once(
+    respondOnceWith(
         completedFuture(
             Response.newBuilder().setRawGet(RawGetResponse.newBuilder().setRegionError(stale))));
     assertThat(db.raw().get(KEY)).contains(KEY);
@@ -227,12 +228,12 @@ class RutileTest {
   }
 
   @Test
-  void anEmptyItemCountsAsALostResponse() {
-    once(completedFuture(Response.newBuilder()));
+  void emptyBatchResponseCountsAsLost() {
+    respondOnceWith(completedFuture(Response.newBuilder()));
     db.raw().put(KEY, KEY);
     assertThat(cluster.received).hasSize(2);
 
-    once(completedFuture(Response.newBuilder()));
+    respondOnceWith(completedFuture(Response.newBuilder()));
     assertThatThrownBy(() -> db.raw().atomic().put(KEY, KEY))
         .isInstanceOf(UndeterminedException.class);
     assertThat(cluster.received).hasSize(3);
@@ -240,7 +241,7 @@ class RutileTest {
 
   @Test
   void aSmallTransactionIsOneRequestAndSurvivesALostResponse() {
-    once(breakStream(Status.UNAVAILABLE));
+    respondOnceWith(breakStream(Status.UNAVAILABLE));
     Transaction txn = db.begin();
     txn.put(KEY, KEY);
 
@@ -268,15 +269,15 @@ class RutileTest {
 
   @Test
   void lockNotFoundAfterLostPrewriteResponseIsUndetermined() {
-    KeyError taken =
+    KeyError lockNotFound =
         KeyError.newBuilder()
             .setAbort("PessimisticLockNotFound { reason: LockTsMismatch }")
             .build();
-    Response.Builder refusal =
-        Response.newBuilder().setPrewrite(PrewriteResponse.newBuilder().addErrors(taken));
+    Response.Builder errorResponse =
+        Response.newBuilder().setPrewrite(PrewriteResponse.newBuilder().addErrors(lockNotFound));
     cluster.script =
         request -> {
-          cluster.script = next -> completedFuture(refusal);
+          cluster.script = next -> completedFuture(errorResponse);
           return breakStream(Status.UNAVAILABLE);
         };
     Transaction txn = db.begin();
@@ -303,7 +304,7 @@ class RutileTest {
 
   @Test
   void waitsForUnresponsiveLeaderUntilPdReportsANewOne() {
-    once(new CompletableFuture<>());
+    respondOnceWith(new CompletableFuture<>());
     CompletableFuture<Void> put = db.raw().putAsync(KEY, KEY);
     await().atMost(TIMEOUT).until(() -> cluster.regionLookups.get() > 2);
     awaitReceived(1);
@@ -332,20 +333,20 @@ class RutileTest {
   }
 
   @Test
-  void aDenialIsTypedAndNotRetried() {
-    once(breakStream(Status.PERMISSION_DENIED));
+  void permissionDeniedIsNotRetried() {
+    respondOnceWith(breakStream(Status.PERMISSION_DENIED));
     assertThatThrownBy(() -> db.raw().get(KEY)).isInstanceOf(PermissionDeniedException.class);
 
-    PrewriteResponse.Builder refusal =
+    PrewriteResponse.Builder errorResponse =
         PrewriteResponse.newBuilder().addErrors(KeyError.newBuilder().setAbort(DENIED));
-    once(completedFuture(Response.newBuilder().setPrewrite(refusal)));
+    respondOnceWith(completedFuture(Response.newBuilder().setPrewrite(errorResponse)));
     assertThatThrownBy(() -> db.update(txn -> txn.put(KEY, KEY)))
         .isInstanceOf(PermissionDeniedException.class)
         .hasMessage(DENIED);
 
     RawScanResponse.Builder scan =
         RawScanResponse.newBuilder().setRegionError(Error.newBuilder().setMessage(DENIED));
-    once(completedFuture(Response.newBuilder().setRawScan(scan)));
+    respondOnceWith(completedFuture(Response.newBuilder().setRawScan(scan)));
     assertThatThrownBy(db.raw().scan(Range.all())::toList)
         .isInstanceOf(PermissionDeniedException.class);
     assertThat(cluster.received).filteredOn(request -> !request.hasTxnHeartBeat()).hasSize(3);
@@ -366,7 +367,7 @@ class RutileTest {
         .isInstanceOf(PermissionDeniedException.class);
   }
 
-  private String tokenOfACommitInDoubt() {
+  private String undeterminedCommitToken() {
     cluster.script = request -> breakStream(Status.PERMISSION_DENIED);
     return catchThrowableOfType(
             UndeterminedException.class, () -> db.update(txn -> txn.put(KEY, KEY)))
@@ -376,7 +377,7 @@ class RutileTest {
 
   @Test
   void outcomeLookupTimeoutIsUndetermined() {
-    String token = tokenOfACommitInDoubt();
+    String token = undeterminedCommitToken();
     cluster.script = request -> new CompletableFuture<>();
     ClientOptions shortTimeout =
         ClientOptions.DEFAULT.withConnectTimeout(TIMEOUT).withTimeout(Duration.ofMillis(50));
@@ -390,7 +391,7 @@ class RutileTest {
 
   @Test
   void outcomeLookupFailsIfSafePointPassesTheTransaction() {
-    String token = tokenOfACommitInDoubt();
+    String token = undeterminedCommitToken();
     Response.Builder rolledBack = Response.newBuilder();
     rolledBack.getCheckTxnStatusBuilder().setAction(Action.LockNotExistRollback);
     cluster.script = request -> completedFuture(rolledBack);
@@ -450,13 +451,13 @@ class RutileTest {
 
   @Test
   void transactionErrorOnTtlStoreMentionsEnableTtl() {
-    Response.Builder refusal = Response.newBuilder();
-    refusal
+    Response.Builder errorResponse = Response.newBuilder();
+    errorResponse
         .getGetBuilder()
         .getErrorBuilder()
         .setAbort(
             "ApiVersionNotMatched { cmd: get, storage_api_version: V1TTL, req_api_version: V1 }");
-    once(completedFuture(refusal));
+    respondOnceWith(completedFuture(errorResponse));
 
     assertThatThrownBy(() -> db.snapshot().get(KEY))
         .isInstanceOf(RejectedException.class)
@@ -464,15 +465,15 @@ class RutileTest {
   }
 
   @Test
-  void anErrorAlsoPrintsAKeyAsATupleIfThatStartsWithAString() {
-    assertThatThrownBy(() -> overflow(Subspace.of("tix").key(7)))
+  void errorAlsoPrintsKeyAsTupleIfFirstElementIsAString() {
+    assertThatThrownBy(() -> overflowCounter(Subspace.of("tix").key(7)))
         .hasMessageContaining("key \"\\x02tix\\x00\\x15\\x07\" = (\"tix\", 7): ");
     for (Bytes key : List.of(KEY, Tuple.of(7).pack(), Bytes.fromHex("0274"))) {
-      assertThatThrownBy(() -> overflow(key)).hasMessageContaining("key \"" + key + "\": ");
+      assertThatThrownBy(() -> overflowCounter(key)).hasMessageContaining("key \"" + key + "\": ");
     }
   }
 
-  private void overflow(Bytes key) {
+  private void overflowCounter(Bytes key) {
     db.update(txn -> {
       txn.add(key, Long.MAX_VALUE);
       txn.add(key, 1);
@@ -486,7 +487,7 @@ class RutileTest {
         ScanResponse.newBuilder().addPairs(KvPair.newBuilder().setKey(key).setValue(key));
     try (Transaction txn = db.begin()) {
       txn.add(KEY, 1);
-      once(completedFuture(Response.newBuilder().setScan(page)));
+      respondOnceWith(completedFuture(Response.newBuilder().setScan(page)));
       Iterator<KeyValue> entries = txn.scan(Range.prefix(KEY)).iterator();
 
       assertThatThrownBy(entries::hasNext).hasMessageContaining("a counter has 8 bytes");
@@ -517,11 +518,11 @@ class RutileTest {
   void errorDoesNotSuggestUsingAGatewayWhenGatewayIsDown() {
     db.raw().get(KEY);
     cluster.close();
-    Duration brief = Duration.ofMillis(200);
+    Duration shortTimeout = Duration.ofMillis(200);
     List<ThrowingCallable> requests =
         List.of(
-            () -> db.raw().withTimeout(brief).get(KEY),
-            () -> db.begin(TransactionOptions.OPTIMISTIC.withTimeout(brief)));
+            () -> db.raw().withTimeout(shortTimeout).get(KEY),
+            () -> db.begin(TransactionOptions.OPTIMISTIC.withTimeout(shortTimeout)));
 
     for (ThrowingCallable request : requests) {
       await()
@@ -536,8 +537,8 @@ class RutileTest {
   @Test
   void storeCutOffFromPdIsReportedAsUnavailable() {
     String error = "no leader among PD members [http://pd:2379]: [http://pd:2379: UNAVAILABLE]";
-    RawPutResponse.Builder refusal = RawPutResponse.newBuilder().setError(error);
-    once(completedFuture(Response.newBuilder().setRawPut(refusal)));
+    RawPutResponse.Builder errorResponse = RawPutResponse.newBuilder().setError(error);
+    respondOnceWith(completedFuture(Response.newBuilder().setRawPut(errorResponse)));
     assertThatThrownBy(() -> db.raw().put(KEY, KEY))
         .isInstanceOf(UnavailableException.class)
         .hasMessageEndingWith(error);
@@ -547,13 +548,13 @@ class RutileTest {
   void replicaReadsFallBackToTheLeader() {
     db.raw().get(KEY); // Open the stream first, because a replica read does not wait for it.
     cluster.received.clear();
-    once(new CompletableFuture<>());
+    respondOnceWith(new CompletableFuture<>());
     assertThat(db.snapshot().withFollowerReads().get(KEY)).contains(KEY);
-    Error.Builder behind =
+    Error.Builder dataNotReady =
         Error.newBuilder().setDataIsNotReady(DataIsNotReady.getDefaultInstance());
-    once(
+    respondOnceWith(
         completedFuture(
-            Response.newBuilder().setGet(GetResponse.newBuilder().setRegionError(behind))));
+            Response.newBuilder().setGet(GetResponse.newBuilder().setRegionError(dataNotReady))));
     assertThat(db.staleSnapshot(Duration.ofSeconds(1)).get(KEY)).contains(KEY);
 
     List<Context> sent = cluster.received.stream().map(r -> r.getGet().getContext()).toList();
@@ -583,7 +584,7 @@ class RutileTest {
 
   @Test
   void anInterruptedWriteIsUndeterminedAndKeepsTheInterrupt() {
-    once(new CompletableFuture<>());
+    respondOnceWith(new CompletableFuture<>());
     Thread.currentThread().interrupt();
 
     assertThatThrownBy(() -> db.raw().put(KEY, KEY)).isInstanceOf(UndeterminedException.class);
@@ -600,7 +601,7 @@ class RutileTest {
         "127.0.0.1:1,",
         "https://127.0.0.1:1"
       })
-  void aMalformedAddressIsRefusedAtOnce(String endpoints) {
+  void rejectsAMalformedAddressImmediately(String endpoints) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> Rutile.connect(endpoints))
         .withMessageContaining("PD address");

@@ -99,7 +99,7 @@ final class ScriptedCluster implements AutoCloseable {
     call.onCompleted();
   }
 
-  private static <Q> StreamObserver<Q> onEach(Consumer<Q> handler) {
+  private static <Q> StreamObserver<Q> observer(Consumer<Q> handler) {
     return new StreamObserver<>() {
       @Override
       public void onNext(Q request) {
@@ -125,10 +125,10 @@ final class ScriptedCluster implements AutoCloseable {
     @Override
     public StreamObserver<BatchCommandsRequest> batchCommands(
         StreamObserver<BatchCommandsResponse> stream) {
-      return onEach(message -> {
+      return observer(message -> {
         messages.incrementAndGet();
         for (int i = 0; i < message.getRequestsCount(); i++) {
-          BatchCommandsResponse.Builder answer =
+          BatchCommandsResponse.Builder batchResponse =
               BatchCommandsResponse.newBuilder().addRequestIds(message.getRequestIds(i));
           received.add(message.getRequests(i));
           script
@@ -136,7 +136,7 @@ final class ScriptedCluster implements AutoCloseable {
               .whenComplete((response, failure) -> {
                 synchronized (stream) {
                   if (failure == null) {
-                    stream.onNext(answer.addResponses(response).build());
+                    stream.onNext(batchResponse.addResponses(response).build());
                   } else {
                     stream.onError(failure);
                   }
@@ -163,7 +163,7 @@ final class ScriptedCluster implements AutoCloseable {
 
     @Override
     public StreamObserver<TsoRequest> tso(StreamObserver<TsoResponse> stream) {
-      return onEach(request -> {
+      return observer(request -> {
         Timestamp.Builder last =
             Timestamp.newBuilder()
                 .setPhysical(physical.incrementAndGet())

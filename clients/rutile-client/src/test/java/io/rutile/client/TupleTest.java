@@ -19,7 +19,7 @@ class TupleTest {
   private static final long SEED = Long.getLong("rutile.seed", 1);
   private static final String[] LETTERS = {"\0", "\1", "a", "b", "ë", "\uffff", "😀"};
   private static final byte[] OCTETS = {0, 1, 'a', (byte) 0xfe, (byte) 0xff};
-  private static final double[] REALS = {
+  private static final double[] DOUBLES = {
     0.0, -0.0, 1.5, -1.5, Double.NaN, Double.MIN_VALUE, Double.NEGATIVE_INFINITY, Double.MAX_VALUE
   };
 
@@ -50,8 +50,8 @@ class TupleTest {
       case 3 -> random.nextLong() >> random.nextInt(Long.SIZE);
       case 4 -> nearPowerOf256(random.nextInt(10));
       case 5 -> nearPowerOf256(random.nextInt(255));
-      case 6 -> (float) real();
-      case 7 -> real();
+      case 6 -> (float) randomDouble();
+      case 7 -> randomDouble();
       case 8 -> random.nextBoolean();
       case 9 -> new UUID(random.nextLong() >> random.nextInt(Long.SIZE), random.nextLong());
       default -> elements(depth + 1);
@@ -66,13 +66,13 @@ class TupleTest {
     return random.nextBoolean() ? number : number.negate();
   }
 
-  private double real() {
-    return random.nextBoolean() ? REALS[random.nextInt(REALS.length)] : random.nextGaussian();
+  private double randomDouble() {
+    return random.nextBoolean() ? DOUBLES[random.nextInt(DOUBLES.length)] : random.nextGaussian();
   }
 
-  private static Tuple ours(List<?> elements) {
+  private static Tuple toTuple(List<?> elements) {
     return Tuple.of(
-        elements.stream().map(e -> e instanceof List<?> nested ? ours(nested) : e).toArray());
+        elements.stream().map(e -> e instanceof List<?> nested ? toTuple(nested) : e).toArray());
   }
 
   @Test
@@ -84,11 +84,11 @@ class TupleTest {
       var reference = com.apple.foundationdb.tuple.Tuple.fromList(one);
       // Compare before packing: the binding compares unpacked tuples element by element.
       int order = reference.compareTo(com.apple.foundationdb.tuple.Tuple.fromList(other));
-      Tuple tuple = ours(one);
+      Tuple tuple = toTuple(one);
 
       assertThat(tuple.pack()).as("seed %d: %s", SEED, tuple).isEqualTo(Bytes.of(reference.pack()));
-      assertThat(Integer.signum(tuple.compareTo(ours(other))))
-          .as("seed %d: %s and %s", SEED, tuple, ours(other))
+      assertThat(Integer.signum(tuple.compareTo(toTuple(other))))
+          .as("seed %d: %s and %s", SEED, tuple, toTuple(other))
           .isEqualTo(Integer.signum(order));
       assertThat(Tuple.unpack(tuple.pack()).elements())
           .as("seed %d", SEED)
@@ -140,7 +140,7 @@ class TupleTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"0261", "02ff00", "0100ff", "16ff", "1d09", "21", "3000", "0500ff", "ff", "33"})
-  void malformedBytesAreRefused(String hex) {
+  void rejectsMalformedBytes(String hex) {
     assertThatIllegalArgumentException().isThrownBy(() -> Tuple.unpack(Bytes.fromHex(hex)));
   }
 

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 class DashboardFilesTest {
-  private static final Pattern LOADED =
+  private static final Pattern REFERENCE =
       Pattern.compile("(?:src|href)=\"(/[^\"]*)\"|from '\\./([^']*)'");
 
   private final Router router = new Router();
@@ -40,9 +40,11 @@ class DashboardFilesTest {
       seen.add(path);
       return;
     }
-    Matcher loaded = LOADED.matcher(body(file));
-    while (loaded.find()) {
-      follow(loaded.group(1) == null ? "/dashboard/" + loaded.group(2) : loaded.group(1), seen);
+    Matcher references = REFERENCE.matcher(body(file));
+    while (references.find()) {
+      follow(
+          references.group(1) == null ? "/dashboard/" + references.group(2) : references.group(1),
+          seen);
     }
   }
 

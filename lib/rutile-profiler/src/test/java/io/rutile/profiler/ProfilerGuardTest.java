@@ -83,17 +83,17 @@ class ProfilerGuardTest {
 
   @Test
   void aVirtualThreadMayTakeAProfile() throws Exception {
-    CompletableFuture<ProfileReport> taken = new CompletableFuture<>();
+    CompletableFuture<ProfileReport> report = new CompletableFuture<>();
     Thread.ofVirtual()
         .start(() -> {
           try (ProfilerGuard guard = ProfilerGuard.start(1000)) {
             spinRecognizably();
-            taken.complete(guard.stop());
+            report.complete(guard.stop());
           } catch (Throwable e) {
-            taken.completeExceptionally(e);
+            report.completeExceptionally(e);
           }
         });
-    assertThat(new String(taken.get(30, TimeUnit.SECONDS).flameGraph(), StandardCharsets.UTF_8))
+    assertThat(new String(report.get(30, TimeUnit.SECONDS).flameGraph(), StandardCharsets.UTF_8))
         .contains("spinRecognizably");
   }
 
@@ -109,7 +109,7 @@ class ProfilerGuardTest {
   }
 
   @Test
-  void aFrequencyOutOfBoundsIsRefusedAndLeavesNothingRunning() {
+  void rejectsAFrequencyOutOfRangeAndLeavesNothingRunning() {
     assertThatThrownBy(() -> ProfilerGuard.start(0))
         .isInstanceOf(ProfilerException.class)
         .hasMessageContaining("1..10000");

@@ -134,7 +134,7 @@ final class MetaLoop implements AutoCloseable {
         .heartbeatTicks(Math.max(1, options.electionTicks() / 10))
         .maxInflightBytes(MAX_INFLIGHT_BYTES)
         .applied(base.getAppliedIndex())
-        .mayOweLease(!fresh && !isSoleVoter(base.getConfState()))
+        .mayBeBoundByLease(!fresh && !isSoleVoter(base.getConfState()))
         .build();
   }
 
@@ -258,7 +258,7 @@ final class MetaLoop implements AutoCloseable {
   private void tickIfDue() {
     if (ticker.tryTick()) {
       node.tick();
-      node.resignIfUnheard();
+      node.stepDownIfQuorumInactive();
       electionRetry.tick();
       barriers.tick();
       membership.tick();

@@ -18,18 +18,18 @@ import java.util.function.Supplier;
 /**
  * An in-memory, single-member store that commits synchronously, for simulations that do not test
  * PD's own replication. It has the state machine of {@link RaftMetaStore} and the same term
- * fencing; {@link #lead} starts a new term.
+ * fencing; {@link #startNextTerm} starts a new term.
  *
  * <p>Owned by: the simulation's thread.
  */
 public final class MemoryMetaStore implements MetaStore {
-  private static final long MEMBER = 1;
+  private static final long MEMBER_ID = 1;
 
   private final MvccState state;
   private final WatchRegistry watches;
   private final List<LeadershipListener> listeners = new ArrayList<>();
-  private MemberRecord member = MemberRecord.newBuilder().setId(MEMBER).build();
-  private Leadership leadership = new Leadership(MEMBER, 1, true);
+  private MemberRecord member = MemberRecord.newBuilder().setId(MEMBER_ID).build();
+  private Leadership leadership = new Leadership(MEMBER_ID, 1, true);
 
   public MemoryMetaStore(Clock clock) {
     this.state = new MvccState(clock);
@@ -37,14 +37,14 @@ public final class MemoryMetaStore implements MetaStore {
   }
 
   /** Starts and returns the next term, as after a leader change. */
-  public long lead() {
-    leadership = new Leadership(MEMBER, leadership.term() + 1, true);
+  public long startNextTerm() {
+    leadership = new Leadership(MEMBER_ID, leadership.term() + 1, true);
     state.leases().renewAll();
     listeners.forEach(listener -> listener.onLeadershipChanged(leadership));
     return leadership.term();
   }
 
-  private static <T> CompletionStage<T> done(Supplier<T> write) {
+  private static <T> CompletionStage<T> completeWith(Supplier<T> write) {
     try {
       return CompletableFuture.completedFuture(write.get());
     } catch (MetaStoreException e) {
@@ -54,7 +54,7 @@ public final class MemoryMetaStore implements MetaStore {
 
   @Override
   public CompletionStage<TxnResponse> txn(TxnRequest request) {
-    return done(() -> state.txn(request, watches::publish));
+    return completeWith(() -> state.txn(request, watches::publish));
   }
 
   @Override
@@ -78,12 +78,12 @@ public final class MemoryMetaStore implements MetaStore {
 
   @Override
   public CompletionStage<LeaseGrantResponse> grantLease(LeaseGrantRequest request) {
-    return done(() -> state.grant(request));
+    return completeWith(() -> state.grant(request));
   }
 
   @Override
   public CompletionStage<Void> revokeLease(long leaseId) {
-    return done(
+    return completeWith(
             () -> {
               state.revoke(leaseId, watches::publish);
               return leaseId;
@@ -93,7 +93,7 @@ public final class MemoryMetaStore implements MetaStore {
 
   @Override
   public CompletionStage<Long> keepLeaseAlive(long leaseId) {
-    return done(() -> state.leases().renew(leaseId));
+    return completeWith(() -> state.leases().renew(leaseId));
   }
 
   @Override
@@ -103,7 +103,7 @@ public final class MemoryMetaStore implements MetaStore {
 
   @Override
   public CompletionStage<Void> compact(CompactionRequest request) {
-    return done(
+    return completeWith(
             () -> {
               state.compact(request.getRevision());
               return request.getRevision();
@@ -149,7 +149,7 @@ public final class MemoryMetaStore implements MetaStore {
 
   @Override
   public boolean isVoter(long memberId) {
-    return memberId == MEMBER;
+    return memberId == MEMBER_ID;
   }
 
   @Override
@@ -160,15 +160,15 @@ public final class MemoryMetaStore implements MetaStore {
 
   @Override
   public CompletionStage<Void> addMember(MemberRecord record) {
-    return alone();
+    return rejectMembershipChange();
   }
 
   @Override
   public CompletionStage<Void> removeMember(long memberId) {
-    return alone();
+    return rejectMembershipChange();
   }
 
-  private static CompletionStage<Void> alone() {
+  private static CompletionStage<Void> rejectMembershipChange() {
     return CompletableFuture.failedFuture(
         new MetaStoreException(
             MetaStoreException.Kind.MEMBER, "an in-memory meta store has only one member"));

@@ -136,11 +136,11 @@ class MvccStateTest {
   void compactionKeepsVersionsThatAreStillReadable() {
     put("a", "1");
     put("a", "2");
-    long kept = put("b", "1");
-    state.compact(kept);
+    long compactRevision = put("b", "1");
+    state.compact(compactRevision);
 
-    assertThat(range("a", "", kept).getFirst().getValue().toStringUtf8()).isEqualTo("2");
-    assertThatThrownBy(() -> range("a", "", kept - 1))
+    assertThat(range("a", "", compactRevision).getFirst().getValue().toStringUtf8()).isEqualTo("2");
+    assertThatThrownBy(() -> range("a", "", compactRevision - 1))
         .isInstanceOfSatisfying(
             MetaStoreException.class,
             e -> assertThat(e.kind()).isEqualTo(MetaStoreException.Kind.COMPACTED));
@@ -152,8 +152,11 @@ class MvccStateTest {
     assertThat(state.footprint().totalBytes()).isZero();
     put("a", "x".repeat(1000));
     long second = put("a", "x".repeat(500));
-    long both = state.footprint().totalBytes();
-    assertThat(both - KeyHistory.KEY_OVERHEAD_BYTES - 2 * KeyHistory.VERSION_OVERHEAD_BYTES)
+    long twoVersionsBytes = state.footprint().totalBytes();
+    assertThat(
+            twoVersionsBytes
+                - KeyHistory.KEY_OVERHEAD_BYTES
+                - 2 * KeyHistory.VERSION_OVERHEAD_BYTES)
         .isBetween(1500L, 1600L);
     MetaSnapshot.Builder saved = MetaSnapshot.newBuilder();
     state.save(saved);
@@ -164,7 +167,7 @@ class MvccStateTest {
                 - KeyHistory.VERSION_OVERHEAD_BYTES)
         .isBetween(500L, 550L);
     state.restore(saved.build());
-    assertThat(state.footprint().totalBytes()).isEqualTo(both);
+    assertThat(state.footprint().totalBytes()).isEqualTo(twoVersionsBytes);
   }
 
   @Test
@@ -191,8 +194,8 @@ class MvccStateTest {
 
     MvccState copy = new MvccState(clock);
     copy.restore(saved.build());
-    MetaSnapshot.Builder again = MetaSnapshot.newBuilder();
-    copy.save(again);
-    assertThat(again.build()).isEqualTo(saved.build());
+    MetaSnapshot.Builder resaved = MetaSnapshot.newBuilder();
+    copy.save(resaved);
+    assertThat(resaved.build()).isEqualTo(saved.build());
   }
 }

@@ -22,8 +22,8 @@ class WatchRegistryTest {
   private static final byte[] OVERFLOWING = new byte[(int) WatchRegistry.MAX_BACKLOG_BYTES];
 
   private final MvccState state = new MvccState(new ManualClock(0));
-  private final Queue<Runnable> rounds = new ArrayDeque<>();
-  private WatchRegistry watches = new WatchRegistry(state, rounds::add);
+  private final Queue<Runnable> deliveryTasks = new ArrayDeque<>();
+  private WatchRegistry watches = new WatchRegistry(state, deliveryTasks::add);
 
   /** Records revisions, and a compaction as a negative one. */
   private static class Recorder implements WatchListener {
@@ -58,7 +58,7 @@ class WatchRegistryTest {
         case 3 -> installSnapshotWithOneMoreWrite();
         default -> put(SMALL);
       }
-      assertThat(rounds).hasSizeLessThan(2);
+      assertThat(deliveryTasks).hasSizeLessThan(2);
     }
     deliver();
     checks.forEach(Runnable::run);
@@ -173,8 +173,8 @@ class WatchRegistryTest {
   }
 
   private void deliver() {
-    while (!rounds.isEmpty()) {
-      rounds.remove().run();
+    while (!deliveryTasks.isEmpty()) {
+      deliveryTasks.remove().run();
     }
   }
 }

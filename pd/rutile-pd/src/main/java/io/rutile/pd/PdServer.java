@@ -390,8 +390,8 @@ public final class PdServer implements AutoCloseable {
     if (tls != null) {
       client.sslContext(tls.httpClientContext());
     }
-    metrics.readings(new MemberMetrics(cycle, store, memberId, quota, clock));
-    metrics.readings(new ClusterMetrics(cycle));
+    metrics.registerReadings(new MemberMetrics(cycle, store, memberId, quota, clock));
+    metrics.registerReadings(new ClusterMetrics(cycle));
     LeaderRedirect redirect = register(new LeaderRedirect(members, identityCheck, client::build));
     LeaderOnlyHandlers leaderOnly = new LeaderOnlyHandlers(cycle, redirect, clock);
     Router router = new Router(new BodyQuota(Share.PD_METADATA.bytes()));

@@ -40,7 +40,7 @@ final class MetaSim {
   static final int ELECTION_TICKS = 10;
   static final long TICK_MILLIS = 10;
   static final long SAVE_MILLIS = 100;
-  static final long WALL_START = 1_700_000_000_000L;
+  static final long WALL_START_MILLIS = 1_700_000_000_000L;
 
   /** How long a caller waits for a write. */
   private static final long TIMEOUT_STEPS = 300;
@@ -48,7 +48,7 @@ final class MetaSim {
   /** The average length of a period of faults. */
   private static final int FAULT_STEPS = 1_000;
 
-  private static final int RECOVERY_STEPS_MAX = 3_000;
+  private static final int MAX_RECOVERY_STEPS = 3_000;
 
   /** A bug to inject, to show that the simulation detects it. */
   enum Bug {
@@ -58,12 +58,12 @@ final class MetaSim {
     /** Members reply only to senders in their member list. */
     ONLY_KNOWN_MEMBERS,
     /** An initial member that restarts on an empty volume is not told that it has run before. */
-    EMPTY_FOUNDERS_VOTE;
+    WIPED_MEMBER_VOTES;
 
-    void plant(PeerView.Builder sender) {
+    void inject(PeerView.Builder sender) {
       if (this == ONLY_KNOWN_MEMBERS) {
         sender.clearPeerUrl();
-      } else if (this == EMPTY_FOUNDERS_VOTE) {
+      } else if (this == WIPED_MEMBER_VOTES) {
         sender.clearReceiverHasRun();
       }
     }
@@ -71,37 +71,37 @@ final class MetaSim {
 
   final SplittableRandom random;
   final Randoms randoms;
-  final SimWire wire;
+  final MetaSimNetwork network;
   final List<SimMember> members = new ArrayList<>();
   private final Path directory;
   private final Map<ByteString, Long> acknowledged = new HashMap<>();
-  private final SimTally tally = new SimTally();
+  private final SimStats stats = new SimStats();
   private final SimOperator operator = new SimOperator(this);
   final Bug bug;
   final Listener listener;
   private long nanos;
   private long lastTimestamp;
   private long nextKey;
-  private boolean settling;
-  private boolean quiet;
+  private boolean faultsStopped;
+  private boolean writesStopped;
   private @Nullable String violation;
 
   /** Observes the leaders' TSO events, to check them against a specification. */
   interface Listener {
     /** A leader persisted the bound of its window. */
-    void stored(long member, long term, long boundMillis);
+    void onWindowSaved(long member, long term, long boundMillis);
 
     /** A member allocated the timestamps from {@code first} to {@code last}. */
-    void gave(long member, long first, long last);
+    void onAllocated(long member, long first, long last);
   }
 
   static final Listener NO_LISTENER =
       new Listener() {
         @Override
-        public void stored(long member, long term, long boundMillis) {}
+        public void onWindowSaved(long member, long term, long boundMillis) {}
 
         @Override
-        public void gave(long member, long first, long last) {}
+        public void onAllocated(long member, long first, long last) {}
       };
 
   private MetaSim(long seed, Path directory, Bug bug, Listener listener) {
@@ -109,29 +109,29 @@ final class MetaSim {
     this.listener = listener;
     this.random = new SplittableRandom(seed);
     this.randoms = Randoms.seeded(seed);
-    this.wire = new SimWire(random.split(), this::listeningAt);
+    this.network = new MetaSimNetwork(random.split(), this::findByAddress);
     this.directory = directory;
-    List<MemberRecord> founders = new ArrayList<>();
-    for (int i = 1; i <= SimOperator.MEMBERS_MIN; i++) {
-      founders.add(SimOperator.record(i, SimOperator.urlOf(i)));
+    List<MemberRecord> initialMembers = new ArrayList<>();
+    for (int i = 1; i <= SimOperator.MIN_MEMBERS; i++) {
+      initialMembers.add(SimOperator.record(i, SimOperator.urlOf(i)));
     }
-    for (MemberRecord founder : founders) {
-      members.add(new SimMember(this, founder, Bootstrap.of(founders)));
+    for (MemberRecord member : initialMembers) {
+      members.add(new SimMember(this, member, Bootstrap.of(initialMembers)));
     }
   }
 
   /** Runs one seed, and throws an AssertionError if an invariant is violated. */
-  static SimTally run(long seed, int steps, Path directory) {
+  static SimStats run(long seed, int steps, Path directory) {
     return run(seed, steps, directory, Bug.NONE, NO_LISTENER);
   }
 
-  static SimTally run(long seed, int steps, Path directory, Bug bug, Listener listener) {
-    return play(
+  static SimStats run(long seed, int steps, Path directory, Bug bug, Listener listener) {
+    return runScenario(
         new MetaSim(seed, directory.resolve("seed-" + seed), bug, listener),
         seed,
         sim -> {
           sim.runFaultsFor(steps);
-          sim.settle();
+          sim.recoverAndVerify();
         });
   }
 
@@ -141,20 +141,20 @@ final class MetaSim {
    * the leader, and must allocate greater timestamps. A lost member that returns must leave, and
    * new members must be able to join.
    */
-  static SimTally runLoss(long seed, int steps, Path directory) {
-    return play(
+  static SimStats runQuorumLoss(long seed, int steps, Path directory) {
+    return runScenario(
         new MetaSim(seed, directory.resolve("loss-" + seed), Bug.NONE, NO_LISTENER),
         seed,
         sim -> {
           sim.runFaultsFor(steps);
           sim.loseAllButOne();
-          sim.settle();
+          sim.recoverAndVerify();
         });
   }
 
   /** Checks that a leader transfer reaches the requested member, whenever it is requested. */
   static void runTransfers(long seed, int times, Path directory) {
-    play(
+    runScenario(
         new MetaSim(seed, directory.resolve("hand-over-" + seed), Bug.NONE, NO_LISTENER),
         seed,
         sim -> {
@@ -167,16 +167,16 @@ final class MetaSim {
 
   /** Transfers leadership to a member that has just died and stays down. */
   static void runFailedTransfer(long seed, Path directory) {
-    play(
+    runScenario(
         new MetaSim(seed, directory.resolve("failed-hand-over-" + seed), Bug.NONE, NO_LISTENER),
         seed,
         MetaSim::failTransfer);
   }
 
-  private static SimTally play(MetaSim sim, long seed, Consumer<MetaSim> scenario) {
+  private static SimStats runScenario(MetaSim sim, long seed, Consumer<MetaSim> scenario) {
     try {
       scenario.accept(sim);
-      return sim.tally;
+      return sim.stats;
     } catch (AssertionError | RuntimeException e) {
       throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
     } finally {
@@ -184,45 +184,47 @@ final class MetaSim {
     }
   }
 
-  private void steps(int count) {
+  private void runSteps(int count) {
     for (int i = 0; i < count; i++) {
       step();
     }
   }
 
-  private void transferLeader(int order) {
-    for (long left = random.nextInt(100); left > 0 || leader() == null; left--) {
+  private void transferLeader(int round) {
+    for (long remaining = random.nextInt(100); remaining > 0 || leader() == null; remaining--) {
       step();
     }
     SimMember leader = leader();
     List<SimMember> others = members.stream().filter(other -> other != leader).toList();
-    SimMember wanted = others.get(random.nextInt(others.size()));
-    leader.store().transferLeadership(wanted.id);
-    for (int left = 250; left > 0 && leader() != wanted; left--) {
+    SimMember target = others.get(random.nextInt(others.size()));
+    leader.store().transferLeadership(target.id);
+    for (int remaining = 250; remaining > 0 && leader() != target; remaining--) {
       step();
     }
-    assertThat(leader()).as("leader after transfer %d", order).isSameAs(wanted);
+    assertThat(leader()).as("leader after transfer %d", round).isSameAs(target);
   }
 
   private void failTransfer() {
     recover();
-    quiet = true; // Let the target replicate the whole log.
-    steps(50);
+    writesStopped = true; // Let the target replicate the whole log.
+    runSteps(50);
     SimMember leader = leader();
     SimMember target = members.stream().filter(other -> other != leader).findFirst().orElseThrow();
-    target.lose(random);
+    target.crashPermanently(random);
     leader.store().transferLeadership(target.id);
-    steps(5);
+    runSteps(5);
     assertThat(leader.store().isLeaseValid(leader.store().leadership().term())).isFalse();
-    quiet = false;
-    long before = tally.timestamps;
-    steps(500);
-    assertThat(tally.timestamps).as("timestamps after the transfer").isGreaterThan(before);
+    writesStopped = false;
+    long before = stats.timestamps;
+    runSteps(500);
+    assertThat(stats.timestamps).as("timestamps after the transfer").isGreaterThan(before);
   }
 
   private void loseAllButOne() {
     members.forEach(member -> member.clock.setWallMillis(random.nextLong(-2_000, 2_000)));
-    for (long left = random.nextInt(300, 600); left > 0 || leader() == null; left--) {
+    for (long remaining = random.nextInt(300, 600);
+        remaining > 0 || leader() == null;
+        remaining--) {
       step();
     }
     List<SimMember> group =
@@ -234,11 +236,13 @@ final class MetaSim {
       awaitUnappliedWrite(survivor);
     }
     SimMember leader = leader();
-    Map<ByteString, Long> promised = new HashMap<>(acknowledged);
-    Set<ByteString> known = new HashSet<>(promised.keySet());
-    known.removeIf(key -> survivor != leader && !find(survivor, key));
+    Map<ByteString, Long> acknowledgedBeforeLoss = new HashMap<>(acknowledged);
+    Set<ByteString> mustSurvive = new HashSet<>(acknowledgedBeforeLoss.keySet());
+    mustSurvive.removeIf(key -> survivor != leader && !hasKey(survivor, key));
     acknowledged.clear(); // Refilled below with the writes that survived.
-    members.stream().filter(member -> member != survivor).forEach(member -> member.lose(random));
+    members.stream()
+        .filter(member -> member != survivor)
+        .forEach(member -> member.crashPermanently(random));
     survivor.forceNewCluster(random);
     List<Long> others = members.stream().filter(m -> m != survivor).map(m -> m.id).toList();
     while (leader() == null) {
@@ -248,14 +252,17 @@ final class MetaSim {
         .extracting(MemberRecord::getId)
         .contains(survivor.id)
         .doesNotContainAnyElementsOf(others);
-    promised.forEach((key, revision) -> {
-      if (find(survivor, key)) {
+    acknowledgedBeforeLoss.forEach((key, revision) -> {
+      if (hasKey(survivor, key)) {
         acknowledged.put(key, revision);
-        tally.regained += known.contains(key) ? 0 : 1;
+        stats.recoveredFromLog += mustSurvive.contains(key) ? 0 : 1;
       }
     });
-    assertThat(acknowledged.keySet()).containsAll(known);
-    group.stream().filter(member -> member != survivor).findFirst().ifPresent(SimMember::comeBack);
+    assertThat(acknowledged.keySet()).containsAll(mustSurvive);
+    group.stream()
+        .filter(member -> member != survivor)
+        .findFirst()
+        .ifPresent(SimMember::restartLostMember);
   }
 
   /**
@@ -273,15 +280,15 @@ final class MetaSim {
 
   /** Partitions the survivor briefly, so that the others allocate timestamps that it never sees. */
   private void isolateBriefly(SimMember survivor) {
-    wire.cut(1 << survivor.id, Long.MAX_VALUE);
-    int left = 200;
-    while (left-- > 0 || leader() == null || leader() == survivor) {
+    network.partition(1 << survivor.id, Long.MAX_VALUE);
+    int remaining = 200;
+    while (remaining-- > 0 || leader() == null || leader() == survivor) {
       step();
     }
-    wire.heal();
+    network.heal();
   }
 
-  private @Nullable SimMember listeningAt(String address) {
+  private @Nullable SimMember findByAddress(String address) {
     for (SimMember member : members) {
       if (member.isUp() && member.peerUrl.endsWith(address)) {
         return member;
@@ -291,8 +298,8 @@ final class MetaSim {
   }
 
   /** Returns the members that are running or will restart. */
-  List<SimMember> present() {
-    return members.stream().filter(member -> !member.gone()).toList();
+  List<SimMember> liveMembers() {
+    return members.stream().filter(member -> !member.isGone()).toList();
   }
 
   long nanos() {
@@ -303,47 +310,47 @@ final class MetaSim {
     return directory.resolve("pd" + id);
   }
 
-  SimTally tally() {
-    return tally;
+  SimStats stats() {
+    return stats;
   }
 
   /** Whether new writes have been stopped. */
-  boolean quiet() {
-    return quiet;
+  boolean writesStopped() {
+    return writesStopped;
   }
 
   /** Advances the whole simulation by one step. Blocking calls also use it to wait. */
   void step() {
     nanos += STEP_NANOS;
-    if (!settling) {
+    if (!faultsStopped) {
       injectFault();
     }
-    wire.deliver(nanos);
-    List<SimMember> present = present();
-    int first = random.nextInt(present.size());
-    for (int i = 0; i < present.size(); i++) {
-      present.get((first + i) % present.size()).step();
+    network.deliver(nanos);
+    List<SimMember> liveMembers = liveMembers();
+    int first = random.nextInt(liveMembers.size());
+    for (int i = 0; i < liveMembers.size(); i++) {
+      liveMembers.get((first + i) % liveMembers.size()).step();
     }
-    if (!quiet) {
+    if (!writesStopped) {
       operator.step();
     }
-    clients(present.get(random.nextInt(present.size())));
+    runClients(liveMembers.get(random.nextInt(liveMembers.size())));
     assertThat(violation).isNull();
   }
 
   private void injectFault() {
-    List<SimMember> present = present();
-    SimMember target = present.get(random.nextInt(present.size()));
+    List<SimMember> liveMembers = liveMembers();
+    SimMember target = liveMembers.get(random.nextInt(liveMembers.size()));
     switch (random.nextInt(900)) {
       case 0, 1 -> target.kill(random);
       case 2 -> target.pause(nanos + random.nextLong(20, 400) * 1_000_000L);
       case 3 -> {
-        wire.cut(random.nextInt(), nanos + random.nextLong(50, 600) * 1_000_000L);
-        tally.partitions++;
+        network.partition(random.nextInt(), nanos + random.nextLong(50, 600) * 1_000_000L);
+        stats.partitions++;
       }
       case 4, 5 -> {
         target.clock.jumpWallMillis(random.nextLong(-7_200_000, 7_200_000));
-        tally.jumps++;
+        stats.clockJumps++;
       }
       case 6, 7 -> operator.add();
       case 8, 9 -> operator.remove(target);
@@ -354,7 +361,7 @@ final class MetaSim {
       }
       case 12 -> {
         if (operator.loseVolume(target) && random.nextBoolean()) {
-          present.forEach(member -> member.kill(random));
+          liveMembers.forEach(member -> member.kill(random));
         }
       }
       default -> {}
@@ -365,7 +372,7 @@ final class MetaSim {
   @Nullable SimMember leader() {
     SimMember newest = null;
     for (SimMember member : members) {
-      if (member.runs()
+      if (member.isRunning()
           && member.store().leadership().serving()
           && (newest == null
               || member.store().leadership().term() > newest.store().leadership().term())) {
@@ -375,10 +382,10 @@ final class MetaSim {
     return newest;
   }
 
-  private void clients(SimMember target) {
-    if (target.runs()) {
-      timestamp(target);
-      if (!quiet && random.nextInt(4) == 0) {
+  private void runClients(SimMember target) {
+    if (target.isRunning()) {
+      requestTimestamps(target);
+      if (!writesStopped && random.nextInt(4) == 0) {
         write(target);
       }
       if (random.nextInt(8) == 0) {
@@ -388,7 +395,7 @@ final class MetaSim {
   }
 
   /** Requests timestamps from any member. Only one that holds the lease may allocate them. */
-  void timestamp(SimMember member) {
+  void requestTimestamps(SimMember member) {
     TimestampOracle oracle = member.oracle();
     if (oracle == null) {
       return;
@@ -397,15 +404,15 @@ final class MetaSim {
     try {
       long last = oracle.allocate(count);
       if (last != TimestampOracle.RETRY) {
-        listener.gave(member.id, last - count + 1, last);
+        listener.onAllocated(member.id, last - count + 1, last);
         assertThat(last - count + 1)
             .as("timestamp of member %d after %d", member.id, lastTimestamp)
             .isGreaterThan(lastTimestamp);
         lastTimestamp = last;
-        tally.timestamps += count;
+        stats.timestamps += count;
       }
-    } catch (RutileException refused) {
-      tally.refusals++;
+    } catch (RutileException e) {
+      stats.rejections++;
     }
   }
 
@@ -416,9 +423,9 @@ final class MetaSim {
     member
         .store()
         .txn(put.build())
-        .thenAccept(done -> {
-          acknowledged.put(key, done.getHeader().getRevision());
-          tally.writes++;
+        .thenAccept(response -> {
+          acknowledged.put(key, response.getHeader().getRevision());
+          stats.writes++;
         });
   }
 
@@ -427,15 +434,17 @@ final class MetaSim {
       return;
     }
     ByteString newest = ByteString.copyFromUtf8("key-" + (nextKey - 1));
-    for (long at = nextKey - 1; at >= 0 && !acknowledged.containsKey(newest); at--) {
-      newest = ByteString.copyFromUtf8("key-" + at);
+    for (long keyIndex = nextKey - 1;
+        keyIndex >= 0 && !acknowledged.containsKey(newest);
+        keyIndex--) {
+      newest = ByteString.copyFromUtf8("key-" + keyIndex);
     }
     ByteString key = newest;
     member
         .store()
         .readBarrier()
-        .thenAccept(now -> {
-          if (!find(member, key)) {
+        .thenAccept(unused -> {
+          if (!hasKey(member, key)) {
             violation =
                 "member %d does not see %s after a read barrier"
                     .formatted(member.id, key.toStringUtf8());
@@ -443,7 +452,7 @@ final class MetaSim {
         });
   }
 
-  private static boolean find(SimMember member, ByteString key) {
+  private static boolean hasKey(SimMember member, ByteString key) {
     return member.store().range(RangeRequest.newBuilder().setKey(key).build()).getKvsCount() == 1;
   }
 
@@ -460,28 +469,28 @@ final class MetaSim {
   }
 
   private void stopFaults() {
-    settling = true;
-    wire.heal();
+    faultsStopped = true;
+    network.heal();
     members.forEach(SimMember::heal);
   }
 
   /** Alternates between faults and recovery. */
   private void runFaultsFor(int steps) {
     for (long end = nanos + steps * STEP_NANOS; nanos < end; recover()) {
-      settling = false;
-      wire.degrade();
-      steps(random.nextInt(2 * Math.min(steps, FAULT_STEPS)));
+      faultsStopped = false;
+      network.enableFaults();
+      runSteps(random.nextInt(2 * Math.min(steps, FAULT_STEPS)));
     }
   }
 
   /** Ends all faults, and waits until every member has caught up and has its vote. */
   private void recover() {
     stopFaults();
-    long end = nanos + RECOVERY_STEPS_MAX * STEP_NANOS;
+    long end = nanos + MAX_RECOVERY_STEPS * STEP_NANOS;
     long committed = members.stream().mapToLong(m -> m.store().progress().commit()).max().orElse(0);
     while (!operator.isDone() || !hasCaughtUp(leader(), committed + 1)) {
       if (nanos > end) {
-        throw new AssertionError("the group does not recover: " + present());
+        throw new AssertionError("the group does not recover: " + liveMembers());
       }
       step();
     }
@@ -489,51 +498,53 @@ final class MetaSim {
 
   private boolean hasCaughtUp(SimMember leader, long index) {
     return members.stream()
-        .filter(member -> lists(leader, member))
+        .filter(member -> listsMember(leader, member))
         .allMatch(member ->
             member.isUp()
                 && member.store().progress().applied() >= index
                 && member.store().isVoter(member.id));
   }
 
-  private static boolean lists(SimMember member, SimMember other) {
+  private static boolean listsMember(SimMember member, SimMember other) {
     return member.store().members().stream().anyMatch(record -> record.getId() == other.id);
   }
 
-  private void settle() {
+  private void recoverAndVerify() {
     recover();
-    steps(400); // Let in-flight requests finish, and let removed members campaign.
+    runSteps(400); // Let in-flight requests finish, and let removed members campaign.
     recover();
     TxnRequest.Builder last = TxnRequest.newBuilder();
     last.addSuccessBuilder().getRequestPutBuilder().setKey(ByteString.copyFromUtf8("last"));
     assertThat(await(leader().store().txn(last.build()))).isCompleted();
-    quiet = true;
+    writesStopped = true;
     for (int i = 0; i < 200; i++) {
       step();
     }
     SimMember leader = leader();
     assertThat(leader).as("the leader").isNotNull();
-    for (SimMember member : present()) {
-      if (!lists(leader, member)) {
+    for (SimMember member : liveMembers()) {
+      if (!listsMember(leader, member)) {
         boolean hasContact =
-            present().stream()
+            liveMembers().stream()
                 .anyMatch(other ->
-                    lists(leader, other)
+                    listsMember(leader, other)
                         && member.store().isVoter(other.id)
-                        && lists(member, other));
+                        && listsMember(member, other));
         assertThat(hasContact && member.store().isVoter(member.id))
             .as("%s has missed its removal", member)
             .isFalse();
         continue;
       }
       acknowledged.forEach((key, revision) ->
-          assertThat(find(member, key))
+          assertThat(hasKey(member, key))
               .as(
                   "%s has %s of revision %d; %s leads",
                   member, key.toStringUtf8(), revision, leader)
               .isTrue());
-      assertThat(member.image()).as("member %d", member.id).isEqualTo(leader.image());
+      assertThat(member.stateSnapshot())
+          .as("member %d", member.id)
+          .isEqualTo(leader.stateSnapshot());
     }
-    tally.terms += leader.store().leadership().term();
+    stats.terms += leader.store().leadership().term();
   }
 }

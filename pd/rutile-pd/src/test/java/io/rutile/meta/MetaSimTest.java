@@ -36,11 +36,11 @@ class MetaSimTest {
 
   @Test
   void aSingleSurvivorForcesANewCluster() {
-    SimTally total = MetaSim.runLoss(1, LOSS_STEPS, directory);
+    SimStats total = MetaSim.runQuorumLoss(1, LOSS_STEPS, directory);
     for (long seed = 2; seed <= LOSS_SEEDS; seed++) {
-      total.add(MetaSim.runLoss(seed, LOSS_STEPS, directory));
+      total.add(MetaSim.runQuorumLoss(seed, LOSS_STEPS, directory));
     }
-    assertThat(total.regained).as("writes that were in the log only").isPositive();
+    assertThat(total.recoveredFromLog).as("writes that were in the log only").isPositive();
   }
 
   @Test
@@ -56,24 +56,24 @@ class MetaSimTest {
   /** Checks that the simulation detects the bug that leases prevent. */
   @Test
   void detectsTimestampRegressionWithoutLeases() {
-    assertFinds(MetaSim.Bug.NO_LEASES, 1).hasMessageContaining("timestamp of member");
+    assertDetects(MetaSim.Bug.NO_LEASES, 1).hasMessageContaining("timestamp of member");
   }
 
   @Test
   void detectsStuckMemberWhenUnknownSendersAreIgnored() {
-    assertFinds(MetaSim.Bug.ONLY_KNOWN_MEMBERS, 11).hasMessageContaining("does not recover");
+    assertDetects(MetaSim.Bug.ONLY_KNOWN_MEMBERS, 11).hasMessageContaining("does not recover");
   }
 
   @Test
-  void detectsViolationWhenWipedFounderVotes() {
-    assertFinds(MetaSim.Bug.EMPTY_FOUNDERS_VOTE, 11);
+  void detectsViolationWhenWipedMemberVotes() {
+    assertDetects(MetaSim.Bug.WIPED_MEMBER_VOTES, 11);
   }
 
   /**
    * Asserts that the simulation detects the bug. {@code firstSeed} is the first seed that failed
    * when the test was written; starting there only saves time.
    */
-  private AbstractThrowableAssert<?, ?> assertFinds(MetaSim.Bug bug, long firstSeed) {
+  private AbstractThrowableAssert<?, ?> assertDetects(MetaSim.Bug bug, long firstSeed) {
     return assertThatThrownBy(
             () -> {
               for (long seed = firstSeed; seed < firstSeed + 200; seed++) {
@@ -90,11 +90,11 @@ class MetaSimTest {
   }
 
   private void run(String name, SeedRange seeds) {
-    SimTally total = new SimTally();
+    SimStats total = new SimStats();
     total.seeds = 0;
     seeds.forEach(
         seed -> total.add(MetaSim.run(seed, FAULT_STEPS, directory)),
-        () -> total.kills > 0 && total.snapshots > 0 && total.stoppedEmpty > 0);
+        () -> total.kills > 0 && total.snapshots > 0 && total.stoppedAfterWipe > 0);
     System.out.printf("RESULT %s %s violations=0%n", name, total);
     if (SeedRange.isReplay()) {
       return;
@@ -102,7 +102,7 @@ class MetaSimTest {
     assertThat(total.timestamps).isPositive();
     assertThat(total.writes).isPositive();
     assertThat(total.kills).isPositive();
-    assertThat(total.stoppedEmpty).as("wiped initial members stop").isPositive();
+    assertThat(total.stoppedAfterWipe).as("wiped initial members stop").isPositive();
     assertThat(total.snapshots).as("members that lag get snapshots").isPositive();
   }
 }

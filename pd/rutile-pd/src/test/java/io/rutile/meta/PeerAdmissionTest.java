@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests how member 1 of a group with initial members 1, 2 and 3 handles individual frames. */
 class PeerAdmissionTest {
   private static final long GROUP = 7;
-  private static final List<MemberRecord> FOUNDERS =
+  private static final List<MemberRecord> INITIAL_MEMBERS =
       LongStream.of(1, 2, 3).mapToObj(id -> SimOperator.record(id, "http://pd:" + id)).toList();
 
   @TempDir Path directory;
@@ -80,7 +80,7 @@ class PeerAdmissionTest {
                 random,
                 _ -> {},
                 _ -> {}),
-            Bootstrap.of(FOUNDERS));
+            Bootstrap.of(INITIAL_MEMBERS));
     store = new RaftMetaStore(loop);
     admission = new PeerAdmission(store, new MemberIdentity(GROUP, 1), links, listedBy::add);
     loop.begin();
@@ -127,12 +127,12 @@ class PeerAdmissionTest {
     LongStream.range(4, 1_000).forEach(id -> admit(view(id, "https://new:" + id)));
     assertThat(links.get(4).address()).isEqualTo("new:4");
     assertThat(links.get(999)).isNull();
-    links.updateMembers(FOUNDERS);
+    links.updateMembers(INITIAL_MEMBERS);
     assertThat(links.get(4)).isNull();
   }
 
   @Test
-  void memberOfOldGroupIsRefusedAfterForceNewCluster() {
+  void memberOfOldGroupIsRejectedAfterForceNewCluster() {
     remove(2);
     remove(3);
     assertThat(admit(view(4, "http://new:4").addAllMemberIds(List.of(1L, 2L, 4L))).getDescription())
@@ -150,38 +150,38 @@ class PeerAdmissionTest {
   }
 
   @Test
-  void aBlankFounderThatHasRunStopsWithoutVoting() {
+  void wipedInitialMemberStopsWithoutVoting() {
     assertThat(admit(view(2, "http://pd:2").setReceiverHasRun(true)).isOk()).isFalse();
     assertThatThrownBy(loop::runOnce).hasMessageContaining("has run before");
   }
 
   @Test
   void anotherGroupIsReportedOnlyIfThisNameAndUrlHaveRunInIt() {
-    loop.machine().changeMember(FOUNDERS.getFirst().toBuilder().setName("a").build());
+    loop.machine().changeMember(INITIAL_MEMBERS.getFirst().toBuilder().setName("a").build());
     PeerView listing =
         view(9, "http://other:9")
             .setReceiverHasRun(true)
             .setReceiverName("a")
             .addReceiverPeerUrls("http://pd:1")
             .build();
-    refuseFromAnotherGroup(listing.toBuilder().setReceiverHasRun(false));
-    refuseFromAnotherGroup(listing.toBuilder().setReceiverName("b"));
-    refuseFromAnotherGroup(listing.toBuilder().setReceiverPeerUrls(0, "http://pd:2"));
+    assertRejectedFromAnotherGroup(listing.toBuilder().setReceiverHasRun(false));
+    assertRejectedFromAnotherGroup(listing.toBuilder().setReceiverName("b"));
+    assertRejectedFromAnotherGroup(listing.toBuilder().setReceiverPeerUrls(0, "http://pd:2"));
     admit(listing.toBuilder());
     assertThat(listedBy).isEmpty();
 
-    refuseFromAnotherGroup(listing.toBuilder());
+    assertRejectedFromAnotherGroup(listing.toBuilder());
     assertThat(listedBy).containsExactly("http://other:9");
   }
 
-  private void refuseFromAnotherGroup(PeerView.Builder sender) {
+  private void assertRejectedFromAnotherGroup(PeerView.Builder sender) {
     PeerFrame frame =
         frame(message(MessageType.MsgHeartbeat, 9)).setGroupId(GROUP + 1).setSender(sender).build();
     assertThat(admission.admit(frame, false).getDescription()).contains("cluster ID mismatch");
   }
 
   @Test
-  void aFounderWithOnlyUncommittedEntriesIsNotBlank() {
+  void initialMemberWithOnlyUncommittedEntriesIsNotBlank() {
     step(
         message(MessageType.MsgAppend, 2)
             .setIndex(1)
@@ -195,14 +195,14 @@ class PeerAdmissionTest {
   @Test
   void readIndexResponseFromBeforeRestartIsIgnored() {
     var _ = read();
-    Message.Builder earlier = replyToLastRead();
+    Message.Builder staleResponse = replyToLastRead();
     boot();
     CompletionStage<Void> read = read();
-    Message.Builder own = replyToLastRead();
+    Message.Builder currentResponse = replyToLastRead();
 
-    step(earlier);
+    step(staleResponse);
     assertThat(read).isNotDone();
-    step(own);
+    step(currentResponse);
     assertThat(read).isCompleted();
   }
 

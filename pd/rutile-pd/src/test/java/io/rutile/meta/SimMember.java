@@ -53,9 +53,9 @@ final class SimMember {
   private long nextUpdateNanos;
   private boolean up;
   private boolean gone;
-  private boolean busy;
-  private boolean forced;
-  private boolean emptied;
+  private boolean inLeaderCycle;
+  private boolean forceNewClusterOnBoot;
+  private boolean volumeWiped;
   private int boots;
   private long pausedUntilNanos;
   private long restartNanos;
@@ -82,7 +82,7 @@ final class SimMember {
 
     @Override
     public long wallMillis() {
-      return MetaSim.WALL_START + monotonicNanos() / 1_000_000 + wallOffsetMillis;
+      return MetaSim.WALL_START_MILLIS + monotonicNanos() / 1_000_000 + wallOffsetMillis;
     }
 
     @Override
@@ -123,12 +123,12 @@ final class SimMember {
             nanos -> {},
             failure -> {});
     try {
-      if (forced) {
-        forced = false;
+      if (forceNewClusterOnBoot) {
+        forceNewClusterOnBoot = false;
         ForceNewCluster.removeOtherMembers(options, new LostReservations(clock));
       }
       loop = new MetaLoop(options, bootstrap);
-    } catch (MetaStoreException removed) {
+    } catch (MetaStoreException e) {
       gone = true;
       return;
     }
@@ -172,12 +172,12 @@ final class SimMember {
     return up;
   }
 
-  boolean gone() {
+  boolean isGone() {
     return gone;
   }
 
   /** Whether the member is up and not paused. */
-  boolean runs() {
+  boolean isRunning() {
     return up && sim.nanos() >= pausedUntilNanos;
   }
 
@@ -191,11 +191,11 @@ final class SimMember {
     log = log.crash(random);
     restartNanos =
         sim.nanos() + random.nextLong(1, random.nextInt(4) == 0 ? 3_000 : 500) * 1_000_000L;
-    sim.tally().kills++;
+    sim.stats().kills++;
   }
 
   /** Crashes the member permanently. */
-  void lose(SplittableRandom random) {
+  void crashPermanently(SplittableRandom random) {
     kill(random);
     gone = true;
   }
@@ -207,7 +207,7 @@ final class SimMember {
   void loseVolume(SplittableRandom random) {
     kill(random);
     gone = !bootstrap.initialMember();
-    emptied = true;
+    volumeWiped = true;
     log = new MemoryRaftLog();
     try {
       Files.delete(sim.directory(id).resolve(MetaStoreOptions.SNAPSHOT_FILE));
@@ -217,7 +217,7 @@ final class SimMember {
   }
 
   /** Restarts a member that was presumed lost. */
-  void comeBack() {
+  void restartLostMember() {
     gone = false;
     heal();
   }
@@ -225,14 +225,14 @@ final class SimMember {
   /** Crashes the member, and restarts it with force-new-cluster. */
   void forceNewCluster(SplittableRandom random) {
     kill(random);
-    forced = true;
+    forceNewClusterOnBoot = true;
     heal();
   }
 
   void pause(long untilNanos) {
-    if (runs()) {
+    if (isRunning()) {
       pausedUntilNanos = untilNanos;
-      sim.tally().pauses++;
+      sim.stats().pauses++;
     }
   }
 
@@ -258,25 +258,25 @@ final class SimMember {
       }
       return;
     }
-    if (!runs()) {
+    if (!isRunning()) {
       return;
     }
     if (pausedUntilNanos != 0) {
       pausedUntilNanos = 0;
       // Request threads may run before the store's thread does.
-      sim.timestamp(this);
+      sim.requestTimestamps(this);
     }
     try {
       loop.runOnce();
-    } catch (MetaStoreException refused) {
-      sim.tally().stoppedEmpty += emptied && refused.getMessage().contains("run before") ? 1 : 0;
+    } catch (MetaStoreException e) {
+      sim.stats().stoppedAfterWipe += volumeWiped && e.getMessage().contains("run before") ? 1 : 0;
       exit();
       return;
-    } catch (RaftInvariantException broken) {
-      if (!emptied || sim.bug != MetaSim.Bug.EMPTY_FOUNDERS_VOTE) {
+    } catch (RaftInvariantException violation) {
+      if (!volumeWiped || sim.bug != MetaSim.Bug.WIPED_MEMBER_VOTES) {
         throw new AssertionError(
-            broken.getMessage(),
-            broken); // An AssertionError cannot be mistaken for an expected error by a waiting
+            violation.getMessage(),
+            violation); // An AssertionError cannot be mistaken for an expected error by a waiting
         // caller.
       }
       exit(); // A leader noticed the data loss, which is the harmless outcome of the injected bug.
@@ -285,11 +285,11 @@ final class SimMember {
     if (publishing.isDone()) {
       publishing = publisher.publish().toCompletableFuture();
     }
-    if (!busy && !sim.quiet() && sim.nanos() >= nextUpdateNanos) {
+    if (!inLeaderCycle && !sim.writesStopped() && sim.nanos() >= nextUpdateNanos) {
       nextUpdateNanos = sim.nanos() + UPDATE_NANOS;
-      busy = true;
-      lead();
-      busy = false;
+      inLeaderCycle = true;
+      runLeaderCycle();
+      inLeaderCycle = false;
     }
   }
 
@@ -301,43 +301,43 @@ final class SimMember {
   }
 
   /** Mimics {@code LeaderCycle}. */
-  private void lead() {
-    Leadership now = store.leadership();
-    long wanted = now.serving() ? now.term() : 0;
-    if (oracle != null && oracleTerm != wanted) {
+  private void runLeaderCycle() {
+    Leadership leadership = store.leadership();
+    long servingTerm = leadership.serving() ? leadership.term() : 0;
+    if (oracle != null && oracleTerm != servingTerm) {
       oracle.stop();
       oracle = null;
     }
     try {
       if (oracle != null) {
         oracle.update();
-      } else if (wanted != 0) {
-        begin(wanted);
+      } else if (servingTerm != 0) {
+        startOracle(servingTerm);
       }
-    } catch (RutileException refused) {
-      sim.tally().refusals++;
+    } catch (RutileException e) {
+      sim.stats().rejections++;
     }
   }
 
-  private void begin(long term) {
-    RaftMetaStore mine = store;
-    MetaKv kv = new MetaKv(waiting(mine)).inTerm(term);
+  private void startOracle(long term) {
+    RaftMetaStore currentStore = store;
+    MetaKv kv = new MetaKv(withSteppingCalls(currentStore)).inTerm(term);
     kv.putIfAbsent(MetaPaths.CLUSTER_ID, MetaKv.number(CLUSTER_ID));
-    TimestampOracle starting =
+    TimestampOracle newOracle =
         new TimestampOracle(
             clock,
-            observed(new StoredWindow(kv, new MetaPaths(CLUSTER_ID).timestamp()), term),
+            withListener(new StoredWindow(kv, new MetaPaths(CLUSTER_ID).timestamp()), term),
             MetaSim.SAVE_MILLIS,
-            given -> sim.bug == MetaSim.Bug.NO_LEASES || mine.isLeaseValid(given),
+            leaseTerm -> sim.bug == MetaSim.Bug.NO_LEASES || currentStore.isLeaseValid(leaseTerm),
             new TsoMetrics(new MetricRegistry(), clock));
-    starting.start(term);
-    if (up && store == mine) {
-      oracle = starting;
+    newOracle.start(term);
+    if (up && store == currentStore) {
+      oracle = newOracle;
       oracleTerm = term;
     }
   }
 
-  private TimestampWindow observed(TimestampWindow window, long term) {
+  private TimestampWindow withListener(TimestampWindow window, long term) {
     return new TimestampWindow() {
       @Override
       public long load() {
@@ -347,21 +347,21 @@ final class SimMember {
       @Override
       public void save(long boundMillis) {
         window.save(boundMillis);
-        sim.listener.stored(id, term, boundMillis);
+        sim.listener.onWindowSaved(id, term, boundMillis);
       }
     };
   }
 
   /** Wraps the store so that its asynchronous calls step the simulation until they complete. */
-  private MetaStore waiting(MetaStore real) {
+  private MetaStore withSteppingCalls(MetaStore delegate) {
     return (MetaStore)
         Proxy.newProxyInstance(
             MetaStore.class.getClassLoader(),
             new Class<?>[] {MetaStore.class},
             (proxy, method, arguments) -> {
               try {
-                Object answer = method.invoke(real, arguments);
-                return answer instanceof CompletionStage<?> stage ? sim.await(stage) : answer;
+                Object result = method.invoke(delegate, arguments);
+                return result instanceof CompletionStage<?> stage ? sim.await(stage) : result;
               } catch (InvocationTargetException e) {
                 throw e.getCause();
               }
@@ -369,7 +369,7 @@ final class SimMember {
   }
 
   /** Returns the full state, for comparison with other members at the same applied index. */
-  MetaSnapshot image() {
+  MetaSnapshot stateSnapshot() {
     return loop.machine().snapshot(ConfState.getDefaultInstance());
   }
 

@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
  * member whose volume is lost. It permits only the volume losses that the fault model allows.
  */
 final class SimOperator {
-  static final int MEMBERS_MIN = 3;
-  private static final int MEMBERS_MAX = 5;
+  static final int MIN_MEMBERS = 3;
+  private static final int MAX_MEMBERS = 5;
 
   private final MetaSim sim;
   private Future<Void> request = CompletableFuture.completedFuture(null);
-  private long nextId = MEMBERS_MIN + 1;
-  private @Nullable SimMember lost;
-  private long noticedNanos;
+  private long nextId = MIN_MEMBERS + 1;
+  private @Nullable SimMember wipedMember;
+  private long replaceAtNanos;
 
   SimOperator(MetaSim sim) {
     this.sim = sim;
@@ -53,14 +53,15 @@ final class SimOperator {
    */
   void add() {
     SimMember leader = leader();
-    if (leader == null || leader.store().members().size() >= MEMBERS_MAX) {
+    if (leader == null || leader.store().members().size() >= MAX_MEMBERS) {
       return;
     }
     long id = nextId++;
     String url =
         sim.members.stream()
             .map(member -> member.peerUrl)
-            .filter(old -> sim.present().stream().noneMatch(member -> member.peerUrl.equals(old)))
+            .filter(oldUrl ->
+                sim.liveMembers().stream().noneMatch(member -> member.peerUrl.equals(oldUrl)))
             .findFirst()
             .filter(_ -> sim.random.nextBoolean())
             .orElse(urlOf(id));
@@ -69,7 +70,7 @@ final class SimOperator {
 
   void remove(SimMember member) {
     SimMember leader = leader();
-    if (leader != null && lost == null && leader.store().members().size() > MEMBERS_MIN) {
+    if (leader != null && wipedMember == null && leader.store().members().size() > MIN_MEMBERS) {
       remove(leader, member);
     }
   }
@@ -79,7 +80,7 @@ final class SimOperator {
         leader
             .store()
             .removeMember(member.id)
-            .thenAccept(_ -> sim.tally().removed++)
+            .thenAccept(_ -> sim.stats().removed++)
             .toCompletableFuture();
   }
 
@@ -89,13 +90,13 @@ final class SimOperator {
    */
   boolean loseVolume(SimMember member) {
     SimMember leader = leader();
-    if (leader == null || lost != null || !canLose(member, leader.voters())) {
+    if (leader == null || wipedMember != null || !canLose(member, leader.voters())) {
       return false;
     }
-    lost = member;
-    noticedNanos = sim.nanos() + sim.random.nextLong(1_000) * 1_000_000L;
+    wipedMember = member;
+    replaceAtNanos = sim.nanos() + sim.random.nextLong(1_000) * 1_000_000L;
     member.loseVolume(sim.random);
-    sim.tally().lostVolumes++;
+    sim.stats().lostVolumes++;
     return true;
   }
 
@@ -105,20 +106,21 @@ final class SimOperator {
    * membership change, which is the case one round trip after that change.
    */
   private boolean canLose(SimMember member, Set<Long> voters) {
-    List<SimMember> others = sim.present().stream().filter(other -> other != member).toList();
-    List<SimMember> left = others.stream().filter(other -> voters.contains(other.id)).toList();
+    List<SimMember> others = sim.liveMembers().stream().filter(other -> other != member).toList();
+    List<SimMember> remainingVoters =
+        others.stream().filter(other -> voters.contains(other.id)).toList();
     long applied =
-        left.stream()
+        remainingVoters.stream()
             .filter(other -> other.voters().equals(voters))
             .mapToLong(other -> other.store().progress().applied())
             .max()
             .orElse(0);
     return voters.contains(member.id)
-        && 2 * left.size() > voters.size()
+        && 2 * remainingVoters.size() > voters.size()
         && others.stream()
             .flatMap(other -> other.store().members().stream())
-            .noneMatch(known -> known.getId() == member.id && known.getClientUrlsCount() == 0)
-        && left.stream()
+            .noneMatch(record -> record.getId() == member.id && record.getClientUrlsCount() == 0)
+        && remainingVoters.stream()
             .allMatch(other -> other.voters().equals(voters) || other.lastIndex() < applied);
   }
 
@@ -132,18 +134,18 @@ final class SimOperator {
     unstarted(group)
         .forEach(added -> {
           sim.members.add(new SimMember(sim, added, Bootstrap.joining(group)));
-          sim.tally().joined++;
+          sim.stats().joined++;
         });
-    SimMember empty = lost;
-    if (empty == null) {
-      if (group.size() < MEMBERS_MIN) {
+    SimMember wiped = wipedMember;
+    if (wiped == null) {
+      if (group.size() < MIN_MEMBERS) {
         add();
       }
-    } else if (leader.store().isRemoved(empty.id)) {
-      empty.lose(sim.random);
-      lost = null;
-    } else if (sim.nanos() >= noticedNanos) {
-      remove(leader, empty);
+    } else if (leader.store().isRemoved(wiped.id)) {
+      wiped.crashPermanently(sim.random);
+      wipedMember = null;
+    } else if (sim.nanos() >= replaceAtNanos) {
+      remove(leader, wiped);
     }
   }
 
@@ -156,8 +158,8 @@ final class SimOperator {
   boolean isDone() {
     SimMember leader = leader();
     return leader != null
-        && lost == null
-        && leader.store().members().size() >= MEMBERS_MIN
+        && wipedMember == null
+        && leader.store().members().size() >= MIN_MEMBERS
         && unstarted(leader.store().members()).findAny().isEmpty();
   }
 }

@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A transport that uses the production links and frames, with a {@link SimWire} in place of gRPC
- * streams.
+ * A transport that uses the production links and frames, with a {@link MetaSimNetwork} in place of
+ * gRPC streams.
  */
 final class SimTransport implements PeerTransport, LeaderClient {
   private static final long GROUP_ID = 3;
@@ -53,7 +53,7 @@ final class SimTransport implements PeerTransport, LeaderClient {
 
   @Override
   public void sendSnapshot(Message message, InputStream file) {
-    sim.tally().snapshots++;
+    sim.stats().snapshots++;
     try (file) {
       if (!send(message, ByteString.readFrom(file))) {
         member.store().reportSnapshot(message.getTo(), false);
@@ -68,8 +68,9 @@ final class SimTransport implements PeerTransport, LeaderClient {
     Link link = links.get(message.getTo());
     if (link != null) {
       PeerFrame.Builder frame = identity.newFrame(message.getTo()).addMessages(message);
-      sim.bug.plant(frame.getSenderBuilder());
-      sim.wire.send(new SimWire.Packet(member, link.address(), frame.build(), file), sim.nanos());
+      sim.bug.inject(frame.getSenderBuilder());
+      sim.network.send(
+          new MetaSimNetwork.Packet(member, link.address(), frame.build(), file), sim.nanos());
     }
     return link != null;
   }
@@ -80,10 +81,10 @@ final class SimTransport implements PeerTransport, LeaderClient {
    */
   private void requireNoLeaseIfElecting(Message message) {
     MessageType type = message.getMsgType();
-    boolean elects =
+    boolean enablesElection =
         type == MessageType.MsgTimeoutNow
             || (type == MessageType.MsgRequestVoteResponse && !message.getReject());
-    if (elects && member.store().isLeaseValid(member.store().leadership().term())) {
+    if (enablesElection && member.store().isLeaseValid(member.store().leadership().term())) {
       throw new AssertionError("member " + member.id + " sent " + type + " under its lease");
     }
   }
@@ -91,7 +92,8 @@ final class SimTransport implements PeerTransport, LeaderClient {
   @Override
   public CompletionStage<Void> publish(long leaderId, MemberRecord record) {
     Link link = links.get(leaderId);
-    SimMember leader = link == null ? null : sim.wire.reach(member, link.address(), sim.nanos());
+    SimMember leader =
+        link == null ? null : sim.network.connect(member, link.address(), sim.nanos());
     return leader == null || leader.id != leaderId
         ? CompletableFuture.failedFuture(MetaStoreException.notLeader())
         : leader.store().updateMember(record);

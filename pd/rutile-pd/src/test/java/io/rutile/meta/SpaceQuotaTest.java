@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class SpaceQuotaTest {
   private static final long HEAP_LIMIT = 64 << 10;
-  private static final String FULL = "database space exceeded";
+  private static final String QUOTA_ERROR = "database space exceeded";
 
   private RaftMetaStore store;
   private SpaceQuota quota;
@@ -66,7 +66,7 @@ class SpaceQuotaTest {
   }
 
   @Seeds(3)
-  void onlyGrowthIsRefusedAndTheHeapStaysBounded(long seed) {
+  void onlyGrowthIsRejectedAndTheHeapStaysBounded(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     Map<String, Integer> sizes = new HashMap<>();
     for (int i = 0; i < 600; i++) {
@@ -81,7 +81,7 @@ class SpaceQuotaTest {
         write(put(key, size));
         sizes.put(key, size);
       } catch (MetaStoreException e) {
-        assertThat(e).hasMessageContaining(FULL);
+        assertThat(e).hasMessageContaining(QUOTA_ERROR);
         assertThat(size).isGreaterThan(sizes.getOrDefault(key, -1));
         assertThat(store.footprint().liveBytes()).isGreaterThan(HEAP_LIMIT - 2_500);
       }
@@ -110,7 +110,7 @@ class SpaceQuotaTest {
       MetaKv.await(store.txn(txn(put("/app/" + i, 4_000))));
     }
     assertThat(quota.usedBytes()).isGreaterThan(quota.limitBytes());
-    assertThatThrownBy(() -> write(put("/app/new", 1))).hasMessageContaining(FULL);
+    assertThatThrownBy(() -> write(put("/app/new", 1))).hasMessageContaining(QUOTA_ERROR);
 
     write(put("/app/0", 4_000));
     write(put("/tidb/ddl/global_schema_version", 2));
@@ -122,7 +122,7 @@ class SpaceQuotaTest {
     election.getRequestPutBuilder().setLease(7);
     write(election.build());
 
-    assertThatThrownBy(() -> write(put("/tidb/large", 2_000))).hasMessageContaining(FULL);
+    assertThatThrownBy(() -> write(put("/tidb/large", 2_000))).hasMessageContaining(QUOTA_ERROR);
   }
 
   @Test
@@ -132,21 +132,21 @@ class SpaceQuotaTest {
       write(put("/app/" + i, 94));
     }
     assertThat(quota.usedBytes()).isEqualTo(quota.limitBytes());
-    assertThatThrownBy(() -> write(put("/app/0", 95))).hasMessageContaining(FULL);
+    assertThatThrownBy(() -> write(put("/app/0", 95))).hasMessageContaining(QUOTA_ERROR);
   }
 
   @Test
   void aRequestCountsByTheHeapThatItsKeysWillTake() {
-    TxnRequest.Builder many = TxnRequest.newBuilder();
+    TxnRequest.Builder largeTxn = TxnRequest.newBuilder();
     for (int i = 0; i < 200; i++) {
-      many.addFailure(put("k" + i, 0));
+      largeTxn.addFailure(put("k" + i, 0));
     }
-    assertThatThrownBy(() -> write(RequestOp.newBuilder().setRequestTxn(many).build()))
-        .hasMessageContaining(FULL);
+    assertThatThrownBy(() -> write(RequestOp.newBuilder().setRequestTxn(largeTxn).build()))
+        .hasMessageContaining(QUOTA_ERROR);
   }
 
   @Test
-  void bookkeepingCompactsHistoryAndIsNeverRefused() {
+  void bookkeepingCompactsHistoryAndIsNeverRejected() {
     MetaKv meta = new MetaKv(store, quota);
     for (int i = 0; i < 40; i++) {
       meta.exempt().put("/pd/1/timestamp", new byte[4_000]);
@@ -156,8 +156,8 @@ class SpaceQuotaTest {
     meta.exempt().put("/pd/1/large", new byte[(int) HEAP_LIMIT]);
     meta.exemptUpTo(100).put("/pd/1/small", "1");
     assertThatThrownBy(() -> meta.exemptUpTo(100).put("/pd/1/small", new byte[100]))
-        .hasMessageContaining(FULL);
-    assertThatThrownBy(() -> meta.put("/app/a", "1")).hasMessageContaining(FULL);
+        .hasMessageContaining(QUOTA_ERROR);
+    assertThatThrownBy(() -> meta.put("/app/a", "1")).hasMessageContaining(QUOTA_ERROR);
   }
 
   @Test
@@ -193,7 +193,7 @@ class SpaceQuotaTest {
             AccessPolicy.KEY)) {
       write(put(key, 5_000));
       assertThat(quota.usedBytes()).as(key).isGreaterThan(40_000);
-      assertThatThrownBy(() -> write(put(key, 10_000))).hasMessageContaining(FULL);
+      assertThatThrownBy(() -> write(put(key, 10_000))).hasMessageContaining(QUOTA_ERROR);
       write(MetaKv.deleteOp(key));
       assertThat(quota.usedBytes()).isZero();
     }

@@ -36,7 +36,7 @@ class DeploymentToolCallsTest {
   private static final String[] ALLOW_FOLLOWER = {"PD-Allow-follower-handle", "true"};
   private static final String EVICT = "evict-leader-scheduler";
 
-  private static final List<String> NEED_A_LEADER =
+  private static final List<String> READS_THAT_NEED_A_LEADER =
       List.of(
           "members",
           "health",
@@ -52,7 +52,7 @@ class DeploymentToolCallsTest {
           "admin/cluster/markers/pitr-restore-mode",
           "admin/cluster/markers/snapshot-recovering");
 
-  private static final List<String> NEED_A_STORE =
+  private static final List<String> READS_THAT_NEED_A_STORE =
       List.of(
           "stores",
           "stores?state=2",
@@ -113,23 +113,23 @@ class DeploymentToolCallsTest {
   void toolCallsBehaveAsExpectedFromStartupToQuorumLoss() {
     group = PdGroup.start(directory, 3);
     follower = group.follower();
-    beforeTheFirstStore();
+    checkBeforeBootstrap();
     addStores();
     restartAStore();
     removeAStore();
-    transferTheLeadership();
-    duringAnElection();
-    withoutAMajority();
+    transferLeadership();
+    checkDuringElection();
+    checkWithoutQuorum();
   }
 
-  private void beforeTheFirstStore() {
-    NEED_A_LEADER.forEach(this::get);
+  private void checkBeforeBootstrap() {
+    READS_THAT_NEED_A_LEADER.forEach(this::get);
     assertThat(get("cluster").get("id").asLong()).isEqualTo(group.leader().clusterId());
     expect(200, "POST", "config/replicate", "{\"max-replicas\":1,\"location-labels\":\"zone\"}");
     assertThat(get("cluster").get("max_peer_count").asInt()).isOne();
     assertThat(get("health").findValuesAsString("health")).containsExactly("true", "true", "true");
     assertThat(WRITES_THAT_NEED_A_LEADER).allSatisfy(call -> expect(200, call));
-    assertThat(Stream.concat(NEED_A_STORE.stream(), WRITES_THAT_NEED_A_STORE.stream()))
+    assertThat(Stream.concat(READS_THAT_NEED_A_STORE.stream(), WRITES_THAT_NEED_A_STORE.stream()))
         .allSatisfy(call ->
             assertThat(expect(500, call))
                 .endsWith("TiKV cluster not bootstrapped, please start TiKV first\"\n"));
@@ -145,7 +145,7 @@ class DeploymentToolCallsTest {
             .build());
     stub.putStore(
         PutStoreRequest.newBuilder().setHeader(group.header()).setStore(store(3)).build());
-    NEED_A_STORE.forEach(this::get);
+    READS_THAT_NEED_A_STORE.forEach(this::get);
     expect(200, "POST", "store/1/label", "{\"topology.kubernetes.io/zone\":\"a\"}");
     assertThat(get("store/1").at("/store/labels/0/value").asString()).isEqualTo("a");
     assertThat(WRITES_THAT_NEED_A_STORE).allSatisfy(call -> expect(200, call));
@@ -180,7 +180,7 @@ class DeploymentToolCallsTest {
    * Before TiDB Operator restarts the leader, it repeats the transfer request until it has taken
    * effect.
    */
-  private void transferTheLeadership() {
+  private void transferLeadership() {
     await()
         .atMost(TIMEOUT)
         .untilAsserted(() -> {
@@ -195,28 +195,28 @@ class DeploymentToolCallsTest {
    * TiDB Operator 2 dereferences both {@code leader} and {@code etcd_leader} in any member list
    * that it receives.
    */
-  private void duringAnElection() {
-    String old = group.leader().name();
-    group.stop(old);
+  private void checkDuringElection() {
+    String oldLeader = group.leader().name();
+    group.stop(oldLeader);
     await()
         .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(10))
         .until(() -> {
-          HttpResponse<String> answer = send("GET", V1 + "members", "").join();
-          if (answer.statusCode() != 200) {
+          HttpResponse<String> response = send("GET", V1 + "members", "").join();
+          if (response.statusCode() != 200) {
             return false;
           }
-          JsonNode list = JsonMapper.shared().readTree(answer.body());
+          JsonNode list = JsonMapper.shared().readTree(response.body());
           assertThat(list.propertyNames()).contains("header", "leader", "etcd_leader");
-          return !list.at("/leader/name").asString().equals(old);
+          return !list.at("/leader/name").asString().equals(oldLeader);
         });
     assertThat(get("health").findValuesAsString("health"))
         .containsExactlyInAnyOrder("true", "true", "false");
-    expect(200, "DELETE", "members/name/" + old, "");
+    expect(200, "DELETE", "members/name/" + oldLeader, "");
     assertThat(get("members").get("members")).hasSize(2);
   }
 
-  private void withoutAMajority() {
+  private void checkWithoutQuorum() {
     follower = group.follower();
     group.stop(group.leader().name());
     await()
@@ -225,8 +225,8 @@ class DeploymentToolCallsTest {
             !send("GET", V1 + "members", "", ALLOW_FOLLOWER).join().body().contains("etcd_leader"));
     // Each call waits for an election, so send them all concurrently.
     Stream.of(
-            NEED_A_LEADER,
-            NEED_A_STORE,
+            READS_THAT_NEED_A_LEADER,
+            READS_THAT_NEED_A_STORE,
             WRITES_THAT_NEED_A_LEADER,
             WRITES_THAT_NEED_A_STORE,
             List.of(
@@ -241,30 +241,30 @@ class DeploymentToolCallsTest {
         .map(this::send)
         .toList()
         .forEach(call -> {
-          HttpResponse<String> answer = call.join();
-          assertThat(answer.statusCode()).as("%s", answer.uri()).isEqualTo(503);
-          assertThat(answer.body()).contains("no leader");
+          HttpResponse<String> response = call.join();
+          assertThat(response.statusCode()).as("%s", response.uri()).isEqualTo(503);
+          assertThat(response.body()).contains("no leader");
         });
     assertThat(send("GET", "/pd/api/v2/ready", "").join().statusCode()).isEqualTo(500);
-    for (String page : List.of("members", "health", "status", "hotspot/regions/history")) {
-      assertThat(send("GET", V1 + page, "", ALLOW_FOLLOWER).join().statusCode()).isEqualTo(200);
+    for (String path : List.of("members", "health", "status", "hotspot/regions/history")) {
+      assertThat(send("GET", V1 + path, "", ALLOW_FOLLOWER).join().statusCode()).isEqualTo(200);
     }
     // Members of earlier releases probe each other with this call, and send no header.
     expect(200, "GET", "ping", "");
   }
 
-  private JsonNode get(String page) {
-    return JsonMapper.shared().readTree(expect(200, "GET", page, ""));
+  private JsonNode get(String path) {
+    return JsonMapper.shared().readTree(expect(200, "GET", path, ""));
   }
 
-  private String expect(int status, String method, String page, String body) {
-    return expect(status, method + " " + page + " " + body);
+  private String expect(int status, String method, String path, String body) {
+    return expect(status, method + " " + path + " " + body);
   }
 
   private String expect(int status, String call) {
-    HttpResponse<String> answer = send(call).join();
-    assertThat(answer.statusCode()).as("%s: %s", call, answer.body()).isEqualTo(status);
-    return answer.body();
+    HttpResponse<String> response = send(call).join();
+    assertThat(response.statusCode()).as("%s: %s", call, response.body()).isEqualTo(status);
+    return response.body();
   }
 
   /** Sends a call, given either as a path to GET, or as a method, a relative path and a body. */

@@ -39,10 +39,10 @@ class EmptyVolumeTest {
   @TempDir Path directory;
 
   @Test
-  void wipedFounderOfGrownClusterStopsAndRefusesToRestart() throws IOException {
+  void wipedInitialMemberOfGrownClusterStopsAndRefusesToRestart() throws IOException {
     try (PdGroup group = PdGroup.start(directory, 1)) {
       var cluster = ClusterGrpc.newBlockingStub(group.channel(group.join("second")));
-      group.awaitComplete();
+      group.awaitReady();
       Awaitility.await()
           .atMost(Duration.ofSeconds(30))
           .until(() ->
@@ -54,7 +54,7 @@ class EmptyVolumeTest {
 
       long memberId = group.start("pd1").memberId();
       group.start("second");
-      group.awaitEnd("pd1");
+      group.awaitFatalStop("pd1");
       group.stop("pd1");
       group.stop("second");
 
@@ -62,32 +62,32 @@ class EmptyVolumeTest {
       assertThatThrownBy(() -> group.start("pd1"))
           .hasMessageContainingAll("has run before", marker.toString());
       Files.delete(marker);
-      assertSurvivesBeingListedElsewhere(group.start("pd1"));
+      assertSurvivesBeingListedByAnotherCluster(group.start("pd1"));
     }
   }
 
   @Test
-  void aFounderWithAStoreIsNotStopped() {
+  void initialMemberWithAStoreIsNotStopped() {
     try (PdHarness harness = new PdHarness(directory)) {
       harness.bootstrap(1);
-      assertSurvivesBeingListedElsewhere(harness.pd());
+      assertSurvivesBeingListedByAnotherCluster(harness.pd());
     }
   }
 
   @Test
-  void aFounderWithAnotherMemberIsNotStopped() {
+  void initialMemberWithAnotherMemberIsNotStopped() {
     try (PdHarness harness = new PdHarness(directory)) {
       join(harness.pd(), FreePorts.next());
-      assertSurvivesBeingListedElsewhere(harness.pd());
+      assertSurvivesBeingListedByAnotherCluster(harness.pd());
     }
   }
 
   @Test
   void memberThatLostItsDataStopsImmediately() {
     List<Throwable> stops = new ArrayList<>();
-    MetaStoreException lost = MetaStoreException.dataLost(directory);
-    PdServer.lingerIfRemoved((_, cause) -> stops.add(cause)).stop("stopped", lost);
-    assertThat(stops).containsExactly(lost);
+    MetaStoreException dataLost = MetaStoreException.dataLost(directory);
+    PdServer.lingerIfRemoved((_, cause) -> stops.add(cause)).stop("stopped", dataLost);
+    assertThat(stops).containsExactly(dataLost);
   }
 
   @Test
@@ -112,7 +112,7 @@ class EmptyVolumeTest {
         List.of("http://127.0.0.1:" + peerPort));
   }
 
-  private static void assertSurvivesBeingListedElsewhere(PdServer pd) {
+  private static void assertSurvivesBeingListedByAnotherCluster(PdServer pd) {
     PeerView.Builder sender =
         PeerView.newBuilder()
             .setPeerUrl("http://other:2380")

@@ -175,11 +175,19 @@ class EtcdClientTest {
   @Test
   void leasesExpireUnlessKeptAlive() throws Exception {
     var leases = client.getLeaseClient();
-    long kept = get(leases.grant(5)).getID();
-    long left = get(leases.grant(5)).getID();
-    get(kv.put(bytes("lease/kept"), bytes("1"), PutOption.builder().withLeaseId(kept).build()));
-    get(kv.put(bytes("lease/left"), bytes("1"), PutOption.builder().withLeaseId(left).build()));
-    var silent =
+    long renewedLease = get(leases.grant(5)).getID();
+    long expiringLease = get(leases.grant(5)).getID();
+    get(
+        kv.put(
+            bytes("lease/kept"),
+            bytes("1"),
+            PutOption.builder().withLeaseId(renewedLease).build()));
+    get(
+        kv.put(
+            bytes("lease/left"),
+            bytes("1"),
+            PutOption.builder().withLeaseId(expiringLease).build()));
+    var noOpObserver =
         new StreamObserver<LeaseKeepAliveResponse>() {
           @Override
           public void onNext(LeaseKeepAliveResponse response) {}
@@ -190,23 +198,26 @@ class EtcdClientTest {
           @Override
           public void onCompleted() {}
         };
-    try (var keeping = leases.keepAlive(kept, silent)) {
-      var alive = get(leases.timeToLive(kept, LeaseOption.builder().withAttachedKeys().build()));
-      assertThat(alive.getGrantedTTL()).isEqualTo(5);
-      assertThat(alive.getTTL()).isBetween(0L, 5L);
-      assertThat(alive.getKeys()).containsExactly(bytes("lease/kept"));
+    try (var keepAlive = leases.keepAlive(renewedLease, noOpObserver)) {
+      var leaseInfo =
+          get(leases.timeToLive(renewedLease, LeaseOption.builder().withAttachedKeys().build()));
+      assertThat(leaseInfo.getGrantedTTL()).isEqualTo(5);
+      assertThat(leaseInfo.getTTL()).isBetween(0L, 5L);
+      assertThat(leaseInfo.getKeys()).containsExactly(bytes("lease/kept"));
       Awaitility.await()
           .atMost(TIMEOUT)
           .until(() -> get(kv.get(bytes("lease/left"))).getKvs().isEmpty());
       assertThat(get(kv.get(bytes("lease/kept"))).getKvs()).hasSize(1);
     }
-    assertThat(get(leases.timeToLive(left, LeaseOption.DEFAULT)).getTTL()).isEqualTo(-1);
-    get(leases.revoke(kept));
+    assertThat(get(leases.timeToLive(expiringLease, LeaseOption.DEFAULT)).getTTL()).isEqualTo(-1);
+    get(leases.revoke(renewedLease));
     assertThat(get(kv.get(bytes("lease/kept"))).getKvs()).isEmpty();
     assertThatThrownBy(() ->
             get(
                 kv.put(
-                    bytes("lease/x"), bytes("1"), PutOption.builder().withLeaseId(left).build())))
+                    bytes("lease/x"),
+                    bytes("1"),
+                    PutOption.builder().withLeaseId(expiringLease).build())))
         .hasMessageContaining("etcdserver: requested lease not found");
   }
 
@@ -215,12 +226,13 @@ class EtcdClientTest {
     long first = get(kv.put(bytes("watch/a"), bytes("1"))).getHeader().getRevision();
     get(kv.put(bytes("watch/b"), bytes("2")));
     LinkedBlockingQueue<WatchEvent> events = new LinkedBlockingQueue<>();
-    WatchOption from =
+    WatchOption watchOptions =
         WatchOption.builder().isPrefix(true).withRevision(first).withPrevKV(true).build();
     try (Watch.Watcher watcher =
         client
             .getWatchClient()
-            .watch(bytes("watch/"), from, response -> events.addAll(response.getEvents()))) {
+            .watch(
+                bytes("watch/"), watchOptions, response -> events.addAll(response.getEvents()))) {
       assertThat(event(events)).isEqualTo("PUT watch/a=1");
       assertThat(event(events)).isEqualTo("PUT watch/b=2");
       get(kv.put(bytes("watch/a"), bytes("3")));
@@ -230,23 +242,24 @@ class EtcdClientTest {
       assertThat(event(events)).isEqualTo("DELETE watch/b= after 2");
     }
 
-    long now = get(kv.put(bytes("watch/a"), bytes("4"))).getHeader().getRevision();
-    get(kv.compact(now));
+    long latestRevision = get(kv.put(bytes("watch/a"), bytes("4"))).getHeader().getRevision();
+    get(kv.compact(latestRevision));
     assertThatThrownBy(
             () -> get(kv.get(bytes("watch/a"), GetOption.builder().withRevision(first).build())))
         .isInstanceOf(ExecutionException.class)
         .hasMessageContaining("etcdserver: mvcc: required revision has been compacted");
-    CompletableFuture<Throwable> refused = new CompletableFuture<>();
+    CompletableFuture<Throwable> watchError = new CompletableFuture<>();
     try (Watch.Watcher watcher =
         client
             .getWatchClient()
             .watch(
                 bytes("watch/"),
                 WatchOption.builder().isPrefix(true).withRevision(first).build(),
-                Watch.listener(response -> {}, refused::complete))) {
-      assertThat(get(refused))
+                Watch.listener(response -> {}, watchError::complete))) {
+      assertThat(get(watchError))
           .isInstanceOfSatisfying(
-              CompactedException.class, e -> assertThat(e.getCompactedRevision()).isEqualTo(now));
+              CompactedException.class,
+              e -> assertThat(e.getCompactedRevision()).isEqualTo(latestRevision));
     }
   }
 
@@ -279,16 +292,17 @@ class EtcdClientTest {
   /** TiDB and other clients may read the safe point from etcd instead of PD's gRPC API. */
   @Test
   void theEtcdSafePointKeyMatchesPdsSafePoint() throws Exception {
-    long point = group.timestamp();
+    long safePoint = group.timestamp();
     PDGrpc.newBlockingStub(group.channel(group.leader()))
         .updateServiceGCSafePoint(
             UpdateServiceGCSafePointRequest.newBuilder()
                 .setHeader(group.header())
                 .setServiceId(ByteString.copyFromUtf8("gc_worker"))
                 .setTTL(Long.MAX_VALUE)
-                .setSafePoint(point)
+                .setSafePoint(safePoint)
                 .build());
     assertThat(texts(get(kv.get(bytes("/tidb/store/gcworker/saved_safe_point"))).getKvs()))
-        .containsExactly("/tidb/store/gcworker/saved_safe_point=" + Long.toUnsignedString(point));
+        .containsExactly(
+            "/tidb/store/gcworker/saved_safe_point=" + Long.toUnsignedString(safePoint));
   }
 }

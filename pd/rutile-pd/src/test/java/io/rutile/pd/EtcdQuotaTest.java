@@ -28,43 +28,43 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Writes through the etcd API cannot exhaust PD's memory. */
 class EtcdQuotaTest {
-  private static final String FULL = "etcdserver: mvcc: database space exceeded";
+  private static final String QUOTA_ERROR = "etcdserver: mvcc: database space exceeded";
 
   @TempDir Path directory;
 
   @Test
   void clientsCannotAddDataOnceTheQuotaIsUsedUp() {
-    Map<String, String> items =
+    Map<String, String> settings =
         Map.of(
             "name", "pd",
             "data-dir", directory.toString(),
             "client-urls", "http://127.0.0.1:0",
             "peer-urls", "http://127.0.0.1:0",
             "quota-backend-bytes", "256KB");
-    try (PdServer pd = PdServer.start(PdServerConfig.of(PdFile.load(null, items, "host")));
+    try (PdServer pd = PdServer.start(PdServerConfig.of(PdFile.load(null, settings, "host")));
         ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
       ManagedChannel channel = channels.channel(pd.clientUrl());
       KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
       for (String key : List.of("a", "b", "c")) {
         kv.put(put(key));
       }
-      assertRefused(() -> kv.put(put("d")));
-      assertRefused(() -> kv.txn(txn(RequestOp.newBuilder().setRequestPut(put("d")))));
+      assertQuotaExceeded(() -> kv.put(put("d")));
+      assertQuotaExceeded(() -> kv.txn(txn(RequestOp.newBuilder().setRequestPut(put("d")))));
       var metaPut =
           io.rutile.proto.metastoragepb.PutRequest.newBuilder()
               .setKey(MetaKv.key("d"))
               .setValue(put("d").getValue())
               .build();
       assertThatThrownBy(() -> MetaStorageGrpc.newBlockingStub(channel).put(metaPut))
-          .hasMessageContaining(FULL);
+          .hasMessageContaining(QUOTA_ERROR);
 
       kv.put(put("a"));
       kv.put(PutRequest.newBuilder().setKey(MetaKv.key("a")).setIgnoreValue(true).build());
       LeaseGrpc.newBlockingStub(channel)
           .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(10).build());
       RequestHeader header = RequestHeader.newBuilder().setClusterId(pd.clusterId()).build();
-      AllocIDRequest own = AllocIDRequest.newBuilder().setHeader(header).build();
-      assertThat(PDGrpc.newBlockingStub(channel).allocID(own).getId()).isPositive();
+      AllocIDRequest allocId = AllocIDRequest.newBuilder().setHeader(header).build();
+      assertThat(PDGrpc.newBlockingStub(channel).allocID(allocId).getId()).isPositive();
 
       kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(MetaKv.key("a")).build());
       kv.put(put("d"));
@@ -79,7 +79,7 @@ class EtcdQuotaTest {
     return TxnRequest.newBuilder().addSuccess(operation).build();
   }
 
-  private static void assertRefused(Runnable call) {
-    assertThatThrownBy(call::run).hasMessage(Status.Code.RESOURCE_EXHAUSTED + ": " + FULL);
+  private static void assertQuotaExceeded(Runnable call) {
+    assertThatThrownBy(call::run).hasMessage(Status.Code.RESOURCE_EXHAUSTED + ": " + QUOTA_ERROR);
   }
 }

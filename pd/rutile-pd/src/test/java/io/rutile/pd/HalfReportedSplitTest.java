@@ -36,7 +36,7 @@ class HalfReportedSplitTest {
 
   @Test
   void lookupsOfUnreportedRangesReturnThePreSplitRegion() {
-    try (PdHarness pd = halfSplit()) {
+    try (PdHarness pd = startWithHalfReportedSplit()) {
       assertThat(Stream.of("a", "h", "z").map(text -> find(pd, text)))
           .containsExactly(BEFORE, MIDDLE, BEFORE);
       assertThat(pd.get("/pd/api/v1/region/key/z").get("start_key").asString()).isEmpty();
@@ -53,7 +53,7 @@ class HalfReportedSplitTest {
 
   @Test
   void scansReturnOnlyCurrentRegions() {
-    try (PdHarness pd = halfSplit()) {
+    try (PdHarness pd = startWithHalfReportedSplit()) {
       ScanRegionsRequest scan = ScanRegionsRequest.newBuilder().setHeader(pd.header()).build();
       assertThat(pd.stub().scanRegions(scan).getRegionMetasList()).containsExactly(MIDDLE);
       assertThat(batchScan(pd).getHeader().getError().getType())
@@ -68,15 +68,15 @@ class HalfReportedSplitTest {
 
   @Test
   void aHeartbeatCannotChangeTheRangeOfAnEpoch() {
-    try (PdHarness pd = halfSplit()) {
+    try (PdHarness pd = startWithHalfReportedSplit()) {
       pd.report(PdHarness.healthy(PdHarness.region(5, "g", "k", 3, 1)).build());
 
-      await().until(() -> pd.orders.stream().anyMatch(order -> order.getHeader().hasError()));
+      await().until(() -> pd.orders.stream().anyMatch(command -> command.getHeader().hasError()));
       assertThat(find(pd, "h")).isEqualTo(MIDDLE);
     }
   }
 
-  private PdHarness halfSplit() {
+  private PdHarness startWithHalfReportedSplit() {
     PdHarness pd = new PdHarness(directory);
     pd.bootstrap(1);
     pd.report(PdHarness.healthy(BEFORE).build());
@@ -108,26 +108,26 @@ class HalfReportedSplitTest {
             .setHeader(pd.header())
             .addAllKeys(Stream.of(keys).map(HalfReportedSplitTest::key).toList())
             .build();
-    CompletableFuture<QueryRegionResponse> answer = new CompletableFuture<>();
+    CompletableFuture<QueryRegionResponse> result = new CompletableFuture<>();
     StreamObserver<QueryRegionRequest> stream =
         PDGrpc.newStub(pd.stub().getChannel())
             .queryRegion(
                 new StreamObserver<>() {
                   @Override
                   public void onNext(QueryRegionResponse response) {
-                    answer.complete(response);
+                    result.complete(response);
                   }
 
                   @Override
                   public void onError(Throwable cause) {
-                    answer.completeExceptionally(cause);
+                    result.completeExceptionally(cause);
                   }
 
                   @Override
                   public void onCompleted() {}
                 });
     stream.onNext(request);
-    QueryRegionResponse response = answer.join();
+    QueryRegionResponse response = result.join();
     stream.onCompleted();
     return response;
   }

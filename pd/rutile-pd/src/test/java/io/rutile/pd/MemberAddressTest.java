@@ -57,7 +57,7 @@ class MemberAddressTest {
   }
 
   @Test
-  void aLeaderOfAnotherClusterWithTheSameMemberIdsIsRefused() throws Exception {
+  void rejectsALeaderOfAnotherClusterWithTheSameMemberIds() throws Exception {
     Message heartbeat =
         Message.newBuilder()
             .setMsgType(MessageType.MsgHeartbeat)
@@ -85,12 +85,12 @@ class MemberAddressTest {
   }
 
   @Test
-  void requestsForwardedByAnotherClusterAreRefused() throws IOException {
-    MemberIdentity stranger = new MemberIdentity(groupId, 9);
-    stranger.attachClusterId(() -> pd.clusterId() + 1);
+  void rejectsRequestsForwardedByAnotherCluster() throws IOException {
+    MemberIdentity foreignMember = new MemberIdentity(groupId, 9);
+    foreignMember.attachClusterId(() -> pd.clusterId() + 1);
     var kv =
         KVGrpc.newBlockingStub(
-            new MemberChannels(channels, stranger).to(pd.memberId(), pd.clientUrl()));
+            new MemberChannels(channels, foreignMember).to(pd.memberId(), pd.clientUrl()));
     assertThatThrownBy(() -> kv.put(PutRequest.newBuilder().setKey(MetaKv.key("key")).build()))
         .hasMessageContaining("UNAVAILABLE: cluster ID mismatch");
 
@@ -102,7 +102,7 @@ class MemberAddressTest {
     var http =
         (HttpURLConnection)
             URI.create(pd.clientUrl() + "/pd/api/v1/config").toURL().openConnection();
-    IdentityCheck.ofMember(stranger::clusterId, 9)
+    IdentityCheck.ofMember(foreignMember::clusterId, 9)
         .headersFor(pd.memberId())
         .forEach(http::setRequestProperty);
     assertThat(http.getResponseCode()).isEqualTo(503);
@@ -113,8 +113,8 @@ class MemberAddressTest {
 
   @Test
   void anUpdatedPeerUrlIsNotOverwritten() {
-    String moved = "http://127.0.0.1:" + FreePorts.next();
-    assertThat(update(moved).getMembers(0).getPeerURLsList()).containsExactly(moved);
+    String newUrl = "http://127.0.0.1:" + FreePorts.next();
+    assertThat(update(newUrl).getMembers(0).getPeerURLsList()).containsExactly(newUrl);
     assertThat(pd.isPublished()).as("the member has nothing left to publish").isTrue();
     assertThatThrownBy(() -> update("no url")).hasMessageContaining("member URLs are invalid");
   }

@@ -45,16 +45,16 @@ class MemberRebuildTest {
       long clusterId = group.leader().clusterId();
       group.stop("pd1");
       for (String name : List.of("identity", "snapshot", SEGMENT)) {
-        Path file = files("pd1").resolve(name);
-        byte[] whole = Files.readAllBytes(file);
+        Path file = memberDir("pd1").resolve(name);
+        byte[] original = Files.readAllBytes(file);
         for (Fault fault : List.<Fault>of(_ -> truncate(file), _ -> Files.delete(file))) {
-          fault.apply(files("pd1"));
+          fault.apply(memberDir("pd1"));
           assertThatThrownBy(() -> group.start("pd1"))
               .as(name)
               .isInstanceOf(MetaStoreException.class)
               .hasMessageContaining("no majority without it");
         }
-        Files.write(file, whole);
+        Files.write(file, original);
       }
       assertThat(group.start("pd1").clusterId()).isEqualTo(clusterId);
     }
@@ -81,13 +81,13 @@ class MemberRebuildTest {
         long timestamp = group.timestamp();
         long oldId = group.member("pd1").memberId();
         group.stop("pd1");
-        fault.apply(files("pd1"));
+        fault.apply(memberDir("pd1"));
 
         group.start("pd1");
         awaitVoters(group);
 
         assertThat(members(group)).extracting(Member::getID).doesNotContain(oldId);
-        assertThat(files("pd1").resolve("corrupt/raft")).isNotEmptyDirectory();
+        assertThat(memberDir("pd1").resolve("corrupt/raft")).isNotEmptyDirectory();
         await().atMost(TIMEOUT).until(() -> group.member("pd1").clusterId() == clusterId);
         assertThat(group.timestamp()).isGreaterThan(timestamp);
       }
@@ -100,19 +100,19 @@ class MemberRebuildTest {
     try (PdGroup group = PdGroup.start(directory, 3)) {
       group.stop("pd1");
       group.stop("pd2");
-      Path snapshot = files("pd1").resolve("snapshot");
+      Path snapshot = memberDir("pd1").resolve("snapshot");
       truncate(snapshot);
 
       CompletableFuture<PdServer> start =
           CompletableFuture.supplyAsync(() -> group.start("pd1"), Thread::startVirtualThread);
       await().during(Duration.ofSeconds(3)).until(() -> !start.isDone() && Files.exists(snapshot));
-      assertThat(files("pd1").resolve("corrupt")).doesNotExist();
-      URI probed = group.clientUrl("pd1");
+      assertThat(memberDir("pd1").resolve("corrupt")).doesNotExist();
+      URI clientUrl = group.clientUrl("pd1");
       await()
           .atMost(TIMEOUT)
           .ignoreExceptions()
           .until(() -> {
-            try (Socket liveness = new Socket(probed.getHost(), probed.getPort())) {
+            try (Socket liveness = new Socket(clientUrl.getHost(), clientUrl.getPort())) {
               return liveness.getInputStream().read() < 0;
             }
           });
@@ -125,7 +125,7 @@ class MemberRebuildTest {
 
   @Test
   @Tag("night")
-  void aFounderWithoutFilesIsRefusedUnlessItsRebuildWasInterrupted() throws IOException {
+  void initialMemberWithoutFilesFailsToStartUnlessItsRebuildWasInterrupted() throws IOException {
     try (PdGroup group = PdGroup.start(directory, 3)) {
       PdServer follower = group.follower();
       String name = follower.name();
@@ -135,9 +135,11 @@ class MemberRebuildTest {
       group.stop(name);
       var file =
           new MessageFile<>(
-              files(name).resolve("identity"), MessageFile.IDENTITY_MAGIC, MemberIdentity.parser());
+              memberDir(name).resolve("identity"),
+              MessageFile.IDENTITY_MAGIC,
+              MemberIdentity.parser());
       MemberIdentity retired = file.load().toBuilder().clearMemberId().build();
-      Directories.delete(files(name));
+      Directories.delete(memberDir(name));
 
       assertThatThrownBy(() -> group.start(name)).hasMessageContaining("has run before");
 
@@ -159,26 +161,26 @@ class MemberRebuildTest {
       PdServer follower = group.follower();
       String name = follower.name();
       group.stop(name);
-      truncate(files(name).resolve("identity"));
+      truncate(memberDir(name).resolve("identity"));
       // Make the start fail when it first writes the identity file, which happens after the
       // member's removal.
-      Path obstacle = Files.createDirectory(files(name).resolve("identity.new"));
+      Path blockingDirectory = Files.createDirectory(memberDir(name).resolve("identity.new"));
       assertThatThrownBy(() -> group.start(name)).hasMessageContaining("cannot write");
       assertThat(members(group)).hasSize(2);
-      Files.delete(obstacle);
+      Files.delete(blockingDirectory);
 
-      Path request = files(name).resolve("removing");
-      Path hidden = Files.move(request, directory.resolve("hidden"));
+      Path removalMarker = memberDir(name).resolve("removing");
+      Path hidden = Files.move(removalMarker, directory.resolve("hidden"));
       assertThatThrownBy(() -> group.start(name)).hasMessageContaining("has no such member");
-      Files.move(hidden, request);
+      Files.move(hidden, removalMarker);
 
       assertThat(group.start(name).memberId()).isNotEqualTo(follower.memberId());
       awaitVoters(group);
-      assertThat(request).doesNotExist();
+      assertThat(removalMarker).doesNotExist();
     }
   }
 
-  private Path files(String name) {
+  private Path memberDir(String name) {
     return directory.resolve(name).resolve("pd");
   }
 
@@ -197,7 +199,7 @@ class MemberRebuildTest {
   }
 
   private static void awaitVoters(PdGroup group) {
-    group.awaitComplete();
+    group.awaitReady();
     await()
         .atMost(TIMEOUT)
         .untilAsserted(() -> assertThat(members(group)).hasSize(3).noneMatch(Member::getIsLearner));

@@ -54,8 +54,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the quotas through PD's own API, its metrics and its watches. */
 class PdApiQuotaTest {
-  private static final String FULL = "database space exceeded";
-  private static final String TOO_MANY = "too many watches";
+  private static final String QUOTA_ERROR = "database space exceeded";
+  private static final String TOO_MANY_WATCHES = "too many watches";
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final String LABEL = "/pd/api/v1/config/region-label/rule";
   private static final String LARGE = "x".repeat(100_000);
@@ -78,14 +78,14 @@ class PdApiQuotaTest {
   }
 
   private void open(String quota) {
-    Map<String, String> items =
+    Map<String, String> settings =
         Map.of(
             "name", "pd",
             "data-dir", directory.toString(),
             "client-urls", "http://127.0.0.1:0",
             "peer-urls", "http://127.0.0.1:0",
             "quota-backend-bytes", quota);
-    pd = PdServer.start(PdServerConfig.of(PdFile.load(null, items, "host")));
+    pd = PdServer.start(PdServerConfig.of(PdFile.load(null, settings, "host")));
     stub = PDGrpc.newBlockingStub(channels.channel(pd.clientUrl()));
     header = RequestHeader.newBuilder().setClusterId(pd.clusterId()).build();
   }
@@ -113,9 +113,9 @@ class PdApiQuotaTest {
     assertFull(
         send("POST", "/pd/api/v2/keyspaces", "{'name':'k','config':{'a':'%s'}}".formatted(LARGE)));
     assertFull(send("POST", "/pd/api/v1/store/1/label", "{'zone':'%s'}".formatted(LARGE)));
-    assertThatThrownBy(() -> holdGc(LARGE)).hasMessageContaining(FULL);
+    assertThatThrownBy(() -> setServiceSafePoint(LARGE)).hasMessageContaining(QUOTA_ERROR);
 
-    holdGc("ticdc");
+    setServiceSafePoint("ticdc");
     assertThat(putLabel("r0").statusCode()).isEqualTo(200);
     assertThat(send("DELETE", LABEL + "/r0", "").statusCode()).isEqualTo(200);
     assertThat(putLabel("another").statusCode()).isEqualTo(200);
@@ -127,8 +127,8 @@ class PdApiQuotaTest {
     etcdPut("/app/large", 900_000, 0);
     pd.close();
     open("100KB");
-    assertThatThrownBy(() -> etcdPut("/app/new", 1, 0)).hasMessageEndingWith(FULL);
-    assertThat(putLabel("r").body()).contains(FULL, "raise RUTILE_HEAP");
+    assertThatThrownBy(() -> etcdPut("/app/new", 1, 0)).hasMessageEndingWith(QUOTA_ERROR);
+    assertThat(putLabel("r").body()).contains(QUOTA_ERROR, "raise RUTILE_HEAP");
 
     var tso = PDGrpc.newBlockingV2Stub(stub.getChannel()).tso();
     tso.write(TsoRequest.newBuilder().setHeader(header).setCount(1).build());
@@ -140,7 +140,7 @@ class PdApiQuotaTest {
     var split = AskBatchSplitRequest.newBuilder().setHeader(header).setSplitCount(5_000);
     split.getRegionBuilder().setId(2).addPeersBuilder().setId(3).setStoreId(1);
     assertThat(stub.askBatchSplit(split.build()).getIdsCount()).isEqualTo(5_000);
-    holdGc("ticdc");
+    setServiceSafePoint("ticdc");
     String labels = "{'location-labels':'region,zone,rack,host'}";
     assertThat(send("POST", "/pd/api/v1/config", labels).statusCode()).isEqualTo(200);
     assertThat(send("GET", "/pd/api/v1/config/rule/pd/default", "").body()).contains("rack");
@@ -235,12 +235,12 @@ class PdApiQuotaTest {
   void theStreamsOfOneConnectionShareHalfOfTheWatchQuota() throws Exception {
     ManagedChannel greedy = channels.channel(pd.clientUrl(), 1);
     String key = "k".repeat(1 << 20);
-    long most = Share.PD_WATCHES.bytes() / 2 / key.length();
+    long maxWatches = Share.PD_WATCHES.bytes() / 2 / key.length();
     int accepted = 0;
-    while (accepted <= most && watch(greedy, key)) {
+    while (accepted <= maxWatches && watch(greedy, key)) {
       accepted++;
     }
-    assertThat((long) accepted).isBetween(most - 1, most);
+    assertThat((long) accepted).isBetween(maxWatches - 1, maxWatches);
     assertThat(watch(channels.channel(pd.clientUrl(), 2), key)).isTrue();
   }
 
@@ -261,10 +261,10 @@ class PdApiQuotaTest {
     assertThat(first.read().getEventsCount()).isOne();
     await().pollInterval(Duration.ofMillis(1)).atMost(TIMEOUT).until(() -> !watch(channel, key));
 
-    assertThatThrownBy(() -> storage.watch(request).read()).hasMessageContaining(TOO_MANY);
+    assertThatThrownBy(() -> storage.watch(request).read()).hasMessageContaining(TOO_MANY_WATCHES);
     var config = WatchGlobalConfigRequest.newBuilder().setConfigPath(key).build();
     assertThatThrownBy(() -> PDGrpc.newBlockingV2Stub(channel).watchGlobalConfig(config).read())
-        .hasMessageContaining(TOO_MANY);
+        .hasMessageContaining(TOO_MANY_WATCHES);
 
     first.cancel("no longer needed", null);
     await().atMost(TIMEOUT).until(() -> watch(channel, key));
@@ -278,7 +278,7 @@ class PdApiQuotaTest {
     return !call.read().getCanceled();
   }
 
-  private void holdGc(String service) {
+  private void setServiceSafePoint(String service) {
     var request =
         UpdateServiceGCSafePointRequest.newBuilder()
             .setHeader(header)
@@ -310,6 +310,6 @@ class PdApiQuotaTest {
   }
 
   private static void assertFull(HttpResponse<String> response) {
-    assertThat(response.body()).contains(FULL);
+    assertThat(response.body()).contains(QUOTA_ERROR);
   }
 }

@@ -102,12 +102,12 @@ class PdBadInputTest {
             .setGitHash("8e964719db0d2088d47a280a1dde3fefa1b31d6b")
             .build();
 
-    var answer =
+    var response =
         pd.stub()
             .putStore(PutStoreRequest.newBuilder().setHeader(pd.header()).setStore(tikv).build());
 
     assertError(
-        answer.getHeader().getError(),
+        response.getHeader().getError(),
         ErrorType.UNKNOWN,
         "store 9 cannot join: store 1, which runs Rutile's first release 8.5.0, must be upgraded"
             + " before it can share regions with TiKV");
@@ -119,7 +119,7 @@ class PdBadInputTest {
     List<Store> before = stores();
     Store other = Store.newBuilder().setId(9).setAddress("127.0.0.1:9").setVersion("8.5.0").build();
 
-    var answer =
+    var response =
         pd.stub()
             .bootstrap(
                 BootstrapRequest.newBuilder()
@@ -129,7 +129,7 @@ class PdBadInputTest {
                     .build());
 
     assertError(
-        answer.getHeader().getError(),
+        response.getHeader().getError(),
         ErrorType.ALREADY_BOOTSTRAPPED,
         "cluster is already bootstrapped");
     assertThat(stores()).isEqualTo(before);
@@ -141,7 +141,7 @@ class PdBadInputTest {
   void aHeartbeatDoesNotRegisterAnUnknownStore() {
     List<Store> before = stores();
 
-    var answer =
+    var response =
         pd.stub()
             .storeHeartbeat(
                 StoreHeartbeatRequest.newBuilder()
@@ -149,26 +149,30 @@ class PdBadInputTest {
                     .setStats(StoreStats.newBuilder().setStoreId(77))
                     .build());
 
-    assertError(answer.getHeader().getError(), ErrorType.UNKNOWN, "invalid store ID 77, not found");
+    assertError(
+        response.getHeader().getError(), ErrorType.UNKNOWN, "invalid store ID 77, not found");
     assertThat(stores()).isEqualTo(before);
     assertThat(pd.send("GET", "/pd/api/v1/store/77", "").statusCode()).isEqualTo(404);
   }
 
   @Test
-  void aStoreOfAnUnknownEngineIsRefused() {
+  void aStoreOfAnUnknownEngineIsRejected() {
     List<Store> before = stores();
-    Store strange =
+    Store unknownEngine =
         before.getFirst().toBuilder()
             .addLabels(StoreLabel.newBuilder().setKey("engine").setValue("tiflush"))
             .build();
 
-    var answer =
+    var response =
         pd.stub()
             .putStore(
-                PutStoreRequest.newBuilder().setHeader(pd.header()).setStore(strange).build());
+                PutStoreRequest.newBuilder()
+                    .setHeader(pd.header())
+                    .setStore(unknownEngine)
+                    .build());
 
     assertError(
-        answer.getHeader().getError(),
+        response.getHeader().getError(),
         ErrorType.INVALID_VALUE,
         "invalid store engine label value: \"tiflush\", valid values are tikv, tiflash,"
             + " tiflash_compute or empty");
@@ -211,22 +215,22 @@ class PdBadInputTest {
   void anInvalidSettingRejectsTheWholeChange() {
     JsonNode before = pd.get(CONFIG);
 
-    assertRefused(
+    assertRejected(
         "{\"max-replicas\": 0}",
         "replication.max-replicas = \"0\": expected an integer from 1 to 100");
-    assertRefused(
+    assertRejected(
         "{\"leader-schedule-limit\": 3, \"low-space-ratio\": 1.5}",
         "schedule.low-space-ratio = \"1.5\": expected a number from 0 to 1");
-    assertRefused(
+    assertRejected(
         "{\"schedule.max-store-down-time\": \"soon\"}",
         "schedule.max-store-down-time = \"soon\": expected a duration");
-    assertRefused("{\"no-such-item\": 1}", "config item no-such-item not found");
+    assertRejected("{\"no-such-item\": 1}", "config item no-such-item not found");
     assertThat(pd.get(CONFIG)).isEqualTo(before);
   }
 
-  private void assertRefused(String settings, String message) {
-    HttpResponse<String> answer = pd.send("POST", CONFIG, settings);
-    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(400);
-    assertThat(answer.body().replace("\\\"", "\"")).contains(message);
+  private void assertRejected(String settings, String message) {
+    HttpResponse<String> response = pd.send("POST", CONFIG, settings);
+    assertThat(response.statusCode()).as(response.body()).isEqualTo(400);
+    assertThat(response.body().replace("\\\"", "\"")).contains(message);
   }
 }

@@ -72,7 +72,7 @@ class PdFullQuotaTest {
     private Main() {}
 
     public static void main(String[] args) throws IOException {
-      var items =
+      var settings =
           Map.of(
               "name",
               args[0],
@@ -84,7 +84,7 @@ class PdFullQuotaTest {
               args[2],
               "join",
               args[3]);
-      try (var _ = PdServer.start(PdServerConfig.of(PdFile.load(null, items, "host")))) {
+      try (var _ = PdServer.start(PdServerConfig.of(PdFile.load(null, settings, "host")))) {
         System.in.readAllBytes();
       }
     }
@@ -125,7 +125,7 @@ class PdFullQuotaTest {
             assertThatThrownBy(() -> kv(a).txn(reads)).hasMessageContaining("exceeds the limit"));
 
     kill(c);
-    long cleared = clear(a);
+    long clearedRevision = clear(a);
     keys = fill(a, 1, LARGE_BYTES);
     start(c, "");
     awaitKeys(keys, c);
@@ -135,7 +135,7 @@ class PdFullQuotaTest {
         .getCreateRequestBuilder()
         .setKey(ALL.getKey())
         .setRangeEnd(ALL.getRangeEnd())
-        .setStartRevision(cleared + 1);
+        .setStartRevision(clearedRevision + 1);
     try (ChannelPool stalled =
         new ChannelPool(
             new ChannelOptions(60_000, 60_000, 64 << 10, Integer.MAX_VALUE, null, null))) {

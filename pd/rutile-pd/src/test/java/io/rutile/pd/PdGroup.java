@@ -46,7 +46,7 @@ public final class PdGroup implements AutoCloseable {
   private final Path directory;
   private final Map<String, PdServerConfig> configs = new TreeMap<>();
   private final Map<String, PdServer> running = new ConcurrentSkipListMap<>();
-  private final Set<String> ended = ConcurrentHashMap.newKeySet();
+  private final Set<String> fatallyStopped = ConcurrentHashMap.newKeySet();
   private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
 
   private PdGroup(Path directory) {
@@ -60,13 +60,13 @@ public final class PdGroup implements AutoCloseable {
     for (int i = 1; i <= members; i++) {
       initial.add("pd" + i + "=http://127.0.0.1:" + FreePorts.next());
     }
-    for (String part : initial) {
-      int equals = part.indexOf('=');
-      String name = part.substring(0, equals);
-      group.configs.put(name, group.config(name, part.substring(equals + 1), initial, List.of()));
+    for (String entry : initial) {
+      int equals = entry.indexOf('=');
+      String name = entry.substring(0, equals);
+      group.configs.put(name, group.config(name, entry.substring(equals + 1), initial, List.of()));
       group.start(name);
     }
-    group.awaitComplete();
+    group.awaitReady();
     return group;
   }
 
@@ -95,13 +95,13 @@ public final class PdGroup implements AutoCloseable {
             configs.get(name),
             Clock.system(),
             new MetricRegistry(),
-            (reason, cause) -> ended.add(name));
+            (reason, cause) -> fatallyStopped.add(name));
     running.put(name, server);
     return server;
   }
 
   /** Starts a member with the setting {@code force-new-cluster}. */
-  PdServer startForced(String name) {
+  PdServer startWithForceNewCluster(String name) {
     PdServerConfig config = configs.get(name);
     configs.put(name, config.withForceNewCluster(true));
     try {
@@ -117,7 +117,7 @@ public final class PdGroup implements AutoCloseable {
   }
 
   /** Starts new members that all join concurrently, as the pods of a StatefulSet do. */
-  void joinTogether(List<String> names) {
+  void joinConcurrently(List<String> names) {
     List<String> urls = running.values().stream().map(PdServer::clientUrl).toList();
     for (String name : names) {
       configs.put(name, config(name, "http://127.0.0.1:" + FreePorts.next(), List.of(), urls));
@@ -157,11 +157,11 @@ public final class PdGroup implements AutoCloseable {
   }
 
   /** Waits until a member has stopped with a fatal error, such as its removal. */
-  void awaitEnd(String name) {
-    Awaitility.await().atMost(TIMEOUT).until(() -> ended.contains(name));
+  void awaitFatalStop(String name) {
+    Awaitility.await().atMost(TIMEOUT).until(() -> fatallyStopped.contains(name));
   }
 
-  void awaitComplete() {
+  void awaitReady() {
     Awaitility.await()
         .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(20))
@@ -201,10 +201,11 @@ public final class PdGroup implements AutoCloseable {
         .pollInterval(Duration.ofMillis(20))
         .until(() -> {
           try {
-            TsoResponse answer =
+            TsoResponse tsoResponse =
                 timestamp(channel(leader()).newCall(PDGrpc.getTsoMethod(), CallOptions.DEFAULT));
             result[0] =
-                (answer.getTimestamp().getPhysical() << 18) + answer.getTimestamp().getLogical();
+                (tsoResponse.getTimestamp().getPhysical() << 18)
+                    + tsoResponse.getTimestamp().getLogical();
             return true;
           } catch (ExecutionException e) {
             return false;
@@ -216,7 +217,7 @@ public final class PdGroup implements AutoCloseable {
   /** Sends one request on a TSO call, and returns the response. */
   TsoResponse timestamp(ClientCall<TsoRequest, TsoResponse> call)
       throws ExecutionException, InterruptedException, TimeoutException {
-    CompletableFuture<TsoResponse> answer = new CompletableFuture<>();
+    CompletableFuture<TsoResponse> tsoResponse = new CompletableFuture<>();
     TsoRequest request = TsoRequest.newBuilder().setHeader(header()).setCount(1).build();
     ClientCalls.asyncBidiStreamingCall(
             call,
@@ -226,19 +227,19 @@ public final class PdGroup implements AutoCloseable {
 
               @Override
               public void onNext(TsoResponse response) {
-                answer.complete(response);
+                tsoResponse.complete(response);
               }
 
               @Override
               public void onError(Throwable failure) {
-                answer.completeExceptionally(failure);
+                tsoResponse.completeExceptionally(failure);
               }
 
               @Override
               public void onCompleted() {}
             })
         .onNext(request);
-    return answer.get(10, TimeUnit.SECONDS);
+    return tsoResponse.get(10, TimeUnit.SECONDS);
   }
 
   @Override

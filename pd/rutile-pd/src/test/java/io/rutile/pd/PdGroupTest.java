@@ -56,19 +56,19 @@ class PdGroupTest {
       PdServer leader = group.leader();
       PdServer follower = group.follower();
       for (String name : Set.of("pd1", "pd2", "pd3")) {
-        GetMembersResponse known =
+        GetMembersResponse members =
             PDGrpc.newBlockingStub(group.channel(group.member(name)))
                 .getMembers(GetMembersRequest.getDefaultInstance());
-        assertThat(known.getHeader().getClusterId()).isEqualTo(leader.clusterId());
-        assertThat(known.getMembersCount()).isEqualTo(3);
-        assertThat(known.getLeader().getName()).isEqualTo(leader.name());
-        assertThat(known.getLeader().getClientUrlsList()).containsExactly(leader.clientUrl());
+        assertThat(members.getHeader().getClusterId()).isEqualTo(leader.clusterId());
+        assertThat(members.getMembersCount()).isEqualTo(3);
+        assertThat(members.getLeader().getName()).isEqualTo(leader.name());
+        assertThat(members.getLeader().getClientUrlsList()).containsExactly(leader.clientUrl());
       }
-      refusesAsClientsExpect(group, follower);
-      forwards(group, leader, follower);
-      sharesSettings(group, leader, follower);
-      redirectsHttp(leader, follower);
-      redirectsUnescapedKeys(group, leader, follower);
+      assertFollowerRejectsRequests(group, follower);
+      assertForwardsRequests(group, leader, follower);
+      assertSharesGlobalConfig(group, leader, follower);
+      assertRedirectsHttp(leader, follower);
+      assertRedirectsUnescapedKeys(group, leader, follower);
     }
   }
 
@@ -90,7 +90,7 @@ class PdGroupTest {
     }
   }
 
-  private static void refusesAsClientsExpect(PdGroup group, PdServer follower) {
+  private static void assertFollowerRejectsRequests(PdGroup group, PdServer follower) {
     PDGrpc.PDBlockingStub stub = PDGrpc.newBlockingStub(group.channel(follower));
     assertThatThrownBy(
             () -> stub.allocID(AllocIDRequest.newBuilder().setHeader(group.header()).build()))
@@ -123,7 +123,8 @@ class PdGroupTest {
     return MetadataUtils.newAttachHeadersInterceptor(headers);
   }
 
-  private static void forwards(PdGroup group, PdServer leader, PdServer follower) throws Exception {
+  private static void assertForwardsRequests(PdGroup group, PdServer leader, PdServer follower)
+      throws Exception {
     Channel channel =
         ClientInterceptors.intercept(
             group.channel(follower), metadata("pd-forwarded-host", leader.clientUrl()));
@@ -146,7 +147,7 @@ class PdGroupTest {
   }
 
   /** A follower forwards the global config calls, which clients may send to any member. */
-  private static void sharesSettings(PdGroup group, PdServer leader, PdServer follower) {
+  private static void assertSharesGlobalConfig(PdGroup group, PdServer leader, PdServer follower) {
     PDGrpc.PDBlockingStub stub = PDGrpc.newBlockingStub(group.channel(follower));
     stub.storeGlobalConfig(
         StoreGlobalConfigRequest.newBuilder()
@@ -171,7 +172,7 @@ class PdGroupTest {
         .isFalse();
   }
 
-  private static void redirectsHttp(PdServer leader, PdServer follower) throws Exception {
+  private static void assertRedirectsHttp(PdServer leader, PdServer follower) throws Exception {
     for (PdServer member : List.of(leader, follower)) {
       Awaitility.await()
           .atMost(TIMEOUT)
@@ -187,14 +188,14 @@ class PdGroupTest {
     HttpResponse<String> config = request("GET", follower, "/pd/api/v1/config", "");
     assertThat(config.statusCode()).isEqualTo(200);
     assertThat(config.body()).contains("leader-schedule-limit");
-    HttpResponse<String> refused =
+    HttpResponse<String> rejected =
         request("POST", follower, "/pd/api/v1/members/name/pd1", "{\"color\": 1}");
-    assertThat(refused.statusCode()).isEqualTo(400);
-    assertThat(refused.body()).contains("unknown property color");
+    assertThat(rejected.statusCode()).isEqualTo(400);
+    assertThat(rejected.body()).contains("unknown property color");
   }
 
-  private static void redirectsUnescapedKeys(PdGroup group, PdServer leader, PdServer follower)
-      throws Exception {
+  private static void assertRedirectsUnescapedKeys(
+      PdGroup group, PdServer leader, PdServer follower) throws Exception {
     PDGrpc.newBlockingStub(group.channel(leader))
         .bootstrap(
             BootstrapRequest.newBuilder()
@@ -231,7 +232,7 @@ class PdGroupTest {
         last = next;
         assertThat(ids.add(allocate(group))).isTrue();
         group.start(leader);
-        group.awaitComplete();
+        group.awaitReady();
       }
     }
   }
@@ -245,8 +246,8 @@ class PdGroupTest {
   @Test
   void membersThatJoinAtOnceAreAllAdded() {
     try (PdGroup group = PdGroup.start(directory, 1)) {
-      group.joinTogether(List.of("a", "b", "c", "d"));
-      group.awaitComplete();
+      group.joinConcurrently(List.of("a", "b", "c", "d"));
+      group.awaitReady();
       assertThat(group.members()).hasSize(5);
     }
   }
@@ -256,10 +257,10 @@ class PdGroupTest {
     try (PdGroup group = PdGroup.start(directory, 1)) {
       long first = group.timestamp();
       group.join("second");
-      group.awaitComplete();
+      group.awaitReady();
       PdServer third = group.joinByPeerUrl("third", "second");
-      group.awaitComplete();
-      Awaitility.await().atMost(TIMEOUT).until(() -> allVote(group));
+      group.awaitReady();
+      Awaitility.await().atMost(TIMEOUT).until(() -> allMembersAreVoters(group));
 
       assertThat(request("POST", group.follower(), "/pd/api/v1/leader/transfer/third", "").body())
           .contains("The transfer command is submitted.");
@@ -280,7 +281,7 @@ class PdGroupTest {
       assertThat(request("DELETE", group.leader(), "/pd/api/v1/members/name/pd1", "").body())
           .contains("removed, pd: pd1");
       assertThat(group.timestamp()).isGreaterThan(first);
-      group.awaitEnd("pd1");
+      group.awaitFatalStop("pd1");
       group.stop("pd1");
       assertThatThrownBy(() -> group.start("pd1")).hasMessageContaining("was removed");
       assertThat(request("GET", group.follower(), "/pd/api/v1/members", "").body())
@@ -295,12 +296,12 @@ class PdGroupTest {
       long id = allocate(group);
       long timestamp = group.timestamp();
       long clusterId = group.leader().clusterId();
-      sharesSettings(group, group.leader(), group.follower());
+      assertSharesGlobalConfig(group, group.leader(), group.follower());
       group.stop("pd3");
       group.stop("pd2");
       group.stop("pd1");
 
-      PdServer survivor = group.startForced("pd1");
+      PdServer survivor = group.startWithForceNewCluster("pd1");
       assertThat(survivor.isLeader()).isTrue();
       assertThat(survivor.clusterId()).isEqualTo(clusterId);
       assertThat(group.timestamp()).isGreaterThan(timestamp);
@@ -310,16 +311,16 @@ class PdGroupTest {
           .doesNotContain("\"pd2\"", "\"pd3\"");
 
       group.start("pd2");
-      group.awaitEnd("pd2");
+      group.awaitFatalStop("pd2");
       group.stop("pd2");
       group.join("fourth");
-      group.awaitComplete();
-      Awaitility.await().atMost(TIMEOUT).until(() -> allVote(group));
+      group.awaitReady();
+      Awaitility.await().atMost(TIMEOUT).until(() -> allMembersAreVoters(group));
       long before = group.timestamp();
       group.stop("pd1");
-      group.startForced(
+      group.startWithForceNewCluster(
           "pd1"); // A leftover force-new-cluster setting must not remove the new member.
-      group.awaitComplete();
+      group.awaitReady();
       assertThat(group.timestamp()).isGreaterThan(before);
       assertThat(request("GET", group.leader(), "/pd/api/v1/members", "").body())
           .contains("\"pd1\"", "\"fourth\"");
@@ -336,7 +337,7 @@ class PdGroupTest {
     assertThat(directory.resolve("pd")).isEmptyDirectory();
   }
 
-  private static boolean allVote(PdGroup group) {
+  private static boolean allMembersAreVoters(PdGroup group) {
     return ClusterGrpc.newBlockingStub(group.channel(group.leader()))
         .memberList(MemberListRequest.getDefaultInstance())
         .getMembersList()

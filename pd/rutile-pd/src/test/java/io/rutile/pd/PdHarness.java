@@ -114,12 +114,13 @@ public final class PdHarness implements AutoCloseable {
     stub().putStore(PutStoreRequest.newBuilder().setHeader(header()).setStore(store(id)).build());
   }
 
-  public static Region region(long id, String start, String end, long version, long... stores) {
+  public static Region region(
+      long id, String start, String response, long version, long... stores) {
     Region.Builder region =
         Region.newBuilder()
             .setId(id)
             .setStartKey(ByteString.copyFromUtf8(start))
-            .setEndKey(ByteString.copyFromUtf8(end))
+            .setEndKey(ByteString.copyFromUtf8(response))
             .setRegionEpoch(RegionEpoch.newBuilder().setConfVer(1).setVersion(version));
     for (long store : stores) {
       region.addPeers(Peer.newBuilder().setId(id * 10 + store).setStoreId(store));
@@ -134,8 +135,8 @@ public final class PdHarness implements AutoCloseable {
             .regionHeartbeat(
                 new StreamObserver<>() {
                   @Override
-                  public void onNext(RegionHeartbeatResponse order) {
-                    orders.add(order);
+                  public void onNext(RegionHeartbeatResponse command) {
+                    orders.add(command);
                   }
 
                   @Override
@@ -150,9 +151,9 @@ public final class PdHarness implements AutoCloseable {
     for (RegionHeartbeatRequest report : reports) {
       Awaitility.await()
           .until(() -> {
-            JsonNode known = get("/pd/api/v1/region/id/" + report.getRegion().getId());
-            return !known.isNull()
-                && known.get("leader").get("store_id").asLong() == report.getLeader().getStoreId();
+            JsonNode region = get("/pd/api/v1/region/id/" + report.getRegion().getId());
+            return !region.isNull()
+                && region.get("leader").get("store_id").asLong() == report.getLeader().getStoreId();
           });
     }
   }
@@ -164,7 +165,7 @@ public final class PdHarness implements AutoCloseable {
             .reportBuckets(
                 new StreamObserver<>() {
                   @Override
-                  public void onNext(ReportBucketsResponse end) {}
+                  public void onNext(ReportBucketsResponse response) {}
 
                   @Override
                   public void onError(Throwable cause) {}

@@ -83,8 +83,8 @@ class PdRequestMemoryTest {
                 .body())
         .contains("exceeds");
     var list = GetAllKeyspacesRequest.newBuilder().setHeader(pd.header()).setStartId(1).build();
-    var found = KeyspaceGrpc.newBlockingStub(pd.stub().getChannel()).getAllKeyspaces(list);
-    assertThat(found.getKeyspaces(0).getConfigMap()).containsOnlyKeys("a");
+    var response = KeyspaceGrpc.newBlockingStub(pd.stub().getChannel()).getAllKeyspaces(list);
+    assertThat(response.getKeyspaces(0).getConfigMap()).containsOnlyKeys("a");
   }
 
   @Test

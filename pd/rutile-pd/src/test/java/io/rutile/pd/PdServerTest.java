@@ -138,7 +138,7 @@ class PdServerTest {
   }
 
   @Test
-  void refusesCallersOfAnotherCluster() {
+  void rejectsCallersOfAnotherCluster() {
     AllocIDRequest request =
         AllocIDRequest.newBuilder().setHeader(RequestHeader.newBuilder().setClusterId(7)).build();
 
@@ -171,14 +171,15 @@ class PdServerTest {
   void bootstrapsOnceAndPersistsIt() {
     bootstrap();
 
-    var again =
+    var secondBootstrap =
         stub.bootstrap(
             BootstrapRequest.newBuilder()
                 .setHeader(header())
                 .setStore(store(9))
                 .setRegion(PdHarness.region(3, "", "", 1, 9))
                 .build());
-    assertThat(again.getHeader().getError().getType()).isEqualTo(ErrorType.ALREADY_BOOTSTRAPPED);
+    assertThat(secondBootstrap.getHeader().getError().getType())
+        .isEqualTo(ErrorType.ALREADY_BOOTSTRAPPED);
 
     long clusterId = pd.clusterId();
     restart();
@@ -242,10 +243,10 @@ class PdServerTest {
   @Test
   void rejectsADuplicateStoreAddress() {
     bootstrap();
-    Store twin = store(5).toBuilder().setAddress(store(1).getAddress()).build();
+    Store duplicate = store(5).toBuilder().setAddress(store(1).getAddress()).build();
 
     var response =
-        stub.putStore(PutStoreRequest.newBuilder().setHeader(header()).setStore(twin).build());
+        stub.putStore(PutStoreRequest.newBuilder().setHeader(header()).setStore(duplicate).build());
     assertThat(response.getHeader().getError().getMessage())
         .startsWith("duplicated store address: ");
   }
@@ -323,11 +324,12 @@ class PdServerTest {
     assertThat(responses.stream().map(PdServerTest::compose).toList()).isSorted();
   }
 
-  private static <T> StreamObserver<T> collector(LinkedBlockingQueue<T> into, CountDownLatch done) {
+  private static <T> StreamObserver<T> collector(
+      LinkedBlockingQueue<T> queue, CountDownLatch done) {
     return new StreamObserver<>() {
       @Override
       public void onNext(T value) {
-        into.add(value);
+        queue.add(value);
       }
 
       @Override
@@ -345,9 +347,9 @@ class PdServerTest {
   @Test
   void learnsRegionsFromHeartbeatsAndSplits() {
     bootstrap();
-    var orders = new LinkedBlockingQueue<RegionHeartbeatResponse>();
+    var commands = new LinkedBlockingQueue<RegionHeartbeatResponse>();
     StreamObserver<RegionHeartbeatRequest> reports =
-        PDGrpc.newStub(channel()).regionHeartbeat(collector(orders, new CountDownLatch(1)));
+        PDGrpc.newStub(channel()).regionHeartbeat(collector(commands, new CountDownLatch(1)));
 
     var ids =
         stub.askBatchSplit(
@@ -364,7 +366,8 @@ class PdServerTest {
     Awaitility.await().until(() -> regionOf("a") == 50 && regionOf("z") == 2);
 
     reports.onNext(report(PdHarness.region(2, "", "", 1, 1)));
-    Awaitility.await().until(() -> orders.stream().anyMatch(order -> order.getHeader().hasError()));
+    Awaitility.await()
+        .until(() -> commands.stream().anyMatch(command -> command.getHeader().hasError()));
     assertThat(regionOf("a")).isEqualTo(50);
 
     var scanned =

@@ -160,7 +160,7 @@ class PdSmallHeapTest {
    * Runs the call from several clients at once. Returns the results of the calls that were not
    * rejected for lack of memory.
    */
-  private static <T> List<T> concurrently(Callable<T> call) throws InterruptedException {
+  private static <T> List<T> callConcurrently(Callable<T> call) throws InterruptedException {
     List<T> results = new ArrayList<>();
     try (ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {
       for (Future<T> result : clients.invokeAll(Collections.nCopies(CLIENTS, call))) {
@@ -191,8 +191,9 @@ class PdSmallHeapTest {
   @Test
   void regionListsAreComplete() throws InterruptedException, IOException {
     ScanRegionsRequest all = ScanRegionsRequest.newBuilder().setHeader(header).build();
-    assertThat(concurrently(() -> pd().scanRegions(all).getRegionsCount())).containsOnly(REGIONS);
-    assertThat(concurrently(() -> countLines("/regions", "start_key")))
+    assertThat(callConcurrently(() -> pd().scanRegions(all).getRegionsCount()))
+        .containsOnly(REGIONS);
+    assertThat(callConcurrently(() -> countLines("/regions", "start_key")))
         .containsOnly((long) REGIONS);
     assertThat(countLines("/regions/key?limit=20000", "start_key")).isEqualTo(20_000);
   }
@@ -208,7 +209,7 @@ class PdSmallHeapTest {
   }
 
   @Test
-  void oversizedBatchesAreRefused() {
+  void oversizedBatchesAreRejected() {
     AskBatchSplitRequest ids =
         AskBatchSplitRequest.newBuilder()
             .setHeader(header)
@@ -235,7 +236,7 @@ class PdSmallHeapTest {
   }
 
   @Test
-  void oversizedBodiesAreRefused() throws Exception {
+  void oversizedBodiesAreRejected() throws Exception {
     byte[] body = ("[" + "{},".repeat(2_000_000) + "{}]").getBytes(StandardCharsets.UTF_8);
     Callable<Integer> upload =
         () -> {
@@ -245,8 +246,8 @@ class PdSmallHeapTest {
           return post.getResponseCode();
         };
     assertThat(upload.call()).isEqualTo(413);
-    assertThat(concurrently(upload)).hasSize(CLIENTS).isSubsetOf(413, 503);
-    assertThat(concurrently(() -> put("huge", 15 << 20))).isEmpty();
+    assertThat(callConcurrently(upload)).hasSize(CLIENTS).isSubsetOf(413, 503);
+    assertThat(callConcurrently(() -> put("huge", 15 << 20))).isEmpty();
   }
 
   private static long put(String key, int bytes) {
@@ -259,7 +260,7 @@ class PdSmallHeapTest {
   }
 
   @Test
-  void etcdReadsAreCompleteOrRefused() throws InterruptedException {
+  void etcdReadsAreCompleteOrRejected() throws InterruptedException {
     List<Long> revisions = new ArrayList<>();
     for (int i = 0; i < VALUES; i++) {
       revisions.add(put("big/" + i, 1 << 20));
@@ -269,7 +270,7 @@ class PdSmallHeapTest {
             .setKey(ByteString.copyFromUtf8("big/"))
             .setRangeEnd(ByteString.copyFromUtf8("big0"))
             .build();
-    assertThat(concurrently(() -> kv().range(range).getKvsCount())).containsOnly(VALUES);
+    assertThat(callConcurrently(() -> kv().range(range).getKvsCount())).containsOnly(VALUES);
 
     RequestOp read = RequestOp.newBuilder().setRequestRange(range).build();
     TxnRequest repeated =
@@ -278,7 +279,7 @@ class PdSmallHeapTest {
         .isInstanceOf(StatusRuntimeException.class)
         .hasMessageContaining("exceeds the limit");
 
-    assertThat(concurrently(() -> watch(range, revisions.getFirst()))).containsOnly(revisions);
+    assertThat(callConcurrently(() -> watch(range, revisions.getFirst()))).containsOnly(revisions);
   }
 
   /** Replays the history of the range, resuming whenever the server ends the stream. */

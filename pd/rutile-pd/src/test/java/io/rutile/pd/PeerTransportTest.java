@@ -119,8 +119,8 @@ class PeerTransportTest {
 
   @AfterEach
   void stop() throws Exception {
-    for (AutoCloseable part : opened) {
-      part.close();
+    for (AutoCloseable resource : opened) {
+      resource.close();
     }
     assertThat(failures).isEmpty();
   }
@@ -129,15 +129,15 @@ class PeerTransportTest {
     await().atMost(Duration.ofSeconds(30)).pollInterval(Duration.ofMillis(10)).until(condition);
   }
 
-  private Node founder(long id, long cluster) throws IOException {
+  private Node bootstrapNode(long id, long cluster) throws IOException {
     Node node = new Node(id, cluster, null, Integer.MAX_VALUE);
     node.services.addService(node.service);
     eventually(() -> node.store.leadership().serving());
     return node;
   }
 
-  private Node filledLeader() throws IOException {
-    Node leader = founder(1, CLUSTER);
+  private Node leaderWithData() throws IOException {
+    Node leader = bootstrapNode(1, CLUSTER);
     new SplittableRandom(1).nextBytes(value);
     for (int i = 0; i < KEYS; i++) {
       new MetaKv(leader.store).put("key/" + i, value);
@@ -156,7 +156,7 @@ class PeerTransportTest {
 
   @Test
   void aSnapshotLargerThanAnyMessageArrivesEvenIfItsFileWasCorrupt() throws IOException {
-    Node leader = filledLeader();
+    Node leader = leaderWithData();
     Node joiner = new Node(2, CLUSTER, leader, 300_000);
     MetaKv.await(leader.store.addMember(joiner.record));
     MetaKv.await(leader.store.keepLeaseAlive(1)); // The snapshot has been written by now.
@@ -172,13 +172,13 @@ class PeerTransportTest {
 
   @Test
   void snapshotFallsBackToOneMessageWithoutInstallFileRpc() throws IOException {
-    Node leader = filledLeader();
+    Node leader = leaderWithData();
     Node joiner = new Node(2, CLUSTER, leader, Integer.MAX_VALUE);
-    var older = ServerServiceDefinition.builder(PdPeerGrpc.SERVICE_NAME);
+    var oldService = ServerServiceDefinition.builder(PdPeerGrpc.SERVICE_NAME);
     joiner.service.bindService().getMethods().stream()
         .filter(method -> !method.getMethodDescriptor().equals(PdPeerGrpc.getInstallFileMethod()))
-        .forEach(older::addMethod);
-    joiner.services.addService(older.build());
+        .forEach(oldService::addMethod);
+    joiner.services.addService(oldService.build());
 
     MetaKv.await(leader.store.addMember(joiner.record));
 
@@ -187,7 +187,7 @@ class PeerTransportTest {
 
   @Test
   void aMemberAnswersALeaderThatItDoesNotKnow() throws IOException {
-    Node leader = filledLeader();
+    Node leader = leaderWithData();
     Node other = new Node(3, CLUSTER, leader, Integer.MAX_VALUE);
     Node joiner = new Node(2, CLUSTER, other, Integer.MAX_VALUE);
     joiner.services.addService(joiner.service);
@@ -199,23 +199,23 @@ class PeerTransportTest {
 
   @Test
   void theSameMemberIdInAnotherClusterRejectsMessages() throws IOException {
-    assertRefusedAsMemberTwo(CLUSTER + 1, 2);
+    assertRejectedAsMemberTwo(CLUSTER + 1, 2);
   }
 
   @Test
   void anotherMemberAtTheAddressMakesTheSenderReconnect() throws IOException {
-    assertRefusedAsMemberTwo(CLUSTER, 3);
+    assertRejectedAsMemberTwo(CLUSTER, 3);
   }
 
-  private void assertRefusedAsMemberTwo(long cluster, long id) throws IOException {
-    Node leader = founder(1, CLUSTER);
-    Node stranger = new Node(id, cluster, leader, Integer.MAX_VALUE);
-    stranger.services.addService(stranger.service);
+  private void assertRejectedAsMemberTwo(long cluster, long id) throws IOException {
+    Node leader = bootstrapNode(1, CLUSTER);
+    Node wrongMember = new Node(id, cluster, leader, Integer.MAX_VALUE);
+    wrongMember.services.addService(wrongMember.service);
 
-    MetaKv.await(leader.store.addMember(stranger.record.toBuilder().setId(2).build()));
+    MetaKv.await(leader.store.addMember(wrongMember.record.toBuilder().setId(2).build()));
 
-    eventually(() -> stranger.connections.get() > 1);
-    assertThat(stranger.store.leadership().leaderId()).isZero();
-    assertThat(stranger.store.progress().term()).isZero();
+    eventually(() -> wrongMember.connections.get() > 1);
+    assertThat(wrongMember.store.leadership().leaderId()).isZero();
+    assertThat(wrongMember.store.progress().term()).isZero();
   }
 }

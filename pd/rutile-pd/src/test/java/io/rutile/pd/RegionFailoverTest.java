@@ -37,7 +37,7 @@ class RegionFailoverTest {
       group.stop("pd2");
       group.stop("pd1");
 
-      group.startForced("pd2");
+      group.startWithForceNewCluster("pd2");
 
       assertThat(scan(group).getRegionMetasList()).isEqualTo(REGIONS);
     }
@@ -47,18 +47,19 @@ class RegionFailoverTest {
   void aMemberThatNeverLedKnowsTheRegionsAndTheirLeaders() {
     try (PdGroup group = PdGroup.start(directory, 3)) {
       bootstrapAndReport(group);
-      PdServer old = group.leader();
+      PdServer oldLeader = group.leader();
       await()
           .atMost(Duration.ofSeconds(30))
           .until(() ->
               group.members().stream()
-                  .allMatch(member -> member == old || member.syncedRegions() == REGIONS.size()));
+                  .allMatch(
+                      member -> member == oldLeader || member.syncedRegions() == REGIONS.size()));
 
-      group.stop(old.name());
+      group.stop(oldLeader.name());
 
-      ScanRegionsResponse known = scan(group);
-      assertThat(known.getRegionMetasList()).isEqualTo(REGIONS);
-      assertThat(known.getLeadersList())
+      ScanRegionsResponse response = scan(group);
+      assertThat(response.getRegionMetasList()).isEqualTo(REGIONS);
+      assertThat(response.getLeadersList())
           .isEqualTo(REGIONS.stream().map(region -> region.getPeers(0)).toList());
     }
   }
@@ -77,16 +78,16 @@ class RegionFailoverTest {
                 .setRegion(PdHarness.region(2, "", "", 1, 1))
                 .build());
     StreamObserver<RegionHeartbeatRequest> stream =
-        PDGrpc.newStub(group.channel(group.leader())).regionHeartbeat(new IgnoredOrders());
+        PDGrpc.newStub(group.channel(group.leader())).regionHeartbeat(new NoOpObserver());
     REGIONS.forEach(
         region -> stream.onNext(PdHarness.healthy(region).setHeader(group.header()).build()));
     await().until(() -> scan(group).getRegionMetasList().equals(REGIONS));
     stream.onCompleted();
   }
 
-  private static final class IgnoredOrders implements StreamObserver<RegionHeartbeatResponse> {
+  private static final class NoOpObserver implements StreamObserver<RegionHeartbeatResponse> {
     @Override
-    public void onNext(RegionHeartbeatResponse order) {}
+    public void onNext(RegionHeartbeatResponse command) {}
 
     @Override
     public void onError(Throwable cause) {}

@@ -102,13 +102,13 @@ class SettingsServicesTest {
         PutResourceGroupRequest.newBuilder().setGroup(group("batch", 100)).build();
     assertThat(groups.addResourceGroup(add).getBody()).isEqualTo("Success!");
     assertThat(names()).containsExactly("batch", "default");
-    GetResponse seen =
+    GetResponse stored =
         storage.get(
             GetRequest.newBuilder()
                 .setHeader(header())
                 .setKey(ByteString.copyFromUtf8("resource_group/settings/batch"))
                 .build());
-    assertThat(seen.getKvs(0).getValue()).isEqualTo(group("batch", 100).toByteString());
+    assertThat(stored.getKvs(0).getValue()).isEqualTo(group("batch", 100).toByteString());
 
     assertThatThrownBy(() ->
             groups.modifyResourceGroup(
@@ -134,19 +134,19 @@ class SettingsServicesTest {
   void tokensAreGrantedAndConsumptionIsCounted() throws Exception {
     groups.addResourceGroup(
         PutResourceGroupRequest.newBuilder().setGroup(group("batch", 100)).build());
-    CompletableFuture<TokenBucketsResponse> answer = new CompletableFuture<>();
+    CompletableFuture<TokenBucketsResponse> result = new CompletableFuture<>();
     StreamObserver<TokenBucketsRequest> requests =
         ResourceManagerGrpc.newStub(channels.channel(pd.clientUrl()))
             .acquireTokenBuckets(
                 new StreamObserver<>() {
                   @Override
                   public void onNext(TokenBucketsResponse response) {
-                    answer.complete(response);
+                    result.complete(response);
                   }
 
                   @Override
                   public void onError(Throwable failure) {
-                    answer.completeExceptionally(failure);
+                    result.completeExceptionally(failure);
                   }
 
                   @Override
@@ -155,19 +155,19 @@ class SettingsServicesTest {
     TokenBucketsRequest.Builder request =
         TokenBucketsRequest.newBuilder().setTargetRequestPeriodMs(5_000);
     for (String name : List.of("default", "batch", "nobody")) {
-      var each = request.addRequestsBuilder().setResourceGroupName(name);
-      each.getRuItemsBuilder().addRequestRUBuilder().setValue(300);
-      each.getConsumptionSinceLastRequestBuilder().setRRU(7).setReadCrossAzTrafficBytes(3);
+      var item = request.addRequestsBuilder().setResourceGroupName(name);
+      item.getRuItemsBuilder().addRequestRUBuilder().setValue(300);
+      item.getConsumptionSinceLastRequestBuilder().setRRU(7).setReadCrossAzTrafficBytes(3);
     }
     requests.onNext(request.build());
-    TokenBucketsResponse granted = answer.get(10, TimeUnit.SECONDS);
+    TokenBucketsResponse granted = result.get(10, TimeUnit.SECONDS);
     requests.onCompleted();
     assertThat(granted.getResponsesList())
-        .extracting(each -> each.getResourceGroupName())
+        .extracting(item -> item.getResourceGroupName())
         .containsExactly("default", "batch");
     assertThat(granted.getResponses(0).getGrantedRUTokens(0).getGrantedTokens().getTokens())
         .isEqualTo(300);
-    ResourceGroup counted =
+    ResourceGroup groupWithStats =
         groups
             .getResourceGroup(
                 GetResourceGroupRequest.newBuilder()
@@ -175,8 +175,8 @@ class SettingsServicesTest {
                     .setWithRuStats(true)
                     .build())
             .getGroup();
-    assertThat(counted.getRUStats().getRRU()).isEqualTo(7);
-    assertThat(counted.getRUStats().getReadCrossAzTrafficBytes()).isEqualTo(3);
+    assertThat(groupWithStats.getRUStats().getRRU()).isEqualTo(7);
+    assertThat(groupWithStats.getRUStats().getReadCrossAzTrafficBytes()).isEqualTo(3);
   }
 
   @Test
@@ -219,8 +219,8 @@ class SettingsServicesTest {
   @Test
   void controllerSettingsAreReadWithoutAHeader() {
     ByteString key = ByteString.copyFromUtf8("resource_group/controller");
-    GetResponse found = storage.get(GetRequest.newBuilder().setKey(key).build());
-    assertThat(found.getKvs(0).getValue().toStringUtf8())
+    GetResponse response = storage.get(GetRequest.newBuilder().setKey(key).build());
+    assertThat(response.getKvs(0).getValue().toStringUtf8())
         .contains("\"ltb-max-wait-duration\":\"30s\"", "\"write-base-cost\":1.0");
     storage.put(PutRequest.newBuilder().setKey(key).setValue(key).build());
     assertThat(storage.get(GetRequest.newBuilder().setKey(key).build()).getKvs(0).getValue())
@@ -229,18 +229,18 @@ class SettingsServicesTest {
 
   @Test
   void globalConfigItemsAreStoredUnderTheirPath() {
-    PDGrpc.PDBlockingStub calls = PDGrpc.newBlockingStub(channels.channel(pd.clientUrl()));
-    calls.storeGlobalConfig(
+    PDGrpc.PDBlockingStub stub = PDGrpc.newBlockingStub(channels.channel(pd.clientUrl()));
+    stub.storeGlobalConfig(
         StoreGlobalConfigRequest.newBuilder()
             .setConfigPath("/global/config/tidb")
             .addChanges(GlobalConfigItem.newBuilder().setName("a").setValue("1"))
             .build());
     LoadGlobalConfigRequest.Builder all =
         LoadGlobalConfigRequest.newBuilder().setConfigPath("/global/config");
-    assertThat(calls.loadGlobalConfig(all.build()).getItemsList())
+    assertThat(stub.loadGlobalConfig(all.build()).getItemsList())
         .extracting(GlobalConfigItem::getName)
         .containsExactly("/global/config/tidb/a");
-    assertThat(calls.loadGlobalConfig(all.addNames("tidb/a").build()).getItems(0).getValue())
+    assertThat(stub.loadGlobalConfig(all.addNames("tidb/a").build()).getItems(0).getValue())
         .isEqualTo("1");
   }
 }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class SlowStartTest {
   @Test
-  void aLoneMemberMayTakeMinutesToLoadItsRegions(@TempDir Path directory) {
+  void aSingleMemberMayTakeMinutesToLoadItsRegions(@TempDir Path directory) {
     try (PdHarness first = new PdHarness(directory)) {
       first.bootstrap(1);
     }
@@ -35,7 +35,7 @@ class SlowStartTest {
 
     private final Thread starter = Thread.currentThread();
     private final CountDownLatch stepsLeft = new CountDownLatch(12);
-    private volatile boolean loadBegan;
+    private volatile boolean loadStarted;
     private long skippedNanos;
 
     @Override
@@ -46,7 +46,7 @@ class SlowStartTest {
     @Override
     public long monotonicNanos() {
       if (Thread.currentThread().equals(starter)) {
-        if (loadBegan && stepsLeft.getCount() > 0) {
+        if (loadStarted && stepsLeft.getCount() > 0) {
           skippedNanos += STEP_NANOS;
           stepsLeft.countDown();
         }
@@ -54,7 +54,7 @@ class SlowStartTest {
       }
       if (StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE).getCallerClass()
           == ClusterLoop.class) {
-        loadBegan = true;
+        loadStarted = true;
         try {
           stepsLeft.await();
         } catch (InterruptedException e) {

@@ -60,7 +60,7 @@ final class CdcErrors {
    * compatibility error. TiCDC retries every error except that one and a cluster ID mismatch, and
    * shows the compatibility error's text to the user.
    */
-  static Error checkpointCollected(long checkpointTs, long safePoint) {
+  static Error checkpointBelowSafePoint(long checkpointTs, long safePoint) {
     return incompatible(
         "checkpoint ts "
             + Long.toUnsignedString(checkpointTs)
@@ -70,8 +70,8 @@ final class CdcErrors {
   }
 
   /**
-   * Returns the error for changes that the stream missed. Like {@link #checkpointCollected}, it is
-   * not retried. The Java client matches on its first two words.
+   * Returns the error for changes that the stream missed. Like {@link #checkpointBelowSafePoint},
+   * it is not retried. The Java client matches on its first two words.
    */
   static Error missedChanges(String cause) {
     return incompatible("missed changes: rows were changed by " + cause);
@@ -88,16 +88,16 @@ final class CdcErrors {
   }
 
   /** Translates the region error of a failed snapshot request. */
-  static Error ofRegionError(io.rutile.proto.errorpb.Error refusal, long regionId) {
-    if (refusal.hasNotLeader()) {
-      return Error.newBuilder().setNotLeader(refusal.getNotLeader()).build();
+  static Error ofRegionError(io.rutile.proto.errorpb.Error regionError, long regionId) {
+    if (regionError.hasNotLeader()) {
+      return Error.newBuilder().setNotLeader(regionError.getNotLeader()).build();
     }
-    if (refusal.hasEpochNotMatch()) {
-      return Error.newBuilder().setEpochNotMatch(refusal.getEpochNotMatch()).build();
+    if (regionError.hasEpochNotMatch()) {
+      return Error.newBuilder().setEpochNotMatch(regionError.getEpochNotMatch()).build();
     }
-    if (refusal.hasRegionNotFound()) {
+    if (regionError.hasRegionNotFound()) {
       return regionNotFound(regionId);
     }
-    return serverIsBusy(refusal.getMessage());
+    return serverIsBusy(regionError.getMessage());
   }
 }

@@ -35,7 +35,7 @@ public record CdcSettings(
             byDefault = "6",
             min = "1",
             online = true)
-        int scansMax,
+        int maxScans,
     @Setting(
             key = "incremental-scan-speed-limit",
             about = "Maximum bytes per second of all CDC incremental scans; 0 for no limit.",
@@ -46,6 +46,6 @@ public record CdcSettings(
 
   /** Returns the number of incremental scans that read at the same time. */
   public int scans() {
-    return Math.min(scanThreads, scansMax);
+    return Math.min(scanThreads, maxScans);
   }
 }

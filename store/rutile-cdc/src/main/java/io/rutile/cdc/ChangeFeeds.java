@@ -18,7 +18,7 @@ import io.rutile.region.observe.AppliedBatch;
 import io.rutile.region.observe.RegionObserver;
 import io.rutile.store.RegionStatus;
 import io.rutile.store.Store;
-import io.rutile.txn.gc.CollectionLimit;
+import io.rutile.txn.gc.GcProgress;
 import io.rutile.txn.gc.SafePoints;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
@@ -67,7 +67,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   private static final int STALL_TICKS = 300;
 
   /** Subscription metadata may use a quarter of the sink quota, but at least this much. */
-  private static final long REGISTRATIONS_BYTES_MIN = 8 << 20;
+  private static final long MIN_REGISTRATION_QUOTA_BYTES = 8 << 20;
 
   private static final long SUBSCRIPTION_BYTES = 640;
 
@@ -82,14 +82,14 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
    * @param scans runs incremental scans
    * @param workers decodes applied entries
    */
-  public record Parts(
+  public record Dependencies(
       Store store,
       KvEngine engine,
       APIVersion api,
       LongUnaryOperator rawResolver,
       SafePoints.Source safePoints,
       LongFunction<CompletionStage<List<LogGap>>> gaps,
-      CollectionLimit collected,
+      GcProgress collected,
       TaskPool scans,
       TaskPool workers,
       Clock clock,
@@ -103,24 +103,25 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   private final List<Connection> connections = new CopyOnWriteArrayList<>();
   private final Map<Long, RegionSubscriptions> byRegion = new ConcurrentHashMap<>();
   private volatile CdcSettings settings;
-  private volatile @Nullable Running running;
+  private volatile @Nullable RunningState running;
   private volatile boolean closed;
 
   public ChangeFeeds(CdcSettings settings) {
     this.settings = settings;
     this.memory = new FeedMemory(settings.memoryBytes(), this::runLater);
     this.scans = new ScanScheduler(settings.scans());
-    registrations.setLimitBytes(Math.max(settings.memoryBytes() / 4, REGISTRATIONS_BYTES_MIN));
+    registrations.setLimitBytes(Math.max(settings.memoryBytes() / 4, MIN_REGISTRATION_QUOTA_BYTES));
   }
 
-  public void setSettings(CdcSettings changed) {
-    settings = changed;
-    memory.setLimitBytes(changed.memoryBytes());
-    registrations.setLimitBytes(Math.max(changed.memoryBytes() / 4, REGISTRATIONS_BYTES_MIN));
-    scans.setSlotsPerConnection(changed.scans());
-    Running now = running;
-    if (now != null) {
-      now.parts.scans().resize(changed.scans(), 1);
+  public void setSettings(CdcSettings newSettings) {
+    settings = newSettings;
+    memory.setLimitBytes(newSettings.memoryBytes());
+    registrations.setLimitBytes(
+        Math.max(newSettings.memoryBytes() / 4, MIN_REGISTRATION_QUOTA_BYTES));
+    scans.setSlotsPerConnection(newSettings.scans());
+    RunningState state = running;
+    if (state != null) {
+      state.deps.scans().resize(newSettings.scans(), 1);
     }
   }
 
@@ -130,20 +131,20 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
    * @param onInitialized called when a subscription is ready for its first resolved ts
    * @param resolver advances watches between the calls of {@link #onResolved}
    */
-  public void start(Parts parts, Runnable onInitialized, OnDemandResolver resolver) {
-    running = new Running(parts, onInitialized, resolver);
-    parts.timers().after(TICK_NANOS, () -> tick(parts.timers()));
+  public void start(Dependencies deps, Runnable onInitialized, OnDemandResolver resolver) {
+    running = new RunningState(deps, onInitialized, resolver);
+    deps.timers().after(TICK_NANOS, () -> tick(deps.timers()));
   }
 
   public void registerMetrics(MetricRegistry metrics) {
     metrics
         .gauge("tikv_cdc_sink_memory_bytes", "Bytes of CDC events that clients have not read yet")
         .labels()
-        .callback(this::memoryBytes);
+        .setSource(this::memoryBytes);
     metrics
         .gauge("tikv_cdc_captured_region_total", "Number of regions with a CDC subscription")
         .labels()
-        .callback(byRegion::size);
+        .setSource(byRegion::size);
   }
 
   /**
@@ -166,7 +167,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   }
 
   /** Returns whether the region has a subscription. */
-  public boolean follows(long regionId) {
+  public boolean hasSubscriptions(long regionId) {
     return byRegion.containsKey(regionId);
   }
 
@@ -185,31 +186,31 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
 
   void register(Connection connection, ChangeDataRequest request) {
     SubscriptionId id = new SubscriptionId(request.getRequestId(), request.getRegionId());
-    Running now = running;
-    Error refusal =
-        now == null || closed
+    RunningState state = running;
+    Error error =
+        state == null || closed
             ? CdcErrors.regionNotFound(id.regionId())
-            : register(now, connection, id, request);
-    if (refusal != null) {
-      connection.sink().addError(id, refusal);
+            : register(state, connection, id, request);
+    if (error != null) {
+      connection.sink().addError(id, error);
     }
   }
 
   /** Returns the error if the subscription is rejected, otherwise null. */
   private @Nullable Error register(
-      Running now, Connection connection, SubscriptionId id, ChangeDataRequest request) {
-    Store store = now.parts.store();
+      RunningState state, Connection connection, SubscriptionId id, ChangeDataRequest request) {
+    Store store = state.deps.store();
     long clusterId = request.getHeader().getClusterId();
     if (clusterId != 0 && clusterId != store.clusterId()) {
       return CdcErrors.clusterIdMismatch(store.clusterId(), clusterId);
     }
     KeyRange range =
         new KeyRange(request.getStartKey().toByteArray(), request.getEndKey().toByteArray());
-    RowDecoder decoder = decoder(now.parts, connection.kind(), request, range);
+    RowDecoder decoder = decoder(state.deps, connection.kind(), request, range);
     if (decoder == null) {
       return CdcErrors.incompatible(RAW_KV_VERSION);
     }
-    if (connection.kind() == Connection.Kind.WATCH && now.parts.api() == APIVersion.V1TTL) {
+    if (connection.kind() == Connection.Kind.WATCH && state.deps.api() == APIVersion.V1TTL) {
       return CdcErrors.noTransactions();
     }
     RegionStatus status = store.region(id.regionId()).orElse(null);
@@ -220,13 +221,17 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
       return CdcErrors.duplicateRequest(id.regionId());
     }
     Subscription subscription =
-        new Subscription(id, status.region(), range, connection, decoder, now);
+        new Subscription(id, status.region(), range, connection, decoder, state);
     if (request.getRegionEpoch().getVersion() != status.region().getRegionEpoch().getVersion()) {
       return CdcErrors.epochNotMatch(List.of(status.region()));
     }
-    Error collected = now.scanning.history().refusal(subscription, request.getCheckpointTs());
-    if (collected != null) {
-      return collected;
+    Error checkpointError =
+        state
+            .scanEnvironment
+            .history()
+            .checkCachedSafePoint(subscription, request.getCheckpointTs());
+    if (checkpointError != null) {
+      return checkpointError;
     }
     if (!registrations.tryAcquire(sizeOf(subscription))) {
       return CdcErrors.serverIsBusy("too many CDC subscriptions; raise cdc.sink-memory-quota");
@@ -234,7 +239,8 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     add(subscription);
     RegionContext context = RegionContext.of(status.context());
     if (!scans.offer(
-        new IncrementalScan(now.scanning, subscription, context, request.getCheckpointTs()))) {
+        new IncrementalScan(
+            state.scanEnvironment, subscription, context, request.getCheckpointTs()))) {
       subscription.end(CdcErrors.serverIsBusy("too many pending incremental scans"));
     }
     return null;
@@ -245,16 +251,16 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
    * data.
    */
   private static @Nullable RowDecoder decoder(
-      Parts parts, Connection.Kind kind, ChangeDataRequest request, KeyRange range) {
+      Dependencies deps, Connection.Kind kind, ChangeDataRequest request, KeyRange range) {
     long checkpointTs = request.getCheckpointTs();
     if (request.getKvApi() != ChangeDataRequest.KvAPI.RawKV) {
       boolean oldValues =
           kind != Connection.Kind.WATCH || request.getExtraOp() == ExtraOp.ReadOldValue;
       return new TxnRowDecoder(
-          parts.engine(), range, checkpointTs, request.getFilterLoop(), oldValues);
+          deps.engine(), range, checkpointTs, request.getFilterLoop(), oldValues);
     }
-    return parts.api() == APIVersion.V2
-        ? new RawRowDecoder(range, checkpointTs, parts.rawResolver())
+    return deps.api() == APIVersion.V2
+        ? new RawRowDecoder(range, checkpointTs, deps.rawResolver())
         : null;
   }
 
@@ -290,7 +296,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   }
 
   @Override
-  public boolean wantsBefore(long regionId) {
+  public boolean needsOldValues(long regionId) {
     RegionSubscriptions region = byRegion.get(regionId);
     return region != null && region.hasChangefeeds();
   }
@@ -342,13 +348,13 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
 
   /** Ends the watches on the keys of a gap, which must be in PD already. */
   public void onGap(LogGap gap) {
-    Running now = running;
-    if (now == null || byRegion.isEmpty()) {
+    RunningState state = running;
+    if (state == null || byRegion.isEmpty()) {
       return;
     }
     KeyRange range = gap.range();
     Error error = CdcErrors.missedChanges(gap.describeStart());
-    for (Region region : now.parts.store().overlapping(range.start(), range.end())) {
+    for (Region region : state.deps.store().overlapping(range.start(), range.end())) {
       overlapping(region.getId(), range)
           .filter(Subscription::isWatch)
           .forEach(watch -> watch.end(error));
@@ -403,7 +409,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
       }
     }
     for (List<Subscription> stopped : stoppedByVersion.values()) {
-      sendEpochNotMatch(Objects.requireNonNull(running).parts, stopped, SPLIT_POLLS);
+      sendEpochNotMatch(Objects.requireNonNull(running).deps, stopped, SPLIT_POLLS);
     }
   }
 
@@ -413,25 +419,24 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
    *
    * @param stopped the subscriptions to one epoch version of a region
    */
-  private static void sendEpochNotMatch(Parts parts, List<Subscription> stopped, int pollsLeft) {
-    Region former = stopped.getFirst().region();
+  private static void sendEpochNotMatch(
+      Dependencies deps, List<Subscription> stopped, int pollsLeft) {
+    Region oldRegion = stopped.getFirst().region();
     Runnable poll =
         () -> {
           List<Region> successors =
-              parts
-                  .store()
+              deps.store()
                   .overlapping(
-                      former.getStartKey().toByteArray(), former.getEndKey().toByteArray());
-          if (pollsLeft > 0 && !RegionRanges.cover(former, successors)) {
-            parts
-                .timers()
-                .after(SPLIT_POLL_NANOS, () -> sendEpochNotMatch(parts, stopped, pollsLeft - 1));
+                      oldRegion.getStartKey().toByteArray(), oldRegion.getEndKey().toByteArray());
+          if (pollsLeft > 0 && !RegionRanges.cover(oldRegion, successors)) {
+            deps.timers()
+                .after(SPLIT_POLL_NANOS, () -> sendEpochNotMatch(deps, stopped, pollsLeft - 1));
           } else {
             Error error = CdcErrors.epochNotMatch(successors);
             stopped.forEach(subscription -> subscription.sendError(error));
           }
         };
-    parts.workers().resume(Priority.NORMAL, poll);
+    deps.workers().resume(Priority.NORMAL, poll);
   }
 
   /** Reclaims memory and snapshots from clients that have stopped reading. */
@@ -441,50 +446,50 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     }
     timers.after(TICK_NANOS, () -> tick(timers));
     for (Connection connection : connections) {
-      int stalled = connection.sink().tick();
+      int stalledTicks = connection.sink().tick();
       FeedMemory.Account account = connection.memory();
-      if ((stalled >= STALL_TICKS_WHILE_OTHERS_WAIT && account.blocksOthers())
-          || (stalled >= STALL_TICKS && account.hasPausedProducers())) {
+      if ((stalledTicks >= STALL_TICKS_WHILE_OTHERS_WAIT && account.blocksOthers())
+          || (stalledTicks >= STALL_TICKS && account.hasPausedProducers())) {
         connection.shed("the client has stopped reading");
       }
     }
   }
 
   private void runLater(Runnable task) {
-    Objects.requireNonNull(running).parts.timers().after(0, task);
+    Objects.requireNonNull(running).deps.timers().after(0, task);
   }
 
   @Override
   public void close() {
     closed = true;
     connections.forEach(Connection::close);
-    Running now = running;
-    if (now != null) {
-      now.parts.scans().close();
-      now.parts.workers().close();
+    RunningState state = running;
+    if (state != null) {
+      state.deps.scans().close();
+      state.deps.workers().close();
     }
   }
 
   /** The state that exists once the store has started. */
-  private final class Running implements Subscription.Host {
-    private final Parts parts;
+  private final class RunningState implements Subscription.Host {
+    private final Dependencies deps;
     private final Runnable onInitialized;
-    private final IncrementalScan.Environment scanning;
+    private final IncrementalScan.Environment scanEnvironment;
     private final WatchRounds rounds;
     private final Batch changefeeds = new Batch(BATCH_NANOS);
     private final Batch watches = new Batch(WATCH_BATCH_NANOS);
 
-    Running(Parts parts, Runnable onInitialized, OnDemandResolver resolver) {
-      this.rounds = new WatchRounds(resolver, parts.timers());
-      this.parts = parts;
+    RunningState(Dependencies deps, Runnable onInitialized, OnDemandResolver resolver) {
+      this.rounds = new WatchRounds(resolver, deps.timers());
+      this.deps = deps;
       this.onInitialized = onInitialized;
-      this.scanning =
+      this.scanEnvironment =
           new IncrementalScan.Environment(
-              parts.store(),
-              parts.scans(),
-              parts.timers(),
-              new RateLimiter(() -> settings.scanBytesPerSecond(), parts.clock()),
-              new HistoryCheck(parts.safePoints(), parts.gaps(), parts.timers()));
+              deps.store(),
+              deps.scans(),
+              deps.timers(),
+              new RateLimiter(() -> settings.scanBytesPerSecond(), deps.clock()),
+              new HistoryCheck(deps.safePoints(), deps.gaps(), deps.timers()));
     }
 
     @Override
@@ -499,7 +504,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
 
     @Override
     public void resume(Subscription subscription) {
-      parts.workers().resume(Priority.NORMAL, subscription::work);
+      deps.workers().resume(Priority.NORMAL, subscription::work);
     }
 
     @Override
@@ -522,7 +527,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
 
     @Override
     public long collectedUpTo() {
-      return parts.collected().collectedUpTo().orElse(0);
+      return deps.collected().gcSafePoint().orElse(0);
     }
 
     @Override
@@ -551,7 +556,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
       void add(Subscription subscription) {
         scheduled.add(subscription);
         if (timerSet.compareAndSet(false, true)) {
-          parts.timers().after(delayNanos, this::resumeAll);
+          deps.timers().after(delayNanos, this::resumeAll);
         }
       }
 

@@ -52,7 +52,7 @@ public final class Connection {
     switch (request.getRequestCase()) {
       case REGISTER, REQUEST_NOT_SET -> feeds.register(this, request);
       case DEREGISTER ->
-          named(request)
+          matchingSubscriptions(request)
               .forEach(subscription ->
                   subscription.end(CdcErrors.regionNotFound(subscription.id().regionId())));
       case NOTIFY_TXN_STATUS -> {
@@ -63,7 +63,8 @@ public final class Connection {
                 .mapToLong(TxnStatus::getCommitTs)
                 .max()
                 .orElse(0);
-        named(request).forEach(watch -> watch.awaitResolved(commitTs, WatchRounds.ATTEMPTS));
+        matchingSubscriptions(request)
+            .forEach(watch -> watch.awaitResolved(commitTs, WatchRounds.ATTEMPTS));
       }
     }
   }
@@ -72,13 +73,13 @@ public final class Connection {
    * Returns the subscriptions with the request's ID in the request's region, or in all regions if
    * the region ID is 0.
    */
-  private List<Subscription> named(ChangeDataRequest request) {
+  private List<Subscription> matchingSubscriptions(ChangeDataRequest request) {
     long requestId = request.getRequestId();
     long regionId = request.getRegionId();
     SubscriptionId first =
-        slot(new SubscriptionId(requestId, regionId == 0 ? Long.MIN_VALUE : regionId));
+        mapKey(new SubscriptionId(requestId, regionId == 0 ? Long.MIN_VALUE : regionId));
     SubscriptionId last =
-        slot(new SubscriptionId(requestId, regionId == 0 ? Long.MAX_VALUE : regionId));
+        mapKey(new SubscriptionId(requestId, regionId == 0 ? Long.MAX_VALUE : regionId));
     return subscriptions.subMap(first, true, last, true).values().stream()
         .filter(subscription -> subscription.id().requestId() == requestId)
         .toList();
@@ -145,22 +146,22 @@ public final class Connection {
   }
 
   boolean isSubscribed(SubscriptionId id) {
-    return subscriptions.containsKey(slot(id));
+    return subscriptions.containsKey(mapKey(id));
   }
 
   void add(Subscription subscription) {
-    subscriptions.put(slot(subscription.id()), subscription);
+    subscriptions.put(mapKey(subscription.id()), subscription);
   }
 
   void remove(Subscription subscription) {
-    subscriptions.remove(slot(subscription.id()), subscription);
+    subscriptions.remove(mapKey(subscription.id()), subscription);
   }
 
   /**
    * Returns the map key for a subscription. Without multiplexing, a region can be subscribed to
    * only once, whatever the request ID.
    */
-  private SubscriptionId slot(SubscriptionId id) {
+  private SubscriptionId mapKey(SubscriptionId id) {
     return kind != Kind.SINGLE ? id : new SubscriptionId(0, id.regionId());
   }
 

@@ -17,13 +17,13 @@ import org.jspecify.annotations.Nullable;
  * same resolved ts share a message. Thread-safe.
  */
 final class EventSink {
-  private static final int MESSAGE_REGIONS_MAX = 1024;
-  private static final int MESSAGE_EVENTS_MAX = 64;
+  private static final int MAX_MESSAGE_REGIONS = 1024;
+  private static final int MAX_MESSAGE_EVENTS = 64;
 
   /** Small, because the transport buffers one message per connection outside the quota. */
-  private static final long MESSAGE_BYTES_MAX = 1 << 20;
+  private static final long MAX_MESSAGE_BYTES = 1 << 20;
 
-  private static final int ERRORS_MAX = 256;
+  private static final int MAX_ERRORS = 256;
 
   private sealed interface Entry {
     /**
@@ -124,7 +124,7 @@ final class EventSink {
    * requests.
    */
   synchronized boolean isFullOfErrors() {
-    return errors >= ERRORS_MAX;
+    return errors >= MAX_ERRORS;
   }
 
   /** Counts a tick, and returns for how many ticks rows have waited without the client reading. */
@@ -149,16 +149,16 @@ final class EventSink {
    * The client gets those rows again when it subscribes from its checkpoint.
    */
   synchronized void dropEnded() {
-    long dropped = 0;
+    long droppedBytes = 0;
     for (int left = entries.size(); left > 0; left--) {
       switch (entries.remove()) {
         case Entry.Resolved entry when entry.owner.hasEnded() -> lastResolved.remove(entry.owner);
         case Entry.Queued entry when entry.owner() != null && entry.owner().hasEnded() ->
-            dropped += entry.bytes();
+            droppedBytes += entry.bytes();
         case Entry kept -> entries.add(kept);
       }
     }
-    release(dropped);
+    release(droppedBytes);
   }
 
   /** Returns the next message, or null if there is none. */
@@ -174,7 +174,7 @@ final class EventSink {
   private ChangeDataEvent pollResolvedTs(Entry.Resolved first) {
     ResolvedTs.Builder resolved =
         ResolvedTs.newBuilder().setTs(first.timestamp).setRequestId(requestId(first));
-    while (resolved.getRegionsCount() < MESSAGE_REGIONS_MAX
+    while (resolved.getRegionsCount() < MAX_MESSAGE_REGIONS
         && entries.peek() instanceof Entry.Resolved next
         && next.timestamp == first.timestamp
         && requestId(next) == requestId(first)) {
@@ -191,22 +191,22 @@ final class EventSink {
 
   private ChangeDataEvent pollEvents() {
     ChangeDataEvent.Builder message = ChangeDataEvent.newBuilder();
-    long taken = 0;
-    while (message.getEventsCount() < MESSAGE_EVENTS_MAX
+    long messageBytes = 0;
+    while (message.getEventsCount() < MAX_MESSAGE_EVENTS
         && entries.peek() instanceof Entry.Queued next
-        && (taken == 0 || taken + next.bytes() <= MESSAGE_BYTES_MAX)) {
+        && (messageBytes == 0 || messageBytes + next.bytes() <= MAX_MESSAGE_BYTES)) {
       message.addEvents(next.event());
-      taken += next.bytes();
+      messageBytes += next.bytes();
       errors -= next.owner() == null ? 1 : 0;
       entries.remove();
     }
-    release(taken);
+    release(messageBytes);
     return message.build();
   }
 
-  private void release(long released) {
-    bytes -= released;
-    memory.releaseRows(released);
+  private void release(long releasedBytes) {
+    bytes -= releasedBytes;
+    memory.releaseRows(releasedBytes);
   }
 
   synchronized void close() {

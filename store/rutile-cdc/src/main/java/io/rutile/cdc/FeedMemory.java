@@ -31,18 +31,18 @@ final class FeedMemory {
   /** One connection may hold 1/N of the memory for rows. */
   private static final int CONNECTION_SHARES = 4;
 
-  private final Executor wakeUps;
+  private final Executor wakeUpExecutor;
   private final Set<Account> waiting = new LinkedHashSet<>();
   private long limitBytes;
   private long backlogBytes;
   private long rowBytes;
 
   /**
-   * @param wakeUps runs the callbacks of paused producers later, on another stack
+   * @param wakeUpExecutor runs the callbacks of paused producers later, on another stack
    */
-  FeedMemory(long limitBytes, Executor wakeUps) {
+  FeedMemory(long limitBytes, Executor wakeUpExecutor) {
     this.limitBytes = limitBytes;
-    this.wakeUps = wakeUps;
+    this.wakeUpExecutor = wakeUpExecutor;
   }
 
   synchronized void setLimitBytes(long bytes) {
@@ -77,7 +77,7 @@ final class FeedMemory {
         accounts.remove();
         List<Runnable> producers = List.copyOf(account.paused);
         account.paused.clear();
-        wakeUps.execute(() -> producers.forEach(Runnable::run));
+        wakeUpExecutor.execute(() -> producers.forEach(Runnable::run));
       }
     }
   }

@@ -37,7 +37,7 @@ final class HistoryCheck {
 
   private record Waiter(Subscription subscription, long checkpointTs, Runnable onPassed) {}
 
-  private record Answer(SafePoints safePoints, List<LogGap> gaps) {}
+  private record PdResponse(SafePoints safePoints, List<LogGap> gaps) {}
 
   private final SafePoints.Source pd;
   private final LongFunction<CompletionStage<List<LogGap>>> gaps;
@@ -54,17 +54,17 @@ final class HistoryCheck {
   }
 
   /** Returns an error if the checkpoint is already known to be too old, otherwise null. */
-  @Nullable Error refusal(Subscription subscription, long checkpointTs) {
+  @Nullable Error checkCachedSafePoint(Subscription subscription, long checkpointTs) {
     // Keyspaces have their own safe points, and the requested range may extend beyond the region.
     byte[] regionStart = subscription.region().getStartKey().toByteArray();
     byte[] regionEnd = subscription.region().getEndKey().toByteArray();
     KeyRange range = subscription.range();
     long safePoint =
-        latest.within(
+        latest.forRange(
             Bytes.compare(range.start(), regionStart) > 0 ? range.start() : regionStart,
             Bytes.smallerEnd(range.end(), regionEnd));
     return checkpointTs != 0 && Long.compareUnsigned(checkpointTs, safePoint) < 0
-        ? CdcErrors.checkpointCollected(checkpointTs, safePoint)
+        ? CdcErrors.checkpointBelowSafePoint(checkpointTs, safePoint)
         : null;
   }
 
@@ -85,35 +85,35 @@ final class HistoryCheck {
   }
 
   private void request() {
-    List<Waiter> covered;
+    List<Waiter> batch;
     synchronized (this) {
       waiters.removeIf(waiter -> waiter.subscription().hasEnded());
-      covered = List.copyOf(waiters);
+      batch = List.copyOf(waiters);
       waiters.clear();
-      requestInFlight = !covered.isEmpty();
+      requestInFlight = !batch.isEmpty();
     }
-    if (covered.isEmpty()) {
+    if (batch.isEmpty()) {
       return;
     }
     Async.whenComplete(
-        pd.newest().thenCombine(gapsFor(covered), Answer::new),
-        (answer, failure) -> {
-          if (answer == null) {
+        pd.newest().thenCombine(gapsFor(batch), PdResponse::new),
+        (response, failure) -> {
+          if (response == null) {
             LOG.debug("cdc failed to get the GC safe point or the gaps from PD", failure);
             synchronized (this) {
-              waiters.addAll(covered);
+              waiters.addAll(batch);
             }
             timers.after(RETRY_NANOS, this::request);
           } else {
-            latest = answer.safePoints();
-            covered.forEach(waiter -> decide(waiter, answer.gaps()));
+            latest = response.safePoints();
+            batch.forEach(waiter -> completeWaiter(waiter, response.gaps()));
             request();
           }
         });
   }
 
-  private CompletionStage<List<LogGap>> gapsFor(List<Waiter> covered) {
-    return covered.stream()
+  private CompletionStage<List<LogGap>> gapsFor(List<Waiter> batch) {
+    return batch.stream()
         .filter(waiter -> waiter.subscription().isWatch())
         .map(Waiter::checkpointTs)
         .min(Long::compareUnsigned)
@@ -121,18 +121,18 @@ final class HistoryCheck {
         .orElseGet(() -> CompletableFuture.completedFuture(List.of()));
   }
 
-  private static boolean misses(Waiter waiter, LogGap gap) {
+  private static boolean isAffectedBy(Waiter waiter, LogGap gap) {
     return waiter.subscription().isWatch()
         && Long.compareUnsigned(gap.endTs(), waiter.checkpointTs()) > 0
         && gap.range().overlaps(waiter.subscription().range());
   }
 
-  private void decide(Waiter waiter, List<LogGap> recorded) {
+  private void completeWaiter(Waiter waiter, List<LogGap> recordedGaps) {
     Subscription subscription = waiter.subscription();
-    Error refusal = refusal(subscription, waiter.checkpointTs());
-    if (refusal == null) {
-      recorded.stream()
-          .filter(gap -> misses(waiter, gap))
+    Error error = checkCachedSafePoint(subscription, waiter.checkpointTs());
+    if (error == null) {
+      recordedGaps.stream()
+          .filter(gap -> isAffectedBy(waiter, gap))
           .findFirst()
           .ifPresentOrElse(
               gap -> subscription.end(CdcErrors.missedChanges(gap.describeStart())),
@@ -143,6 +143,6 @@ final class HistoryCheck {
         .addKeyValue("region_id", subscription.id().regionId())
         .addKeyValue("checkpoint_ts", Long.toUnsignedString(waiter.checkpointTs()))
         .log("cdc checkpoint is below the GC safe point; subscription refused");
-    subscription.end(refusal);
+    subscription.end(error);
   }
 }

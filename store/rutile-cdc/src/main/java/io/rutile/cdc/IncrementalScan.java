@@ -73,30 +73,30 @@ final class IncrementalScan {
     }
     Async.whenComplete(
         env.store().snapshot(context, ReadGuard.LEADER),
-        (taken, failure) ->
+        (regionSnapshot, failure) ->
             submit(() -> {
-              if (taken == null) {
-                onSnapshotRefused(failure);
+              if (regionSnapshot == null) {
+                onSnapshotFailed(failure);
               } else {
-                open(taken);
+                open(regionSnapshot);
               }
             }));
   }
 
-  private void onSnapshotRefused(Throwable failure) {
+  private void onSnapshotFailed(Throwable failure) {
     long regionId = subscription.id().regionId();
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     subscription.end(
-        cause instanceof RegionErrorException refused
-            ? CdcErrors.ofRegionError(refused.error(), regionId)
+        cause instanceof RegionErrorException regionError
+            ? CdcErrors.ofRegionError(regionError.error(), regionId)
             : CdcErrors.regionNotFound(regionId));
     close();
   }
 
-  private void open(RegionSnapshot taken) {
-    snapshot = taken;
-    subscription.onSnapshot(taken.lastIndex());
-    rows = subscription.decoder().scan(taken);
+  private void open(RegionSnapshot regionSnapshot) {
+    snapshot = regionSnapshot;
+    subscription.onSnapshot(regionSnapshot.lastIndex());
+    rows = subscription.decoder().scan(regionSnapshot);
     sendBatch();
   }
 
@@ -106,7 +106,7 @@ final class IncrementalScan {
       return;
     }
     RowCursor cursor = Objects.requireNonNull(rows);
-    RowBatcher.Stop stop = batcher.fill(cursor);
+    RowBatcher.StopReason stop = batcher.fill(cursor);
     RowBatcher.Batch batch = batcher.take();
     subscription.send(batch);
     if (!batch.rows().isEmpty() && batch.rows().getLast().getType() == LogType.COMMITTED) {
@@ -114,7 +114,7 @@ final class IncrementalScan {
     }
     long wireBytes = batch.rows().stream().mapToLong(Row::getSerializedSize).sum();
     long delayNanos = wireBytes == 0 ? 0 : env.limiter().reserve(wireBytes);
-    if (delayNanos > 0 || stop == RowBatcher.Stop.NO_MEMORY) {
+    if (delayNanos > 0 || stop == RowBatcher.StopReason.NO_MEMORY) {
       cursor.releaseCursors();
     }
     Runnable next =

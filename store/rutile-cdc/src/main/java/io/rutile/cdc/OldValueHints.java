@@ -1,6 +1,6 @@
 package io.rutile.cdc;
 
-import io.rutile.region.ValueBefore;
+import io.rutile.region.OldValue;
 import java.util.Arrays;
 import java.util.List;
 
@@ -14,25 +14,25 @@ final class OldValueHints {
    * The maximum number of hints to search. Beyond this, reading the value from the engine is
    * cheaper.
    */
-  private static final int STEPS_MAX = 64;
+  private static final int MAX_STEPS = 64;
 
-  private final List<ValueBefore> known;
+  private final List<OldValue> hints;
   private int next;
 
-  OldValueHints(List<ValueBefore> known) {
-    this.known = known;
+  OldValueHints(List<OldValue> hints) {
+    this.hints = hints;
   }
 
-  ValueBefore of(byte[] encodedKey) {
-    int steps = Math.min(known.size(), STEPS_MAX);
+  OldValue find(byte[] encodedKey) {
+    int steps = Math.min(hints.size(), MAX_STEPS);
     for (int step = 0; step < steps; step++) {
-      int at = (next + step) % known.size();
-      ValueBefore found = known.get(at);
-      if (Arrays.equals(found.key(), encodedKey)) {
-        next = at + 1;
-        return found;
+      int index = (next + step) % hints.size();
+      OldValue hint = hints.get(index);
+      if (Arrays.equals(hint.key(), encodedKey)) {
+        next = index + 1;
+        return hint;
       }
     }
-    return new ValueBefore.Unknown(encodedKey);
+    return new OldValue.Unknown(encodedKey);
   }
 }

@@ -7,7 +7,7 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.ReadOptions;
-import io.rutile.region.ValueBefore;
+import io.rutile.region.OldValue;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteCodec;
 import io.rutile.txn.record.WriteType;
@@ -49,23 +49,23 @@ final class OldValueReader implements AutoCloseable {
    *
    * @param hint the old value that the transaction read while writing
    */
-  LazyValue at(byte[] encodedKey, long timestamp, ValueBefore hint) {
+  LazyValue valueAt(byte[] encodedKey, long timestamp, OldValue hint) {
     return switch (hint) {
-      case ValueBefore.Known(byte[] _, byte[] value) -> LazyValue.of(value);
-      case ValueBefore.Long(byte[] _, long startTs) -> longValue(encodedKey, startTs);
-      case ValueBefore.Version(byte[] _, long commitTs) -> {
+      case OldValue.Known(byte[] _, byte[] value) -> LazyValue.of(value);
+      case OldValue.Long(byte[] _, long startTs) -> longValue(encodedKey, startTs);
+      case OldValue.Version(byte[] _, long commitTs) -> {
         byte[] record =
             engine.get(Cf.WRITE, KeyCodec.appendTimestamp(KeyCodec.dataKey(encodedKey), commitTs));
         yield record == null
-            ? at(encodedKey, timestamp)
+            ? valueAt(encodedKey, timestamp)
             : valueOf(encodedKey, timestamp, WriteCodec.decode(record));
       }
-      case ValueBefore.Unknown _ -> at(encodedKey, timestamp);
+      case OldValue.Unknown _ -> valueAt(encodedKey, timestamp);
     };
   }
 
   /** Returns the value that is visible at a timestamp, or an empty value if there is none. */
-  LazyValue at(byte[] encodedKey, long timestamp) {
+  LazyValue valueAt(byte[] encodedKey, long timestamp) {
     byte[] key = KeyCodec.dataKey(encodedKey);
     if (cursor == null) {
       cursor = engine.iterator(Cf.WRITE, lower, upper, ReadOptions.DEFAULT);
@@ -125,12 +125,12 @@ final class OldValueReader implements AutoCloseable {
   /** Closes the cursors. The reader stays usable and opens new ones. */
   @Override
   public void close() {
-    EngineIterator open = cursor;
+    EngineIterator openCursor = cursor;
     cursor = null;
     lastTarget = null;
     try (values) {
-      if (open != null) {
-        open.close();
+      if (openCursor != null) {
+        openCursor.close();
       }
     }
   }

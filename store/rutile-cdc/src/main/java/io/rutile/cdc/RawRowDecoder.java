@@ -71,8 +71,8 @@ final class RawRowDecoder implements RowDecoder {
   }
 
   @Override
-  public long resolvedTs(long ofTransactions) {
-    return resolver.applyAsLong(ofTransactions);
+  public long resolvedTs(long txnResolvedTs) {
+    return resolver.applyAsLong(txnResolvedTs);
   }
 
   private static PendingRow row(byte[] versionedKey, LazyValue stored) {
@@ -88,7 +88,7 @@ final class RawRowDecoder implements RowDecoder {
             .setStartTs(timestamp)
             .setCommitTs(timestamp)
             .setKey(unsafeWrap(ENTRIES.userKey(ENTRIES.encodedKeyOf(versionedKey))));
-    RawValue value = ENTRIES.written(stored);
+    RawValue value = ENTRIES.decodeIgnoringTtl(stored);
     if (value == null) {
       return row.setOpType(Row.OpType.DELETE).build();
     }
@@ -170,11 +170,11 @@ final class RawRowDecoder implements RowDecoder {
 
     @Override
     public void releaseCursors() {
-      InPlaceCursor open = cursor;
+      InPlaceCursor openCursor = cursor;
       cursor = null;
       positioned = false;
-      if (open != null) {
-        open.close();
+      if (openCursor != null) {
+        openCursor.close();
       }
     }
 

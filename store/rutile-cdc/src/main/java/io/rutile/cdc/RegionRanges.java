@@ -25,19 +25,19 @@ final class RegionRanges {
    * in its old epoch.
    */
   static boolean cover(Region former, List<Region> successors) {
-    byte[] reached = start(former);
+    byte[] coveredUpTo = start(former);
     for (Region region : successors) {
       boolean isFormer =
           region.getId() == former.getId()
               && region.getRegionEpoch().getVersion() == former.getRegionEpoch().getVersion();
-      if (isFormer || Bytes.compare(start(region), reached) > 0) {
+      if (isFormer || Bytes.compare(start(region), coveredUpTo) > 0) {
         return false;
       }
-      reached = end(region);
-      if (reached.length == 0) {
+      coveredUpTo = end(region);
+      if (coveredUpTo.length == 0) {
         return true;
       }
     }
-    return isAtOrBefore(end(former), reached);
+    return isAtOrBefore(end(former), coveredUpTo);
   }
 }

@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
  * one thread at a time.
  */
 final class RowBatcher {
-  private static final int ROWS_MAX = 256;
-  private static final long BYTES_MAX = 1 << 20;
+  private static final int MAX_ROWS = 256;
+  private static final long MAX_BYTES = 1 << 20;
 
   /** Why {@link #fill} stopped. */
-  enum Stop {
+  enum StopReason {
     END_OF_ROWS,
     BATCH_FULL,
     NO_MEMORY
@@ -42,21 +42,21 @@ final class RowBatcher {
    * Adds rows from the cursor. It must be called with the same cursor until it reports the end of
    * the rows.
    */
-  Stop fill(RowCursor cursor) {
-    while (rows.size() < ROWS_MAX && bytes < BYTES_MAX) {
+  StopReason fill(RowCursor cursor) {
+    while (rows.size() < MAX_ROWS && bytes < MAX_BYTES) {
       PendingRow row = pending != null ? pending : cursor.next();
       if (row == null) {
-        return Stop.END_OF_ROWS;
+        return StopReason.END_OF_ROWS;
       }
       if (!memory.reserveRow(row.bytes(), producer)) {
         pending = row;
-        return Stop.NO_MEMORY;
+        return StopReason.NO_MEMORY;
       }
       pending = null;
       bytes += row.bytes();
       rows.add(row.read());
     }
-    return Stop.BATCH_FULL;
+    return StopReason.BATCH_FULL;
   }
 
   /** Hands over the collected rows and starts a new batch. */

@@ -21,7 +21,7 @@ interface RowDecoder {
    * Returns the resolved ts of these rows, given the resolved ts of the region's transactions. May
    * be called by any thread.
    */
-  default long resolvedTs(long ofTransactions) {
-    return ofTransactions;
+  default long resolvedTs(long txnResolvedTs) {
+    return txnResolvedTs;
   }
 }

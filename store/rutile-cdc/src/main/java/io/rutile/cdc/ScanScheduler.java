@@ -11,20 +11,20 @@ import org.jspecify.annotations.Nullable;
  * scans of others. Connections are served round-robin. Thread-safe.
  */
 final class ScanScheduler {
-  private static final int QUEUED_MAX = 10_000;
+  private static final int MAX_QUEUED = 10_000;
 
   /** This many connections can use all their slots at the same time. */
-  private static final int BUSY_CONNECTIONS_MAX = 8;
+  private static final int MAX_BUSY_CONNECTIONS = 8;
 
   private static final class Lane {
     final SequencedMap<Subscription, IncrementalScan> queued = new LinkedHashMap<>();
-    int open;
+    int runningScans;
   }
 
   private final SequencedMap<Connection, Lane> lanes = new LinkedHashMap<>();
   private int slotsPerConnection;
   private int queued;
-  private int open;
+  private int runningScans;
 
   ScanScheduler(int slotsPerConnection) {
     this.slotsPerConnection = slotsPerConnection;
@@ -40,7 +40,7 @@ final class ScanScheduler {
   /** Queues a scan. Returns false if the queue is full. */
   boolean offer(IncrementalScan scan) {
     synchronized (this) {
-      if (queued >= QUEUED_MAX) {
+      if (queued >= MAX_QUEUED) {
         return false;
       }
       Subscription subscription = scan.subscription();
@@ -71,15 +71,15 @@ final class ScanScheduler {
   }
 
   private synchronized @Nullable IncrementalScan takeNext() {
-    if (open >= (long) slotsPerConnection * BUSY_CONNECTIONS_MAX) {
+    if (runningScans >= (long) slotsPerConnection * MAX_BUSY_CONNECTIONS) {
       return null;
     }
     for (Lane lane : lanes.values()) {
-      if (lane.open < slotsPerConnection && !lane.queued.isEmpty()) {
+      if (lane.runningScans < slotsPerConnection && !lane.queued.isEmpty()) {
         IncrementalScan scan = lane.queued.pollFirstEntry().getValue();
         queued--;
-        lane.open++;
-        open++;
+        lane.runningScans++;
+        runningScans++;
         lanes.putLast(scan.subscription().connection(), lane);
         return scan;
       }
@@ -90,15 +90,15 @@ final class ScanScheduler {
   private void onClosed(Connection connection) {
     synchronized (this) {
       Lane lane = Objects.requireNonNull(lanes.get(connection));
-      lane.open--;
-      open--;
+      lane.runningScans--;
+      runningScans--;
       removeIfIdle(connection, lane);
     }
     dispatch();
   }
 
   private void removeIfIdle(Connection connection, Lane lane) {
-    if (lane.open == 0 && lane.queued.isEmpty()) {
+    if (lane.runningScans == 0 && lane.queued.isEmpty()) {
       lanes.remove(connection);
     }
   }

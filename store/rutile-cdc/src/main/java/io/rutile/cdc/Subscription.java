@@ -6,7 +6,7 @@ import io.rutile.proto.cdcpb.Event.LogType;
 import io.rutile.proto.cdcpb.Event.Row;
 import io.rutile.proto.metapb.Region;
 import io.rutile.region.Modify;
-import io.rutile.region.ValueBefore;
+import io.rutile.region.OldValue;
 import io.rutile.region.observe.AppliedBatch;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -250,9 +250,8 @@ final class Subscription {
         bytes += delete.key().length;
       }
     }
-    for (ValueBefore hint : batch.before()) {
-      bytes +=
-          OVERHEAD_BYTES + (hint instanceof ValueBefore.Known known ? known.value().length : 0);
+    for (OldValue hint : batch.oldValues()) {
+      bytes += OVERHEAD_BYTES + (hint instanceof OldValue.Known known ? known.value().length : 0);
     }
     return bytes;
   }
@@ -320,7 +319,7 @@ final class Subscription {
 
   /** Decodes and sends up to one batch of rows, and arranges the next call if more is waiting. */
   void work() {
-    RowBatcher.Stop stop = RowBatcher.Stop.END_OF_ROWS;
+    RowBatcher.StopReason stop = RowBatcher.StopReason.END_OF_ROWS;
     try {
       stop = decodeBacklog();
       flush();
@@ -337,7 +336,7 @@ final class Subscription {
     if (!hasMoreWork()) {
       return;
     }
-    if (stop == RowBatcher.Stop.NO_MEMORY) {
+    if (stop == RowBatcher.StopReason.NO_MEMORY) {
       delayed = true;
       connection.memory().whenAvailable(() -> host.resume(this));
     } else {
@@ -349,18 +348,18 @@ final class Subscription {
    * Decodes only the items that are already queued, because the open cursors may not see the writes
    * of later items.
    */
-  private RowBatcher.Stop decodeBacklog() {
+  private RowBatcher.StopReason decodeBacklog() {
     for (int left = backlogSize(); left > 0; left--) {
       switch (peekFirst()) {
         case null -> {
-          return RowBatcher.Stop.END_OF_ROWS;
+          return RowBatcher.StopReason.END_OF_ROWS;
         }
         case Item.Applied applied -> {
           if (current == null) {
             current = decoder.decode(applied.batch());
           }
-          RowBatcher.Stop stop = batcher.fill(current);
-          if (stop != RowBatcher.Stop.END_OF_ROWS) {
+          RowBatcher.StopReason stop = batcher.fill(current);
+          if (stop != RowBatcher.StopReason.END_OF_ROWS) {
             return stop;
           }
           current = null;
@@ -376,7 +375,7 @@ final class Subscription {
       }
       removeFirst();
     }
-    return RowBatcher.Stop.END_OF_ROWS;
+    return RowBatcher.StopReason.END_OF_ROWS;
   }
 
   /**
@@ -387,9 +386,9 @@ final class Subscription {
   private void flush() {
     RowBatcher.Batch batch = batcher.take();
     if (delayed) {
-      long collected = host.collectedUpTo();
+      long gcSafePoint = host.collectedUpTo();
       if (batch.rows().stream()
-          .anyMatch(row -> Long.compareUnsigned(row.getStartTs(), collected) < 0)) {
+          .anyMatch(row -> Long.compareUnsigned(row.getStartTs(), gcSafePoint) < 0)) {
         end(CdcErrors.congested(id.regionId()));
       }
     }

@@ -154,7 +154,9 @@ final class TxnRowDecoder implements RowDecoder {
       return PendingRow.of(
           header(change),
           new LazyValue(scanner.valueLength(change), () -> scanner.value(change)),
-          withOldValues ? scanOldValues.at(change.key(), oldValueTs(change)) : LazyValue.EMPTY);
+          withOldValues
+              ? scanOldValues.valueAt(change.key(), oldValueTs(change))
+              : LazyValue.EMPTY);
     }
 
     @Override
@@ -184,7 +186,7 @@ final class TxnRowDecoder implements RowDecoder {
     Entry(AppliedBatch batch) {
       this.modifies = batch.modifies().iterator();
       this.onePc = batch.onePc();
-      this.hints = new OldValueHints(batch.before());
+      this.hints = new OldValueHints(batch.oldValues());
       for (Modify modify : batch.modifies()) {
         if (modify instanceof Modify.Put put && put.cf() == Cf.DEFAULT) {
           longValues.put(unsafeWrap(put.key()), put.value());
@@ -259,7 +261,9 @@ final class TxnRowDecoder implements RowDecoder {
         return null;
       }
       LazyValue oldValue =
-          withOldValues ? oldValues.at(key, oldValueTs(change), hints.of(key)) : LazyValue.EMPTY;
+          withOldValues
+              ? oldValues.valueAt(key, oldValueTs(change), hints.find(key))
+              : LazyValue.EMPTY;
       return PendingRow.of(header(change), LazyValue.of(value), oldValue);
     }
   }

@@ -28,7 +28,7 @@ final class WatchRounds {
   static final int ATTEMPTS = 50;
 
   /** A region that has lost its majority must not hold up the next round for the others. */
-  private static final long ROUND_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long MAX_ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final OnDemandResolver resolver;
   private final Timers timers;
@@ -79,12 +79,12 @@ final class WatchRounds {
   }
 
   private void resolve(Map<Long, List<Subscription>> byRegion) {
-    CompletableFuture<Void> over = new CompletableFuture<>();
-    Timers.Timeout limit = timers.after(ROUND_NANOS_MAX, () -> over.complete(null));
+    CompletableFuture<Void> roundDone = new CompletableFuture<>();
+    Timers.Timeout timeout = timers.after(MAX_ROUND_NANOS, () -> roundDone.complete(null));
     Async.thenRun(
-        over,
+        roundDone,
         () -> {
-          limit.cancel();
+          timeout.cancel();
           timers.after(PAUSE_NANOS, this::run);
         });
     Async.whenComplete(
@@ -97,6 +97,6 @@ final class WatchRounds {
                 }
               }
             }),
-        (_, _) -> over.complete(null));
+        (_, _) -> roundDone.complete(null));
   }
 }

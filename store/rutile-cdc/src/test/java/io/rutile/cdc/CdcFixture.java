@@ -73,7 +73,7 @@ final class CdcFixture {
         new ChangeFeeds(
             new CdcSettings(Duration.ofSeconds(1), quotaBytes, 2, 2, scanBytesPerSecond));
     feeds.start(
-        new ChangeFeeds.Parts(
+        new ChangeFeeds.Dependencies(
             store(),
             engine,
             api,
@@ -157,7 +157,7 @@ final class CdcFixture {
 
   /** Returns a short value, or writes a long one. */
   private static byte @Nullable [] stage(TxnChanges changes, String name, int bytes, long startTs) {
-    if (bytes <= Lock.SHORT_VALUE_MAX) {
+    if (bytes <= Lock.MAX_SHORT_VALUE_BYTES) {
       return new byte[bytes];
     }
     changes.putValue(key(name), startTs, new byte[bytes]);

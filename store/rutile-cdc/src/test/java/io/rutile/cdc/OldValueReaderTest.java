@@ -9,7 +9,7 @@ import io.rutile.base.testing.Seeds;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.memory.MemoryKvEngine;
-import io.rutile.region.ValueBefore;
+import io.rutile.region.OldValue;
 import io.rutile.txn.record.LastChange;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
@@ -43,23 +43,25 @@ class OldValueReaderTest {
     put(batch, Cf.WRITE, 0, 5, new Write(WriteType.PUT, 3, null).encode());
     put(batch, Cf.WRITE, 0, 7, new Write(WriteType.DELETE, 6, null).encode());
     engine.write(batch, false);
-    OldValueHints known =
+    OldValueHints hints =
         new OldValueHints(
             List.of(
-                new ValueBefore.Known(key(1), bytes("known")),
-                new ValueBefore.Long(key(0), 3),
-                new ValueBefore.Version(key(2), 9),
-                new ValueBefore.Unknown(key(3))));
-    try (OldValueReader old = new OldValueReader(engine, ALL_KEYS)) {
-      assertThat(old.at(key(0), 9, known.of(key(0))).read()).isEqualTo(bytes("long"));
-      assertThat(old.at(key(1), 9, known.of(key(1))).read()).isEqualTo(bytes("known"));
-      assertThat(old.at(key(0), 9, new ValueBefore.Version(key(0), 5)).read())
+                new OldValue.Known(key(1), bytes("known")),
+                new OldValue.Long(key(0), 3),
+                new OldValue.Version(key(2), 9),
+                new OldValue.Unknown(key(3))));
+    try (OldValueReader reader = new OldValueReader(engine, ALL_KEYS)) {
+      assertThat(reader.valueAt(key(0), 9, hints.find(key(0))).read()).isEqualTo(bytes("long"));
+      assertThat(reader.valueAt(key(1), 9, hints.find(key(1))).read()).isEqualTo(bytes("known"));
+      assertThat(reader.valueAt(key(0), 9, new OldValue.Version(key(0), 5)).read())
           .isEqualTo(bytes("long"));
-      assertThat(old.at(key(0), 9, new ValueBefore.Version(key(0), 7)).read()).isEmpty();
-      assertThat(old.at(key(2), 9, known.of(key(2))).read()).as("a record that is gone").isEmpty();
-      assertThat(old.at(key(0), 9, new ValueBefore.Unknown(key(0))).read()).isEmpty();
+      assertThat(reader.valueAt(key(0), 9, new OldValue.Version(key(0), 7)).read()).isEmpty();
+      assertThat(reader.valueAt(key(2), 9, hints.find(key(2))).read())
+          .as("a record that is gone")
+          .isEmpty();
+      assertThat(reader.valueAt(key(0), 9, new OldValue.Unknown(key(0))).read()).isEmpty();
     }
-    assertThat(known.of(key(4))).isInstanceOf(ValueBefore.Unknown.class);
+    assertThat(hints.find(key(4))).isInstanceOf(OldValue.Unknown.class);
   }
 
   /** The delete has been collected, and only the GC fence on the value records it. */
@@ -70,10 +72,10 @@ class OldValueReaderTest {
     Write fenced = new Write(WriteType.PUT, 3, bytes("v"), true, 8L, LastChange.UNKNOWN, 0);
     put(batch, Cf.WRITE, 0, 5, fenced.encode());
     engine.write(batch, false);
-    try (OldValueReader old = new OldValueReader(engine, ALL_KEYS)) {
-      assertThat(old.at(key(0), 7).read()).isEqualTo(bytes("v"));
-      assertThat(old.at(key(0), 8).read()).isEmpty();
-      assertThat(old.at(key(0), 8, new ValueBefore.Version(key(0), 5)).read()).isEmpty();
+    try (OldValueReader reader = new OldValueReader(engine, ALL_KEYS)) {
+      assertThat(reader.valueAt(key(0), 7).read()).isEqualTo(bytes("v"));
+      assertThat(reader.valueAt(key(0), 8).read()).isEmpty();
+      assertThat(reader.valueAt(key(0), 8, new OldValue.Version(key(0), 5)).read()).isEmpty();
     }
   }
 
@@ -97,14 +99,14 @@ class OldValueReaderTest {
           write.encode());
     }
     engine.write(batch, false);
-    try (OldValueReader one = new OldValueReader(engine, ALL_KEYS)) {
+    try (OldValueReader reused = new OldValueReader(engine, ALL_KEYS)) {
       int number = 0;
       for (int i = 0; i < 5_000; i++) {
         number = random.nextInt(3) == 0 ? random.nextInt(KEYS) : (number + 1) % KEYS;
         int time = random.nextInt(TIMES + 2);
         try (OldValueReader fresh = new OldValueReader(engine, ALL_KEYS)) {
-          assertThat(one.at(key(number), time).read())
-              .isEqualTo(fresh.at(key(number), time).read());
+          assertThat(reused.valueAt(key(number), time).read())
+              .isEqualTo(fresh.valueAt(key(number), time).read());
         }
       }
     }

@@ -177,7 +177,7 @@ class SubscriptionTest {
   }
 
   @Test
-  void aCheckpointBelowTheSafePointIsRefusedPermanently() {
+  void aCheckpointBelowTheSafePointIsRejectedPermanently() {
     cdc.put("k", 1, 8);
     cdc.safePoint = 10;
 

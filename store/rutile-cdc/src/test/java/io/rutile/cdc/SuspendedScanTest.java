@@ -20,10 +20,10 @@ import org.junit.jupiter.api.Test;
  * suspended.
  */
 class SuspendedScanTest {
-  private static final long AMPLE = 1 << 30;
+  private static final long LARGE_QUOTA = 1 << 30;
 
   /** A quota that is too small for two rows, so a scan suspends after each row. */
-  private static final long SCARCE = 1 << 10;
+  private static final long SMALL_QUOTA = 1 << 10;
 
   private static final long CHECKPOINT = 100;
 
@@ -39,19 +39,19 @@ class SuspendedScanTest {
 
   @Test
   void subscriptionEndsIfTheSafePointPassesASuspendedScan() {
-    CdcFixture cdc = new CdcFixture(SCARCE);
+    CdcFixture cdc = new CdcFixture(SMALL_QUOTA);
     write(cdc, new SplittableRandom(1), KvAPI.TiDB);
     Client client = cdc.subscribe(CHECKPOINT);
     cdc.safePoint = CHECKPOINT + 1;
 
     assertThat(client.read().types()).doesNotContain(INITIALIZED);
     assertThat(client.errors)
-        .containsExactly(CdcErrors.checkpointCollected(CHECKPOINT, CHECKPOINT + 1));
+        .containsExactly(CdcErrors.checkpointBelowSafePoint(CHECKPOINT, CHECKPOINT + 1));
   }
 
   @Test
   void aScanFromCheckpointZeroClosesItsCursorsToo() {
-    CdcFixture cdc = new CdcFixture(SCARCE);
+    CdcFixture cdc = new CdcFixture(SMALL_QUOTA);
     write(cdc, new SplittableRandom(1), KvAPI.TiDB);
     Client client = cdc.subscribe(0);
 
@@ -61,10 +61,10 @@ class SuspendedScanTest {
   }
 
   private static void compare(long seed, KvAPI api) {
-    List<Row> expected = scan(new CdcFixture(AMPLE), seed, api);
+    List<Row> expected = scan(new CdcFixture(LARGE_QUOTA), seed, api);
     assertThat(expected).hasSizeGreaterThan(700);
-    assertThat(scan(new CdcFixture(SCARCE), seed, api)).isEqualTo(expected);
-    assertThat(scan(new CdcFixture(AMPLE, 50_000), seed, api)).isEqualTo(expected);
+    assertThat(scan(new CdcFixture(SMALL_QUOTA), seed, api)).isEqualTo(expected);
+    assertThat(scan(new CdcFixture(LARGE_QUOTA, 50_000), seed, api)).isEqualTo(expected);
   }
 
   /** The fixture has one thread, so a scan that is not finished between reads is waiting. */

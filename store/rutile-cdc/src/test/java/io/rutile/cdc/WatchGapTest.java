@@ -35,18 +35,18 @@ class WatchGapTest {
   @Test
   void aGapEndsOnlyTheWatchesOnItsKeys() {
     Client covering = watch("a", "bb", 10);
-    Client beside = watch("c", "d", 10);
+    Client adjacent = watch("c", "d", 10);
     Client changefeed = cdc.subscribe(10).read();
     cdc.feeds.onGap(GAP);
     assertThat(covering.read().errors)
         .containsExactly(CdcErrors.missedChanges(GAP.describeStart()));
     assertThat(covering.errors.toString()).contains("a range deletion at or after");
-    assertRunning(beside);
+    assertRunning(adjacent);
     assertRunning(changefeed);
   }
 
   @Test
-  void aGapRefusesOnlyWatchesThatResumeFromBeforeItsEnd() {
+  void aGapRejectsOnlyWatchesThatResumeFromBeforeItsEnd() {
     cdc.gaps.add(GAP);
     for (long checkpointTs : new long[] {0, 19}) {
       Client resumed = watch("a", "z", checkpointTs);

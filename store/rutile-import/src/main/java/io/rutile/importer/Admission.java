@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * file. Thread-safe; guarded by its monitor.
  */
 public final class Admission {
-  private static final Duration SUSPENSION_MAX = Duration.ofHours(6);
+  private static final Duration MAX_SUSPENSION = Duration.ofHours(6);
 
   private final KvEngine engine;
   private final Clock clock;
@@ -37,8 +37,8 @@ public final class Admission {
     this.settings = settings;
   }
 
-  void setSettings(ImportSettings changed) {
-    settings = changed;
+  void setSettings(ImportSettings newSettings) {
+    settings = newSettings;
   }
 
   /** Import mode expires after a timeout, unless the client renews it. */
@@ -59,13 +59,13 @@ public final class Admission {
    * @return whether they were already suspended
    */
   public synchronized boolean suspend(long seconds) {
-    if (Long.compareUnsigned(seconds, SUSPENSION_MAX.toSeconds()) > 0) {
+    if (Long.compareUnsigned(seconds, MAX_SUSPENSION.toSeconds()) > 0) {
       throw ImportException.badFormat("imports can be suspended for at most six hours");
     }
-    boolean before = suspendedNanos() > 0;
+    boolean wasSuspended = suspendedNanos() > 0;
     suspended = seconds > 0;
     suspendedUntilNanos = clock.monotonicNanos() + TimeUnit.SECONDS.toNanos(seconds);
-    return before;
+    return wasSuspended;
   }
 
   private long suspendedNanos() {

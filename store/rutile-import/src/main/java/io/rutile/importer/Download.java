@@ -32,48 +32,48 @@ final class Download {
   private final ObjectStorage storage;
   private final DownloadRequest request;
   private final SSTMeta meta;
-  private final LongConsumer pace;
+  private final LongConsumer throttle;
 
   /**
-   * @param pace receives the size of each chunk, and blocks to enforce the store's rate limit
+   * @param throttle receives the size of each chunk, and blocks to enforce the store's rate limit
    */
   Download(
       KvEngine engine,
       ImportFolder folder,
       ObjectStorage storage,
       DownloadRequest request,
-      LongConsumer pace) {
+      LongConsumer throttle) {
     this.engine = engine;
     this.folder = folder;
     this.storage = storage;
     this.request = request;
     this.meta = request.getSst();
-    this.pace = pace;
+    this.throttle = throttle;
   }
 
   /** Returns the first and last key of the resulting file, or null if no entry is left. */
   @Nullable Range run() {
     KeyRewrite rewrite = new KeyRewrite(meta, request.getRewriteRule(), request.getRequestType());
-    Path fetched = folder.unfinished();
+    Path tempFile = folder.newTempFile();
     try {
-      fetch(request.getName(), fetched);
-      Range whole;
-      try (SstReader reader = engine.openSst(fetched)) {
+      fetch(request.getName(), tempFile);
+      Range fileRange;
+      try (SstReader reader = engine.openSst(tempFile)) {
         reader.verifyChecksum();
         try (EngineIterator entries = reader.iterator()) {
-          whole = rewrite.isIdentity() ? whole(entries, rewrite) : null;
-          if (whole == null) {
+          fileRange = rewrite.isIdentity() ? rangeIfContained(entries, rewrite) : null;
+          if (fileRange == null) {
             return rewrite(entries, rewrite);
           }
         }
       }
-      ImportFolder.sync(fetched);
-      folder.publish(fetched, meta);
-      return whole;
+      ImportFolder.sync(tempFile);
+      folder.publish(tempFile, meta);
+      return fileRange;
     } catch (EngineException e) {
       throw e.kind() == EngineException.Kind.CORRUPTION ? ImportException.corrupt(e) : e;
     } finally {
-      ImportFolder.delete(fetched);
+      ImportFolder.delete(tempFile);
     }
   }
 
@@ -90,7 +90,7 @@ final class Download {
       for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
         out.write(buffer, 0, read);
         received += read;
-        pace.accept(read);
+        throttle.accept(read);
       }
       if (received != size) { // A short read means a broken connection, not a corrupt file.
         throw new EOFException("received " + received + " of " + size + " bytes");
@@ -110,7 +110,7 @@ final class Download {
    * Returns the range of the file's entries if they are all inside the requested range, otherwise
    * null.
    */
-  private static @Nullable Range whole(EngineIterator entries, KeyRewrite rewrite) {
+  private static @Nullable Range rangeIfContained(EngineIterator entries, KeyRewrite rewrite) {
     if (!entries.seekToFirst()) {
       return null;
     }
@@ -125,18 +125,18 @@ final class Download {
     byte[] first = null;
     byte[] last = null;
     try (FileBuilder file = new FileBuilder(engine, folder, meta)) {
-      for (boolean more = entries.seek(KeyCodec.dataKey(rewrite.start()));
-          more;
-          more = entries.next()) {
+      for (boolean valid = entries.seek(KeyCodec.dataKey(rewrite.start()));
+          valid;
+          valid = entries.next()) {
         byte[] key = KeyCodec.originKey(entries.key());
         if (rewrite.isPastEnd(key)) {
           break;
         }
-        byte[] renamed = rewrite.key(key);
-        if (renamed != null) {
-          file.put(KeyCodec.dataKey(renamed), rewrite.value(entries.value()));
-          first = first == null ? renamed : first;
-          last = renamed;
+        byte[] newKey = rewrite.key(key);
+        if (newKey != null) {
+          file.put(KeyCodec.dataKey(newKey), rewrite.value(entries.value()));
+          first = first == null ? newKey : first;
+          last = newKey;
         }
       }
       file.finish();

@@ -49,7 +49,7 @@ public final class DuplicateScan implements AutoCloseable {
   private final long minCommitTs;
 
   /** Duplicates that were found but not yet added to a batch; at most two. */
-  private final Queue<Version> found = new ArrayDeque<>();
+  private final Queue<Version> pending = new ArrayDeque<>();
 
   /** The newest version of the current key. */
   private @Nullable Version newest;
@@ -88,7 +88,7 @@ public final class DuplicateScan implements AutoCloseable {
     List<Version> batch = new ArrayList<>();
     long bytes = 0;
     while (batch.size() < BATCH_PAIRS && bytes < BATCH_BYTES && advance()) {
-      Version version = found.remove();
+      Version version = pending.remove();
       batch.add(version);
       bytes += version.key().length + (keyOnly ? 0 : valueLength(version));
     }
@@ -98,7 +98,7 @@ public final class DuplicateScan implements AutoCloseable {
 
   /** Returns whether there is another duplicate. */
   private boolean advance() {
-    for (; found.isEmpty() && records.valid(); records.next()) {
+    for (; pending.isEmpty() && records.valid(); records.next()) {
       byte[] versioned = records.key();
       long commitTs = KeyCodec.timestamp(versioned);
       if (newest != null && KeyCodec.isVersionOf(versioned, newest.key())) {
@@ -114,7 +114,7 @@ public final class DuplicateScan implements AutoCloseable {
                 WriteCodec.decode(records.value())));
       }
     }
-    return !found.isEmpty();
+    return !pending.isEmpty();
   }
 
   private void visitNewest(Version version) {
@@ -142,10 +142,10 @@ public final class DuplicateScan implements AutoCloseable {
       return;
     }
     if (!newestReported) {
-      found.add(imported);
+      pending.add(imported);
       newestReported = true;
     }
-    found.add(older);
+    pending.add(older);
   }
 
   /** Returns whether the GC fence shows that the value was already replaced at the lower bound. */

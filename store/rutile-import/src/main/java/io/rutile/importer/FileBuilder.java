@@ -28,7 +28,7 @@ final class FileBuilder implements AutoCloseable {
     this.engine = engine;
     this.folder = folder;
     this.meta = meta;
-    this.path = folder.unfinished();
+    this.path = folder.newTempFile();
     folder.file(meta);
     this.writer = engine.newSstWriter(ImportFolder.columnFamily(meta), path);
   }
@@ -37,7 +37,7 @@ final class FileBuilder implements AutoCloseable {
     try {
       writer.put(dataKey, value);
     } catch (EngineException e) {
-      throw translated(e);
+      throw translate(e);
     }
     entries++;
     bytes += dataKey.length + value.length;
@@ -48,13 +48,13 @@ final class FileBuilder implements AutoCloseable {
     try {
       writer.delete(dataKey);
     } catch (EngineException e) {
-      throw translated(e);
+      throw translate(e);
     }
     bytes += dataKey.length;
   }
 
   /** Converts a key order error to the text that clients match on. */
-  private static RuntimeException translated(EngineException e) {
+  private static RuntimeException translate(EngineException e) {
     return e.kind() == EngineException.Kind.INVALID_ARGUMENT
         ? ImportException.engine("Keys must be added in strict ascending order.")
         : e;

@@ -40,24 +40,24 @@ final class ImportFolder {
   record StagedFile(Path file, long regionId, RegionEpoch epoch) {}
 
   private final Path directory;
-  private final Path unfinished;
-  private final Path links;
-  private final AtomicLong next = new AtomicLong();
+  private final Path tempDir;
+  private final Path linkDir;
+  private final AtomicLong nextFileId = new AtomicLong();
 
   /** Creates the directory if needed. */
   ImportFolder(Path directory) {
     this.directory = directory;
-    this.unfinished = directory.resolve(".temp");
-    this.links = directory.resolve(".clone");
+    this.tempDir = directory.resolve(".temp");
+    this.linkDir = directory.resolve(".clone");
     try {
-      empty(unfinished);
-      empty(links);
+      createOrEmpty(tempDir);
+      createOrEmpty(linkDir);
     } catch (IOException e) {
       throw ImportException.io("failed to prepare import directory " + directory, e);
     }
   }
 
-  private static void empty(Path folder) throws IOException {
+  private static void createOrEmpty(Path folder) throws IOException {
     Files.createDirectories(folder);
     try (Stream<Path> files = Files.list(folder)) {
       for (Path file : files.toList()) {
@@ -99,23 +99,23 @@ final class ImportFolder {
   }
 
   /** Returns a new path for a temporary file. */
-  Path unfinished() {
-    return unfinished.resolve(next.getAndIncrement() + ".sst");
+  Path newTempFile() {
+    return tempDir.resolve(nextFileId.getAndIncrement() + ".sst");
   }
 
   static void sync(Path file) {
-    try (FileChannel written = FileChannel.open(file, StandardOpenOption.WRITE)) {
-      written.force(true);
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      channel.force(true);
     } catch (IOException e) {
       throw ImportException.io("failed to sync " + file, e);
     }
   }
 
   /** Durably renames a complete, synced file to its final path, replacing any existing file. */
-  void publish(Path whole, SSTMeta meta) {
+  void publish(Path source, SSTMeta meta) {
     Path file = file(meta);
     try {
-      Files.move(whole, file, StandardCopyOption.ATOMIC_MOVE);
+      Files.move(source, file, StandardCopyOption.ATOMIC_MOVE);
       Directories.force(directory);
     } catch (IOException e) {
       throw ImportException.io("failed to rename SST file to " + file, e);
@@ -124,7 +124,7 @@ final class ImportFolder {
 
   /** Creates a hard link that the engine may move; null if the file system cannot create one. */
   @Nullable Path link(SSTMeta meta) {
-    Path link = links.resolve(next.getAndIncrement() + ".sst");
+    Path link = linkDir.resolve(nextFileId.getAndIncrement() + ".sst");
     try {
       return Files.createLink(link, file(meta));
     } catch (UnsupportedOperationException | IOException e) {
@@ -142,12 +142,12 @@ final class ImportFolder {
 
   /** Deletes the local copies of objects at or below the path {@code prefix}. */
   void clear(String prefix) {
-    Path copies = LocalFolder.inside(directory, prefix);
+    Path copies = LocalFolder.resolveInside(directory, prefix);
     String top = directory.toAbsolutePath().normalize().relativize(copies).getName(0).toString();
     // A committed ingest command may still need the files at the top level of the directory.
     if (top.isEmpty()
         || isImportFile(top)
-        || List.of(unfinished, links).contains(directory.resolve(top))) {
+        || List.of(tempDir, linkDir).contains(directory.resolve(top))) {
       throw ImportException.badFormat(
           "the prefix \"" + prefix + "\" covers files in use by imports");
     }

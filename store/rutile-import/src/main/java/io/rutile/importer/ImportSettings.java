@@ -13,7 +13,7 @@ public record ImportSettings(
             min = "1",
             max = "256",
             online = true)
-        int downloadsMax,
+        int maxDownloads,
     @Setting(
             key = "import.import-mode-timeout",
             about = "Time after which the store leaves import mode unless a client renews it.",

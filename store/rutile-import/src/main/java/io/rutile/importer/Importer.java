@@ -77,7 +77,7 @@ public final class Importer {
    */
   private static final long SCAN_BYTES = 64 << 20;
 
-  private final Parts parts;
+  private final Dependencies deps;
   private final Admission admission;
   private final SpeedLimits speedLimits;
   private final ConcurrencyLimit downloads;
@@ -91,7 +91,7 @@ public final class Importer {
    *
    * @param files the instance that the store was opened with
    */
-  public record Parts(
+  public record Dependencies(
       Store store,
       KvEngine engine,
       StoredFiles files,
@@ -103,19 +103,19 @@ public final class Importer {
       StorageOpener storages,
       MemoryQuota memory) {}
 
-  public Importer(Parts parts, ImportSettings settings) {
-    this.parts = parts;
+  public Importer(Dependencies deps, ImportSettings settings) {
+    this.deps = deps;
     this.settings = settings;
-    this.admission = new Admission(parts.engine(), parts.clock(), settings);
-    this.speedLimits = new SpeedLimits(parts.clock());
-    this.downloads = new ConcurrencyLimit(concurrency(DOWNLOAD_BYTES), parts.clock());
-    this.applies = new ConcurrencyLimit(concurrency(APPLY_BYTES), parts.clock());
-    this.scans = new ConcurrencyLimit(concurrency(SCAN_BYTES), parts.clock());
+    this.admission = new Admission(deps.engine(), deps.clock(), settings);
+    this.speedLimits = new SpeedLimits(deps.clock());
+    this.downloads = new ConcurrencyLimit(concurrency(DOWNLOAD_BYTES), deps.clock());
+    this.applies = new ConcurrencyLimit(concurrency(APPLY_BYTES), deps.clock());
+    this.scans = new ConcurrencyLimit(concurrency(SCAN_BYTES), deps.clock());
   }
 
-  public void setSettings(ImportSettings changed) {
-    settings = changed;
-    admission.setSettings(changed);
+  public void setSettings(ImportSettings newSettings) {
+    settings = newSettings;
+    admission.setSettings(newSettings);
     downloads.setLimit(concurrency(DOWNLOAD_BYTES));
     applies.setLimit(concurrency(APPLY_BYTES));
     scans.setLimit(concurrency(SCAN_BYTES));
@@ -124,8 +124,8 @@ public final class Importer {
   /**
    * Returns the configured concurrency, capped so that the tasks fit into half of the memory quota.
    */
-  private int concurrency(long bytesEach) {
-    return Math.clamp(parts.memory().limitBytes() / 2 / bytesEach, 1, settings.downloadsMax());
+  private int concurrency(long bytesPerTask) {
+    return Math.clamp(deps.memory().limitBytes() / 2 / bytesPerTask, 1, settings.maxDownloads());
   }
 
   public ImportSettings settings() {
@@ -133,11 +133,11 @@ public final class Importer {
   }
 
   public MemoryQuota memory() {
-    return parts.memory();
+    return deps.memory();
   }
 
   private MemoryReservation newReservation() {
-    return new MemoryReservation(parts.memory(), parts.clock());
+    return new MemoryReservation(deps.memory(), deps.clock());
   }
 
   public Admission admission() {
@@ -148,20 +148,20 @@ public final class Importer {
   public PairWriter<WriteBatch> write(SSTMeta meta, Context context) {
     checkWrite(meta);
     return new TxnPairWriter(
-        parts.engine(), parts.files().folder(), meta, parts.apiVersion(), context.getTxnSource());
+        deps.engine(), deps.files().folder(), meta, deps.apiVersion(), context.getTxnSource());
   }
 
   /** Starts writing one region's SST file from RawKV pairs. */
   public PairWriter<RawWriteBatch> rawWrite(SSTMeta meta) {
     checkWrite(meta);
     return new RawPairWriter(
-        parts.engine(), parts.files().folder(), meta, parts.apiVersion(), parts.clock());
+        deps.engine(), deps.files().folder(), meta, deps.apiVersion(), deps.clock());
   }
 
   /** Starts receiving a prebuilt SST file. */
   public Upload upload(SSTMeta meta) {
     checkDisk();
-    return new Upload(parts.engine().files(), parts.files().folder(), meta);
+    return new Upload(deps.engine().files(), deps.files().folder(), meta);
   }
 
   public SpeedLimits speedLimits() {
@@ -181,9 +181,9 @@ public final class Importer {
           "region " + regionId + " not found, maybe it's not a replica of this store");
     }
     downloads.acquire();
-    try (ObjectStorage storage = parts.storages().open(request.getStorageBackend())) {
+    try (ObjectStorage storage = deps.storages().open(request.getStorageBackend())) {
       return new Download(
-              parts.engine(), parts.files().folder(), storage, request, speedLimits::pace)
+              deps.engine(), deps.files().folder(), storage, request, speedLimits::throttle)
           .run();
     } finally {
       downloads.release();
@@ -202,12 +202,11 @@ public final class Importer {
       try (RegionSnapshot region = snapshot(request.getContext())) {
         keys = keysOf(request).intersection(new KeyRange(region.startKey(), region.endKey()));
       }
-      LogApply apply =
-          new LogApply(parts.store(), parts.storages(), logKeys, parts.clock(), request);
+      LogApply apply = new LogApply(deps.store(), deps.storages(), logKeys, deps.clock(), request);
       if (keys.isEmpty()) {
         apply.run(); // The region rejects any key that the files do contain.
       } else {
-        parts.unlogged().runBlocking(LogGap.Kind.LOG_RESTORE, keys, apply::run);
+        deps.unlogged().runBlocking(LogGap.Kind.LOG_RESTORE, keys, apply::run);
       }
     } finally {
       applies.release();
@@ -239,7 +238,7 @@ public final class Importer {
     byte[] start = KeyCodec.dataKey(range.getStart().toByteArray());
     byte[] end = KeyCodec.dataEndKey(range.getEnd().toByteArray());
     for (Cf cf : Cf.data()) {
-      parts.engine().compactRange(cf, start, end, false);
+      deps.engine().compactRange(cf, start, end, false);
     }
   }
 
@@ -252,11 +251,11 @@ public final class Importer {
 
   /** Deletes the local copies of files under a prefix. */
   public void clear(String prefix) {
-    parts.files().folder().clear(prefix);
+    deps.files().folder().clear(prefix);
   }
 
   private void checkDisk() {
-    if (parts.disk().usage() != DiskSpace.Usage.NORMAL) {
+    if (deps.disk().usage() != DiskSpace.Usage.NORMAL) {
       throw ImportException.diskFull();
     }
   }
@@ -284,7 +283,7 @@ public final class Importer {
   }
 
   private Optional<Region> region(long id) {
-    return parts.store().region(id).map(RegionStatus::region);
+    return deps.store().region(id).map(RegionStatus::region);
   }
 
   /**
@@ -298,13 +297,12 @@ public final class Importer {
     } catch (RutileException e) {
       return CompletableFuture.completedFuture(error(e));
     }
-    Error refusal = admission.begin(files);
-    if (refusal != null) {
-      return CompletableFuture.completedFuture(refusal);
+    Error admissionError = admission.begin(files);
+    if (admissionError != null) {
+      return CompletableFuture.completedFuture(admissionError);
     }
     RegionContext region = RegionContext.of(context);
-    return parts
-        .store()
+    return deps.store()
         .snapshot(region, ReadGuard.LEADER)
         .thenCompose(snapshot -> replicateAndIngest(region, snapshot, files, keys))
         .handle((done, failure) -> {
@@ -323,7 +321,7 @@ public final class Importer {
   private KeyRange checkKeys(SSTMeta file) {
     return region(file.getRegionId())
         .filter(region -> region.getRegionEpoch().equals(file.getRegionEpoch()))
-        .flatMap(region -> parts.files().requireInside(parts.engine(), file, region))
+        .flatMap(region -> deps.files().requireInside(deps.engine(), file, region))
         .orElse(KeyRange.ALL);
   }
 
@@ -333,7 +331,7 @@ public final class Importer {
     try (snapshot) {
       term = snapshot.term();
     }
-    RegionStatus region = parts.store().region(context.regionId()).orElse(null);
+    RegionStatus region = deps.store().region(context.regionId()).orElse(null);
     if (region == null) {
       return CompletableFuture.failedFuture(RegionErrors.regionNotFound(context.regionId()));
     }
@@ -346,18 +344,17 @@ public final class Importer {
             RegionErrors.epochNotMatch(
                 "the SST files are for another region epoch", List.of(region.region())));
       }
-      if (!parts.files().folder().has(file)) {
-        return CompletableFuture.failedFuture(missing());
+      if (!deps.files().folder().has(file)) {
+        return CompletableFuture.failedFuture(missingFileError());
       }
     }
     return replicate(region.region(), files)
-        .thenCompose(enough ->
-            parts
-                .unlogged()
+        .thenCompose(ignored ->
+            deps.unlogged()
                 .run(
                     LogGap.Kind.INGEST,
                     keys.intersection(keysOf(region.region())),
-                    () -> parts.store().ingest(context.withTerm(term), files)))
+                    () -> deps.store().ingest(context.withTerm(term), files)))
         .thenApply(applied -> null);
   }
 
@@ -365,13 +362,13 @@ public final class Importer {
   private CompletableFuture<Void> replicate(Region region, List<SSTMeta> files) {
     Map<Peer, CompletableFuture<Boolean>> ready = new LinkedHashMap<>();
     for (Peer peer : region.getPeersList()) {
-      if (peer.getStoreId() != parts.store().storeId()) {
-        ready.put(peer, has(peer, files));
+      if (peer.getStoreId() != deps.store().storeId()) {
+        ready.put(peer, ensureFilesOnPeer(peer, files));
       }
     }
     return CompletableFuture.allOf(ready.values().toArray(CompletableFuture[]::new))
         .thenAccept(all -> {
-          List<Long> without =
+          List<Long> storesMissingFiles =
               ready.entrySet().stream()
                   .filter(peer -> peer.getKey().getRole() != PeerRole.Learner)
                   .filter(peer -> !peer.getValue().join())
@@ -381,22 +378,22 @@ public final class Importer {
               region.getPeersList().stream()
                   .filter(peer -> peer.getRole() != PeerRole.Learner)
                   .count();
-          if (2 * (voters - without.size()) <= voters) {
-            throw RegionErrors.serverIsBusy("failed to send SST files to stores " + without);
+          if (2 * (voters - storesMissingFiles.size()) <= voters) {
+            throw RegionErrors.serverIsBusy(
+                "failed to send SST files to stores " + storesMissingFiles);
           }
         });
   }
 
-  private CompletableFuture<Boolean> has(Peer peer, List<SSTMeta> files) {
-    CompletableFuture<?>[] each =
+  private CompletableFuture<Boolean> ensureFilesOnPeer(Peer peer, List<SSTMeta> files) {
+    CompletableFuture<?>[] transfers =
         files.stream()
             .map(file ->
-                parts
-                    .replicas()
-                    .ensure(peer.getStoreId(), file, parts.files().folder().file(file))
+                deps.replicas()
+                    .ensure(peer.getStoreId(), file, deps.files().folder().file(file))
                     .toCompletableFuture())
             .toArray(CompletableFuture<?>[]::new);
-    return CompletableFuture.allOf(each)
+    return CompletableFuture.allOf(transfers)
         .handle((all, failure) -> {
           if (failure != null) {
             LOG.atWarn()
@@ -410,7 +407,7 @@ public final class Importer {
   }
 
   /** Returns the error for a missing file, with the same text and type as in TiKV. */
-  private static RegionErrorException missing() {
+  private static RegionErrorException missingFileError() {
     Error error =
         RegionErrors.staleCommand().error().toBuilder()
             .setMessage("The file which would be ingested doest not exist.")
@@ -421,8 +418,8 @@ public final class Importer {
 
   private static Error error(Throwable failure) {
     Throwable cause = Async.unwrap(failure);
-    return cause instanceof RegionErrorException known
-        ? known.error()
+    return cause instanceof RegionErrorException regionError
+        ? regionError.error()
         : Error.newBuilder().setMessage("ingest failed: " + cause.getMessage()).build();
   }
 
@@ -430,7 +427,7 @@ public final class Importer {
    * Runs a duplicate scan once a slot is free, unless it is cancelled first. The scan is queued
    * rather than rejected, because TiDB retries only a few times and without backoff.
    */
-  public void inScanSlot(CompletionStage<?> cancelled, Runnable scan) {
+  public void runDuplicateScan(CompletionStage<?> cancelled, Runnable scan) {
     if (scans.acquireUnless(cancelled)) {
       try {
         scan.run();
@@ -447,7 +444,7 @@ public final class Importer {
   /** Waits for a leader snapshot of the region. */
   public RegionSnapshot snapshot(Context context) {
     return Async.join(
-        parts.clock(), parts.store().snapshot(RegionContext.of(context), ReadGuard.LEADER));
+        deps.clock(), deps.store().snapshot(RegionContext.of(context), ReadGuard.LEADER));
   }
 
   /** Scans a {@link #snapshot} for duplicates, and closes it at the end. */
@@ -458,6 +455,6 @@ public final class Importer {
   /** Deletes the files that can no longer be ingested. */
   public void cleanUp() {
     logKeys.clear();
-    parts.files().cleanUp(this::region);
+    deps.files().cleanUp(this::region);
   }
 }

@@ -23,7 +23,7 @@ final class KeyRewrite {
   private final byte[] oldPrefix;
   private final byte[] newPrefix;
   private final RewriteRule rule;
-  private final boolean plain;
+  private final boolean usesUserKeys;
   private final Cf cf;
 
   /** The start of the range with the old prefix, encoded as in the file. */
@@ -38,11 +38,11 @@ final class KeyRewrite {
     this.oldPrefix = rule.getOldKeyPrefix().toByteArray();
     this.newPrefix = rule.getNewKeyPrefix().toByteArray();
     this.rule = rule;
-    this.plain = type == DownloadRequestType.Keyspace;
+    this.usesUserKeys = type == DownloadRequestType.Keyspace;
     this.cf = ImportFolder.columnFamily(meta);
     byte[] from = meta.getRange().getStart().toByteArray();
     byte[] to = meta.getRange().getEnd().toByteArray();
-    this.start = from.length == 0 ? from : inFile(oldKey("SST start range", from));
+    this.start = from.length == 0 ? from : toFileKey(oldKey("SST start range", from));
     boolean endsAfterPrefix =
         meta.getEndKeyExclusive()
             && to.length > 0
@@ -51,29 +51,30 @@ final class KeyRewrite {
     if (to.length == 0) {
       this.end = to;
     } else {
-      this.end = inFile(endsAfterPrefix ? Bytes.prefixEnd(oldPrefix) : oldKey("SST end range", to));
+      this.end =
+          toFileKey(endsAfterPrefix ? Bytes.prefixEnd(oldPrefix) : oldKey("SST end range", to));
     }
     this.endExclusive = meta.getEndKeyExclusive();
   }
 
-  private byte[] oldKey(String what, byte[] key) {
+  private byte[] oldKey(String description, byte[] key) {
     if (!Bytes.startsWith(key, newPrefix)) {
       throw ImportException.wrongKeyPrefix(
-          what
+          description
               + " has wrong prefix: "
               + Bytes.hex(key)
               + " does not begin with "
               + Bytes.hex(newPrefix));
     }
-    return replaced(key, newPrefix, oldPrefix);
+    return replacePrefix(key, newPrefix, oldPrefix);
   }
 
-  private static byte[] replaced(byte[] key, byte[] prefix, byte[] other) {
-    return Bytes.concat(other, Arrays.copyOfRange(key, prefix.length, key.length));
+  private static byte[] replacePrefix(byte[] key, byte[] prefix, byte[] replacement) {
+    return Bytes.concat(replacement, Arrays.copyOfRange(key, prefix.length, key.length));
   }
 
-  private byte[] inFile(byte[] key) {
-    return plain && key.length > 0 ? KeyCodec.encode(key) : key;
+  private byte[] toFileKey(byte[] key) {
+    return usesUserKeys && key.length > 0 ? KeyCodec.encode(key) : key;
   }
 
   /** Returns whether the rule leaves entries unchanged. */
@@ -108,7 +109,7 @@ final class KeyRewrite {
         && Long.compareUnsigned(KeyCodec.timestamp(key), rule.getIgnoreBeforeTimestamp()) < 0) {
       return null;
     }
-    byte[] old = plain ? KeyCodec.decode(KeyCodec.truncateTimestamp(key)) : key;
+    byte[] old = usesUserKeys ? KeyCodec.decode(KeyCodec.truncateTimestamp(key)) : key;
     if (!Bytes.startsWith(old, oldPrefix)) {
       throw ImportException.wrongKeyPrefix(
           "Key in SST has wrong prefix: "
@@ -116,8 +117,8 @@ final class KeyRewrite {
               + " does not begin with "
               + Bytes.hex(oldPrefix));
     }
-    byte[] renamed = replaced(old, oldPrefix, newPrefix);
-    byte[] result = plain ? KeyCodec.encode(renamed, KeyCodec.timestamp(key)) : renamed;
+    byte[] newKey = replacePrefix(old, oldPrefix, newPrefix);
+    byte[] result = usesUserKeys ? KeyCodec.encode(newKey, KeyCodec.timestamp(key)) : newKey;
     return rule.getNewTimestamp() == 0
         ? result
         : KeyCodec.appendTimestamp(KeyCodec.truncateTimestamp(result), rule.getNewTimestamp());

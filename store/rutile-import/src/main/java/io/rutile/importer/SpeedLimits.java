@@ -12,17 +12,17 @@ import java.util.concurrent.TimeUnit;
  */
 public final class SpeedLimits {
   /**
-   * @param endNanos the time at which the limit expires, if {@code ends} is set
+   * @param expiryNanos the time at which the limit expires, if {@code expires} is set
    */
-  private record Limit(long bytesPerSecond, boolean ends, long endNanos) {}
+  private record Limit(long bytesPerSecond, boolean expires, long expiryNanos) {}
 
   private final Clock clock;
   private final Map<String, Limit> limits = new HashMap<>();
-  private final RateLimiter pace;
+  private final RateLimiter limiter;
 
   SpeedLimits(Clock clock) {
     this.clock = clock;
-    this.pace = new RateLimiter(this::current, clock);
+    this.limiter = new RateLimiter(this::current, clock);
   }
 
   /**
@@ -46,12 +46,12 @@ public final class SpeedLimits {
   /** Returns the current limit in bytes per second; {@code Long.MAX_VALUE} for none. */
   public synchronized long current() {
     long now = clock.monotonicNanos();
-    limits.values().removeIf(limit -> limit.ends() && now - limit.endNanos() >= 0);
+    limits.values().removeIf(limit -> limit.expires() && now - limit.expiryNanos() >= 0);
     return limits.values().stream().mapToLong(Limit::bytesPerSecond).min().orElse(Long.MAX_VALUE);
   }
 
   /** Blocks until the limit allows these bytes. */
-  void pace(long bytes) {
-    pace.acquire(bytes);
+  void throttle(long bytes) {
+    limiter.acquire(bytes);
   }
 }

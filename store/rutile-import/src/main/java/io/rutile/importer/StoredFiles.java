@@ -164,12 +164,12 @@ public final class StoredFiles implements ImportedFiles {
    */
   void cleanUp(LongFunction<Optional<Region>> regions) {
     for (ImportFolder.StagedFile staged : folder.staged()) {
-      boolean wanted =
+      boolean isCurrent =
           regions
               .apply(staged.regionId())
               .filter(region -> !isOlder(staged.epoch(), region.getRegionEpoch()))
               .isPresent();
-      if (!wanted) {
+      if (!isCurrent) {
         LOG.atInfo()
             .addKeyValue("region_id", staged.regionId())
             .addKeyValue("path", staged.file())

@@ -52,7 +52,7 @@ final class TxnPairWriter implements PairWriter<WriteBatch> {
   private byte[] record(byte[] key, Pair pair, long timestamp) {
     boolean put = pair.getOp() == Pair.OP.Put;
     byte[] value = pair.getValue().toByteArray();
-    boolean isShort = put && value.length <= Lock.SHORT_VALUE_MAX;
+    boolean isShort = put && value.length <= Lock.MAX_SHORT_VALUE_BYTES;
     if (put && !isShort) {
       values.put(key, value);
     }

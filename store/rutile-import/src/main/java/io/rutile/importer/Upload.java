@@ -29,7 +29,7 @@ public final class Upload implements AutoCloseable {
     }
     this.folder = folder;
     this.meta = meta;
-    this.path = folder.unfinished();
+    this.path = folder.newTempFile();
     try {
       this.out = files.write(path);
     } catch (IOException e) {

@@ -60,7 +60,7 @@ class RawPairWriterTest {
   }
 
   @Test
-  void unsupportedTtlsAndKeyModesAreRefused() {
+  void unsupportedTtlsAndKeyModesAreRejected() {
     StoredFiles files = new StoredFiles(directory);
     assertThatThrownBy(() -> write(files, APIVersion.V1, "k", TTL_SECONDS))
         .hasMessageContaining("TtlNotEnabled");

@@ -47,23 +47,23 @@ class StoredFilesTest {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  private SSTMeta stored(StoredFiles files, SSTMeta meta, String key) {
+  private SSTMeta stageFile(StoredFiles files, SSTMeta meta, String key) {
     try (FileBuilder builder = new FileBuilder(engine, files.folder(), meta)) {
       builder.put(bytes(key), bytes("1"));
-      SSTMeta whole = builder.finish();
-      assertThat(whole).isNotNull();
-      return whole;
+      SSTMeta complete = builder.finish();
+      assertThat(complete).isNotNull();
+      return complete;
     }
   }
 
   @Test
   void filesStayUntilTheyAreReleased() {
     StoredFiles files = new StoredFiles(directory);
-    SSTMeta value = stored(files, meta(1, "default", 3), "za");
-    SSTMeta record = stored(files, meta(1, "write", 3), "zb");
+    SSTMeta value = stageFile(files, meta(1, "default", 3), "za");
+    SSTMeta record = stageFile(files, meta(1, "write", 3), "zb");
     assertThat(files.ingest(engine, List.of(record, meta(2, "write", 3)))).isFalse();
     assertThat(engine.get(Cf.WRITE, bytes("zb"))).isNull();
-    for (int time = 0; time < 2; time++) {
+    for (int attempt = 0; attempt < 2; attempt++) {
       assertThat(files.ingest(engine, List.of(record, value))).isTrue();
       assertThat(engine.get(Cf.DEFAULT, bytes("za"))).isEqualTo(bytes("1"));
       assertThat(engine.get(Cf.WRITE, bytes("zb"))).isEqualTo(bytes("1"));
@@ -73,25 +73,25 @@ class StoredFilesTest {
   }
 
   @Test
-  void aFileWithKeysOfAnotherRegionIsRefused() {
+  void aFileWithKeysOfAnotherRegionIsRejected() {
     StoredFiles files = new StoredFiles(directory);
     Region region =
         Region.newBuilder()
             .setStartKey(ByteString.copyFromUtf8("b"))
             .setEndKey(ByteString.copyFromUtf8("d"))
             .build();
-    files.requireInside(engine, stored(files, meta(1, "write", 3), "zc"), region);
+    files.requireInside(engine, stageFile(files, meta(1, "write", 3), "zc"), region);
     for (String key : List.of("za", "zd", "not a data key")) {
-      SSTMeta file = stored(files, meta(2, "write", 3), key);
+      SSTMeta file = stageFile(files, meta(2, "write", 3), key);
       assertThatThrownBy(() -> files.requireInside(engine, file, region))
           .isInstanceOf(RutileException.class);
     }
   }
 
   @Test
-  void clearingAPrefixSparesTheImportDirectoryItself() {
+  void clearRejectsTheImportDirectoryItself() {
     StoredFiles files = new StoredFiles(directory);
-    SSTMeta staged = stored(files, meta(1, "write", 3), "za");
+    SSTMeta staged = stageFile(files, meta(1, "write", 3), "za");
     for (String prefix : List.of(".", "a/..", ".temp")) {
       assertThatThrownBy(() -> files.folder().clear(prefix))
           .hasMessageContaining("in use by imports");
@@ -110,7 +110,7 @@ class StoredFilesTest {
         writer.put(bytes("za"), bytes("1"));
         long unused = writer.finish();
       }
-      for (int time = 0; time < 2; time++) {
+      for (int attempt = 0; attempt < 2; attempt++) {
         assertThat(files.ingest(engine, List.of(meta))).isTrue();
         assertThat(engine.get(Cf.WRITE, bytes("za"))).isEqualTo(bytes("1"));
       }
@@ -120,9 +120,9 @@ class StoredFilesTest {
   @Test
   void cleanupDeletesStaleFiles() throws Exception {
     StoredFiles files = new StoredFiles(directory);
-    SSTMeta old = stored(files, meta(1, "write", 3), "za");
-    SSTMeta present = stored(files, meta(2, "write", 4), "za");
-    SSTMeta ahead = stored(files, meta(3, "write", 5), "za");
+    SSTMeta old = stageFile(files, meta(1, "write", 3), "za");
+    SSTMeta present = stageFile(files, meta(2, "write", 4), "za");
+    SSTMeta ahead = stageFile(files, meta(3, "write", 5), "za");
     Files.writeString(directory.resolve("stranger"), "");
     Region region = Region.newBuilder().setId(7).setRegionEpoch(epoch(4)).build();
     files.cleanUp(id -> id == 7 ? Optional.of(region) : Optional.empty());
@@ -137,10 +137,10 @@ class StoredFilesTest {
   @Test
   void temporaryFilesAreDeletedAtStartup() throws Exception {
     StoredFiles files = new StoredFiles(directory);
-    Files.writeString(files.folder().unfinished(), "half");
-    SSTMeta whole = stored(files, meta(1, "write", 3), "za");
-    StoredFiles again = new StoredFiles(directory);
-    assertThat(again.folder().has(whole)).isTrue();
+    Files.writeString(files.folder().newTempFile(), "half");
+    SSTMeta complete = stageFile(files, meta(1, "write", 3), "za");
+    StoredFiles reopened = new StoredFiles(directory);
+    assertThat(reopened.folder().has(complete)).isTrue();
     assertThat(directory.resolve(".temp")).isEmptyDirectory();
   }
 
@@ -150,15 +150,15 @@ class StoredFilesTest {
     CRC32 crc = new CRC32();
     crc.update(bytes("data"));
     SSTMeta meta = meta(1, "write", 3).toBuilder().setCrc32((int) crc.getValue()).build();
-    try (Upload half = new Upload(DataFiles.PLAIN, files.folder(), meta)) {
-      half.write(ByteString.copyFromUtf8("da"));
-      assertThatThrownBy(half::finish).hasMessageContaining("FileCorrupted");
+    try (Upload partial = new Upload(DataFiles.PLAIN, files.folder(), meta)) {
+      partial.write(ByteString.copyFromUtf8("da"));
+      assertThatThrownBy(partial::finish).hasMessageContaining("FileCorrupted");
     }
     assertThat(files.folder().has(meta)).isFalse();
-    try (Upload whole = new Upload(DataFiles.PLAIN, files.folder(), meta)) {
-      whole.write(ByteString.copyFromUtf8("da"));
-      whole.write(ByteString.copyFromUtf8("ta"));
-      whole.finish();
+    try (Upload complete = new Upload(DataFiles.PLAIN, files.folder(), meta)) {
+      complete.write(ByteString.copyFromUtf8("da"));
+      complete.write(ByteString.copyFromUtf8("ta"));
+      complete.finish();
     }
     assertThat(files.folder().has(meta)).isTrue();
     assertThatThrownBy(() -> new Upload(DataFiles.PLAIN, files.folder(), meta))

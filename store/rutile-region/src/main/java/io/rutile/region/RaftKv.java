@@ -37,10 +37,10 @@ public interface RaftKv {
    *
    * @param context a request context with the region's ID and epoch and this store's peer
    */
-  record Leading(Context context, KeyRange keys) {}
+  record LeaderRegion(Context context, KeyRange keys) {}
 
   /** Finds the region that contains a key. Returns null unless this store leads it. */
-  default @Nullable Leading leading(byte[] encodedKey) {
+  default @Nullable LeaderRegion findLeaderRegion(byte[] encodedKey) {
     return null;
   }
 
@@ -53,7 +53,7 @@ public interface RaftKv {
   }
 
   /** Whether an observer needs the old values of keys that are written in this region. */
-  default boolean wantsBefore(long regionId) {
+  default boolean needsOldValues(long regionId) {
     return false;
   }
 

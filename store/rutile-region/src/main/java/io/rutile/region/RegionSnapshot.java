@@ -44,7 +44,7 @@ public interface RegionSnapshot extends EngineReader, AutoCloseable {
    * Offers the row cache the latest state of a row in this snapshot; see {@link RowCacheReader} for
    * the key format. The key and the value must not be modified afterwards.
    */
-  default void keep(Cf cf, byte[] encodedKey, CachedRow row) {
+  default void cacheRow(Cf cf, byte[] encodedKey, CachedRow row) {
     // No row cache by default.
   }
 

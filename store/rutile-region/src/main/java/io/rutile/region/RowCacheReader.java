@@ -19,5 +19,5 @@ public interface RowCacheReader {
    * Whether the rows found are valid, since this peer may have lost its lease meanwhile. Call once,
    * after the last lookup and before using any result.
    */
-  boolean confirm();
+  boolean validate();
 }

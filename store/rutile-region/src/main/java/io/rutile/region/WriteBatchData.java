@@ -9,11 +9,11 @@ import java.util.List;
  * @param diskFull the highest disk usage at which the write is allowed
  * @param flags properties that replicas need at apply
  * @param requests the number of client requests in the write
- * @param before old values of the changed keys, in the order of the changes; not replicated, but
+ * @param oldValues old values of the changed keys, in the order of the changes; not replicated, but
  *     passed to this store's observers
  */
 public record WriteBatchData(
-    List<Modify> modifies, DiskFull diskFull, Flags flags, int requests, List<ValueBefore> before) {
+    List<Modify> modifies, DiskFull diskFull, Flags flags, int requests, List<OldValue> oldValues) {
   public WriteBatchData(List<Modify> modifies, DiskFull diskFull, Flags flags) {
     this(modifies, diskFull, flags, 1, List.of());
   }
@@ -44,14 +44,14 @@ public record WriteBatchData(
   }
 
   public WriteBatchData withDiskFull(DiskFull allowed) {
-    return new WriteBatchData(modifies, allowed, flags, requests, before);
+    return new WriteBatchData(modifies, allowed, flags, requests, oldValues);
   }
 
   public WriteBatchData withRequests(int count) {
-    return new WriteBatchData(modifies, diskFull, flags, count, before);
+    return new WriteBatchData(modifies, diskFull, flags, count, oldValues);
   }
 
-  public WriteBatchData withBefore(List<ValueBefore> known) {
-    return new WriteBatchData(modifies, diskFull, flags, requests, known);
+  public WriteBatchData withOldValues(List<OldValue> values) {
+    return new WriteBatchData(modifies, diskFull, flags, requests, values);
   }
 }

@@ -17,7 +17,7 @@ public final class WriteQuota implements RaftKv {
   private final RateLimiter limiter;
   private final Timers timers;
   private volatile long bytesPerSecond;
-  private volatile long delayNanosMax;
+  private volatile long delayLimitNanos;
 
   public WriteQuota(RaftKv raftKv, Clock clock, Timers timers) {
     this.raftKv = raftKv;
@@ -33,7 +33,7 @@ public final class WriteQuota implements RaftKv {
    */
   public void setLimit(long bytes, long maxDelayNanos) {
     bytesPerSecond = bytes;
-    delayNanosMax = maxDelayNanos;
+    delayLimitNanos = maxDelayNanos;
   }
 
   @Override
@@ -59,7 +59,7 @@ public final class WriteQuota implements RaftKv {
   @Override
   public CompletionStage<Applied> propose(
       RegionContext context, WriteBatchData data, Runnable onProposed) {
-    long delay = bytesPerSecond == 0 ? 0 : limiter.reserveOnCredit(bytes(data), delayNanosMax);
+    long delay = bytesPerSecond == 0 ? 0 : limiter.reserveOnCredit(bytes(data), delayLimitNanos);
     if (delay <= 0) {
       return raftKv.propose(context, data, onProposed);
     }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class WriteQuotaTest {
   private final ManualTimers clock = new ManualTimers(0);
   private final List<Long> proposedMillis = new ArrayList<>();
-  private final WriteQuota quota = new WriteQuota(new Recording(), clock, clock);
+  private final WriteQuota quota = new WriteQuota(new RecordingKv(), clock, clock);
 
   @Test
   void writesAboveTheLimitWaitUpToTheMaximumDelay() {
@@ -28,7 +28,7 @@ class WriteQuotaTest {
     clock.advanceNanos(TimeUnit.MILLISECONDS.toNanos(100));
     assertThat(proposedMillis).containsExactly(0L, 100L);
     clock.advanceNanos(TimeUnit.MILLISECONDS.toNanos(400));
-    assertThat(proposedMillis).hasSize(4).allMatch(at -> at <= 500);
+    assertThat(proposedMillis).hasSize(4).allMatch(millis -> millis <= 500);
   }
 
   @Test
@@ -44,7 +44,7 @@ class WriteQuotaTest {
         RegionContext.of(Context.getDefaultInstance()), WriteBatchData.of(List.of(put)), () -> {});
   }
 
-  private final class Recording implements RaftKv {
+  private final class RecordingKv implements RaftKv {
     @Override
     public CompletionStage<RegionSnapshot> snapshot(RegionContext context, ReadGuard guard) {
       return new CompletableFuture<>();

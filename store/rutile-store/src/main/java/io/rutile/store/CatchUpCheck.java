@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 public final class CatchUpCheck {
   private static final Logger LOG = LoggerFactory.getLogger(CatchUpCheck.class);
   private static final ReadGuard FOLLOWER_READ = new ReadGuard.Replica(0, List.of());
-  private static final int READS_MAX = 1_024;
+  private static final int MAX_CONCURRENT_READS = 1_024;
   private static final long READ_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /**
@@ -97,8 +97,8 @@ public final class CatchUpCheck {
    */
   public boolean poll(Missing missing) {
     long now = clock.monotonicNanos();
-    collectAnswers(now);
-    if (store.health().condition() != Condition.FIT || !store.quarantine().isEmpty()) {
+    collectResponses(now);
+    if (store.health().condition() != Condition.HEALTHY || !store.quarantine().isEmpty()) {
       caughtUp = false;
       progressNanos = now;
       return true;
@@ -143,7 +143,7 @@ public final class CatchUpCheck {
     return region.hibernating() && leader != null && reachedStores.contains(leader.getStoreId());
   }
 
-  private void collectAnswers(long now) {
+  private void collectResponses(long now) {
     Map.copyOf(reads)
         .forEach((id, read) -> {
           if (read.isDone()) {
@@ -154,10 +154,10 @@ public final class CatchUpCheck {
           }
         });
     Map.copyOf(probes)
-        .forEach((id, answer) -> {
-          if (answer.isDone()) {
+        .forEach((id, result) -> {
+          if (result.isDone()) {
             probes.remove(id);
-            if (answer.state() == Future.State.SUCCESS && !answer.resultNow()) {
+            if (result.state() == Future.State.SUCCESS && !result.resultNow()) {
               downStores.add(id);
             } else {
               downStores.remove(id);
@@ -173,7 +173,7 @@ public final class CatchUpCheck {
 
   private void read(RegionStatus region, long now) {
     Peer leader = region.leader();
-    if (leader != null && reads.size() < READS_MAX) {
+    if (leader != null && reads.size() < MAX_CONCURRENT_READS) {
       var context = RegionContext.of(region.context()).withDeadlineNanos(now + READ_TIMEOUT_NANOS);
       reads.computeIfAbsent(
           context.regionId(),
@@ -181,7 +181,7 @@ public final class CatchUpCheck {
               store
                   .snapshot(context, FOLLOWER_READ)
                   .thenAccept(RegionSnapshot::close)
-                  .thenRun(() -> onAnswered(context.regionId(), leader))
+                  .thenRun(() -> onReadServed(context.regionId(), leader))
                   .toCompletableFuture());
     }
   }
@@ -190,9 +190,9 @@ public final class CatchUpCheck {
    * Marks the leader's store as reached. A read is retried if the leader changes, so the response
    * counts only if the leader is still the same. Thread-safe.
    */
-  private void onAnswered(long regionId, Peer asked) {
-    if (store.region(regionId).filter(now -> asked.equals(now.leader())).isPresent()) {
-      reachedStores.add(asked.getStoreId());
+  private void onReadServed(long regionId, Peer leader) {
+    if (store.region(regionId).filter(status -> leader.equals(status.leader())).isPresent()) {
+      reachedStores.add(leader.getStoreId());
     }
   }
 

@@ -26,7 +26,8 @@ final class EngineLossCheck {
     boolean identified = engine.get(Cf.RAFT, LocalKeys.storeIdent()) != null;
     log.forEachGroup(regionId -> {
       if (!identified) {
-        throw lost("the Raft log holds region " + regionId + ", but the engine has no store ID");
+        throw dataLoss(
+            "the Raft log holds region " + regionId + ", but the engine has no store ID");
       }
       check(engine, log, regionId);
     });
@@ -40,16 +41,16 @@ final class EngineLossCheck {
       long expected = applied.getTruncatedState().getIndex() + 1;
       // If the log ends before the engine's state, the log is at fault, and its peer reports that.
       if (firstIndex > expected && log.lastIndex(regionId) >= ApplyStates.durableIndex(applied)) {
-        throw lost(start + ", but the engine expects entry " + expected);
+        throw dataLoss(start + ", but the engine expects entry " + expected);
       }
     } else if (firstIndex > InitialStates.LOG_INDEX + 1
         && LocalRecords.regionState(engine, regionId) == null) {
       // A log at the initial index is fine: a replayed split creates its region.
-      throw lost(start + ", but the engine does not have the region");
+      throw dataLoss(start + ", but the engine does not have the region");
     }
   }
 
-  private static CorruptionException lost(String evidence) {
+  private static CorruptionException dataLoss(String evidence) {
     return new CorruptionException(
         ErrorCodes.ENGINE_DATA_LOSS,
         evidence

@@ -20,17 +20,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class LocalReads {
   private final StoreContext store;
-  private final @Nullable CachedRows rows;
+  private final @Nullable CachedRows rowCache;
 
-  /** Creates the reader. {@code rows} is the row cache, or null if there is none. */
-  LocalReads(StoreContext store, @Nullable CachedRows rows) {
+  /** Creates the reader. {@code rowCache} is the row cache, or null if there is none. */
+  LocalReads(StoreContext store, @Nullable CachedRows rowCache) {
     this.store = store;
-    this.rows = rows;
+    this.rowCache = rowCache;
   }
 
   @Nullable RowCacheReader rowCacheReader(RegionContext context) {
-    CachedRows cache = rows;
-    if (cache == null || RequestChecks.store(context.proto(), store.storeId()) != null) {
+    CachedRows cache = rowCache;
+    if (cache == null || RequestChecks.checkStore(context.proto(), store.storeId()) != null) {
       return null;
     }
     RegionHandle handle = store.directory().handle(context.regionId());
@@ -39,7 +39,7 @@ final class LocalReads {
         || view == null
         || view.flashbackStartTs() != 0
         || !matches(view, context)
-        || !view.leasedAt(now())) {
+        || !view.hasLeaseAt(now())) {
       return null;
     }
     return new RegionRowCacheReader(
@@ -47,9 +47,9 @@ final class LocalReads {
         handle,
         view,
         () -> {
-          boolean leased = handle.view() == view && view.leasedAt(now());
+          boolean leased = handle.view() == view && view.hasLeaseAt(now());
           if (leased) {
-            store.metrics().reads().local();
+            store.metrics().reads().recordLocalRead();
           }
           return leased;
         });
@@ -62,30 +62,30 @@ final class LocalReads {
    * may have replaced the data.
    */
   @Nullable RegionSnapshot snapshot(
-      RegionHandle handle, RegionContext context, ReadGuard guard, long began) {
+      RegionHandle handle, RegionContext context, ReadGuard guard, long startNanos) {
     ReadView view = handle.view();
     if (view == null || !matches(view, context)) {
       return null;
     }
     boolean stale =
-        guard instanceof ReadGuard.Stale wanted
-            && Long.compareUnsigned(wanted.readTs(), view.safeTs().get()) <= 0;
-    if (!stale && (guard instanceof ReadGuard.Stale || !view.leasedAt(began))) {
+        guard instanceof ReadGuard.Stale staleRead
+            && Long.compareUnsigned(staleRead.readTs(), view.safeTs().get()) <= 0;
+    if (!stale && (guard instanceof ReadGuard.Stale || !view.hasLeaseAt(startNanos))) {
       return null;
     }
     long version = handle.appliedIndex();
     EngineSnapshot data = store.engine().snapshot();
-    long ended = now();
-    if (handle.view() != view || (!stale && !view.leasedAt(ended))) {
+    long endNanos = now();
+    if (handle.view() != view || (!stale && !view.hasLeaseAt(endNanos))) {
       data.close();
       return null;
     }
-    store.metrics().localRead(began, ended);
+    store.metrics().recordLocalRead(startNanos, endNanos);
     return new StoreRegionSnapshot(data, handle, view, version);
   }
 
   /** Why a region cannot be read locally, as TiKV's metric label. */
-  static String reasonToWait(@Nullable ReadView view, RegionContext context, boolean stale) {
+  static String rejectReason(@Nullable ReadView view, RegionContext context, boolean stale) {
     if (view == null) {
       return "no_region";
     }

@@ -25,7 +25,7 @@ import io.rutile.region.observe.RegionObserver;
 import io.rutile.store.agent.Mailbox;
 import io.rutile.store.apply.EntryEncoder;
 import io.rutile.store.apply.WriteFlags;
-import io.rutile.store.disk.Standstill;
+import io.rutile.store.disk.RegionChangeGate;
 import io.rutile.store.disk.StoreHealth;
 import io.rutile.store.heal.HashComparison;
 import io.rutile.store.heal.Quarantine;
@@ -46,8 +46,8 @@ import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
 import io.rutile.store.region.RegionSpread;
 import io.rutile.store.settings.RaftstoreConfig;
-import io.rutile.store.snapshot.SnapshotPace;
 import io.rutile.store.snapshot.SnapshotSink;
+import io.rutile.store.snapshot.SnapshotThrottle;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -77,14 +77,14 @@ final class MultiRaftStore implements Store {
   private final ReadProgress readProgress;
   private final LocalReads localReads;
 
-  /** Creates the store. {@code rows} is the engine's row cache, or null if it has none. */
+  /** Creates the store. {@code rowCache} is the engine's row cache, or null if it has none. */
   MultiRaftStore(
-      StoreContext store, StoreAgents agents, long clusterId, @Nullable CachedRows rows) {
+      StoreContext store, StoreAgents agents, long clusterId, @Nullable CachedRows rowCache) {
     this.store = store;
     this.agents = agents;
     this.admissions = agents.loops().stream().map(_ -> new AppendAdmission(store.clock())).toList();
     this.clusterId = clusterId;
-    this.localReads = new LocalReads(store, rows);
+    this.localReads = new LocalReads(store, rowCache);
     this.readProgress = new ReadProgress(store.directory());
   }
 
@@ -100,7 +100,7 @@ final class MultiRaftStore implements Store {
 
   @Override
   public CompletionStage<RegionSnapshot> snapshot(RegionContext context, ReadGuard guard) {
-    RegionErrorException wrongStore = RequestChecks.store(context.proto(), store.storeId());
+    RegionErrorException wrongStore = RequestChecks.checkStore(context.proto(), store.storeId());
     if (wrongStore != null) {
       return CompletableFuture.failedFuture(wrongStore);
     }
@@ -108,32 +108,33 @@ final class MultiRaftStore implements Store {
     if (handle == null) {
       return CompletableFuture.failedFuture(RegionErrors.regionNotFound(context.regionId()));
     }
-    long began = now();
-    RegionSnapshot local = localReads.snapshot(handle, context, guard, began);
+    long startNanos = now();
+    RegionSnapshot local = localReads.snapshot(handle, context, guard, startNanos);
     boolean stale = guard instanceof ReadGuard.Stale;
     if (stale) {
-      store.metrics().reads().stale(local != null);
+      store.metrics().reads().recordStaleRead(local != null);
     }
     if (local != null) {
       return CompletableFuture.completedFuture(local);
     }
-    ReadView seen = handle.view();
-    store.metrics().reads().waits(LocalReads.reasonToWait(seen, context, stale));
-    boolean follower = !stale && seen != null && !seen.leader() && context.proto().getReplicaRead();
-    if (follower) {
-      store.metrics().reads().followerAsked();
+    ReadView view = handle.view();
+    store.metrics().reads().recordRejected(LocalReads.rejectReason(view, context, stale));
+    boolean isFollowerRead =
+        !stale && view != null && !view.leader() && context.proto().getReplicaRead();
+    if (isFollowerRead) {
+      store.metrics().reads().recordFollowerReadReceived();
     }
     CompletableFuture<RegionSnapshot> done = new CompletableFuture<>();
     Mailbox<StoreCommand> loop = agents.loop(handle);
-    if (refuseNow(loop, done)) {
+    if (rejectIfUnavailable(loop, done)) {
       return done;
     }
     Async.whenComplete(
         done,
         (snapshot, failure) -> {
-          store.metrics().confirmedRead(now() - began, failure);
-          if (follower && failure == null) {
-            store.metrics().reads().followerServed();
+          store.metrics().recordLoopRead(now() - startNanos, failure);
+          if (isFollowerRead && failure == null) {
+            store.metrics().reads().recordFollowerReadServed();
           }
         });
     loop.offer(new PeerCommand.Read(context.regionId(), new ReadRequest(context, guard, done)));
@@ -146,7 +147,7 @@ final class MultiRaftStore implements Store {
   }
 
   @Override
-  public @Nullable Leading leading(byte[] encodedKey) {
+  public @Nullable LeaderRegion findLeaderRegion(byte[] encodedKey) {
     RegionImage image = store.directory().containing(encodedKey);
     RegionHandle handle = image == null ? null : store.directory().handle(image.id());
     ReadView view = handle == null ? null : handle.view();
@@ -159,7 +160,7 @@ final class MultiRaftStore implements Store {
             .setRegionEpoch(image.epoch())
             .setPeer(image.self())
             .build();
-    return new Leading(context, new KeyRange(image.start(), image.end()));
+    return new LeaderRegion(context, new KeyRange(image.start(), image.end()));
   }
 
   @Override
@@ -167,9 +168,9 @@ final class MultiRaftStore implements Store {
     if (!store.quarantine().onReadFailure(regionId, failure)) {
       return failure;
     }
-    boolean alone =
+    boolean isOnlyReplica =
         region(regionId).filter(status -> status.region().getPeersCount() == 1).isPresent();
-    return alone
+    return isOnlyReplica
         ? failure
         : RegionErrors.corruptReplica(regionId, String.valueOf(failure.getMessage()));
   }
@@ -185,9 +186,9 @@ final class MultiRaftStore implements Store {
   }
 
   @Override
-  public boolean wantsBefore(long regionId) {
+  public boolean needsOldValues(long regionId) {
     for (RegionObserver observer : store.observers()) {
-      if (observer.wantsBefore(regionId)) {
+      if (observer.needsOldValues(regionId)) {
         return true;
       }
     }
@@ -201,7 +202,7 @@ final class MultiRaftStore implements Store {
   @Override
   public CompletionStage<Applied> propose(
       RegionContext context, WriteBatchData data, Runnable onProposed) {
-    RegionErrorException wrongStore = RequestChecks.store(context.proto(), store.storeId());
+    RegionErrorException wrongStore = RequestChecks.checkStore(context.proto(), store.storeId());
     if (wrongStore != null) {
       return CompletableFuture.failedFuture(wrongStore);
     }
@@ -217,10 +218,10 @@ final class MultiRaftStore implements Store {
     }
     CompletableFuture<Applied> done = new CompletableFuture<>();
     Mailbox<StoreCommand> loop = agents.loop(handle);
-    if (refuseNow(loop, done)) {
+    if (rejectIfUnavailable(loop, done)) {
       return done;
     }
-    long arrived = now();
+    long arrivedNanos = now();
     byte[] requests = EntryEncoder.requests(data.modifies());
     if (requests.length > store.config().log().entryMaxBytes()) {
       return CompletableFuture.failedFuture(
@@ -228,7 +229,8 @@ final class MultiRaftStore implements Store {
     }
     Async.whenComplete(
         done,
-        (applied, failure) -> store.metrics().written(now() - arrived, data.requests(), failure));
+        (applied, failure) ->
+            store.metrics().recordWrite(now() - arrivedNanos, data.requests(), failure));
     loop.offer(
         new PeerCommand.Write(
             context.regionId(),
@@ -238,9 +240,9 @@ final class MultiRaftStore implements Store {
                 WriteFlags.of(data.flags()),
                 requests,
                 data.requests(),
-                data.before(),
+                data.oldValues(),
                 false,
-                arrived,
+                arrivedNanos,
                 onProposed,
                 done)));
     return done;
@@ -249,14 +251,15 @@ final class MultiRaftStore implements Store {
   @Override
   public CompletionStage<Applied> ingest(RegionContext context, List<SSTMeta> files) {
     CompletableFuture<Applied> done = new CompletableFuture<>();
-    RegionErrorException wrongStore = RequestChecks.store(context.proto(), store.storeId());
-    RegionErrorException refusal = wrongStore == null ? store.standstill().refusal() : wrongStore;
+    RegionErrorException wrongStore = RequestChecks.checkStore(context.proto(), store.storeId());
+    RegionErrorException error =
+        wrongStore == null ? store.regionChangeGate().errorIfSuspended() : wrongStore;
     RegionHandle handle = store.directory().handle(context.regionId());
-    if (refusal != null) {
-      done.completeExceptionally(refusal);
+    if (error != null) {
+      done.completeExceptionally(error);
     } else if (handle == null) {
       done.completeExceptionally(RegionErrors.regionNotFound(context.regionId()));
-    } else if (!refuseNow(agents.loop(handle), done)) {
+    } else if (!rejectIfUnavailable(agents.loop(handle), done)) {
       WriteRequest request =
           new WriteRequest(
               context,
@@ -299,13 +302,13 @@ final class MultiRaftStore implements Store {
     return null;
   }
 
-  private boolean refuseNow(Mailbox<StoreCommand> loop, CompletableFuture<?> done) {
+  private boolean rejectIfUnavailable(Mailbox<StoreCommand> loop, CompletableFuture<?> done) {
     if (agents.failure().isPresent() || agents.closed()) {
       done.completeExceptionally(RegionErrors.closing());
       return true;
     }
     if (loop.size() >= store.config().pools().notifyCapacity()) {
-      store.metrics().channelFull();
+      store.metrics().recordChannelFull();
       done.completeExceptionally(RegionErrors.serverIsBusy("raftstore is busy"));
       return true;
     }
@@ -315,13 +318,13 @@ final class MultiRaftStore implements Store {
   @Override
   public CompletionStage<Void> setFlashback(RegionContext context, long startTs) {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    RegionErrorException wrongStore = RequestChecks.store(context.proto(), store.storeId());
+    RegionErrorException wrongStore = RequestChecks.checkStore(context.proto(), store.storeId());
     RegionHandle handle = store.directory().handle(context.regionId());
     if (wrongStore != null) {
       done.completeExceptionally(wrongStore);
     } else if (handle == null) {
       done.completeExceptionally(RegionErrors.regionNotFound(context.regionId()));
-    } else if (!refuseNow(agents.loop(handle), done)) {
+    } else if (!rejectIfUnavailable(agents.loop(handle), done)) {
       agents
           .loop(handle)
           .offer(new PeerCommand.Flashback(context.regionId(), context, startTs, done));
@@ -331,7 +334,7 @@ final class MultiRaftStore implements Store {
 
   @Override
   public void onRaftMessages(List<RaftMessage> messages) {
-    store.metrics().messages().received(messages.size());
+    store.metrics().messages().recordReceived(messages.size());
     if (!messages.isEmpty()) {
       agents.onHeardFrom(messages.getFirst().getFromPeer().getStoreId());
     }
@@ -341,8 +344,8 @@ final class MultiRaftStore implements Store {
           || message.getMessage().getMsgType() == MessageType.MsgSnapshot) {
         continue;
       }
-      if (overflows(message)) {
-        store.metrics().loops().dropped("mailbox_full");
+      if (exceedsAppendBacklog(message)) {
+        store.metrics().loops().recordDroppedMessage("mailbox_full");
       } else {
         byLoop
             .computeIfAbsent(agents.loopOf(message.getRegionId()), loop -> new ArrayList<>())
@@ -365,14 +368,14 @@ final class MultiRaftStore implements Store {
     if (loop.messages() < limit) {
       loop.offer(new StoreCommand.Messages(messages));
     } else {
-      messages.forEach(_ -> store.metrics().loops().dropped("mailbox_full"));
+      messages.forEach(_ -> store.metrics().loops().recordDroppedMessage("mailbox_full"));
     }
   }
 
   /**
    * Whether the message carries entries for a loop that is too far behind. The leader resends them.
    */
-  private boolean overflows(RaftMessage message) {
+  private boolean exceedsAppendBacklog(RaftMessage message) {
     Message inner = message.getMessage();
     long regionId = message.getRegionId();
     return inner.getMsgType() == MessageType.MsgAppend
@@ -388,18 +391,18 @@ final class MultiRaftStore implements Store {
 
   @Override
   public SnapshotSink receiveSnapshot(RaftMessage head) {
-    long requested = head.getToPeer().getStoreId();
-    if (requested != store.storeId()) {
-      throw RegionErrors.storeNotMatch(requested, store.storeId());
+    long toStoreId = head.getToPeer().getStoreId();
+    if (toStoreId != store.storeId()) {
+      throw RegionErrors.storeNotMatch(toStoreId, store.storeId());
     }
     return store
         .snapshotRegistry()
         .receive(
             head,
-            whole ->
+            message ->
                 agents
-                    .loopOf(whole.getRegionId())
-                    .offer(new StoreCommand.Messages(List.of(whole))));
+                    .loopOf(message.getRegionId())
+                    .offer(new StoreCommand.Messages(List.of(message))));
   }
 
   @Override
@@ -409,8 +412,8 @@ final class MultiRaftStore implements Store {
   }
 
   @Override
-  public SnapshotPace snapshotPace() {
-    return store.snapshotRegistry().pace();
+  public SnapshotThrottle snapshotThrottle() {
+    return store.snapshotRegistry().throttle();
   }
 
   @Override
@@ -432,8 +435,8 @@ final class MultiRaftStore implements Store {
   }
 
   @Override
-  public Standstill standstill() {
-    return store.standstill();
+  public RegionChangeGate regionChangeGate() {
+    return store.regionChangeGate();
   }
 
   @Override
@@ -445,7 +448,7 @@ final class MultiRaftStore implements Store {
   }
 
   @Override
-  public CompletionStage<Boolean> isChanging(long regionId) {
+  public CompletionStage<Boolean> isEpochChanging(long regionId) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
     offer(new PeerCommand.QueryEpochChange(regionId, done), done);
     return done;
@@ -462,27 +465,27 @@ final class MultiRaftStore implements Store {
     RegionHandle handle = store.directory().handle(command.regionId());
     if (handle == null) {
       done.completeExceptionally(RegionErrors.regionNotFound(command.regionId()));
-    } else if (!refuseNow(agents.loop(handle), done)) {
+    } else if (!rejectIfUnavailable(agents.loop(handle), done)) {
       agents.loop(handle).offer(command);
     }
   }
 
   @Override
-  public CompletionStage<Void> leaveLeadership() {
+  public CompletionStage<Void> transferAllLeaders() {
     return agents.failure().isPresent() || agents.closed()
         ? CompletableFuture.completedFuture(null)
-        : agents.leaveAll();
+        : agents.transferAllLeaders();
   }
 
   @Override
   public void configure(RaftstoreConfig changed) {
-    RaftstoreConfig now = store.config();
+    RaftstoreConfig current = store.config();
     store
         .settings()
         .set(
             new RaftstoreConfig(
                 ConfigRecords.with(
-                    now.election(),
+                    current.election(),
                     Map.of(
                         "raftstore.raft-store-max-leader-lease",
                         changed.election().maxLeaderLease())),
@@ -492,7 +495,7 @@ final class MultiRaftStore implements Store {
                 changed.peers(),
                 changed.snapshots(),
                 ConfigRecords.with(
-                    now.pools(),
+                    current.pools(),
                     Map.of("raftstore.messages-per-tick", changed.pools().messagesPerTick())),
                 changed.scrub()));
     RaftstoreConfig.Snapshots snapshots = changed.snapshots();
@@ -576,7 +579,7 @@ final class MultiRaftStore implements Store {
   @Override
   public void close() {
     // Lift the throttle, because closing waits for the snapshot builders.
-    snapshotPace().onUrgentSnapshot();
+    snapshotThrottle().onUrgentSnapshot();
     agents.close();
   }
 }

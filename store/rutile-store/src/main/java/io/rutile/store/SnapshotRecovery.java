@@ -66,7 +66,7 @@ final class SnapshotRecovery {
         isAheadOfLog(regionId, applied)
             ? truncateAtApplied(regionId, applied)
             : applied.getTruncatedState();
-    if (!continues(regionId, truncated)) {
+    if (!logContinuesFrom(regionId, truncated)) {
       batch.reset(regionId, truncated.getIndex() + 1);
     }
   }
@@ -93,7 +93,7 @@ final class SnapshotRecovery {
     return state.getTruncatedState();
   }
 
-  private boolean continues(long regionId, RaftTruncatedState truncated) {
+  private boolean logContinuesFrom(long regionId, RaftTruncatedState truncated) {
     long last = log.lastIndex(regionId);
     if (last == 0 || log.firstIndex(regionId) == truncated.getIndex() + 1) {
       return true;
@@ -102,7 +102,7 @@ final class SnapshotRecovery {
     if (entry == null) {
       return false;
     }
-    String what = "entry " + truncated.getIndex() + " of region " + regionId;
-    return LocalRecords.parse(Entry.parser(), entry, what).getTerm() == truncated.getTerm();
+    String description = "entry " + truncated.getIndex() + " of region " + regionId;
+    return LocalRecords.parse(Entry.parser(), entry, description).getTerm() == truncated.getTerm();
   }
 }

@@ -10,7 +10,7 @@ import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.region.Applied;
 import io.rutile.region.RaftKv;
 import io.rutile.region.RegionContext;
-import io.rutile.store.disk.Standstill;
+import io.rutile.store.disk.RegionChangeGate;
 import io.rutile.store.disk.StoreHealth;
 import io.rutile.store.heal.HashComparison;
 import io.rutile.store.heal.Quarantine;
@@ -19,8 +19,8 @@ import io.rutile.store.liveness.StoreLiveness;
 import io.rutile.store.read.ReadProgress;
 import io.rutile.store.region.LocalKeys;
 import io.rutile.store.settings.RaftstoreConfig;
-import io.rutile.store.snapshot.SnapshotPace;
 import io.rutile.store.snapshot.SnapshotSink;
+import io.rutile.store.snapshot.SnapshotThrottle;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -31,7 +31,7 @@ public interface Store extends RaftKv, AutoCloseable {
    * Opens a store: registers it with PD, bootstraps the cluster if necessary, and starts its
    * threads. Blocks until that is done.
    *
-   * @throws StoreRefusedException if the data belongs to another cluster or API version, or the
+   * @throws StoreIdentityException if the data belongs to another cluster or API version, or the
    *     store was removed
    */
   static Store open(StoreOptions options) {
@@ -77,7 +77,7 @@ public interface Store extends RaftKv, AutoCloseable {
    */
   SnapshotSink receiveSnapshot(RaftMessage head);
 
-  SnapshotPace snapshotPace();
+  SnapshotThrottle snapshotThrottle();
 
   /**
    * Delivers a liveness heartbeat from another store. It may be dropped, since the next one
@@ -109,7 +109,7 @@ public interface Store extends RaftKv, AutoCloseable {
   CompletionStage<Applied> ingest(RegionContext context, List<SSTMeta> files);
 
   /** Returns the gate that suspends region changes during a volume snapshot backup. */
-  Standstill standstill();
+  RegionChangeGate regionChangeGate();
 
   /**
    * Completes when this store has applied everything that it has proposed to the region so far.
@@ -121,7 +121,7 @@ public interface Store extends RaftKv, AutoCloseable {
    * Whether a split, merge or conf change is in progress. Fails with a region error unless this
    * store leads the region.
    */
-  CompletionStage<Boolean> isChanging(long regionId);
+  CompletionStage<Boolean> isEpochChanging(long regionId);
 
   /**
    * Starts a consistency check of a region that this store leads. The stage completes once the
@@ -135,7 +135,7 @@ public interface Store extends RaftKv, AutoCloseable {
    * have taken over, and does not wait for regions that no other peer can lead. The store keeps
    * serving meanwhile.
    */
-  CompletionStage<Void> leaveLeadership();
+  CompletionStage<Void> transferAllLeaders();
 
   /**
    * Applies changed settings online. Most election and thread pool settings keep their startup

@@ -4,7 +4,7 @@ import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.agent.Workers;
 import io.rutile.store.disk.DiskActivity;
 import io.rutile.store.disk.DiskFullRetryEngine;
-import io.rutile.store.disk.Standstill;
+import io.rutile.store.disk.RegionChangeGate;
 import io.rutile.store.disk.StoreDisk;
 import io.rutile.store.disk.StoreHealth;
 import io.rutile.store.heal.Quarantine;
@@ -63,7 +63,7 @@ public record StoreAssembly(
             options.pd(),
             new GlobalReplicationState(options.pd()),
             disk,
-            new Standstill(options.clock()),
+            new RegionChangeGate(options.clock()),
             liveness(options, storeId),
             new SnapshotRegistry(
                 options.engine().files(),
@@ -93,16 +93,16 @@ public record StoreAssembly(
             options.transport(),
             options.metrics(),
             options.fatal(),
-            options.rebuildObstacle());
-    for (RegionLocalState state : loader.stored()) {
+            options.rebuildBlocker());
+    for (RegionLocalState state : loader.readLive()) {
       agents.load(state, lastStop);
     }
     agents.restoreQuarantine();
     agents.onReplication(
         new BlockingPdCalls(options.clock())
             .await(() -> options.pd().putStore(options.meta().toBuilder().setId(storeId).build())));
-    options.pd().onReconnected(agents::reportAgain);
-    options.pd().onRegionOrders(agents::onOrder);
+    options.pd().onReconnected(agents::resendRegionHeartbeats);
+    options.pd().setOperatorListener(agents::onOperatorStep);
     return new StoreAssembly(
         new MultiRaftStore(
             context, agents, options.pd().clusterId(), options.engine().cachedRows()),

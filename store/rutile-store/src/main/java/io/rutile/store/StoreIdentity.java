@@ -27,28 +27,28 @@ public final class StoreIdentity {
   private final StoreOptions options;
   private final KvEngine engine;
   private final PdGateway pd;
-  private final BlockingPdCalls answers;
+  private final BlockingPdCalls pdCalls;
 
   StoreIdentity(StoreOptions options) {
     this.options = options;
     this.engine = options.engine();
     this.pd = options.pd();
-    this.answers = new BlockingPdCalls(options.clock());
+    this.pdCalls = new BlockingPdCalls(options.clock());
   }
 
   /** Returns this store's ID, once the cluster is bootstrapped. */
   long establish() {
-    StoreIdent ident = stored(engine, pd.clusterId());
+    StoreIdent ident = readIdent(engine, pd.clusterId());
     if (ident == null) {
       ident =
           StoreIdent.newBuilder()
               .setClusterId(pd.clusterId())
-              .setStoreId(answers.await(pd::allocId))
+              .setStoreId(pdCalls.await(pd::allocId))
               .setApiVersion(options.apiVersion())
               .build();
       put(LocalKeys.storeIdent(), ident.toByteArray());
     } else if (ident.getApiVersion() != options.apiVersion()) {
-      throw new StoreRefusedException(
+      throw new StoreIdentityException(
           "the data was written with API version "
               + ident.getApiVersion()
               + ", but the configured API version is "
@@ -59,34 +59,34 @@ public final class StoreIdentity {
   }
 
   private void bootstrap(long storeId) {
-    Region prepared = prepared();
-    if (prepared == null && answers.await(pd::isBootstrapped)) {
-      refuseTombstone(storeId);
+    Region prepared = readPreparedRegion();
+    if (prepared == null && pdCalls.await(pd::isBootstrapped)) {
+      checkNotTombstone(storeId);
       return;
     }
     if (prepared == null && !LocalRecords.regionStates(engine).isEmpty()) {
-      throw new StoreRefusedException(
+      throw new StoreIdentityException(
           "this store has regions, but PD has no cluster: its data is from before the first store"
               + " started. Rebuild it with `rutile pd-server --rebuild-from`");
     }
     if (prepared == null) {
       prepared =
           InitialStates.firstRegion(
-              answers.await(pd::allocId), answers.await(pd::allocId), storeId);
+              pdCalls.await(pd::allocId), pdCalls.await(pd::allocId), storeId);
       prepare(prepared);
     }
     Region first = prepared;
     io.rutile.proto.metapb.Store self = options.meta().toBuilder().setId(storeId).build();
     boolean accepted =
-        answers.await(() -> pd.bootstrap(self, first))
-            || answers.await(() -> pd.regionById(first.getId())).isPresent();
+        pdCalls.await(() -> pd.bootstrap(self, first))
+            || pdCalls.await(() -> pd.regionById(first.getId())).isPresent();
     finishBootstrap(first, accepted);
   }
 
-  private void refuseTombstone(long storeId) {
-    for (io.rutile.proto.metapb.Store known : answers.await(pd::allStores)) {
-      if (known.getId() == storeId && known.getState() == StoreState.Tombstone) {
-        throw new StoreRefusedException(
+  private void checkNotTombstone(long storeId) {
+    for (io.rutile.proto.metapb.Store store : pdCalls.await(pd::allStores)) {
+      if (store.getId() == storeId && store.getState() == StoreState.Tombstone) {
+        throw new StoreIdentityException(
             "store "
                 + storeId
                 + " was removed from the cluster; start it with an empty data directory");
@@ -120,23 +120,23 @@ public final class StoreIdentity {
 
   /** Whether the data belongs to a cluster. */
   public static boolean exists(KvEngine engine) {
-    return stored(engine) != null;
+    return readIdent(engine) != null;
   }
 
   /**
    * Returns the store ID in the engine, or 0 if there is none yet.
    *
-   * @throws StoreRefusedException if the data belongs to another cluster
+   * @throws StoreIdentityException if the data belongs to another cluster
    */
   public static long storedId(KvEngine engine, long clusterId) {
-    StoreIdent ident = stored(engine, clusterId);
+    StoreIdent ident = readIdent(engine, clusterId);
     return ident == null ? 0 : ident.getStoreId();
   }
 
-  private static @Nullable StoreIdent stored(KvEngine engine, long clusterId) {
-    StoreIdent ident = stored(engine);
+  private static @Nullable StoreIdent readIdent(KvEngine engine, long clusterId) {
+    StoreIdent ident = readIdent(engine);
     if (ident != null && ident.getClusterId() != clusterId) {
-      throw new StoreRefusedException(
+      throw new StoreIdentityException(
           "cluster ID mismatch: the data directory belongs to cluster "
               + ident.getClusterId()
               + ", but PD belongs to cluster "
@@ -145,7 +145,7 @@ public final class StoreIdentity {
     return ident;
   }
 
-  private static @Nullable StoreIdent stored(KvEngine engine) {
+  private static @Nullable StoreIdent readIdent(KvEngine engine) {
     byte[] bytes = engine.get(Cf.RAFT, LocalKeys.storeIdent());
     try {
       return bytes == null ? null : StoreIdent.parseFrom(bytes);
@@ -154,7 +154,7 @@ public final class StoreIdentity {
     }
   }
 
-  private @Nullable Region prepared() {
+  private @Nullable Region readPreparedRegion() {
     byte[] bytes = engine.get(Cf.RAFT, LocalKeys.prepareBootstrap());
     try {
       return bytes == null ? null : Region.parseFrom(bytes);

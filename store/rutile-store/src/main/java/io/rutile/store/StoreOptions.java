@@ -31,7 +31,7 @@ import java.util.function.Supplier;
  * @param fatal the handler that ends the process when an owner thread dies; if it returns, the
  *     store closes
  * @param imports the uploaded SSTs that regions ingest
- * @param rebuildObstacle supplies the reason, if any, why the caller cannot rebuild the store; may
+ * @param rebuildBlocker supplies the reason, if any, why the caller cannot rebuild the store; may
  *     block on disk
  */
 public record StoreOptions(
@@ -51,4 +51,4 @@ public record StoreOptions(
     MetricRegistry metrics,
     Fatal fatal,
     ImportedFiles imports,
-    Supplier<Optional<String>> rebuildObstacle) {}
+    Supplier<Optional<String>> rebuildBlocker) {}

@@ -50,12 +50,12 @@ class BadInputTest {
   }
 
   @Test
-  void aStoreThatWasRemovedFromTheClusterDoesNotComeBack() {
+  void tombstoneStoreFailsToStart() {
     try (SimCluster cluster = cluster(2)) {
       cluster.stop(1);
       cluster.pd().setState(cluster.storeId(1), StoreState.Tombstone);
       assertThatThrownBy(() -> cluster.start(1))
-          .isInstanceOf(StoreRefusedException.class)
+          .isInstanceOf(StoreIdentityException.class)
           .hasMessageContaining("was removed from the cluster");
     }
   }
@@ -70,9 +70,9 @@ class BadInputTest {
       long region = locateRegion(cluster, "key-1").getRegion().getId();
       cluster.stop(0);
       RaftLog log = cluster.log(0);
-      RaftLogBatch lost = log.newBatch();
-      lost.reset(region, log.lastIndex(region) - 5);
-      log.write(lost, true);
+      RaftLogBatch truncation = log.newBatch();
+      truncation.reset(region, log.lastIndex(region) - 5);
+      log.write(truncation, true);
       assertThatThrownBy(() -> cluster.start(0))
           .isInstanceOf(CorruptionException.class)
           .hasMessageContaining("its Raft log ends at");
@@ -93,7 +93,7 @@ class BadInputTest {
               .build();
       cluster
           .pd()
-          .order(
+          .sendOperator(
               locateRegion(cluster, "a").getRegion().getId(),
               RegionHeartbeatResponse.newBuilder()
                   .setChangePeer(
@@ -120,12 +120,12 @@ class BadInputTest {
     try (SimCluster cluster = cluster(2)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
-      Region known = locateRegion(cluster, "a").getRegion();
+      Region knownRegion = locateRegion(cluster, "a").getRegion();
       Store store = cluster.store(0);
-      store.onRaftMessage(append(cluster, FOREIGN_REGION, 1, known));
-      store.onRaftMessage(append(cluster, FOREIGN_REGION, 99, known));
+      store.onRaftMessage(append(cluster, FOREIGN_REGION, 1, knownRegion));
+      store.onRaftMessage(append(cluster, FOREIGN_REGION, 99, knownRegion));
       store.onRaftMessage(vote(cluster));
-      store.onRaftMessage(append(cluster, known.getId(), 99, known));
+      store.onRaftMessage(append(cluster, knownRegion.getId(), 99, knownRegion));
       cluster.runNanos(30 * SECOND);
       assertThat(store.failure()).isEmpty();
       assertThat(store.region(FOREIGN_REGION)).isEmpty();
@@ -140,20 +140,20 @@ class BadInputTest {
     try (SimCluster cluster = cluster(2)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
-      Region known = locateRegion(cluster, "a").getRegion();
-      Region newer =
-          known.toBuilder()
-              .setRegionEpoch(known.getRegionEpoch().toBuilder().setConfVer(9))
+      Region knownRegion = locateRegion(cluster, "a").getRegion();
+      Region newerRegion =
+          knownRegion.toBuilder()
+              .setRegionEpoch(knownRegion.getRegionEpoch().toBuilder().setConfVer(9))
               .build();
       cluster
           .store(0)
           .onRaftMessage(
-              message(cluster, known.getId(), 1, known.getPeers(0).getId())
+              message(cluster, knownRegion.getId(), 1, knownRegion.getPeers(0).getId())
                   .setMessage(
                       Message.newBuilder()
                           .setMsgType(MessageType.MsgSnapshot)
                           .setFrom(FOREIGN_REGION + 1)
-                          .setTo(known.getPeers(0).getId())
+                          .setTo(knownRegion.getPeers(0).getId())
                           .setTerm(99)
                           .setSnapshot(
                               Snapshot.newBuilder()
@@ -163,10 +163,10 @@ class BadInputTest {
                                           .setTerm(99)
                                           .setConfState(
                                               ConfState.newBuilder()
-                                                  .addVoters(known.getPeers(0).getId())))
+                                                  .addVoters(knownRegion.getPeers(0).getId())))
                                   .setData(
                                       RaftSnapshotData.newBuilder()
-                                          .setRegion(newer)
+                                          .setRegion(newerRegion)
                                           .build()
                                           .toByteString())))
                   .build());
@@ -184,11 +184,11 @@ class BadInputTest {
     try (SimCluster cluster = cluster(2)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
-      Region known = locateRegion(cluster, "a").getRegion();
+      Region knownRegion = locateRegion(cluster, "a").getRegion();
       cluster
           .store(0)
           .onRaftMessage(
-              message(cluster, known.getId(), 1, known.getPeers(0).getId())
+              message(cluster, knownRegion.getId(), 1, knownRegion.getPeers(0).getId())
                   .setMessage(Message.newBuilder().setMsgType(type).setTerm(99))
                   .build());
       cluster.runNanos(SECOND);
@@ -197,15 +197,15 @@ class BadInputTest {
   }
 
   @Test
-  void aBrokenInvariantNamesItsRegion() {
+  void invariantFailureIncludesTheRegionId() {
     try (SimCluster cluster = cluster(2)) {
       new SimClient(cluster).put("a", "1");
-      Region known = locateRegion(cluster, "a").getRegion();
-      long peer = known.getPeers(0).getId();
+      Region knownRegion = locateRegion(cluster, "a").getRegion();
+      long peer = knownRegion.getPeers(0).getId();
       cluster
           .store(0)
           .onRaftMessage(
-              message(cluster, known.getId(), 1, peer)
+              message(cluster, knownRegion.getId(), 1, peer)
                   .setMessage(
                       Message.newBuilder()
                           .setMsgType(MessageType.MsgHeartbeat)
@@ -215,20 +215,21 @@ class BadInputTest {
                           .setCommit(1_000))
                   .build());
       assertThatThrownBy(() -> cluster.runNanos(SECOND))
-          .hasMessageContaining("region " + known.getId())
+          .hasMessageContaining("region " + knownRegion.getId())
           .hasMessageContaining("FOLLOWER of term 99")
           .hasMessageContaining("1000");
     }
   }
 
   /** Builds an append from a non-member, for a region that may be unknown. */
-  private static RaftMessage append(SimCluster cluster, long regionId, long version, Region known) {
-    return message(cluster, regionId, version, known.getPeers(0).getId())
+  private static RaftMessage append(
+      SimCluster cluster, long regionId, long version, Region knownRegion) {
+    return message(cluster, regionId, version, knownRegion.getPeers(0).getId())
         .setMessage(
             Message.newBuilder()
                 .setMsgType(MessageType.MsgAppend)
                 .setFrom(FOREIGN_REGION + 1)
-                .setTo(known.getPeers(0).getId())
+                .setTo(knownRegion.getPeers(0).getId())
                 .setTerm(5)
                 .setLogTerm(5)
                 .setIndex(5)

@@ -1,6 +1,6 @@
 package io.rutile.store;
 
-import static io.rutile.store.ReplicationTest.where;
+import static io.rutile.store.ReplicationTest.locate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -30,7 +30,7 @@ class BucketsTest {
     return new SimCluster(97, 1, config, directory);
   }
 
-  private static SimClient filled(SimCluster cluster) {
+  private static SimClient writeKeys(SimCluster cluster) {
     SimClient client = new SimClient(cluster);
     for (int i = 0; i < KEYS; i++) {
       client.put(key(i), VALUE);
@@ -42,22 +42,24 @@ class BucketsTest {
     return "key-%03d".formatted(i);
   }
 
-  private static Buckets reported(SimCluster cluster, String key, long above) {
-    long region = where(cluster, key).getRegion().getId();
-    boolean arrived =
+  private static Buckets awaitBuckets(SimCluster cluster, String key, long afterVersion) {
+    long region = locate(cluster, key).getRegion().getId();
+    boolean reported =
         cluster.runUntil(
             () -> {
-              Buckets found = cluster.pd().buckets(region);
-              return found != null && found.getKeysCount() > 2 && found.getVersion() > above;
+              Buckets buckets = cluster.pd().buckets(region);
+              return buckets != null
+                  && buckets.getKeysCount() > 2
+                  && buckets.getVersion() > afterVersion;
             },
             120 * SECOND);
-    assertThat(arrived).as("buckets of region %d are reported", region).isTrue();
-    Buckets found = cluster.pd().buckets(region);
-    assertThat(found).isNotNull();
-    return found;
+    assertThat(reported).as("buckets of region %d are reported", region).isTrue();
+    Buckets buckets = cluster.pd().buckets(region);
+    assertThat(buckets).isNotNull();
+    return buckets;
   }
 
-  private static void assertTiles(Buckets buckets, Region region) {
+  private static void assertCoversRegion(Buckets buckets, Region region) {
     List<ByteString> bounds = buckets.getKeysList();
     assertThat(bounds.getFirst()).isEqualTo(region.getStartKey());
     assertThat(bounds.getLast()).isEqualTo(region.getEndKey());
@@ -70,22 +72,22 @@ class BucketsTest {
   @Test
   void bucketsFollowSplitsAndCountReadsAndWrites() {
     try (SimCluster cluster = cluster(true)) {
-      SimClient client = filled(cluster);
-      Buckets first = reported(cluster, key(0), 0);
-      assertTiles(first, where(cluster, key(0)).getRegion());
+      SimClient client = writeKeys(cluster);
+      Buckets first = awaitBuckets(cluster, key(0), 0);
+      assertCoversRegion(first, locate(cluster, key(0)).getRegion());
       assertThat(first.getKeysCount()).isBetween(4, 8);
 
       client.put(key(KEYS - 1), VALUE);
       assertThat(client.get(key(0))).isEqualTo(VALUE);
-      long region = where(cluster, key(0)).getRegion().getId();
+      long region = locate(cluster, key(0)).getRegion().getId();
       boolean counted =
           cluster.runUntil(
               () -> {
-                Buckets now = cluster.pd().buckets(region);
-                return now != null
-                    && now.getStats().getWriteKeys(now.getKeysCount() - 2) == 1
-                    && now.getStats().getWriteKeys(0) == 0
-                    && now.getStats().getReadKeys(0) == 1;
+                Buckets buckets = cluster.pd().buckets(region);
+                return buckets != null
+                    && buckets.getStats().getWriteKeys(buckets.getKeysCount() - 2) == 1
+                    && buckets.getStats().getWriteKeys(0) == 0
+                    && buckets.getStats().getReadKeys(0) == 1;
               },
               20 * SECOND);
       assertThat(counted).isTrue();
@@ -95,16 +97,16 @@ class BucketsTest {
               .store(0)
               .splitRegion(
                   region,
-                  where(cluster, key(0)).getRegion().getRegionEpoch(),
+                  locate(cluster, key(0)).getRegion().getRegionEpoch(),
                   List.of(SimClient.bytes(key(KEYS / 2))))
               .toCompletableFuture();
       cluster.runUntil(split::isDone, 10 * SECOND);
       assertThat(split).isCompleted();
       cluster.runNanos(SECOND);
-      Buckets right = reported(cluster, key(KEYS - 1), first.getVersion());
-      assertTiles(right, where(cluster, key(KEYS - 1)).getRegion());
-      Buckets left = reported(cluster, key(0), 0);
-      assertTiles(left, where(cluster, key(0)).getRegion());
+      Buckets right = awaitBuckets(cluster, key(KEYS - 1), first.getVersion());
+      assertCoversRegion(right, locate(cluster, key(KEYS - 1)).getRegion());
+      Buckets left = awaitBuckets(cluster, key(0), 0);
+      assertCoversRegion(left, locate(cluster, key(0)).getRegion());
       assertThat(cluster.store(0).region(right.getRegionId()).orElseThrow().bucketBounds())
           .hasSize(right.getKeysCount());
     }
@@ -113,9 +115,9 @@ class BucketsTest {
   @Test
   void noBucketsAreReportedWhenDisabled() {
     try (SimCluster cluster = cluster(false)) {
-      filled(cluster);
+      writeKeys(cluster);
       cluster.runNanos(60 * SECOND);
-      Region region = where(cluster, key(0)).getRegion();
+      Region region = locate(cluster, key(0)).getRegion();
       assertThat(cluster.pd().buckets(region.getId())).isNull();
       assertThat(cluster.store(0).region(region.getId()).orElseThrow().bucketBounds()).isEmpty();
     }

@@ -33,7 +33,7 @@ class CatchUpCheckTest {
     client = new SimClient(cluster);
     client.put("a", "1");
     ReplicationTest.replicate(cluster, "a");
-    leader = cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
+    leader = cluster.indexOf(ReplicationTest.locate(cluster, "a").getLeader().getStoreId());
     follower = (leader + 1) % 3;
   }
 
@@ -52,7 +52,7 @@ class CatchUpCheckTest {
     CatchUpCheck check = restart(follower);
     assertThat(catchesUp(check, 320)).isFalse();
     cluster.network().heal();
-    assertHasEverything(check);
+    assertCatchesUpWithLeader(check);
   }
 
   @Test
@@ -67,7 +67,7 @@ class CatchUpCheckTest {
     assertThat(catchesUp(check, 20)).isFalse();
     assertThat(region(follower).leader()).isNotNull();
     cluster.network().corruptSnapshots(false);
-    assertHasEverything(check);
+    assertCatchesUpWithLeader(check);
   }
 
   @Test
@@ -86,15 +86,15 @@ class CatchUpCheckTest {
     CatchUpCheck check = restart(follower);
     assertThat(catchesUp(check, 40)).isFalse();
     cluster.network().heal();
-    assertHasEverything(check);
+    assertCatchesUpWithLeader(check);
   }
 
   @Test
   void isNotCaughtUpWhilePdIsAddingReplicas() {
     cluster.stop(follower);
     CatchUpCheck check = restart(follower);
-    for (int left = 2; left > 0; left--) {
-      missing = new Missing(left, 0);
+    for (int remaining = 2; remaining > 0; remaining--) {
+      missing = new Missing(remaining, 0);
       assertThat(catchesUp(check, 200)).isFalse();
     }
     missing = new Missing(0, 1);
@@ -107,7 +107,7 @@ class CatchUpCheckTest {
 
   @Test
   void corruptionPreventsCatchUpAndInvalidatesEarlierChecks() {
-    CatchUpCheck before = check(follower);
+    CatchUpCheck before = newCheck(follower);
     assertThat(catchesUp(before, 60)).isTrue();
     var range = new KeyRange(SimClient.bytes("za"), SimClient.bytes("zb"));
     cluster.data(follower).corruptFile(Cf.DEFAULT, range, range);
@@ -124,7 +124,7 @@ class CatchUpCheckTest {
     cluster.data(follower).recoverFiles();
     assertThat(cluster.runUntil(during::isOutdated, 600 * SECOND)).isTrue();
     assertThat(catchesUp(during, 5)).isFalse();
-    assertThat(catchesUp(check(follower), 5)).isTrue();
+    assertThat(catchesUp(newCheck(follower), 5)).isTrue();
   }
 
   @Test
@@ -143,7 +143,7 @@ class CatchUpCheckTest {
     assertThat(first.poll(missing)).isFalse();
   }
 
-  private void assertHasEverything(CatchUpCheck check) {
+  private void assertCatchesUpWithLeader(CatchUpCheck check) {
     long applied = region(leader).appliedIndex();
     assertThat(catchesUp(check, 60)).isTrue();
     assertThat(region(follower).appliedIndex()).isGreaterThanOrEqualTo(applied);
@@ -155,10 +155,10 @@ class CatchUpCheckTest {
 
   private CatchUpCheck restart(int store) {
     cluster.start(store);
-    return check(store);
+    return newCheck(store);
   }
 
-  private CatchUpCheck check(int store) {
+  private CatchUpCheck newCheck(int store) {
     return new CatchUpCheck(
         cluster.store(store),
         cluster.clock(),

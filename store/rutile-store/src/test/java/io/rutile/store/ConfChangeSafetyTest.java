@@ -28,8 +28,8 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class ConfChangeSafetyTest {
   private static final long SECOND = SimClient.SECOND;
-  private static final int LEAVING = 1;
-  private static final int STAYING = 2;
+  private static final int REMOVED_STORE = 1;
+  private static final int OTHER_STORE = 2;
 
   enum Fault {
     CRASH,
@@ -60,14 +60,14 @@ class ConfChangeSafetyTest {
   void voterIsNotRemovedIfAnotherHasJustFailed(Fault fault) {
     Region before = region();
     switch (fault) {
-      case CRASH -> cluster.crash(STAYING);
-      case PARTITION -> ReplicationTest.isolate(cluster, STAYING);
-      case HUNG_DISK -> cluster.latency(STAYING).freeze();
-      case FULL_DISK -> cluster.disk(STAYING).fill(Usage.ALMOST_FULL);
+      case CRASH -> cluster.crash(OTHER_STORE);
+      case PARTITION -> ReplicationTest.isolate(cluster, OTHER_STORE);
+      case HUNG_DISK -> cluster.latency(OTHER_STORE).freeze();
+      case FULL_DISK -> cluster.disk(OTHER_STORE).setUsage(Usage.ALMOST_FULL);
     }
 
-    order(change(ConfChangeType.RemoveNode, LEAVING));
-    order(change(ConfChangeType.AddLearnerNode, LEAVING));
+    sendAndWait(change(ConfChangeType.RemoveNode, REMOVED_STORE));
+    sendAndWait(change(ConfChangeType.AddLearnerNode, REMOVED_STORE));
 
     assertThat(region()).isEqualTo(before);
     client.put("a", "2");
@@ -77,62 +77,62 @@ class ConfChangeSafetyTest {
   @Test
   void aHibernatedRegionRemovesADeadVoterButNotALiveOne() {
     cluster.runNanos(60 * SECOND);
-    cluster.crash(STAYING);
+    cluster.crash(OTHER_STORE);
 
-    order(change(ConfChangeType.RemoveNode, LEAVING));
+    sendAndWait(change(ConfChangeType.RemoveNode, REMOVED_STORE));
     assertThat(region().getPeersCount()).isEqualTo(3);
 
     cluster.runNanos(60 * SECOND);
-    order(change(ConfChangeType.RemoveNode, STAYING));
-    assertThat(region().getPeersList()).containsExactly(peer(0), peer(LEAVING));
+    sendAndWait(change(ConfChangeType.RemoveNode, OTHER_STORE));
+    assertThat(region().getPeersList()).containsExactly(peer(0), peer(REMOVED_STORE));
   }
 
   @Test
   void aDeadVoterIsRemovedEvenIfAnotherIsShortOfSpace() {
     cluster.runNanos(60 * SECOND);
-    cluster.disk(STAYING).fill(Usage.ALMOST_FULL);
-    cluster.crash(LEAVING);
+    cluster.disk(OTHER_STORE).setUsage(Usage.ALMOST_FULL);
+    cluster.crash(REMOVED_STORE);
 
-    order(change(ConfChangeType.RemoveNode, LEAVING));
+    sendAndWait(change(ConfChangeType.RemoveNode, REMOVED_STORE));
 
     assertThat(cluster.runUntil(() -> region().getPeersCount() == 2, 5 * SECOND)).isTrue();
   }
 
   @Test
   void slowVoterIsNotRemovedIfAnotherIsShortOfSpace() {
-    cluster.disk(STAYING).fill(Usage.ALMOST_FULL);
-    cluster.pause(LEAVING);
+    cluster.disk(OTHER_STORE).setUsage(Usage.ALMOST_FULL);
+    cluster.pause(REMOVED_STORE);
 
-    send(change(ConfChangeType.RemoveNode, LEAVING));
+    send(change(ConfChangeType.RemoveNode, REMOVED_STORE));
     cluster.runNanos(SECOND);
-    cluster.resume(LEAVING);
+    cluster.resume(REMOVED_STORE);
 
     assertThat(cluster.runUntil(() -> region().getPeersCount() == 2, 10 * SECOND)).isFalse();
   }
 
   @Test
   void lateReplyDoesNotTriggerAnExpiredConfChange() {
-    cluster.crash(STAYING);
-    order(change(ConfChangeType.RemoveNode, LEAVING));
+    cluster.crash(OTHER_STORE);
+    sendAndWait(change(ConfChangeType.RemoveNode, REMOVED_STORE));
     cluster.runNanos(5 * SECOND);
-    cluster.start(STAYING);
+    cluster.start(OTHER_STORE);
     cluster.runNanos(10 * SECOND);
     assertThat(region().getPeersCount()).isEqualTo(3);
 
-    order(change(ConfChangeType.RemoveNode, LEAVING));
+    sendAndWait(change(ConfChangeType.RemoveNode, REMOVED_STORE));
     assertThat(region().getPeersCount()).isEqualTo(2);
   }
 
   @Test
   void aDemotedVoterKeepsItsDataWhileTheOthersLackAQuorum() {
-    order(change(ConfChangeType.AddLearnerNode, LEAVING));
-    assertThat(peer(LEAVING).getRole()).isEqualTo(PeerRole.Learner);
-    cluster.crash(STAYING);
+    sendAndWait(change(ConfChangeType.AddLearnerNode, REMOVED_STORE));
+    assertThat(peer(REMOVED_STORE).getRole()).isEqualTo(PeerRole.Learner);
+    cluster.crash(OTHER_STORE);
 
-    order(change(ConfChangeType.RemoveNode, LEAVING));
+    sendAndWait(change(ConfChangeType.RemoveNode, REMOVED_STORE));
     cluster.runNanos(30 * SECOND);
 
-    assertThat(ReplicationTest.dump(cluster, LEAVING)).containsEntry("za", "1");
+    assertThat(ReplicationTest.dump(cluster, REMOVED_STORE)).containsEntry("za", "1");
   }
 
   @Test
@@ -141,8 +141,10 @@ class ConfChangeSafetyTest {
     Region before = region();
     cluster.crash(spare);
 
-    order(change(ConfChangeType.AddNode, spare), change(ConfChangeType.AddLearnerNode, LEAVING));
-    order(change(ConfChangeType.AddNode, spare));
+    sendAndWait(
+        change(ConfChangeType.AddNode, spare),
+        change(ConfChangeType.AddLearnerNode, REMOVED_STORE));
+    sendAndWait(change(ConfChangeType.AddNode, spare));
 
     assertThat(region()).isEqualTo(before);
   }
@@ -150,27 +152,29 @@ class ConfChangeSafetyTest {
   @Test
   void aLiveLearnerReplacesADeadVoter() {
     int spare = addLearner();
-    cluster.crash(LEAVING);
+    cluster.crash(REMOVED_STORE);
 
-    order(change(ConfChangeType.AddNode, spare), change(ConfChangeType.AddLearnerNode, LEAVING));
+    sendAndWait(
+        change(ConfChangeType.AddNode, spare),
+        change(ConfChangeType.AddLearnerNode, REMOVED_STORE));
     assertThat(peer(spare).getRole()).isEqualTo(PeerRole.IncomingVoter);
-    order();
-    order(change(ConfChangeType.RemoveNode, LEAVING));
+    sendAndWait();
+    sendAndWait(change(ConfChangeType.RemoveNode, REMOVED_STORE));
 
     assertThat(region().getPeersList())
-        .containsExactly(peer(0), peer(STAYING), peer(spare))
+        .containsExactly(peer(0), peer(OTHER_STORE), peer(spare))
         .allMatch(peer -> peer.getRole() == PeerRole.Voter);
   }
 
   @Test
   void aPromotionSurvivesAPowerCutOfAllStores() {
-    order(change(ConfChangeType.AddLearnerNode, STAYING));
-    order(change(ConfChangeType.AddNode, STAYING));
-    assertThat(peer(STAYING).getRole()).isEqualTo(PeerRole.Voter);
+    sendAndWait(change(ConfChangeType.AddLearnerNode, OTHER_STORE));
+    sendAndWait(change(ConfChangeType.AddNode, OTHER_STORE));
+    assertThat(peer(OTHER_STORE).getRole()).isEqualTo(PeerRole.Voter);
 
-    List.of(0, LEAVING, STAYING).forEach(this::cutPower);
+    List.of(0, REMOVED_STORE, OTHER_STORE).forEach(this::cutPower);
     cluster.start(0);
-    cluster.start(STAYING);
+    cluster.start(OTHER_STORE);
 
     client.put("a", "2");
     assertThat(client.get("a")).isEqualTo("2");
@@ -179,9 +183,9 @@ class ConfChangeSafetyTest {
   @Test
   void theLastVoterDoesNotWaitForARemovedOneAfterAPowerCut() {
     long regionId = region().getId();
-    order(change(ConfChangeType.RemoveNode, LEAVING));
-    order(change(ConfChangeType.RemoveNode, STAYING));
-    assertThat(cluster.hasPeer(STAYING, regionId)).isFalse();
+    sendAndWait(change(ConfChangeType.RemoveNode, REMOVED_STORE));
+    sendAndWait(change(ConfChangeType.RemoveNode, OTHER_STORE));
+    assertThat(cluster.hasPeer(OTHER_STORE, regionId)).isFalse();
 
     cutPower(0);
     cluster.start(0);
@@ -193,34 +197,37 @@ class ConfChangeSafetyTest {
   @Test
   void followerThatCrashesWhileCatchingUpIsNotElectedByTheOldConfiguration() {
     long regionId = region().getId();
-    ReplicationTest.isolate(cluster, STAYING);
+    ReplicationTest.isolate(cluster, OTHER_STORE);
     int spare = addLearner();
-    order(change(ConfChangeType.AddNode, spare), change(ConfChangeType.AddLearnerNode, LEAVING));
-    order();
+    sendAndWait(
+        change(ConfChangeType.AddNode, spare),
+        change(ConfChangeType.AddLearnerNode, REMOVED_STORE));
+    sendAndWait();
     long last = cluster.log(0).lastIndex(regionId);
 
     cluster.network().heal();
     assertThat(
-            cluster.runUntil(() -> cluster.log(STAYING).lastIndex(regionId) >= last, 30 * SECOND))
+            cluster.runUntil(
+                () -> cluster.log(OTHER_STORE).lastIndex(regionId) >= last, 30 * SECOND))
         .isTrue();
-    cutPower(STAYING);
+    cutPower(OTHER_STORE);
     for (int current : List.of(0, spare)) {
-      cluster.network().cutBoth(cluster.storeId(current), cluster.storeId(LEAVING));
-      cluster.network().cutBoth(cluster.storeId(current), cluster.storeId(STAYING));
+      cluster.network().cutBoth(cluster.storeId(current), cluster.storeId(REMOVED_STORE));
+      cluster.network().cutBoth(cluster.storeId(current), cluster.storeId(OTHER_STORE));
     }
-    cluster.start(STAYING);
+    cluster.start(OTHER_STORE);
     client.put("b", "2");
 
     assertThat(
             cluster.runUntil(
-                () -> cluster.store(STAYING).region(regionId).orElseThrow().isLeader(),
+                () -> cluster.store(OTHER_STORE).region(regionId).orElseThrow().isLeader(),
                 60 * SECOND))
         .as("a second leader")
         .isFalse();
     cluster.network().heal();
     assertThat(
             cluster.runUntil(
-                () -> ReplicationTest.dump(cluster, STAYING).containsKey("zb"), 30 * SECOND))
+                () -> ReplicationTest.dump(cluster, OTHER_STORE).containsKey("zb"), 30 * SECOND))
         .isTrue();
   }
 
@@ -238,7 +245,7 @@ class ConfChangeSafetyTest {
             .setStoreId(cluster.storeId(store))
             .setRole(PeerRole.Learner)
             .build();
-    ReplicationTest.change(cluster, region().getId(), ConfChangeType.AddLearnerNode, learner);
+    ReplicationTest.changePeer(cluster, region().getId(), ConfChangeType.AddLearnerNode, learner);
     cluster.runNanos(10 * SECOND);
     assertThat(ReplicationTest.dump(cluster, store)).containsKey("za");
     return store;
@@ -248,16 +255,17 @@ class ConfChangeSafetyTest {
     return ChangePeer.newBuilder().setChangeType(type).setPeer(peer(store)).build();
   }
 
-  private void order(ChangePeer... changes) {
+  private void sendAndWait(ChangePeer... changes) {
     send(changes);
     cluster.runNanos(2 * SECOND);
   }
 
   private void send(ChangePeer... changes) {
-    ChangePeerV2.Builder order = ChangePeerV2.newBuilder().addAllChanges(List.of(changes));
+    ChangePeerV2.Builder command = ChangePeerV2.newBuilder().addAllChanges(List.of(changes));
     cluster
         .pd()
-        .order(region().getId(), RegionHeartbeatResponse.newBuilder().setChangePeerV2(order));
+        .sendOperator(
+            region().getId(), RegionHeartbeatResponse.newBuilder().setChangePeerV2(command));
   }
 
   private Peer peer(int store) {
@@ -268,6 +276,6 @@ class ConfChangeSafetyTest {
   }
 
   private Region region() {
-    return ReplicationTest.where(cluster, "a").getRegion();
+    return ReplicationTest.locate(cluster, "a").getRegion();
   }
 }

@@ -49,36 +49,37 @@ class ConsistencyTest {
   }
 
   private static CompletableFuture<HashComparison> check(SimCluster cluster, String key) {
-    RegionHeartbeatRequest where = cluster.pd().locate(SimClient.bytes(key));
-    assertThat(where).isNotNull();
+    RegionHeartbeatRequest location = cluster.pd().locate(SimClient.bytes(key));
+    assertThat(location).isNotNull();
     return cluster
-        .store(cluster.indexOf(where.getLeader().getStoreId()))
-        .checkConsistency(where.getRegion().getId())
+        .store(cluster.indexOf(location.getLeader().getStoreId()))
+        .checkConsistency(location.getRegion().getId())
         .toCompletableFuture();
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 2})
-  void theReplicaThatDiffersFromTheMajorityIsReportedEvenIfItLeads(int wrong) {
-    try (SimCluster cluster = replicated(71)) {
-      corrupt(cluster, wrong, "a", "wrong");
+  void theReplicaThatDiffersFromTheMajorityIsReportedEvenIfItLeads(int corruptStore) {
+    try (SimCluster cluster = replicatedCluster(71)) {
+      corrupt(cluster, corruptStore, "a", "wrong");
 
       CompletableFuture<HashComparison> check = check(cluster, "a");
       cluster.runNanos(20 * SECOND);
       assertThat(check).isCompleted();
-      assertThat(check.join().matches().get(cluster.storeId(1))).isCompletedWithValue(wrong == 2);
+      assertThat(check.join().matches().get(cluster.storeId(1)))
+          .isCompletedWithValue(corruptStore == 2);
       assertThat(check.join().matches().get(cluster.storeId(2))).isCompletedWithValue(false);
       assertThat(reportingStores(cluster)).as("one check is no proof").isEmpty();
       cluster.runNanos(50 * SECOND);
 
-      assertThat(reportingStores(cluster)).containsExactly(wrong);
+      assertThat(reportingStores(cluster)).containsExactly(corruptStore);
       assertThat(new SimClient(cluster).get("a")).isEqualTo("1");
     }
   }
 
   @Test
   void quarantineSurvivesSplitAndRestartButNotPeerRemoval() throws IOException {
-    try (SimCluster cluster = replicated(77)) {
+    try (SimCluster cluster = replicatedCluster(77)) {
       corrupt(cluster, 2, "a", "wrong");
       var _ = check(cluster, "a");
       assertThat(cluster.runUntil(() -> !reportingStores(cluster).isEmpty(), 90 * SECOND)).isTrue();
@@ -89,19 +90,19 @@ class ConsistencyTest {
       cluster.start(2);
       assertThat(cluster.store(2).quarantine().regionIds()).hasSize(2);
 
-      Path list = directory.resolve("snap-2").resolve("quarantine");
-      String stale = Files.readString(list);
+      Path quarantineFile = directory.resolve("snap-2").resolve("quarantine");
+      String stale = Files.readString(quarantineFile);
       cluster.runNanos(5 * SECOND);
       for (RegionStatus replica : cluster.store(2).regions()) {
-        ReplicationTest.change(
+        ReplicationTest.changePeer(
             cluster, replica.region().getId(), ConfChangeType.RemoveNode, replica.peer());
         cluster.runNanos(2 * SECOND);
       }
       ReplicationTest.replicate(cluster, "a");
-      assertThat(list).doesNotExist();
+      assertThat(quarantineFile).doesNotExist();
 
       cluster.stop(2);
-      Files.writeString(list, stale + "garbled\n");
+      Files.writeString(quarantineFile, stale + "garbled\n");
       cluster.start(2);
       assertThat(cluster.store(2).quarantine().causes()).isEmpty();
     }
@@ -109,11 +110,11 @@ class ConsistencyTest {
 
   @Test
   void transientDifferenceIsNotReportedToPd() {
-    try (SimCluster cluster = replicated(74)) {
+    try (SimCluster cluster = replicatedCluster(74)) {
       corrupt(cluster, 2, "a", "2");
       var _ = check(cluster, "a");
       cluster.runNanos(5 * SECOND);
-      assertThat(cluster.store(2).quarantine().differences()).isOne();
+      assertThat(cluster.store(2).quarantine().mismatches()).isOne();
 
       corrupt(cluster, 0, "a", "2");
       corrupt(cluster, 1, "a", "2");
@@ -134,26 +135,26 @@ class ConsistencyTest {
       cluster.runNanos(660 * SECOND);
       var _ = check(cluster, "a");
       cluster.runNanos(5 * SECOND);
-      assertThat(cluster.store(2).quarantine().differences()).isEqualTo(2);
+      assertThat(cluster.store(2).quarantine().mismatches()).isEqualTo(2);
       assertThat(reportingStores(cluster)).isEmpty();
     }
   }
 
   @Test
   void withoutAMajorityNoReplicaIsReported() {
-    try (SimCluster cluster = replicated(75)) {
+    try (SimCluster cluster = replicatedCluster(75)) {
       corrupt(cluster, 1, "a", "2");
       corrupt(cluster, 2, "a", "3");
       var _ = check(cluster, "a");
 
       cluster.runNanos(200 * SECOND);
 
-      assertThat(cluster.store(0).quarantine().differences()).isEqualTo(2);
+      assertThat(cluster.store(0).quarantine().mismatches()).isEqualTo(2);
       assertThat(reportingStores(cluster)).isEmpty();
     }
   }
 
-  private SimCluster replicated(long seed) {
+  private SimCluster replicatedCluster(long seed) {
     SimCluster cluster = cluster(seed, Duration.ZERO);
     cluster.allowDifferentReplicas();
     new SimClient(cluster).put("a", "1");
@@ -189,14 +190,15 @@ class ConsistencyTest {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
       ReplicationTest.replicate(cluster, "a");
-      RegionHeartbeatRequest where = ReplicationTest.where(cluster, "a");
-      int follower = (cluster.indexOf(where.getLeader().getStoreId()) + 1) % 3;
-      CompletionStage<HashComparison> asked =
-          cluster.store(follower).checkConsistency(where.getRegion().getId());
-      CompletionStage<HashComparison> unknown = cluster.store(follower).checkConsistency(4711);
+      RegionHeartbeatRequest location = ReplicationTest.locate(cluster, "a");
+      int follower = (cluster.indexOf(location.getLeader().getStoreId()) + 1) % 3;
+      CompletionStage<HashComparison> onFollower =
+          cluster.store(follower).checkConsistency(location.getRegion().getId());
+      CompletionStage<HashComparison> onUnknownRegion =
+          cluster.store(follower).checkConsistency(4711);
       cluster.runNanos(SECOND);
-      assertThat(asked).isCompletedExceptionally();
-      assertThat(unknown).isCompletedExceptionally();
+      assertThat(onFollower).isCompletedExceptionally();
+      assertThat(onUnknownRegion).isCompletedExceptionally();
     }
   }
 
@@ -209,7 +211,7 @@ class ConsistencyTest {
       client.put("key-5", "1");
       ReplicationTest.replicate(cluster, "key-5");
       List<CompletableFuture<HashComparison>> checks = new ArrayList<>();
-      cluster.network().disturb(0.02, 0.02);
+      cluster.network().setDropAndDuplicateRates(0.02, 0.02);
       for (int step = 0; step < 60; step++) {
         for (int i = 0; i < 8; i++) {
           var ignored = client.tryPut("key-" + random.nextInt(100), "value-" + step + "-" + i);
@@ -232,12 +234,13 @@ class ConsistencyTest {
     }
   }
 
-  private static void split(SimCluster cluster, String at) {
-    RegionHeartbeatRequest where = ReplicationTest.where(cluster, at);
-    Region region = where.getRegion();
+  private static void split(SimCluster cluster, String splitKey) {
+    RegionHeartbeatRequest location = ReplicationTest.locate(cluster, splitKey);
+    Region region = location.getRegion();
     var ignored =
         cluster
-            .store(cluster.indexOf(where.getLeader().getStoreId()))
-            .splitRegion(region.getId(), region.getRegionEpoch(), List.of(SimClient.bytes(at)));
+            .store(cluster.indexOf(location.getLeader().getStoreId()))
+            .splitRegion(
+                region.getId(), region.getRegionEpoch(), List.of(SimClient.bytes(splitKey)));
   }
 }

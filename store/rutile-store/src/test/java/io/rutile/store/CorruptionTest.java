@@ -36,7 +36,7 @@ class CorruptionTest {
   /** A key in each of three regions. The corrupt file spans the first two. */
   private static final List<String> KEYS = List.of("a", "h", "t");
 
-  private static final int BAD = 0;
+  private static final int CORRUPT_STORE = 0;
 
   @TempDir Path directory;
   private RaftstoreConfig config = RaftstoreConfig.defaults();
@@ -53,32 +53,36 @@ class CorruptionTest {
     start(3, true);
     corruptFile("za");
 
-    assertThat(read("a"))
+    assertThat(readFailure("a"))
         .isInstanceOfSatisfying(
             RegionErrorException.class, e -> assertThat(e.error().hasNotLeader()).isTrue());
-    assertThat(cluster.runUntil(() -> !leads("a") && !leads("h"), SECOND)).isTrue();
+    assertThat(cluster.runUntil(() -> !corruptStoreLeads("a") && !corruptStoreLeads("h"), SECOND))
+        .isTrue();
     assertThat(client.get("a")).isEqualTo("a");
-    assertThat(leads("t")).isTrue();
+    assertThat(corruptStoreLeads("t")).isTrue();
     cluster.runNanos(2 * SECOND);
-    assertThat(reported()).containsExactlyInAnyOrder(region("a").getId(), region("h").getId());
+    assertThat(reportedRegions())
+        .containsExactlyInAnyOrder(region("a").getId(), region("h").getId());
 
-    ReplicationTest.transferLeader(cluster, region("h").getId(), badPeer("h"));
+    ReplicationTest.transferLeader(cluster, region("h").getId(), corruptPeer("h"));
     for (int i = 0; i < 300; i++) {
       cluster.runNanos(SECOND / 100);
-      assertThat(leads("h")).isFalse();
+      assertThat(corruptStoreLeads("h")).isFalse();
     }
 
-    removeBadPeer("a");
-    addLearner("a", BAD);
+    removeCorruptPeer("a");
+    addLearner("a", CORRUPT_STORE);
     cluster.runNanos(30 * SECOND);
-    assertThat(stored(BAD, "h")).as("the file stays for the other replica").isTrue();
-    assertThat(cluster.store(BAD).region(region("a").getId())).as("no snapshot yet").isEmpty();
+    assertThat(hasKey(CORRUPT_STORE, "h")).as("the file stays for the other replica").isTrue();
+    assertThat(cluster.store(CORRUPT_STORE).region(region("a").getId()))
+        .as("no snapshot yet")
+        .isEmpty();
 
-    removeBadPeer("h");
+    removeCorruptPeer("h");
     KEYS.forEach(key -> ReplicationTest.replicate(cluster, key));
-    assertThat(KEYS).allMatch(key -> stored(BAD, key));
-    assertThat(reported()).isEmpty();
-    assertThat(cluster.store(BAD).quarantine().causes()).isEmpty();
+    assertThat(KEYS).allMatch(key -> hasKey(CORRUPT_STORE, key));
+    assertThat(reportedRegions()).isEmpty();
+    assertThat(cluster.store(CORRUPT_STORE).quarantine().causes()).isEmpty();
   }
 
   @Test
@@ -86,65 +90,66 @@ class CorruptionTest {
     config = MergeTest.shortLog();
     start(3, true);
     corruptFile("za");
-    read("a");
-    assertThat(cluster.runUntil(() -> !leads("a") && !leads("h"), SECOND)).isTrue();
+    readFailure("a");
+    assertThat(cluster.runUntil(() -> !corruptStoreLeads("a") && !corruptStoreLeads("h"), SECOND))
+        .isTrue();
     cluster.runNanos(2 * SECOND);
-    removeBadPeer("a");
+    removeCorruptPeer("a");
     long target = region("t").getId();
     Peer successor = region("t").getPeersList().getLast();
     ReplicationTest.transferLeader(cluster, target, successor);
-    assertThat(cluster.runUntil(() -> !leads("t"), 5 * SECOND)).isTrue();
+    assertThat(cluster.runUntil(() -> !corruptStoreLeads("t"), 5 * SECOND)).isTrue();
 
-    ReplicationTest.isolate(cluster, BAD);
+    ReplicationTest.isolate(cluster, CORRUPT_STORE);
     MergeTest.merge(cluster, "h", "t");
     for (int i = 0; i < 100; i++) {
       client.put("u" + i, "v");
     }
     cluster.runNanos(30 * SECOND);
     cluster.network().heal();
-    assertThat(cluster.runUntil(() -> reported().contains(target), 300 * SECOND)).isTrue();
+    assertThat(cluster.runUntil(() -> reportedRegions().contains(target), 300 * SECOND)).isTrue();
 
-    removeBadPeer("t");
+    removeCorruptPeer("t");
     KEYS.forEach(key -> ReplicationTest.replicate(cluster, key));
-    assertThat(KEYS).allMatch(key -> stored(BAD, key));
-    assertThat(cluster.store(BAD).quarantine().causes()).isEmpty();
+    assertThat(KEYS).allMatch(key -> hasKey(CORRUPT_STORE, key));
+    assertThat(cluster.store(CORRUPT_STORE).quarantine().causes()).isEmpty();
   }
 
   @Test
   void readableQuarantinedReplicaSendsTheSnapshotWhenTheLeaderCannot() {
-    lagBehindTwoCorruptStores("zh");
+    startWithLaggingStoreAndTwoCorruptStores("zh");
 
-    assertThat(cluster.runUntil(() -> stored(2, "b99"), 60 * SECOND)).isTrue();
+    assertThat(cluster.runUntil(() -> hasKey(2, "b99"), 60 * SECOND)).isTrue();
     assertThat(client.get("a")).isEqualTo("a");
   }
 
   @Test
   void aReplicaWithAnotherBadBlockInTheRegionDoesNotTakeOver() {
-    lagBehindTwoCorruptStores("zb5");
+    startWithLaggingStoreAndTwoCorruptStores("zb5");
 
-    assertThat(cluster.runUntil(() -> !leads("a"), 60 * SECOND)).isFalse();
+    assertThat(cluster.runUntil(() -> !corruptStoreLeads("a"), 60 * SECOND)).isFalse();
     assertThat(client.get("b5")).isEqualTo("v");
   }
 
   @Test
   void aReplicaThatFailedItsProbeIsProbedAgain() {
-    lagBehindTwoCorruptStores("zh");
+    startWithLaggingStoreAndTwoCorruptStores("zh");
     cluster.data(1).corruptBlob(bytes("zb5"));
-    assertThat(cluster.runUntil(() -> !leads("a"), 30 * SECOND)).isFalse();
+    assertThat(cluster.runUntil(() -> !corruptStoreLeads("a"), 30 * SECOND)).isFalse();
 
     client.put("b5", "readable");
     cluster.runNanos(5 * SECOND);
     // Without the sync, a scan would still read the corrupt old value, which the staged write only
     // shadows.
     cluster.engine(1).sync();
-    assertThat(cluster.runUntil(() -> stored(2, "b99"), 180 * SECOND)).isTrue();
+    assertThat(cluster.runUntil(() -> hasKey(2, "b99"), 180 * SECOND)).isTrue();
   }
 
   /**
    * Corrupts the first region on the leader and a file on one follower, while the only healthy
    * store lags and needs a snapshot of that region.
    */
-  private void lagBehindTwoCorruptStores(String followersBadKey) {
+  private void startWithLaggingStoreAndTwoCorruptStores(String followerCorruptKey) {
     config = MergeTest.shortLog();
     start(3, true);
     cluster.stop(2);
@@ -152,7 +157,7 @@ class CorruptionTest {
       client.put("b" + i, "v");
     }
     cluster.runNanos(30 * SECOND);
-    corruptFile(1, followersBadKey);
+    corruptFile(1, followerCorruptKey);
     cluster.store(1).scrubber().request();
     assertThat(cluster.runUntil(() -> !cluster.store(1).quarantine().isEmpty(), 5 * SECOND))
         .isTrue();
@@ -165,10 +170,10 @@ class CorruptionTest {
     start(1, false);
     corruptFile("za");
 
-    assertThat(read("a")).isInstanceOf(EngineException.class).hasMessageContaining(".sst");
+    assertThat(readFailure("a")).isInstanceOf(EngineException.class).hasMessageContaining(".sst");
 
     cluster.runNanos(60 * SECOND);
-    assertThat(reported()).hasSize(2);
+    assertThat(reportedRegions()).hasSize(2);
     assertThat(client.get("h")).isEqualTo("h");
     client.put("i", "new");
     assertThat(client.get("i")).isEqualTo("new");
@@ -179,46 +184,48 @@ class CorruptionTest {
   void dataThatIsReadableAgainIsNoLongerReported(boolean blob) {
     startAndReport(blob);
 
-    cluster.data(BAD).recoverFiles();
+    cluster.data(CORRUPT_STORE).recoverFiles();
 
-    assertThat(cluster.runUntil(() -> reported().isEmpty(), 30 * SECOND)).isTrue();
-    assertThat(KEYS).allMatch(key -> stored(BAD, key));
+    assertThat(cluster.runUntil(() -> reportedRegions().isEmpty(), 30 * SECOND)).isTrue();
+    assertThat(KEYS).allMatch(key -> hasKey(CORRUPT_STORE, key));
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void quarantineIsRestoredBeforeTheFirstHeartbeatAfterARestart(boolean blob) {
     startAndReport(blob);
-    List<Long> before = reported();
+    List<Long> before = reportedRegions();
 
     for (int restarts = 0; restarts < 2; restarts++) {
-      cluster.crash(BAD);
-      cluster.start(BAD);
-      assertThat(cluster.store(BAD).quarantine().regionIds()).isEqualTo(before);
+      cluster.crash(CORRUPT_STORE);
+      cluster.start(CORRUPT_STORE);
+      assertThat(cluster.store(CORRUPT_STORE).quarantine().regionIds()).isEqualTo(before);
       cluster.runNanos(5 * SECOND);
     }
 
-    cluster.data(BAD).recoverFiles();
+    cluster.data(CORRUPT_STORE).recoverFiles();
     restart();
-    assertThat(cluster.store(BAD).quarantine().causes()).isEmpty();
-    Path list = directory.resolve("snap-" + BAD).resolve("quarantine");
-    assertThat(cluster.runUntil(() -> Files.notExists(list), SECOND)).isTrue();
+    assertThat(cluster.store(CORRUPT_STORE).quarantine().causes()).isEmpty();
+    Path quarantineFile = directory.resolve("snap-" + CORRUPT_STORE).resolve("quarantine");
+    assertThat(cluster.runUntil(() -> Files.notExists(quarantineFile), SECOND)).isTrue();
   }
 
   @Test
   void corruptMetadataTriggersARebuildOnlyAfterAllReplicasAreRemoved() {
     start(3, true);
     KeyRange local = new KeyRange(new byte[] {1}, new byte[] {2});
-    cluster.data(BAD).corruptFile(Cf.RAFT, local, new KeyRange(new byte[] {1}, new byte[] {1, 0}));
-    Quarantine quarantine = cluster.store(BAD).quarantine();
-    cluster.store(BAD).scrubber().request();
+    cluster
+        .data(CORRUPT_STORE)
+        .corruptFile(Cf.RAFT, local, new KeyRange(new byte[] {1}, new byte[] {1, 0}));
+    Quarantine quarantine = cluster.store(CORRUPT_STORE).quarantine();
+    cluster.store(CORRUPT_STORE).scrubber().request();
     cluster.runNanos(5 * SECOND);
 
     assertThat(quarantine.corruptMetadata()).isPresent();
-    assertThat(reported()).hasSameSizeAs(KEYS);
+    assertThat(reportedRegions()).hasSameSizeAs(KEYS);
     for (String key : KEYS) {
       assertThat(quarantine.reopenNeeded().toCompletableFuture()).isNotDone();
-      removeBadPeer(key);
+      removeCorruptPeer(key);
     }
     assertThat(quarantine.reopenNeeded().toCompletableFuture()).isDone();
   }
@@ -228,17 +235,20 @@ class CorruptionTest {
     start(3, true);
     cluster.pd().keepRemnants(true);
     KeyRange local = new KeyRange(new byte[] {1}, new byte[] {2});
-    cluster.data(BAD).corruptFile(Cf.RAFT, local, new KeyRange(new byte[] {1}, new byte[] {1, 0}));
-    cluster.store(BAD).scrubber().request();
+    cluster
+        .data(CORRUPT_STORE)
+        .corruptFile(Cf.RAFT, local, new KeyRange(new byte[] {1}, new byte[] {1, 0}));
+    cluster.store(CORRUPT_STORE).scrubber().request();
     cluster.runNanos(5 * SECOND);
 
     var report =
-        UnsafeRecoveryTest.step(
-            cluster, BAD, RecoveryPlan.newBuilder().addAllTombstones(reported()));
+        UnsafeRecoveryTest.runPlan(
+            cluster, CORRUPT_STORE, RecoveryPlan.newBuilder().addAllTombstones(reportedRegions()));
     cluster.runNanos(30 * SECOND);
 
     assertThat(report.getPeerReportsList()).isEmpty();
-    assertThat(cluster.store(BAD).quarantine().reopenNeeded().toCompletableFuture()).isNotDone();
+    assertThat(cluster.store(CORRUPT_STORE).quarantine().reopenNeeded().toCompletableFuture())
+        .isNotDone();
   }
 
   @Test
@@ -246,30 +256,33 @@ class CorruptionTest {
     start(3, true);
     cluster.pd().keepRemnants(true);
 
-    cluster.engine(BAD).sync();
+    cluster.engine(CORRUPT_STORE).sync();
     KeyRange local = new KeyRange(new byte[] {1}, new byte[] {2});
-    cluster.data(BAD).corruptFile(Cf.RAFT, local, local);
+    cluster.data(CORRUPT_STORE).corruptFile(Cf.RAFT, local, local);
 
     assertThat(
-            UnsafeRecoveryTest.step(cluster, BAD, RecoveryPlan.newBuilder())
+            UnsafeRecoveryTest.runPlan(cluster, CORRUPT_STORE, RecoveryPlan.newBuilder())
                 .getRanges()
                 .getRecordsCorrupt())
         .isTrue();
 
-    removeBadPeer("a");
-    addLearner("a", BAD);
+    removeCorruptPeer("a");
+    addLearner("a", CORRUPT_STORE);
     cluster.runNanos(10 * SECOND);
-    assertThat(cluster.hasPeer(BAD, region("a").getId())).isFalse();
-    assertThat(stored(BAD, "h")).isTrue();
+    assertThat(cluster.hasPeer(CORRUPT_STORE, region("a").getId())).isFalse();
+    assertThat(hasKey(CORRUPT_STORE, "h")).isTrue();
   }
 
   @Test
-  void theRowsOfAStoppedPeerStayOutvotedAcrossRestarts() {
+  void inconsistentRangeOfARemovedPeerStaysQuarantinedAcrossRestarts() {
     start(1, false);
     cluster.pd().keepRemnants(true);
-    cluster.store(BAD).quarantine().onOutvoted(new RegionImage(region("h"), badPeer("h")), 9);
-    UnsafeRecoveryTest.step(
-        cluster, BAD, RecoveryPlan.newBuilder().addTombstones(region("h").getId()));
+    cluster
+        .store(CORRUPT_STORE)
+        .quarantine()
+        .onDiverged(new RegionImage(region("h"), corruptPeer("h")), 9);
+    UnsafeRecoveryTest.runPlan(
+        cluster, CORRUPT_STORE, RecoveryPlan.newBuilder().addTombstones(region("h").getId()));
 
     for (int restarts = 0; restarts < 2; restarts++) {
       cluster.runNanos(SECOND);
@@ -277,18 +290,20 @@ class CorruptionTest {
     }
 
     KeyRange rows = new KeyRange(bytes("g"), bytes("p"));
-    assertThat(cluster.store(BAD).quarantine().ranges()).containsExactly(rows);
-    assertThat(cluster.store(BAD).quarantine().isIntact(cluster.engine(BAD), rows)).isFalse();
+    assertThat(cluster.store(CORRUPT_STORE).quarantine().ranges()).containsExactly(rows);
+    assertThat(
+            cluster.store(CORRUPT_STORE).quarantine().isIntact(cluster.engine(CORRUPT_STORE), rows))
+        .isFalse();
   }
 
   @Test
-  void aRecoveryLearnsWhichQuarantinedRowsAreUnreadable() {
+  void recoveryReportListsUnreadableQuarantinedRanges() {
     startAndReport(false);
     RecoveryPlan.Builder plan = RecoveryPlan.newBuilder();
     plan.addChecksBuilder().setEndKey(region("a").getEndKey());
     plan.addChecksBuilder().setStartKey(region("h").getStartKey());
 
-    var ranges = UnsafeRecoveryTest.step(cluster, BAD, plan).getRanges();
+    var ranges = UnsafeRecoveryTest.runPlan(cluster, CORRUPT_STORE, plan).getRanges();
 
     assertThat(ranges.getQuarantinedList()).hasSize(1);
     assertThat(ranges.getIntactList()).containsExactly(plan.getChecks(0));
@@ -300,7 +315,7 @@ class CorruptionTest {
     config = MergeTest.shortLog();
     startAndReport(false);
     cluster.pd().keepRemnants(true);
-    ReplicationTest.isolate(cluster, BAD);
+    ReplicationTest.isolate(cluster, CORRUPT_STORE);
     MergeTest.split(cluster, "a", "b");
     for (int i = 0; i < 100; i++) {
       client.put("c" + i, "v");
@@ -309,10 +324,10 @@ class CorruptionTest {
     cluster.network().heal();
     cluster.runNanos(30 * SECOND);
 
-    removeBadPeer("c");
+    removeCorruptPeer("c");
 
-    assertThat(cluster.hasPeer(BAD, region("c").getId())).isFalse();
-    assertThat(stored(BAD, "a")).isTrue();
+    assertThat(cluster.hasPeer(CORRUPT_STORE, region("c").getId())).isFalse();
+    assertThat(hasKey(CORRUPT_STORE, "a")).isTrue();
   }
 
   @Test
@@ -320,16 +335,19 @@ class CorruptionTest {
     config = config.with("raftstore.rebuild-corrupt-store", false);
     start(3, true);
     KeyRange local = new KeyRange(new byte[] {1}, new byte[] {2});
-    cluster.data(BAD).corruptFile(Cf.RAFT, local, new KeyRange(new byte[] {1}, new byte[] {1, 0}));
-    Quarantine quarantine = cluster.store(BAD).quarantine();
-    cluster.store(BAD).scrubber().request();
+    cluster
+        .data(CORRUPT_STORE)
+        .corruptFile(Cf.RAFT, local, new KeyRange(new byte[] {1}, new byte[] {1, 0}));
+    Quarantine quarantine = cluster.store(CORRUPT_STORE).quarantine();
+    cluster.store(CORRUPT_STORE).scrubber().request();
     cluster.runNanos(5 * SECOND);
 
     assertThat(quarantine.causes()).singleElement().asString().contains("rebuild-corrupt-store");
-    assertThat(reported()).isEmpty();
+    assertThat(reportedRegions()).isEmpty();
 
-    cluster.store(BAD).configure(config.with("raftstore.rebuild-corrupt-store", true));
-    assertThat(cluster.runUntil(() -> reported().size() == KEYS.size(), 30 * SECOND)).isTrue();
+    cluster.store(CORRUPT_STORE).configure(config.with("raftstore.rebuild-corrupt-store", true));
+    assertThat(cluster.runUntil(() -> reportedRegions().size() == KEYS.size(), 30 * SECOND))
+        .isTrue();
     assertThat(quarantine.causes()).hasSize(1);
   }
 
@@ -341,24 +359,24 @@ class CorruptionTest {
     addLearner("a", 1);
     cluster.runNanos(20 * SECOND);
 
-    assertThat(reported()).contains(region("a").getId());
+    assertThat(reportedRegions()).contains(region("a").getId());
     assertThat(client.get("t")).isEqualTo("t");
   }
 
   @Test
   void corruptBlobQuarantinesOnlyItsOwnReplica() {
     start(3, true);
-    cluster.data(BAD).corruptBlob(bytes("zh"));
+    cluster.data(CORRUPT_STORE).corruptBlob(bytes("zh"));
 
-    assertThat(read("h")).isInstanceOf(RegionErrorException.class);
+    assertThat(readFailure("h")).isInstanceOf(RegionErrorException.class);
 
-    assertThat(cluster.runUntil(() -> !leads("h"), SECOND)).isTrue();
+    assertThat(cluster.runUntil(() -> !corruptStoreLeads("h"), SECOND)).isTrue();
     cluster.runNanos(2 * SECOND);
-    assertThat(reported()).containsExactly(region("h").getId());
-    removeBadPeer("h");
+    assertThat(reportedRegions()).containsExactly(region("h").getId());
+    removeCorruptPeer("h");
     ReplicationTest.replicate(cluster, "h");
-    assertThat(KEYS).allMatch(key -> stored(BAD, key));
-    assertThat(reported()).isEmpty();
+    assertThat(KEYS).allMatch(key -> hasKey(CORRUPT_STORE, key));
+    assertThat(reportedRegions()).isEmpty();
   }
 
   @Test
@@ -366,7 +384,7 @@ class CorruptionTest {
     start(3, true);
     corruptFile("zi");
     cluster.data(1).corruptBlob(bytes("zt"));
-    Scrubber scrubber = cluster.store(BAD).scrubber();
+    Scrubber scrubber = cluster.store(CORRUPT_STORE).scrubber();
 
     scrubber.request();
 
@@ -375,7 +393,7 @@ class CorruptionTest {
     assertThat(scrubber.status().running()).isFalse();
     assertThat(scrubber.status().files()).isOne();
     assertThat(scrubber.status().finishedMillis()).isPositive();
-    assertThat(reported()).hasSize(2);
+    assertThat(reportedRegions()).hasSize(2);
     assertThat(cluster.store(1).quarantine().regionIds()).containsExactly(region("t").getId());
   }
 
@@ -383,27 +401,27 @@ class CorruptionTest {
   void scrubsRunPeriodicallyAndResumeAfterARestart() {
     config = config.with("raftstore.scrub-interval", Duration.ofMinutes(5));
     start(1, false);
-    assertThat(cluster.runUntil(() -> scrub().regions() == 2, 300 * SECOND)).isTrue();
+    assertThat(cluster.runUntil(() -> scrubStatus().regions() == 2, 300 * SECOND)).isTrue();
 
     restart();
-    assertThat(scrub().running()).isTrue();
-    assertThat(cluster.runUntil(() -> !scrub().running(), 70 * SECOND)).isTrue();
-    assertThat(scrub().regions()).as("the region that was left").isOne();
+    assertThat(scrubStatus().running()).isTrue();
+    assertThat(cluster.runUntil(() -> !scrubStatus().running(), 70 * SECOND)).isTrue();
+    assertThat(scrubStatus().regions()).as("the region that was left").isOne();
 
-    long finished = scrub().finishedMillis();
+    long finished = scrubStatus().finishedMillis();
     restart();
-    assertThat(scrub().finishedMillis()).isEqualTo(finished);
-    assertThat(cluster.runUntil(() -> scrub().running(), 150 * SECOND)).isFalse();
-    assertThat(cluster.runUntil(() -> scrub().regions() == 3, 200 * SECOND)).isTrue();
+    assertThat(scrubStatus().finishedMillis()).isEqualTo(finished);
+    assertThat(cluster.runUntil(() -> scrubStatus().running(), 150 * SECOND)).isFalse();
+    assertThat(cluster.runUntil(() -> scrubStatus().regions() == 3, 200 * SECOND)).isTrue();
   }
 
-  private ScrubStatus scrub() {
-    return cluster.store(BAD).scrubber().status();
+  private ScrubStatus scrubStatus() {
+    return cluster.store(CORRUPT_STORE).scrubber().status();
   }
 
   private void restart() {
-    cluster.stop(BAD);
-    cluster.start(BAD);
+    cluster.stop(CORRUPT_STORE);
+    cluster.start(CORRUPT_STORE);
   }
 
   private void start(int stores, boolean replicated) {
@@ -413,14 +431,14 @@ class CorruptionTest {
     Region whole = region("a");
     var _ =
         cluster
-            .store(BAD)
+            .store(CORRUPT_STORE)
             .splitRegion(whole.getId(), whole.getRegionEpoch(), List.of(bytes("g"), bytes("p")));
     cluster.runNanos(5 * SECOND);
     if (replicated) {
       KEYS.forEach(key -> ReplicationTest.replicate(cluster, key));
     }
     cluster.runNanos(60 * SECOND); // the regions hibernate
-    assertThat(KEYS).allMatch(this::leads);
+    assertThat(KEYS).allMatch(this::corruptStoreLeads);
   }
 
   /**
@@ -430,56 +448,58 @@ class CorruptionTest {
   private void startAndReport(boolean blob) {
     start(3, true);
     if (blob) {
-      cluster.data(BAD).corruptBlob(bytes("zh"));
+      cluster.data(CORRUPT_STORE).corruptBlob(bytes("zh"));
     } else {
       corruptFile("zh");
     }
-    read("h");
+    readFailure("h");
     cluster.runNanos(5 * SECOND);
-    assertThat(reported()).contains(region("h").getId());
+    assertThat(reportedRegions()).contains(region("h").getId());
   }
 
-  private void corruptFile(String badKey) {
-    corruptFile(BAD, badKey);
+  private void corruptFile(String corruptKey) {
+    corruptFile(CORRUPT_STORE, corruptKey);
   }
 
-  private void corruptFile(int store, String badKey) {
+  private void corruptFile(int store, String corruptKey) {
     cluster
         .data(store)
         .corruptFile(
             Cf.DEFAULT,
             new KeyRange(bytes("za"), bytes("zj")),
-            new KeyRange(bytes(badKey), bytes(badKey + "~")));
+            new KeyRange(bytes(corruptKey), bytes(corruptKey + "~")));
   }
 
   /** Reads the key on the corrupt store, and returns the error that a client would get. */
-  private Throwable read(String key) {
-    Throwable failure = catchThrowable(() -> stored(BAD, key));
-    return cluster.store(BAD).onReadFailure(region(key).getId(), failure);
+  private Throwable readFailure(String key) {
+    Throwable failure = catchThrowable(() -> hasKey(CORRUPT_STORE, key));
+    return cluster.store(CORRUPT_STORE).onReadFailure(region(key).getId(), failure);
   }
 
-  private boolean stored(int store, String key) {
+  private boolean hasKey(int store, String key) {
     return cluster.engine(store).get(Cf.DEFAULT, bytes("z" + key)) != null;
   }
 
   private Region region(String key) {
-    return ReplicationTest.where(cluster, key).getRegion();
+    return ReplicationTest.locate(cluster, key).getRegion();
   }
 
-  private boolean leads(String key) {
-    return ReplicationTest.where(cluster, key).getLeader().getStoreId() == cluster.storeId(BAD);
+  private boolean corruptStoreLeads(String key) {
+    return ReplicationTest.locate(cluster, key).getLeader().getStoreId()
+        == cluster.storeId(CORRUPT_STORE);
   }
 
-  private List<Long> reported() {
-    return cluster.pd().storeStats(cluster.storeId(BAD)).getDamagedRegionsIdList();
+  private List<Long> reportedRegions() {
+    return cluster.pd().storeStats(cluster.storeId(CORRUPT_STORE)).getDamagedRegionsIdList();
   }
 
-  private Peer badPeer(String key) {
-    return cluster.store(BAD).region(region(key).getId()).orElseThrow().peer();
+  private Peer corruptPeer(String key) {
+    return cluster.store(CORRUPT_STORE).region(region(key).getId()).orElseThrow().peer();
   }
 
-  private void removeBadPeer(String key) {
-    ReplicationTest.change(cluster, region(key).getId(), ConfChangeType.RemoveNode, badPeer(key));
+  private void removeCorruptPeer(String key) {
+    ReplicationTest.changePeer(
+        cluster, region(key).getId(), ConfChangeType.RemoveNode, corruptPeer(key));
     cluster.runNanos(2 * SECOND);
   }
 
@@ -490,6 +510,7 @@ class CorruptionTest {
             .setStoreId(cluster.storeId(store))
             .setRole(PeerRole.Learner)
             .build();
-    ReplicationTest.change(cluster, region(key).getId(), ConfChangeType.AddLearnerNode, learner);
+    ReplicationTest.changePeer(
+        cluster, region(key).getId(), ConfChangeType.AddLearnerNode, learner);
   }
 }

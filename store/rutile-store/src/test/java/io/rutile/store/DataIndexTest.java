@@ -21,34 +21,34 @@ class DataIndexTest {
     try (SimCluster cluster = new SimCluster(88, 3, config, directory)) {
       SimClient client = new SimClient(cluster);
       client.put("z", "1");
-      long written = status(cluster).appliedIndex();
-      assertThat(status(cluster).dataIndex()).isEqualTo(written);
+      long writeIndex = status(cluster).appliedIndex();
+      assertThat(status(cluster).dataIndex()).isEqualTo(writeIndex);
 
       ReplicationTest.replicate(cluster, "z");
       cluster.runNanos(3 * SECOND);
       RegionStatus status = status(cluster);
       ReplicationTest.transferLeader(cluster, status.region().getId(), status.region().getPeers(2));
       cluster.runNanos(60 * SECOND);
-      long idle = status(cluster).appliedIndex();
-      assertThat(idle).isGreaterThan(written);
-      assertThat(status(cluster).dataIndex()).isEqualTo(written);
+      long idleIndex = status(cluster).appliedIndex();
+      assertThat(idleIndex).isGreaterThan(writeIndex);
+      assertThat(status(cluster).dataIndex()).isEqualTo(writeIndex);
 
       MergeTest.split(cluster, "a", "m");
       cluster.runNanos(3 * SECOND);
-      long split = status(cluster).dataIndex();
-      assertThat(split).isGreaterThan(idle);
+      long splitIndex = status(cluster).dataIndex();
+      assertThat(splitIndex).isGreaterThan(idleIndex);
 
       cluster.stop(0);
       cluster.start(0);
       cluster.runNanos(3 * SECOND);
-      assertThat(status(cluster).dataIndex()).isGreaterThanOrEqualTo(split);
+      assertThat(status(cluster).dataIndex()).isGreaterThanOrEqualTo(splitIndex);
     }
   }
 
   private static RegionStatus status(SimCluster cluster) {
     return cluster
         .store(0)
-        .region(ReplicationTest.where(cluster, "z").getRegion().getId())
+        .region(ReplicationTest.locate(cluster, "z").getRegion().getId())
         .orElseThrow();
   }
 }

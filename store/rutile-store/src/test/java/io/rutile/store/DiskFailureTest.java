@@ -46,7 +46,7 @@ class DiskFailureTest {
   @TempDir Path directory;
 
   private final SimDisk disk = new SimDisk();
-  private final Queue<String> fatal = new ConcurrentLinkedQueue<>();
+  private final Queue<String> fatalErrors = new ConcurrentLinkedQueue<>();
   private final SimPd pd = new SimPd(io.rutile.base.clock.Clock.system());
 
   /** The failure to inject into writes, or null. */
@@ -73,7 +73,7 @@ class DiskFailureTest {
         new RealStore.Data(engine, log, disk),
         pd.gateway(),
         APIVersion.V1,
-        (reason, cause) -> fatal.add(reason + ": " + cause.getMessage()));
+        (reason, cause) -> fatalErrors.add(reason + ": " + cause.getMessage()));
   }
 
   private void write() {
@@ -107,23 +107,23 @@ class DiskFailureTest {
   }
 
   /** Fills the disk, and returns the writes that were in flight. All later writes are rejected. */
-  private List<CompletableFuture<Applied>> fill(Store store, RegionContext context) {
+  private List<CompletableFuture<Applied>> fillDisk(Store store, RegionContext context) {
     injectedFailure = Kind.NO_SPACE;
     List<CompletableFuture<Applied>> writes = new ArrayList<>();
     RealStore.await(
         "a rejected write",
         () -> {
           writes.add(RealStore.put(store, context, "caught-" + writes.size(), 1));
-          return writes.stream().anyMatch(DiskFailureTest::isRefused);
+          return writes.stream().anyMatch(DiskFailureTest::isRejected);
         });
     CompletableFuture<Applied> last = RealStore.put(store, context, "refused", 1);
     // Once this write is rejected, all earlier rejections have arrived.
-    RealStore.await("the write to complete", () -> isRefused(last));
-    writes.removeIf(DiskFailureTest::isRefused);
+    RealStore.await("the write to complete", () -> isRejected(last));
+    writes.removeIf(DiskFailureTest::isRejected);
     return writes;
   }
 
-  private static boolean isRefused(CompletableFuture<Applied> write) {
+  private static boolean isRejected(CompletableFuture<Applied> write) {
     return write.isCompletedExceptionally()
         && write.exceptionNow() instanceof RegionErrorException e
         && e.error().hasDiskFull();
@@ -131,24 +131,25 @@ class DiskFailureTest {
 
   @ParameterizedTest
   @CsvSource({"log, 1", "log, 0", "engine, 1"})
-  void fullDiskRejectsWritesButServesReadsAndKeepsInFlightWrites(String where, int logWriters) {
-    boolean inLog = where.equals("log");
+  void fullDiskRejectsWritesButServesReadsAndKeepsInFlightWrites(
+      String faultyComponent, int logWriters) {
+    boolean inLog = faultyComponent.equals("log");
     MemoryKvEngine engine = new MemoryKvEngine();
     MemoryRaftLog log = new MemoryRaftLog();
     try (Store store =
         open(config(logWriters), inLog ? engine : faulty(engine), inLog ? faulty(log) : log)) {
       RegionContext context = RealStore.context(pd);
       RealStore.put(store, context, "before", 1).join();
-      List<CompletableFuture<Applied>> caught = fill(store, context);
+      List<CompletableFuture<Applied>> inFlight = fillDisk(store, context);
       long end = System.nanoTime() + 3 * LEASE.toNanos();
       do {
-        try (RegionSnapshot snapshot = RealStore.readable(store, context)) {
+        try (RegionSnapshot snapshot = RealStore.awaitSnapshot(store, context)) {
           assertThat(snapshot.get(Cf.DEFAULT, SimClient.bytes("before"))).hasSize(1);
         }
       } while (System.nanoTime() - end < 0);
-      assertThat(caught).isNotEmpty().noneMatch(CompletableFuture::isDone);
+      assertThat(inFlight).isNotEmpty().noneMatch(CompletableFuture::isDone);
       injectedFailure = null;
-      caught.forEach(CompletableFuture::join);
+      inFlight.forEach(CompletableFuture::join);
       RealStore.await(
           "writes to succeed again",
           () -> {
@@ -156,11 +157,11 @@ class DiskFailureTest {
             RealStore.await("the write to complete", write::isDone);
             return !write.isCompletedExceptionally();
           });
-      try (RegionSnapshot snapshot = RealStore.readable(store, context)) {
+      try (RegionSnapshot snapshot = RealStore.awaitSnapshot(store, context)) {
         assertThat(snapshot.get(Cf.DEFAULT, SimClient.bytes("caught-0"))).hasSize(1);
       }
     }
-    assertThat(fatal).isEmpty();
+    assertThat(fatalErrors).isEmpty();
   }
 
   @Test
@@ -168,15 +169,15 @@ class DiskFailureTest {
     try (Store store = open(config(1), faulty(new MemoryKvEngine()), faulty(new MemoryRaftLog()))) {
       RegionContext context = RealStore.context(pd);
       RealStore.put(store, context, "before", 1).join();
-      assertThat(fill(store, context)).isNotEmpty();
+      assertThat(fillDisk(store, context)).isNotEmpty();
     }
-    assertThat(fatal).isEmpty();
+    assertThat(fatalErrors).isEmpty();
   }
 
   @ParameterizedTest
   @CsvSource({"log", "engine"})
-  void aBrokenDiskEndsTheProcess(String where) {
-    boolean inLog = where.equals("log");
+  void aBrokenDiskEndsTheProcess(String faultyComponent) {
+    boolean inLog = faultyComponent.equals("log");
     MemoryKvEngine engine = new MemoryKvEngine();
     MemoryRaftLog log = new MemoryRaftLog();
     try (Store store =
@@ -185,8 +186,8 @@ class DiskFailureTest {
       RealStore.put(store, context, "before", 1).join();
       injectedFailure = Kind.IO;
       RealStore.put(store, context, "lost", 1);
-      RealStore.await("a fatal error", () -> !fatal.isEmpty());
-      assertThat(fatal).hasSize(1).first().asString().contains("injected disk failure");
+      RealStore.await("a fatal error", () -> !fatalErrors.isEmpty());
+      assertThat(fatalErrors).hasSize(1).first().asString().contains("injected disk failure");
       assertThat(store.failure()).isPresent();
       assertThat(RealStore.put(store, context, "late", 1)).isCompletedExceptionally();
     }
@@ -211,6 +212,6 @@ class DiskFailureTest {
       RealStore.await("log compaction", () -> log.usedBytes() <= Math.min(threshold, available));
       RealStore.put(store, context, "after", 1).join();
     }
-    assertThat(fatal).isEmpty();
+    assertThat(fatalErrors).isEmpty();
   }
 }

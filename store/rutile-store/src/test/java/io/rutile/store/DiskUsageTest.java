@@ -22,7 +22,7 @@ class DiskUsageTest {
 
   @TempDir Path directory;
 
-  private SimCluster replicated(long seed, SimClient[] client) {
+  private SimCluster replicatedCluster(long seed, SimClient[] client) {
     SimCluster cluster = new SimCluster(seed, 3, RaftstoreConfig.defaults(), directory);
     client[0] = new SimClient(cluster);
     client[0].put("a", "1");
@@ -31,29 +31,29 @@ class DiskUsageTest {
   }
 
   private static int leader(SimCluster cluster) {
-    return cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
+    return cluster.indexOf(ReplicationTest.locate(cluster, "a").getLeader().getStoreId());
   }
 
   @Test
   void writesFailButReadsSucceedWhileAMajorityIsShortOfSpace() {
     SimClient[] client = new SimClient[1];
-    try (SimCluster cluster = replicated(61, client)) {
+    try (SimCluster cluster = replicatedCluster(61, client)) {
       int leader = leader(cluster);
       List<Long> followers = new ArrayList<>();
       for (int i = 0; i < cluster.size(); i++) {
         if (i != leader) {
-          cluster.disk(i).fill(Usage.ALMOST_FULL);
+          cluster.disk(i).setUsage(Usage.ALMOST_FULL);
           followers.add(cluster.storeId(i));
         }
       }
-      assertThat(cluster.runUntil(() -> refusal(cluster, client[0]) != null, 60 * SECOND))
+      assertThat(cluster.runUntil(() -> diskFullError(cluster, client[0]) != null, 60 * SECOND))
           .as("the leader rejects writes")
           .isTrue();
-      DiskFull refusal = refusal(cluster, client[0]);
-      assertThat(refusal.getStoreIdList()).containsExactlyInAnyOrderElementsOf(followers);
+      DiskFull error = diskFullError(cluster, client[0]);
+      assertThat(error.getStoreIdList()).containsExactlyInAnyOrderElementsOf(followers);
       assertThat(client[0].get("a")).isEqualTo("1");
       cluster.runNanos(120 * SECOND); // the region hibernates
-      cluster.disk(cluster.indexOf(followers.getFirst())).fill(Usage.NORMAL);
+      cluster.disk(cluster.indexOf(followers.getFirst())).setUsage(Usage.NORMAL);
       client[0].put("b", "2");
       assertThat(client[0].get("b")).isEqualTo("2");
     }
@@ -62,8 +62,8 @@ class DiskUsageTest {
   @Test
   void followerShortOfSpaceTruncatesItsLogDespiteADownStore() {
     SimClient[] client = new SimClient[1];
-    try (SimCluster cluster = replicated(63, client)) {
-      long region = ReplicationTest.where(cluster, "a").getRegion().getId();
+    try (SimCluster cluster = replicatedCluster(63, client)) {
+      long region = ReplicationTest.locate(cluster, "a").getRegion().getId();
       int follower = (leader(cluster) + 1) % 3;
       RaftLog log = cluster.log(follower);
       cluster.crash((follower + 1) % 3);
@@ -73,7 +73,7 @@ class DiskUsageTest {
       cluster.runNanos(30 * SECOND);
       assertThat(log.lastIndex(region) - log.firstIndex(region)).isGreaterThan(99);
 
-      cluster.disk(follower).fill(Usage.ALMOST_FULL);
+      cluster.disk(follower).setUsage(Usage.ALMOST_FULL);
       client[0].put("a", "last");
 
       assertThat(
@@ -86,11 +86,11 @@ class DiskUsageTest {
   @Test
   void leaderKeepsTheLogForADownStoreThatWasShortOfSpace() {
     SimClient[] client = new SimClient[1];
-    try (SimCluster cluster = replicated(64, client)) {
-      long region = ReplicationTest.where(cluster, "a").getRegion().getId();
+    try (SimCluster cluster = replicatedCluster(64, client)) {
+      long region = ReplicationTest.locate(cluster, "a").getRegion().getId();
       RaftLog log = cluster.log(leader(cluster));
       int follower = (leader(cluster) + 1) % 3;
-      cluster.disk(follower).fill(Usage.ALMOST_FULL);
+      cluster.disk(follower).setUsage(Usage.ALMOST_FULL);
       client[0].put("a", "first");
       cluster.runNanos(2 * SECOND);
       long needed = cluster.log(follower).lastIndex(region) + 1;
@@ -105,7 +105,7 @@ class DiskUsageTest {
     }
   }
 
-  private static DiskFull refusal(SimCluster cluster, SimClient client) {
+  private static DiskFull diskFullError(SimCluster cluster, SimClient client) {
     CompletableFuture<Applied> write = client.tryPut("refused", "x");
     cluster.runUntil(write::isDone, 10 * SECOND);
     return write.isCompletedExceptionally()
@@ -118,9 +118,9 @@ class DiskUsageTest {
   @Test
   void aLeaderWithAFullDiskTransfersLeadership() {
     SimClient[] client = new SimClient[1];
-    try (SimCluster cluster = replicated(62, client)) {
+    try (SimCluster cluster = replicatedCluster(62, client)) {
       int leader = leader(cluster);
-      cluster.disk(leader).fill(Usage.ALREADY_FULL);
+      cluster.disk(leader).setUsage(Usage.ALREADY_FULL);
       client[0].put("b", "2");
       assertThat(leader(cluster)).isNotEqualTo(leader);
       assertThat(client[0].get("a") + client[0].get("b")).isEqualTo("12");

@@ -42,7 +42,7 @@ class DrAutoSyncTest {
     }
     new SimClient(cluster).put("a", "1");
     ReplicationTest.replicate(cluster, "a");
-    lead(cluster, 0);
+    transferLeaderTo(cluster, 0);
     return cluster;
   }
 
@@ -50,26 +50,26 @@ class DrAutoSyncTest {
     return cluster(seed, RaftstoreConfig.defaults());
   }
 
-  private static void lead(SimCluster cluster, int index) {
+  private static void transferLeaderTo(SimCluster cluster, int index) {
     long store = cluster.storeId(index);
     assertThat(
             cluster.runUntil(
                 () -> {
-                  var where = ReplicationTest.where(cluster, "a");
-                  if (where.getLeader().getStoreId() == store) {
+                  var location = ReplicationTest.locate(cluster, "a");
+                  if (location.getLeader().getStoreId() == store) {
                     return true;
                   }
-                  Peer to =
-                      where.getRegion().getPeersList().stream()
+                  Peer target =
+                      location.getRegion().getPeersList().stream()
                           .filter(peer -> peer.getStoreId() == store)
                           .findFirst()
                           .orElseThrow();
                   cluster
                       .pd()
-                      .order(
-                          where.getRegion().getId(),
+                      .sendOperator(
+                          location.getRegion().getId(),
                           RegionHeartbeatResponse.newBuilder()
-                              .setTransferLeader(TransferLeader.newBuilder().setPeer(to)));
+                              .setTransferLeader(TransferLeader.newBuilder().setPeer(target)));
                   cluster.runNanos(SECOND);
                   return false;
                 },
@@ -78,7 +78,8 @@ class DrAutoSyncTest {
   }
 
   /** Sends a DR state to all stores, and waits until they report it. */
-  private static void enter(SimCluster cluster, DRAutoSyncState state, long id, int... available) {
+  private static void enterState(
+      SimCluster cluster, DRAutoSyncState state, long id, int... available) {
     DRAutoSync.Builder sync =
         DRAutoSync.newBuilder().setLabelKey("zone").setState(state).setStateId(id);
     for (int index : available) {
@@ -110,12 +111,12 @@ class DrAutoSyncTest {
         .isTrue();
   }
 
-  private static void awaitComplete(SimCluster cluster, long id) {
+  private static void awaitIntegrity(SimCluster cluster, long id) {
     assertThat(
             cluster.runUntil(
                 () -> {
                   RegionReplicationStatus status =
-                      ReplicationTest.where(cluster, "a").getReplicationStatus();
+                      ReplicationTest.locate(cluster, "a").getReplicationStatus();
                   return status.getStateId() == id
                       && status.getState() == RegionReplicationState.INTEGRITY_OVER_LABEL;
                 },
@@ -134,7 +135,8 @@ class DrAutoSyncTest {
    * Starts a write, and asserts that it does not commit while the second data center is
    * unreachable.
    */
-  private static CompletableFuture<Applied> waitsForWest(SimCluster cluster, String value) {
+  private static CompletableFuture<Applied> assertWriteWaitsForWest(
+      SimCluster cluster, String value) {
     CompletableFuture<Applied> put = new SimClient(cluster).tryPut("a", value);
     assertThat(cluster.runUntil(put::isDone, 5 * SECOND)).as("a majority is enough").isFalse();
     return put;
@@ -143,13 +145,13 @@ class DrAutoSyncTest {
   @Test
   void commitsNeedBothDataCentersUntilTheStateIsAsync() {
     try (SimCluster cluster = cluster(31)) {
-      enter(cluster, DRAutoSyncState.SYNC, 11);
-      awaitComplete(cluster, 11);
+      enterState(cluster, DRAutoSyncState.SYNC, 11);
+      awaitIntegrity(cluster, 11);
       cutWest(cluster);
-      CompletableFuture<Applied> put = waitsForWest(cluster, "2");
-      enter(cluster, DRAutoSyncState.ASYNC_WAIT, 12, 0, 1);
-      waitsForWest(cluster, "3");
-      enter(cluster, DRAutoSyncState.ASYNC, 13, 0, 1);
+      CompletableFuture<Applied> put = assertWriteWaitsForWest(cluster, "2");
+      enterState(cluster, DRAutoSyncState.ASYNC_WAIT, 12, 0, 1);
+      assertWriteWaitsForWest(cluster, "3");
+      enterState(cluster, DRAutoSyncState.ASYNC, 13, 0, 1);
       assertThat(cluster.runUntil(put::isDone, 5 * SECOND)).isTrue();
       SimClient client = new SimClient(cluster);
       client.put("a", "4");
@@ -160,13 +162,13 @@ class DrAutoSyncTest {
       assertThat(ReplicationTest.dump(cluster, WEST))
           .as("the second data center receives nothing")
           .containsValue("1");
-      assertThat(ReplicationTest.where(cluster, "a").getReplicationStatus().getState())
+      assertThat(ReplicationTest.locate(cluster, "a").getReplicationStatus().getState())
           .isEqualTo(RegionReplicationState.SIMPLE_MAJORITY);
 
-      enter(cluster, DRAutoSyncState.SYNC_RECOVER, 14);
-      awaitComplete(cluster, 14);
+      enterState(cluster, DRAutoSyncState.SYNC_RECOVER, 14);
+      awaitIntegrity(cluster, 14);
       cutWest(cluster);
-      put = waitsForWest(cluster, "6");
+      put = assertWriteWaitsForWest(cluster, "6");
       cluster.network().heal();
       assertThat(cluster.runUntil(put::isDone, 20 * SECOND)).isTrue();
       ReplicationTest.awaitEqualReplicas(cluster);
@@ -176,11 +178,11 @@ class DrAutoSyncTest {
   @Test
   void nextLeaderAlsoNeedsBothDataCentersAfterIntegrityIsReported() {
     try (SimCluster cluster = cluster(32)) {
-      enter(cluster, DRAutoSyncState.SYNC_RECOVER, 11);
-      awaitComplete(cluster, 11);
+      enterState(cluster, DRAutoSyncState.SYNC_RECOVER, 11);
+      awaitIntegrity(cluster, 11);
       cutWest(cluster);
-      lead(cluster, 1);
-      waitsForWest(cluster, "2");
+      transferLeaderTo(cluster, 1);
+      assertWriteWaitsForWest(cluster, "2");
     }
   }
 
@@ -192,17 +194,17 @@ class DrAutoSyncTest {
             .with("raftstore.raft-log-gc-count-limit", 10);
     try (SimCluster cluster = cluster(33, shortLog)) {
       SimClient client = new SimClient(cluster);
-      enter(cluster, DRAutoSyncState.ASYNC, 11, 0, 1);
+      enterState(cluster, DRAutoSyncState.ASYNC, 11, 0, 1);
       for (int i = 0; i < 50; i++) {
         client.put("a", "value-" + i);
       }
       cluster.runNanos(60 * SECOND);
       cluster.network().corruptSnapshots(true);
-      enter(cluster, DRAutoSyncState.SYNC_RECOVER, 12);
-      lead(cluster, 1);
+      enterState(cluster, DRAutoSyncState.SYNC_RECOVER, 12);
+      transferLeaderTo(cluster, 1);
       client.put("a", "last");
       cluster.network().corruptSnapshots(false);
-      awaitComplete(cluster, 12);
+      awaitIntegrity(cluster, 12);
       ReplicationTest.awaitEqualReplicas(cluster);
     }
   }
@@ -211,18 +213,19 @@ class DrAutoSyncTest {
   void theSecondDataCenterHasAllAcknowledgedWrites() {
     try (SimCluster cluster = cluster(34)) {
       SimClient client = new SimClient(cluster);
-      enter(cluster, DRAutoSyncState.SYNC, 11);
+      enterState(cluster, DRAutoSyncState.SYNC, 11);
       for (int i = 0; i < 20; i++) {
         client.put("key-" + i, "value-" + i);
       }
       cluster.crash(0);
       cluster.crash(1);
-      Region region = ReplicationTest.where(cluster, "a").getRegion();
+      Region region = ReplicationTest.locate(cluster, "a").getRegion();
       cluster.runNanos(60 * SECOND);
-      UnsafeRecoveryTest.step(cluster, WEST, RecoveryPlan.newBuilder());
-      UnsafeRecoveryTest.step(
-          cluster, WEST, UnsafeRecoveryTest.force(cluster, region.getId(), 0, 1));
-      UnsafeRecoveryTest.step(cluster, WEST, UnsafeRecoveryTest.demote(cluster, region, 0, 1));
+      UnsafeRecoveryTest.runPlan(cluster, WEST, RecoveryPlan.newBuilder());
+      UnsafeRecoveryTest.runPlan(
+          cluster, WEST, UnsafeRecoveryTest.forceLeaderPlan(cluster, region.getId(), 0, 1));
+      UnsafeRecoveryTest.runPlan(
+          cluster, WEST, UnsafeRecoveryTest.demotePlan(cluster, region, 0, 1));
       client.put("a", "alone");
       for (int i = 0; i < 20; i++) {
         assertThat(client.get("key-" + i)).isEqualTo("value-" + i);

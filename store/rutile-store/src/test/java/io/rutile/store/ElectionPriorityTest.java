@@ -1,7 +1,7 @@
 package io.rutile.store;
 
+import static io.rutile.store.ReplicationTest.locate;
 import static io.rutile.store.ReplicationTest.replicate;
-import static io.rutile.store.ReplicationTest.where;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.proto.metapb.Peer;
@@ -19,7 +19,7 @@ class ElectionPriorityTest {
   /** The remote store. Its peer is the oldest, so it campaigns first when a leader is lost. */
   private static final int FAR = 0;
 
-  private static final int LOST_LEADERS = 4;
+  private static final int ROUNDS = 4;
 
   @TempDir Path directory;
 
@@ -34,42 +34,42 @@ class ElectionPriorityTest {
       cluster.stop(FAR);
       cluster.configure(FAR, far);
       cluster.start(FAR);
-      for (int round = 1; round <= LOST_LEADERS; round++) {
-        int lost = leader(cluster);
-        lose(cluster, lost);
+      for (int round = 1; round <= ROUNDS; round++) {
+        int stoppedStore = leader(cluster);
+        stopAndReportUnreachable(cluster, stoppedStore);
         client.put("a", "" + round);
         assertThat(leader(cluster)).as("round %d", round).isNotEqualTo(FAR);
-        cluster.start(lost);
+        cluster.start(stoppedStore);
         cluster.runNanos(30 * SECOND);
       }
 
       transfer(cluster, FAR);
       assertThat(cluster.runUntil(() -> leader(cluster) == FAR, 60 * SECOND)).isTrue();
-      assertThat(client.get("a")).isEqualTo("" + LOST_LEADERS);
+      assertThat(client.get("a")).isEqualTo("" + ROUNDS);
     }
   }
 
   /** Stops a store, and reports it to the others as unreachable. */
-  private static void lose(SimCluster cluster, int lost) {
-    cluster.stop(lost);
+  private static void stopAndReportUnreachable(SimCluster cluster, int stoppedStore) {
+    cluster.stop(stoppedStore);
     for (int other = 0; other < cluster.size(); other++) {
-      if (other != lost) {
-        cluster.store(other).onStoreUnreachable(cluster.storeId(lost));
+      if (other != stoppedStore) {
+        cluster.store(other).onStoreUnreachable(cluster.storeId(stoppedStore));
       }
     }
   }
 
   private static int leader(SimCluster cluster) {
-    return cluster.indexOf(where(cluster, "a").getLeader().getStoreId());
+    return cluster.indexOf(locate(cluster, "a").getLeader().getStoreId());
   }
 
   private static void transfer(SimCluster cluster, int target) {
-    RegionHeartbeatRequest at = where(cluster, "a");
+    RegionHeartbeatRequest location = locate(cluster, "a");
     Peer peer =
-        at.getRegion().getPeersList().stream()
+        location.getRegion().getPeersList().stream()
             .filter(p -> p.getStoreId() == cluster.storeId(target))
             .findFirst()
             .orElseThrow();
-    ReplicationTest.transferLeader(cluster, at.getRegion().getId(), peer);
+    ReplicationTest.transferLeader(cluster, location.getRegion().getId(), peer);
   }
 }

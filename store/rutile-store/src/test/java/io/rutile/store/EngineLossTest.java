@@ -47,38 +47,38 @@ class EngineLossTest {
 
   @Test
   void writesThatTheLogStillHoldsAreReplayed() {
-    List<Row> old = rows();
+    List<Row> oldRows = rows();
     MergeTest.split(cluster, "a", "m");
     client.put("a", "new");
     cluster.stop(0);
-    restore(old);
+    restore(oldRows);
     cluster.start(0);
     assertThat(client.get("a")).isEqualTo("new");
   }
 
   @Test
   void startupFailsAndKeepsALogTruncatedBeyondTheEngine() {
-    List<Row> old = rows();
+    List<Row> oldRows = rows();
     truncateLog();
-    refusedUntilRestored(old, "the engine expects entry 6");
+    assertStartupFailsUntilRestored(oldRows, "the engine expects entry 6");
   }
 
   @Test
   void startupFailsAndKeepsTheLogOfARegionThatTheEngineLost() {
-    List<Row> old = rows();
+    List<Row> oldRows = rows();
     MergeTest.split(cluster, "a", "m");
     truncateLog();
-    refusedUntilRestored(old, "the engine does not have the region");
+    assertStartupFailsUntilRestored(oldRows, "the engine does not have the region");
   }
 
   @Test
   void anEngineThatLostEverythingDoesNotBecomeANewStore() {
     client.put("a", "new");
-    refusedUntilRestored(List.of(), "the engine has no store ID");
+    assertStartupFailsUntilRestored(List.of(), "the engine has no store ID");
   }
 
   private void truncateLog() {
-    long id = ReplicationTest.where(cluster, "a").getRegion().getId();
+    long id = ReplicationTest.locate(cluster, "a").getRegion().getId();
     for (int i = 0; i < 10; i++) {
       client.put("a", "logged");
     }
@@ -87,14 +87,14 @@ class EngineLossTest {
     client.put("a", "new");
   }
 
-  private void refusedUntilRestored(List<Row> old, String evidence) {
+  private void assertStartupFailsUntilRestored(List<Row> oldRows, String expectedMessage) {
     cluster.stop(0);
-    List<Row> whole = rows();
-    restore(old);
+    List<Row> currentRows = rows();
+    restore(oldRows);
     assertThatThrownBy(() -> cluster.start(0))
         .isInstanceOf(CorruptionException.class)
-        .hasMessageContainingAll(evidence, "WAL");
-    restore(whole);
+        .hasMessageContainingAll(expectedMessage, "WAL");
+    restore(currentRows);
     cluster.start(0);
     assertThat(client.get("a")).isEqualTo("new");
   }

@@ -2,7 +2,7 @@ package io.rutile.store;
 
 import static io.rutile.store.ReplicationTest.awaitEqualReplicas;
 import static io.rutile.store.ReplicationTest.isolate;
-import static io.rutile.store.ReplicationTest.where;
+import static io.rutile.store.ReplicationTest.locate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -36,7 +36,7 @@ class FailoverTest extends LivenessScenario {
     start(3, DEFAULTS);
     client.put("b", "2");
     long term = term();
-    inflict(fault);
+    injectFault(fault);
     assertThat(nanosToNextLeader()).isLessThan(fault == Fault.UNFIT ? 50 * MILLI : FAILOVER_NANOS);
     assertThat(term()).isEqualTo(term + 1);
     client.put("c", "3");
@@ -48,22 +48,22 @@ class FailoverTest extends LivenessScenario {
   void hibernatingRegionsFailOverInOneElectionEachAndHibernateAgain() {
     start(3, DEFAULTS);
     int regions = 400;
-    Region whole = where(cluster, "a").getRegion();
+    Region initialRegion = locate(cluster, "a").getRegion();
     List<byte[]> keys =
         IntStream.range(1, regions)
             .mapToObj(i -> KeyCodec.encode(SimClient.bytes("k" + (1000 + i))))
             .toList();
-    cluster.store(0).splitRegion(whole.getId(), whole.getRegionEpoch(), keys);
+    cluster.store(0).splitRegion(initialRegion.getId(), initialRegion.getRegionEpoch(), keys);
     await(
-        () -> leaders(0) == regions && hibernates(0) && hibernates(1) && hibernates(2),
+        () -> leaderCount(0) == regions && hibernates(0) && hibernates(1) && hibernates(2),
         60 * SECOND);
-    long terms = termsOn(1);
+    long terms = sumOfTerms(1);
 
     cluster.crash(0);
     cluster.runNanos(FAILOVER_NANOS);
-    assertThat(leaders(1) + leaders(2)).isEqualTo(regions);
-    assertThat(termsOn(1)).isEqualTo(terms + regions);
-    assertThat(leaders(1)).isBetween(regions * 2L / 5, regions * 3L / 5);
+    assertThat(leaderCount(1) + leaderCount(2)).isEqualTo(regions);
+    assertThat(sumOfTerms(1)).isEqualTo(terms + regions);
+    assertThat(leaderCount(1)).isBetween(regions * 2L / 5, regions * 3L / 5);
 
     cluster.runNanos(20 * SECOND);
     assertThat(hibernates(1) && hibernates(2)).as("hibernating despite the down peer").isTrue();
@@ -71,9 +71,10 @@ class FailoverTest extends LivenessScenario {
     cluster.start(0);
     cluster.runNanos(8 * SECOND);
     assertThat(hibernates(0)).as("has heard from every leader").isTrue();
-    CompletableFuture<Void> left = cluster.store(1).leaveLeadership().toCompletableFuture();
-    await(left::isDone, 5 * SECOND);
-    assertThat(leaders(1)).isZero();
+    CompletableFuture<Void> transfersDone =
+        cluster.store(1).transferAllLeaders().toCompletableFuture();
+    await(transfersDone::isDone, 5 * SECOND);
+    assertThat(leaderCount(1)).isZero();
   }
 
   @Test
@@ -97,7 +98,7 @@ class FailoverTest extends LivenessScenario {
 
   @Test
   void hibernatedRegionFailsOverWhenTheLeadersStoreLoopHangs() {
-    hibernate();
+    startAndHibernate();
     cluster.latency(0).stall("store-loop");
     await(() -> leader() != 0, 12 * SECOND);
     cluster.latency(0).resume("store-loop");
@@ -105,8 +106,8 @@ class FailoverTest extends LivenessScenario {
 
   @Test
   void hibernatedRegionFailsOverWhenTheLeadersRaftConnectionsBreak() {
-    hibernate();
-    others(i -> {
+    startAndHibernate();
+    forEachOtherStore(i -> {
       cluster.network().cutRaft(cluster.storeId(0), cluster.storeId(i));
       cluster.network().cutRaft(cluster.storeId(i), cluster.storeId(0));
       cluster.store(i).onStoreUnreachable(cluster.storeId(0));
@@ -116,7 +117,7 @@ class FailoverTest extends LivenessScenario {
 
   @Test
   void hibernatedFollowersElectALeaderWithoutLivenessBetweenThem() {
-    hibernate();
+    startAndHibernate();
     cluster.network().cutHeartbeats(cluster.storeId(1), cluster.storeId(2));
     cluster.runNanos(2 * SECOND);
     cluster.crash(0);
@@ -125,17 +126,17 @@ class FailoverTest extends LivenessScenario {
 
   @Test
   void followersThatWakeOnTheirOwnDoNotDeposeALiveLeader() {
-    hibernate();
+    startAndHibernate();
     long term = term();
-    others(i -> cluster.store(i).onStoreUnreachable(cluster.storeId(0)));
+    forEachOtherStore(i -> cluster.store(i).onStoreUnreachable(cluster.storeId(0)));
     cluster.runNanos(40 * SECOND);
     assertThat(term()).isEqualTo(term);
     assertThat(hibernates(0) && hibernates(1) && hibernates(2)).isTrue();
   }
 
   @Test
-  void aFollowerThatAnswersLateStillLetsTheRegionHibernate() {
-    hibernate();
+  void regionHibernatesDespiteALateFollowerResponse() {
+    startAndHibernate();
     client.put("b", "2");
     cluster.runNanos(SECOND);
     cluster.latency(2).stall("store-loop");
@@ -148,7 +149,7 @@ class FailoverTest extends LivenessScenario {
 
   @Test
   void oneBrokenLinkDoesNotWakeRegions() {
-    hibernate();
+    startAndHibernate();
     long sent = cluster.network().sentCount();
     cluster.network().cutBoth(cluster.storeId(0), cluster.storeId(2));
     cluster.runNanos(2 * SECOND);
@@ -185,14 +186,14 @@ class FailoverTest extends LivenessScenario {
   void hibernatedLeaseExpiresBeforeSuspectingFollowersCanVote() {
     start(3, DEFAULTS);
     cluster.runNanos(60 * SECOND);
-    assertThat(cluster.leased(0, region())).isTrue();
-    others(i -> cluster.network().cutRaft(cluster.storeId(i), cluster.storeId(0)));
-    others(i -> cluster.store(i).onStoreUnreachable(cluster.storeId(0)));
-    await(() -> !cluster.leased(0, region()), 15 * SECOND);
-    assertThat(leaders(1) + leaders(2)).isZero();
-    await(() -> leaders(1) + leaders(2) == 1, 60 * SECOND);
-    assertThat(leaders(0)).as("unaware of the election").isOne();
-    assertThat(cluster.leased(0, region())).isFalse();
+    assertThat(cluster.hasLease(0, region())).isTrue();
+    forEachOtherStore(i -> cluster.network().cutRaft(cluster.storeId(i), cluster.storeId(0)));
+    forEachOtherStore(i -> cluster.store(i).onStoreUnreachable(cluster.storeId(0)));
+    await(() -> !cluster.hasLease(0, region()), 15 * SECOND);
+    assertThat(leaderCount(1) + leaderCount(2)).isZero();
+    await(() -> leaderCount(1) + leaderCount(2) == 1, 60 * SECOND);
+    assertThat(leaderCount(0)).as("unaware of the election").isOne();
+    assertThat(cluster.hasLease(0, region())).isFalse();
   }
 
   @Test
@@ -225,7 +226,7 @@ class FailoverTest extends LivenessScenario {
   void aRegionThatIsReadOftenKeepsItsLease() {
     start(3, DEFAULTS);
     for (int i = 0; i < 400; i++) {
-      assertThat(i < 100 || cluster.leased(0, region())).isTrue();
+      assertThat(i < 100 || cluster.hasLease(0, region())).isTrue();
       IntStream.range(0, 60).forEach(_ -> client.get("a"));
       cluster.runNanos(100 * MILLI);
     }
@@ -240,20 +241,21 @@ class FailoverTest extends LivenessScenario {
       cluster.runNanos(20 * SECOND);
     }
     assertThat(hibernates(0) && hibernates(1) && hibernates(2)).isTrue();
-    CompletableFuture<Void> left = cluster.store(0).leaveLeadership().toCompletableFuture();
-    await(left::isDone, 5 * SECOND);
-    assertThat(leaders(0)).isZero();
+    CompletableFuture<Void> transfersDone =
+        cluster.store(0).transferAllLeaders().toCompletableFuture();
+    await(transfersDone::isDone, 5 * SECOND);
+    assertThat(leaderCount(0)).isZero();
   }
 
   @Test
   void aStoreWithoutAReplicaDoesNotAffectTheLease() {
     start(4, DEFAULTS);
-    Peer leaving = where(cluster, "a").getRegion().getPeersList().getLast();
-    ReplicationTest.change(cluster, region(), ConfChangeType.RemoveNode, leaving);
+    Peer removedPeer = locate(cluster, "a").getRegion().getPeersList().getLast();
+    ReplicationTest.changePeer(cluster, region(), ConfChangeType.RemoveNode, removedPeer);
     cluster.runNanos(20 * SECOND);
     client.put("b", "2");
-    cluster.crash(cluster.indexOf(leaving.getStoreId()));
-    assertThat(cluster.runUntil(() -> !cluster.leased(0, region()), 5 * SECOND)).isFalse();
+    cluster.crash(cluster.indexOf(removedPeer.getStoreId()));
+    assertThat(cluster.runUntil(() -> !cluster.hasLease(0, region()), 5 * SECOND)).isFalse();
     assertThat(cluster.store(0).liveness().view().downStores()).as("forgotten").isEmpty();
   }
 
@@ -263,24 +265,24 @@ class FailoverTest extends LivenessScenario {
     cluster.crash(2);
     cluster.runNanos(FAILOVER_NANOS);
     assertThat(client.get("a")).isEqualTo("1");
-    assertThat(cluster.leased(0, region())).isTrue();
+    assertThat(cluster.hasLease(0, region())).isTrue();
   }
 
   @Test
   void theFollowerWithTheLongerLogWinsWithoutDelay() {
-    for (int behind = 1; behind <= 2; behind++) {
+    for (int laggingStore = 1; laggingStore <= 2; laggingStore++) {
       stop();
       start(3, DEFAULTS);
-      cluster.network().cutRaft(cluster.storeId(0), cluster.storeId(behind));
+      cluster.network().cutRaft(cluster.storeId(0), cluster.storeId(laggingStore));
       client.put("b", "2");
       cluster.crash(0);
       assertThat(nanosToNextLeader()).isLessThan(1_300 * MILLI);
-      assertThat(leader()).isEqualTo(3 - behind);
+      assertThat(leader()).isEqualTo(3 - laggingStore);
     }
   }
 
   @Test
-  void fiveReplicasSurviveTwoDeaths() {
+  void fiveReplicasSurviveTwoCrashes() {
     start(5, DEFAULTS);
     cluster.crash(0);
     cluster.crash(3);
@@ -290,12 +292,15 @@ class FailoverTest extends LivenessScenario {
   @Test
   void isolatedLeaderFailsPendingRequestsPromptly() {
     start(3, DEFAULTS);
-    RegionHeartbeatRequest old = where(cluster, "a");
+    RegionHeartbeatRequest oldLocation = locate(cluster, "a");
     isolate(cluster, 0);
     CompletableFuture<?> write = client.tryPut("b", "2");
-    await(() -> !cluster.leased(0, region()), SECOND);
+    await(() -> !cluster.hasLease(0, region()), SECOND);
     CompletableFuture<?> read =
-        cluster.store(0).snapshot(SimClient.context(old), ReadGuard.LEADER).toCompletableFuture();
+        cluster
+            .store(0)
+            .snapshot(SimClient.context(oldLocation), ReadGuard.LEADER)
+            .toCompletableFuture();
     cluster.runNanos(1_200 * MILLI);
     assertThat(((RegionErrorException) read.exceptionNow()).error().hasNotLeader()).isTrue();
     assertThat(((RegionErrorException) write.exceptionNow()).error().hasUndeterminedResult())
@@ -316,32 +321,32 @@ class FailoverTest extends LivenessScenario {
   void aPauseOfAllStoresCausesNoElection() {
     start(3, DEFAULTS);
     long term = term();
-    pauseFirst(3, 5 * SECOND);
+    pauseFirstStores(3, 5 * SECOND);
     assertStableLeader(term);
   }
 
   @Test
   void aLeaderThatLostItsSupportIsReplacedIfItsStoreReturnsUnableToLead() {
     start(3, DEFAULTS);
-    others(i -> cluster.latency(i).stall("store-loop"));
+    forEachOtherStore(i -> cluster.latency(i).stall("store-loop"));
     isolate(cluster, 0);
     cluster.runNanos(FAILOVER_NANOS);
     cluster.latency(0).stall("store-loop");
     cluster.network().heal();
     cluster.runNanos(SECOND);
-    others(i -> cluster.latency(i).resume("store-loop"));
+    forEachOtherStore(i -> cluster.latency(i).resume("store-loop"));
     assertThat(nanosToNextLeader()).isLessThan(SECOND);
     cluster.latency(0).resume("store-loop");
   }
 
   @Test
   void aStoreThatReturnsBeforeTheElectionKeepsItsLeader() {
-    hibernate();
+    startAndHibernate();
     long term = term();
-    others(i -> cluster.latency(i).stall("store-loop"));
+    forEachOtherStore(i -> cluster.latency(i).stall("store-loop"));
     cluster.latency(0).stall("store-loop");
     stall(0, 2 * SECOND);
-    others(i -> cluster.latency(i).resume("store-loop"));
+    forEachOtherStore(i -> cluster.latency(i).resume("store-loop"));
     cluster.runNanos(2 * SECOND);
     cluster.latency(0).resume("store-loop");
     assertStableLeader(term);
@@ -349,16 +354,19 @@ class FailoverTest extends LivenessScenario {
 
   @Test
   void aLeaderThatSteppedDownCampaignsAsSoonAsItHasAQuorumAndAClientAsks() {
-    hibernate();
-    RegionHeartbeatRequest old = where(cluster, "a");
+    startAndHibernate();
+    RegionHeartbeatRequest oldLocation = locate(cluster, "a");
     cluster.crash(2);
     isolate(cluster, 0);
-    await(() -> leaders(0) == 0, 23 * SECOND);
+    await(() -> leaderCount(0) == 0, 23 * SECOND);
     cluster.network().heal();
     await(() -> cluster.store(0).liveness().view().downStores().size() == 1, SECOND);
     cluster.runNanos(20 * MILLI);
     CompletableFuture<?> read =
-        cluster.store(0).snapshot(SimClient.context(old), ReadGuard.LEADER).toCompletableFuture();
+        cluster
+            .store(0)
+            .snapshot(SimClient.context(oldLocation), ReadGuard.LEADER)
+            .toCompletableFuture();
     assertThat(nanosToNextLeader()).isLessThan(100 * MILLI);
     assertThat(leader()).isZero();
     assertThat(read).isCompletedExceptionally();
@@ -373,7 +381,7 @@ class FailoverTest extends LivenessScenario {
   }
 
   @Test
-  void anUnfitStoreKeepsItsLeadersWhenNoOtherCouldTakeThem() {
+  void unhealthyStoreKeepsItsLeadersIfNoOtherCanBeElected() {
     start(3, DEFAULTS);
     long term = term();
     cluster.crash(2);
@@ -406,8 +414,9 @@ class FailoverTest extends LivenessScenario {
     start(3, DEFAULTS);
     isolate(cluster, 0);
     cluster.runNanos(FAILOVER_NANOS);
-    CompletableFuture<Void> left = cluster.store(0).leaveLeadership().toCompletableFuture();
-    await(left::isDone, 2 * SECOND);
+    CompletableFuture<Void> transfersDone =
+        cluster.store(0).transferAllLeaders().toCompletableFuture();
+    await(transfersDone::isDone, 2 * SECOND);
   }
 
   @Test
@@ -416,7 +425,7 @@ class FailoverTest extends LivenessScenario {
     cluster.crash(3);
     cluster.crash(4);
     cluster.pause(1);
-    await(() -> leaders(0) == 0, 23 * SECOND);
+    await(() -> leaderCount(0) == 0, 23 * SECOND);
     cluster.resume(1);
     assertThat(nanosToNextLeader()).isLessThan(2 * SECOND);
   }
@@ -441,7 +450,7 @@ class FailoverTest extends LivenessScenario {
     cluster.start(added);
     Peer.Builder peer =
         Peer.newBuilder().setId(cluster.pd().allocId()).setStoreId(cluster.storeId(added));
-    ReplicationTest.change(
+    ReplicationTest.changePeer(
         cluster, region(), ConfChangeType.AddLearnerNode, peer.setRole(PeerRole.Learner).build());
     cluster.runNanos(5 * SECOND);
     await(() -> hibernates(0) && hibernates(1) && hibernates(added), 30 * SECOND);
@@ -450,14 +459,14 @@ class FailoverTest extends LivenessScenario {
 
     cluster.start(0);
     cluster.runNanos(11 * SECOND);
-    ReplicationTest.change(
+    ReplicationTest.changePeer(
         cluster, region(), ConfChangeType.AddNode, peer.setRole(PeerRole.Voter).build());
     cluster.runNanos(SECOND);
     client.put("b", "2");
     int leader = leader();
     isolate(cluster, leader);
     cluster.runNanos(5 * SECOND);
-    assertThat(cluster.leased(leader, region())).as("rests on Raft's timers").isTrue();
+    assertThat(cluster.hasLease(leader, region())).as("rests on Raft's timers").isTrue();
     assertThat(leader()).isEqualTo(leader);
   }
 
@@ -465,23 +474,23 @@ class FailoverTest extends LivenessScenario {
   @ValueSource(booleans = {true, false})
   void anUnfitStoreCountsNeitherRemovedStoresNorLearnersWithoutLiveness(boolean removed) {
     start(4, DEFAULTS);
-    Peer extra = where(cluster, "a").getRegion().getPeersList().getLast();
+    Peer extra = locate(cluster, "a").getRegion().getPeersList().getLast();
     int store = cluster.indexOf(extra.getStoreId());
-    ReplicationTest.change(
+    ReplicationTest.changePeer(
         cluster,
         region(),
         ConfChangeType.AddLearnerNode,
         extra.toBuilder().setRole(PeerRole.Learner).build());
     cluster.runNanos(SECOND);
     if (removed) {
-      ReplicationTest.change(cluster, region(), ConfChangeType.RemoveNode, extra);
+      ReplicationTest.changePeer(cluster, region(), ConfChangeType.RemoveNode, extra);
       cluster.runNanos(SECOND);
       cluster.crash(store);
     } else {
       restart(store, DEFAULTS.with(TIMEOUT, "0s"));
     }
     cluster.runNanos(3 * SECOND);
-    inflict(Fault.UNFIT);
+    injectFault(Fault.UNFIT);
     assertThat(nanosToNextLeader()).isLessThan(50 * MILLI);
   }
 
@@ -493,7 +502,7 @@ class FailoverTest extends LivenessScenario {
     client.put("b", "2");
     isolate(cluster, 0);
     cluster.runNanos(5 * SECOND);
-    assertThat(cluster.leased(0, region())).isTrue();
+    assertThat(cluster.hasLease(0, region())).isTrue();
     assertThat(nanosToNextLeader()).isGreaterThan(4 * SECOND);
   }
 

@@ -1,6 +1,6 @@
 package io.rutile.store;
 
-import static io.rutile.store.ReplicationTest.where;
+import static io.rutile.store.ReplicationTest.locate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
@@ -17,10 +17,10 @@ class FlashbackMergeTest {
     try (SimCluster cluster = new SimCluster(7, 3, RaftstoreConfig.defaults(), directory)) {
       SimClient client = MergeTest.splitInTwo(cluster);
       setFlashback(cluster, "z", 100);
-      MergeTest.orderMerge(cluster, "a", "z");
+      MergeTest.sendMergeOperator(cluster, "a", "z");
       cluster.runNanos(10 * SimClient.SECOND);
-      assertThat(where(cluster, "a").getRegion().getId())
-          .isNotEqualTo(where(cluster, "z").getRegion().getId());
+      assertThat(locate(cluster, "a").getRegion().getId())
+          .isNotEqualTo(locate(cluster, "z").getRegion().getId());
       client.put("a", "3");
       setFlashback(cluster, "z", 0);
       MergeTest.merge(cluster, "a", "z");
@@ -28,7 +28,7 @@ class FlashbackMergeTest {
   }
 
   private static void setFlashback(SimCluster cluster, String key, long startTs) {
-    RegionHeartbeatRequest region = where(cluster, key);
+    RegionHeartbeatRequest region = locate(cluster, key);
     CompletionStage<Void> done =
         cluster
             .store(cluster.indexOf(region.getLeader().getStoreId()))

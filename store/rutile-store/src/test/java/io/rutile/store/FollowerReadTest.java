@@ -37,18 +37,18 @@ class FollowerReadTest {
   @TempDir Path directory;
 
   /** The timestamps that reads have raised max_ts to. */
-  private final List<Long> raised = new ArrayList<>();
+  private final List<Long> maxTsUpdates = new ArrayList<>();
 
   private SimCluster cluster;
   private RegionHeartbeatRequest region;
   private int follower;
 
   /** Hooks with a memory lock on one key. */
-  private final class Hooks extends IdleHooks {
+  private final class Hooks extends NoOpTxnHooks {
 
     @Override
     public void raiseMaxTs(long timestamp) {
-      raised.add(timestamp);
+      maxTsUpdates.add(timestamp);
     }
 
     @Override
@@ -61,8 +61,8 @@ class FollowerReadTest {
 
   @BeforeEach
   void replicate() {
-    SimCluster.Upper upper =
-        new SimCluster.Upper() {
+    SimCluster.UpperLayer upper =
+        new SimCluster.UpperLayer() {
           @Override
           public TxnHooks hooks() {
             return new Hooks();
@@ -80,9 +80,9 @@ class FollowerReadTest {
     new SimClient(cluster).put("a", "1");
     ReplicationTest.replicate(cluster, "a");
     ReplicationTest.awaitEqualReplicas(cluster);
-    region = ReplicationTest.where(cluster, "a");
+    region = ReplicationTest.locate(cluster, "a");
     follower = (cluster.indexOf(region.getLeader().getStoreId()) + 1) % cluster.size();
-    raised.clear();
+    maxTsUpdates.clear();
   }
 
   @AfterEach
@@ -93,7 +93,7 @@ class FollowerReadTest {
   private CompletableFuture<RegionSnapshot> read(byte[] key, long timestamp) {
     Peer peer =
         region.getRegion().getPeersList().stream()
-            .filter(each -> each.getStoreId() == cluster.storeId(follower))
+            .filter(candidate -> candidate.getStoreId() == cluster.storeId(follower))
             .findFirst()
             .orElseThrow();
     RegionContext context =
@@ -115,7 +115,7 @@ class FollowerReadTest {
    * If {@code tikv} is set, makes the leader behave like TiKV, so that followers send it one
    * ReadIndex request per read, in TiKV's format.
    */
-  private void answerAsTikv(boolean tikv) {
+  private void emulateTikvLeader(boolean tikv) {
     if (tikv) {
       cluster.behaveAsTikv(cluster.indexOf(region.getLeader().getStoreId()));
     }
@@ -124,23 +124,23 @@ class FollowerReadTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void everyTimestampExceptTheMaximumRaisesMaxTs(boolean tikv) {
-    answerAsTikv(tikv);
+    emulateTikvLeader(tikv);
     CompletableFuture<RegionSnapshot> newest = read(SimClient.bytes("a"), TimeStamp.MAX);
-    CompletableFuture<RegionSnapshot> at50 = read(SimClient.bytes("a"), 50);
-    CompletableFuture<RegionSnapshot> at40 = read(SimClient.bytes("a"), 40);
+    CompletableFuture<RegionSnapshot> readAt50 = read(SimClient.bytes("a"), 50);
+    CompletableFuture<RegionSnapshot> readAt40 = read(SimClient.bytes("a"), 40);
     await(newest).close();
-    await(at50).close();
-    await(at40).close();
-    assertThat(raised).containsExactlyInAnyOrder(50L, 40L);
+    await(readAt50).close();
+    await(readAt40).close();
+    assertThat(maxTsUpdates).containsExactlyInAnyOrder(50L, 40L);
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aMemoryLockBlocksOnlyTheReadsThatOverlapIt(boolean tikv) {
-    answerAsTikv(tikv);
+    emulateTikvLeader(tikv);
     CompletableFuture<RegionSnapshot> blocked = read(LOCKED, 50);
-    CompletableFuture<RegionSnapshot> free = read(SimClient.bytes("a"), 50);
-    await(free).close();
+    CompletableFuture<RegionSnapshot> unblocked = read(SimClient.bytes("a"), 50);
+    await(unblocked).close();
     assertThatThrownBy(() -> await(blocked))
         .isInstanceOf(CompletionException.class)
         .cause()

@@ -20,18 +20,18 @@ class HandOverTest {
     return new SimCluster(seed, stores, RaftstoreConfig.defaults(), directory);
   }
 
-  private static CompletableFuture<Void> leave(SimCluster cluster, int index) {
-    return cluster.store(index).leaveLeadership().toCompletableFuture();
+  private static CompletableFuture<Void> transferAllLeaders(SimCluster cluster, int index) {
+    return cluster.store(index).transferAllLeaders().toCompletableFuture();
   }
 
   private static void split(SimCluster cluster, String key) {
-    var where = ReplicationTest.where(cluster, key);
+    var location = ReplicationTest.locate(cluster, key);
     var split =
         cluster
-            .store(cluster.indexOf(where.getLeader().getStoreId()))
+            .store(cluster.indexOf(location.getLeader().getStoreId()))
             .splitRegion(
-                where.getRegion().getId(),
-                where.getRegion().getRegionEpoch(),
+                location.getRegion().getId(),
+                location.getRegion().getRegionEpoch(),
                 List.of(SimClient.bytes(key)))
             .toCompletableFuture();
     assertThat(cluster.runUntil(split::isDone, 10 * SECOND)).isTrue();
@@ -46,20 +46,22 @@ class HandOverTest {
       ReplicationTest.replicate(cluster, "a");
       split(cluster, "m");
       cluster.runNanos(120 * SECOND);
-      int leader = cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
-      assertThat(led(cluster, leader)).isEqualTo(2);
-      CompletableFuture<Void> left = leave(cluster, leader);
-      assertThat(cluster.runUntil(left::isDone, SECOND)).as("without an election timeout").isTrue();
-      assertThat(led(cluster, leader)).isZero();
+      int leader = cluster.indexOf(ReplicationTest.locate(cluster, "a").getLeader().getStoreId());
+      assertThat(leaderCount(cluster, leader)).isEqualTo(2);
+      CompletableFuture<Void> transfersDone = transferAllLeaders(cluster, leader);
+      assertThat(cluster.runUntil(transfersDone::isDone, SECOND))
+          .as("without an election timeout")
+          .isTrue();
+      assertThat(leaderCount(cluster, leader)).isZero();
       cluster.stop(leader);
-      long begun = cluster.clock().monotonicNanos();
+      long startNanos = cluster.clock().monotonicNanos();
       client.put("b", "2");
       client.put("z", "3");
-      assertThat(cluster.clock().monotonicNanos() - begun).isLessThan(5 * SECOND);
+      assertThat(cluster.clock().monotonicNanos() - startNanos).isLessThan(5 * SECOND);
     }
   }
 
-  private static long led(SimCluster cluster, int index) {
+  private static long leaderCount(SimCluster cluster, int index) {
     return cluster.store(index).regions().stream().filter(RegionStatus::isLeader).count();
   }
 
@@ -67,20 +69,20 @@ class HandOverTest {
   void shutdownDoesNotWaitForDeadStores() {
     try (SimCluster cluster = cluster(72, 3)) {
       new SimClient(cluster).put("a", "1");
-      CompletableFuture<Void> alone = leave(cluster, 0);
-      cluster.runUntil(alone::isDone, SECOND / 100);
-      assertThat(alone).as("no other peer").isCompleted();
+      CompletableFuture<Void> withoutPeers = transferAllLeaders(cluster, 0);
+      cluster.runUntil(withoutPeers::isDone, SECOND / 100);
+      assertThat(withoutPeers).as("no other peer").isCompleted();
       ReplicationTest.replicate(cluster, "a");
-      int leader = cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
+      int leader = cluster.indexOf(ReplicationTest.locate(cluster, "a").getLeader().getStoreId());
       for (int i = 0; i < cluster.size(); i++) {
         if (i != leader) {
           cluster.stop(i);
           cluster.store(leader).onStoreUnreachable(cluster.storeId(i));
         }
       }
-      CompletableFuture<Void> last = leave(cluster, leader);
-      cluster.runUntil(last::isDone, SECOND / 100);
-      assertThat(last).as("all others are dead").isCompleted();
+      CompletableFuture<Void> withDeadPeers = transferAllLeaders(cluster, leader);
+      cluster.runUntil(withDeadPeers::isDone, SECOND / 100);
+      assertThat(withDeadPeers).as("all others are dead").isCompleted();
     }
   }
 }

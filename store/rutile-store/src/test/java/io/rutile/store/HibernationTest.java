@@ -1,8 +1,8 @@
 package io.rutile.store;
 
 import static io.rutile.store.ReplicationTest.awaitEqualReplicas;
+import static io.rutile.store.ReplicationTest.locate;
 import static io.rutile.store.ReplicationTest.replicate;
-import static io.rutile.store.ReplicationTest.where;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.proto.eraftpb.ConfChangeType;
@@ -31,7 +31,7 @@ class HibernationTest {
     return new SimCluster(seed, 3, config, directory);
   }
 
-  private static SimClient replicated(SimCluster cluster) {
+  private static SimClient writeAndReplicate(SimCluster cluster) {
     SimClient client = new SimClient(cluster);
     client.put("a", "1");
     replicate(cluster, "a");
@@ -52,13 +52,13 @@ class HibernationTest {
   }
 
   private static int leader(SimCluster cluster) {
-    return cluster.indexOf(where(cluster, "a").getLeader().getStoreId());
+    return cluster.indexOf(locate(cluster, "a").getLeader().getStoreId());
   }
 
   @Test
   void anIdleRegionSendsNothing() {
     try (SimCluster cluster = cluster(81)) {
-      replicated(cluster);
+      writeAndReplicate(cluster);
       awaitHibernation(cluster);
       long sent = cluster.network().sentCount();
       cluster.runNanos(2 * MINUTE);
@@ -70,7 +70,7 @@ class HibernationTest {
   @Test
   void aRequestWakesTheRegion() {
     try (SimCluster cluster = cluster(82)) {
-      SimClient client = replicated(cluster);
+      SimClient client = writeAndReplicate(cluster);
       awaitHibernation(cluster);
       assertThat(client.get("a")).isEqualTo("1");
       client.put("b", "2");
@@ -83,20 +83,20 @@ class HibernationTest {
   @Test
   void noPeerIsReportedDownWhileAllHibernate() {
     try (SimCluster cluster = cluster(83)) {
-      SimClient client = replicated(cluster);
+      SimClient client = writeAndReplicate(cluster);
       awaitHibernation(cluster);
       cluster.runNanos(40 * MINUTE);
-      assertThat(where(cluster, "a").getDownPeersList()).isEmpty();
+      assertThat(locate(cluster, "a").getDownPeersList()).isEmpty();
       client.put("b", "2");
       cluster.runNanos(2 * MINUTE);
-      assertThat(where(cluster, "a").getDownPeersList()).isEmpty();
+      assertThat(locate(cluster, "a").getDownPeersList()).isEmpty();
     }
   }
 
   @Test
   void aDeadFollowerOfAHibernatedRegionIsReported() {
     try (SimCluster cluster = cluster(84)) {
-      replicated(cluster);
+      writeAndReplicate(cluster);
       awaitHibernation(cluster);
       int dead = (leader(cluster) + 1) % 3;
       long id = cluster.storeId(dead);
@@ -105,7 +105,7 @@ class HibernationTest {
       boolean reported =
           cluster.runUntil(
               () ->
-                  where(cluster, "a").getDownPeersList().stream()
+                  locate(cluster, "a").getDownPeersList().stream()
                       .anyMatch(down -> down.getPeer().getStoreId() == id),
               15 * MINUTE);
       assertThat(reported).isTrue();
@@ -115,7 +115,7 @@ class HibernationTest {
   @Test
   void followersReplaceADeadLeaderAtOnceWhenItsStoreIsGone() {
     try (SimCluster cluster = cluster(85)) {
-      SimClient client = replicated(cluster);
+      SimClient client = writeAndReplicate(cluster);
       awaitHibernation(cluster);
       int dead = leader(cluster);
       long id = cluster.storeId(dead);
@@ -134,15 +134,15 @@ class HibernationTest {
   }
 
   @Test
-  void aClientThatAsksAFollowerWakesItForAnElection() {
+  void requestToAFollowerWakesItForAnElection() {
     try (SimCluster cluster = cluster(88)) {
-      replicated(cluster);
+      writeAndReplicate(cluster);
       awaitHibernation(cluster);
       int dead = leader(cluster);
-      RegionHeartbeatRequest where = where(cluster, "a");
+      RegionHeartbeatRequest location = locate(cluster, "a");
       cluster.crash(dead);
       Peer follower =
-          where.getRegion().getPeersList().stream()
+          location.getRegion().getPeersList().stream()
               .filter(peer -> peer.getStoreId() != cluster.storeId(dead))
               .findFirst()
               .orElseThrow();
@@ -150,7 +150,7 @@ class HibernationTest {
           cluster
               .store(cluster.indexOf(follower.getStoreId()))
               .snapshot(
-                  SimClient.context(where.toBuilder().setLeader(follower).build()),
+                  SimClient.context(location.toBuilder().setLeader(follower).build()),
                   ReadGuard.LEADER)
               .toCompletableFuture();
       cluster.runNanos(SECOND / 10);
@@ -162,7 +162,7 @@ class HibernationTest {
   @Test
   void followersEventuallyDetectADeadLeader() {
     try (SimCluster cluster = cluster(86)) {
-      replicated(cluster);
+      writeAndReplicate(cluster);
       awaitHibernation(cluster);
       int dead = leader(cluster);
       cluster.crash(dead);
@@ -173,33 +173,35 @@ class HibernationTest {
   @Test
   void aLearnerRemovedWhilePartitionedIsDestroyedOnItsReturn() {
     try (SimCluster cluster = cluster(87)) {
-      SimClient client = replicated(cluster);
-      int away = (leader(cluster) + 1) % 3;
-      long awayStore = cluster.storeId(away);
-      long regionId = where(cluster, "a").getRegion().getId();
+      SimClient client = writeAndReplicate(cluster);
+      int partitioned = (leader(cluster) + 1) % 3;
+      long partitionedStoreId = cluster.storeId(partitioned);
+      long regionId = locate(cluster, "a").getRegion().getId();
       Peer voter =
-          where(cluster, "a").getRegion().getPeersList().stream()
-              .filter(peer -> peer.getStoreId() == awayStore)
+          locate(cluster, "a").getRegion().getPeersList().stream()
+              .filter(peer -> peer.getStoreId() == partitionedStoreId)
               .findFirst()
               .orElseThrow();
-      ReplicationTest.change(cluster, regionId, ConfChangeType.AddLearnerNode, voter);
+      ReplicationTest.changePeer(cluster, regionId, ConfChangeType.AddLearnerNode, voter);
       cluster.runNanos(5 * SECOND);
       for (int other = 0; other < 3; other++) {
-        if (other != away) {
-          cluster.network().cutBoth(awayStore, cluster.storeId(other));
+        if (other != partitioned) {
+          cluster.network().cutBoth(partitionedStoreId, cluster.storeId(other));
         }
       }
       Peer learner = voter.toBuilder().setRole(io.rutile.proto.metapb.PeerRole.Learner).build();
-      ReplicationTest.change(cluster, regionId, ConfChangeType.RemoveNode, learner);
+      ReplicationTest.changePeer(cluster, regionId, ConfChangeType.RemoveNode, learner);
       cluster.runNanos(30 * SECOND);
-      assertThat(where(cluster, "a").getRegion().getPeersCount()).isEqualTo(2);
-      cluster.crash(away);
+      assertThat(locate(cluster, "a").getRegion().getPeersCount()).isEqualTo(2);
+      cluster.crash(partitioned);
       cluster.network().heal();
-      cluster.start(away);
-      assertThat(cluster.store(away).regions()).hasSize(1);
-      assertThat(cluster.runUntil(() -> cluster.store(away).regions().isEmpty(), 20 * MINUTE))
+      cluster.start(partitioned);
+      assertThat(cluster.store(partitioned).regions()).hasSize(1);
+      assertThat(
+              cluster.runUntil(() -> cluster.store(partitioned).regions().isEmpty(), 20 * MINUTE))
           .isTrue();
-      assertThat(cluster.runUntil(() -> ReplicationTest.dump(cluster, away).isEmpty(), MINUTE))
+      assertThat(
+              cluster.runUntil(() -> ReplicationTest.dump(cluster, partitioned).isEmpty(), MINUTE))
           .isTrue();
       assertThat(client.get("a")).isEqualTo("1");
     }

@@ -41,10 +41,10 @@ class IngestTest {
    * One store's uploaded SSTs, which survive restarts. Each SST holds one key, whose value equals
    * the key.
    */
-  private final class Files implements ImportedFiles, SimCluster.Upper {
+  private final class FakeImportedFiles implements ImportedFiles, SimCluster.UpperLayer {
     private final Map<ByteString, String> keys = new HashMap<>();
     private final List<ByteString> released = new ArrayList<>();
-    private int made;
+    private int nextFileId;
 
     @Override
     public ImportedFiles imports() {
@@ -57,7 +57,8 @@ class IngestTest {
         return false;
       }
       for (SSTMeta file : files) {
-        Path sst = directory.resolve("import-" + System.identityHashCode(this) + "-" + made++);
+        Path sst =
+            directory.resolve("import-" + System.identityHashCode(this) + "-" + nextFileId++);
         try (SstWriter writer = engine.newSstWriter(Cf.DEFAULT, sst)) {
           String key = keys.get(file.getUuid());
           writer.put(SimClient.bytes("z" + key), SimClient.bytes(key));
@@ -74,7 +75,7 @@ class IngestTest {
     }
   }
 
-  private final Map<Integer, Files> files = new HashMap<>();
+  private final Map<Integer, FakeImportedFiles> files = new HashMap<>();
 
   private SimCluster cluster(long seed) {
     return cluster(seed, 3);
@@ -87,17 +88,17 @@ class IngestTest {
         0,
         RaftstoreConfig.defaults(),
         directory,
-        (int index, Clock clock) -> files.computeIfAbsent(index, i -> new Files()),
+        (int index, Clock clock) -> files.computeIfAbsent(index, i -> new FakeImportedFiles()),
         SimPd::new);
   }
 
-  private static SSTMeta file(SimCluster cluster, String key) {
-    RegionHeartbeatRequest where = ReplicationTest.where(cluster, key);
+  private static SSTMeta sstMeta(SimCluster cluster, String key) {
+    RegionHeartbeatRequest location = ReplicationTest.locate(cluster, key);
     return SSTMeta.newBuilder()
         .setUuid(ByteString.copyFromUtf8((key + "----------------").substring(0, 16)))
         .setCfName("default")
-        .setRegionId(where.getRegion().getId())
-        .setRegionEpoch(where.getRegion().getRegionEpoch())
+        .setRegionId(location.getRegion().getId())
+        .setRegionEpoch(location.getRegion().getRegionEpoch())
         .setRange(
             Range.newBuilder()
                 .setStart(ByteString.copyFromUtf8(key))
@@ -105,19 +106,19 @@ class IngestTest {
         .build();
   }
 
-  private void send(SSTMeta file, String key, int... stores) {
+  private void upload(SSTMeta file, String key, int... stores) {
     for (int store : stores) {
       files.get(store).keys.put(file.getUuid(), key);
     }
   }
 
   private static CompletableFuture<Applied> ingest(SimCluster cluster, SSTMeta file) {
-    RegionHeartbeatRequest where =
-        ReplicationTest.where(cluster, file.getRange().getStart().toStringUtf8());
+    RegionHeartbeatRequest location =
+        ReplicationTest.locate(cluster, file.getRange().getStart().toStringUtf8());
     CompletableFuture<Applied> done =
         cluster
-            .store(cluster.indexOf(where.getLeader().getStoreId()))
-            .ingest(SimClient.context(where), List.of(file))
+            .store(cluster.indexOf(location.getLeader().getStoreId()))
+            .ingest(SimClient.context(location), List.of(file))
             .toCompletableFuture();
     cluster.runUntil(done::isDone, 30 * SECOND);
     return done;
@@ -129,10 +130,10 @@ class IngestTest {
       SimClient client = new SimClient(cluster);
       client.put("a", "old");
       ReplicationTest.replicate(cluster, "a");
-      SSTMeta a = file(cluster, "a");
-      SSTMeta b = file(cluster, "b");
-      send(a, "a", 0, 1, 2);
-      send(b, "b", 0, 1, 2);
+      SSTMeta a = sstMeta(cluster, "a");
+      SSTMeta b = sstMeta(cluster, "b");
+      upload(a, "a", 0, 1, 2);
+      upload(b, "b", 0, 1, 2);
       assertThat(ingest(cluster, a)).isCompleted();
       client.put("b", "old");
       assertThat(ingest(cluster, b)).isCompleted();
@@ -152,9 +153,9 @@ class IngestTest {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
       ReplicationTest.replicate(cluster, "a");
-      int leader = cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
-      SSTMeta file = file(cluster, "b");
-      send(file, "b", leader, (leader + 1) % 3);
+      int leader = cluster.indexOf(ReplicationTest.locate(cluster, "a").getLeader().getStoreId());
+      SSTMeta file = sstMeta(cluster, "b");
+      upload(file, "b", leader, (leader + 1) % 3);
       assertThat(ingest(cluster, file)).isCompleted();
       client.put("c", "2");
       assertThat(client.get("b")).isEqualTo("b");
@@ -170,9 +171,9 @@ class IngestTest {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
       ReplicationTest.replicate(cluster, "a");
-      int leader = cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
-      SSTMeta file = file(cluster, "b");
-      send(file, "b", (leader + 1) % 3, (leader + 2) % 3);
+      int leader = cluster.indexOf(ReplicationTest.locate(cluster, "a").getLeader().getStoreId());
+      SSTMeta file = sstMeta(cluster, "b");
+      upload(file, "b", (leader + 1) % 3, (leader + 2) % 3);
       assertThat(ingest(cluster, file)).isCompletedExceptionally();
       client.put("c", "2");
       assertThat(client.get("b")).isEqualTo("b");
@@ -185,16 +186,16 @@ class IngestTest {
   void leaderWithoutTheFileTransfersLeadershipDespiteAPendingRangeChange(String change) {
     try (SimCluster cluster = cluster(6)) {
       SimClient client = splitInTwo(cluster);
-      RegionHeartbeatRequest where = ReplicationTest.where(cluster, "a");
-      int leader = cluster.indexOf(where.getLeader().getStoreId());
-      SSTMeta file = file(cluster, "b");
-      send(file, "b", (leader + 1) % 3, (leader + 2) % 3);
+      RegionHeartbeatRequest location = ReplicationTest.locate(cluster, "a");
+      int leader = cluster.indexOf(location.getLeader().getStoreId());
+      SSTMeta file = sstMeta(cluster, "b");
+      upload(file, "b", (leader + 1) % 3, (leader + 2) % 3);
       cluster.latency(leader).stall("snap-install");
-      cluster.store(leader).ingest(SimClient.context(where), List.of(file));
+      cluster.store(leader).ingest(SimClient.context(location), List.of(file));
       cluster.runNanos(SECOND / 10);
       switch (change) {
-        case "source" -> MergeTest.orderMerge(cluster, "a", "z");
-        case "target" -> MergeTest.orderMerge(cluster, "z", "a");
+        case "source" -> MergeTest.sendMergeOperator(cluster, "a", "z");
+        case "target" -> MergeTest.sendMergeOperator(cluster, "z", "a");
         default ->
             cluster
                 .store(leader)
@@ -215,9 +216,9 @@ class IngestTest {
   void twoReplicasWithoutTheFileDoNotPassLeadershipBackAndForth() {
     try (SimCluster cluster = cluster(6, 5)) {
       SimClient client = splitInTwo(cluster);
-      SSTMeta file = file(cluster, "b");
+      SSTMeta file = sstMeta(cluster, "b");
       for (int store = 2; store < 5; store++) {
-        send(file, "b", store);
+        upload(file, "b", store);
         // A slower log makes this store accept a leader transfer later.
         cluster.latency(store).set(Io.LOG, SECOND / 100);
       }
@@ -238,18 +239,18 @@ class IngestTest {
   void aLeftoverMergeSourceDoesNotBlockTheElectionOfANewRegion() {
     try (SimCluster cluster = cluster(6)) {
       SimClient client = splitInTwo(cluster);
-      var source = ReplicationTest.where(cluster, "a").getRegion();
+      var source = ReplicationTest.locate(cluster, "a").getRegion();
       ReplicationTest.transferLeader(cluster, source.getId(), source.getPeers(2));
       cluster.runNanos(3 * SECOND);
       for (int store = 1; store <= 2; store++) {
         String key = store == 1 ? "b" : "y";
-        SSTMeta file = file(cluster, key);
-        send(file, key, 0, 3 - store);
+        SSTMeta file = sstMeta(cluster, key);
+        upload(file, key, 0, 3 - store);
         cluster.latency(store).stall("snap-install");
         assertThat(ingest(cluster, file)).isCompleted();
       }
       MergeTest.merge(cluster, "a", "z");
-      var merged = ReplicationTest.where(cluster, "z").getRegion();
+      var merged = ReplicationTest.locate(cluster, "z").getRegion();
       cluster
           .store(0)
           .splitRegion(merged.getId(), merged.getRegionEpoch(), List.of(SimClient.bytes("t")));
@@ -272,17 +273,17 @@ class IngestTest {
   void aCommittedMergeIsNotRolledBackAfterAMajoritySkippedIt() {
     try (SimCluster cluster = cluster(6)) {
       SimClient client = splitInTwo(cluster);
-      var source = ReplicationTest.where(cluster, "a").getRegion();
+      var source = ReplicationTest.locate(cluster, "a").getRegion();
       ReplicationTest.transferLeader(cluster, source.getId(), source.getPeers(2));
       cluster.runNanos(3 * SECOND);
-      SSTMeta file = file(cluster, "y");
-      send(file, "y", 0);
+      SSTMeta file = sstMeta(cluster, "y");
+      upload(file, "y", 0);
       cluster.latency(1).stall("snap-install");
       cluster.latency(2).stall("snap-install");
       assertThat(ingest(cluster, file)).isCompleted();
       MergeTest.merge(cluster, "a", "z");
       client.put("a", "2");
-      var merged = ReplicationTest.where(cluster, "z").getRegion();
+      var merged = ReplicationTest.locate(cluster, "z").getRegion();
       cluster
           .store(0)
           .splitRegion(merged.getId(), merged.getRegionEpoch(), List.of(SimClient.bytes("t")));
@@ -310,11 +311,11 @@ class IngestTest {
     try (SimCluster cluster = cluster(4)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
-      SSTMeta early = file(cluster, "b");
+      SSTMeta staleFile = sstMeta(cluster, "b");
       ReplicationTest.replicate(cluster, "a");
-      send(early, "b", 0, 1, 2);
-      CompletableFuture<Applied> refused = ingest(cluster, early);
-      assertThatThrownBy(refused::join)
+      upload(staleFile, "b", 0, 1, 2);
+      CompletableFuture<Applied> result = ingest(cluster, staleFile);
+      assertThatThrownBy(result::join)
           .isInstanceOf(CompletionException.class)
           .cause()
           .isInstanceOfSatisfying(
@@ -334,8 +335,8 @@ class IngestTest {
       ReplicationTest.replicate(cluster, "a");
       for (int round = 0; round < 20; round++) {
         String key = "k" + round;
-        SSTMeta file = file(cluster, key);
-        send(file, key, 0, 1, 2);
+        SSTMeta file = sstMeta(cluster, key);
+        upload(file, key, 0, 1, 2);
         client.put(key, "old");
         CompletableFuture<Applied> done = ingest(cluster, file);
         int victim = round % 3;

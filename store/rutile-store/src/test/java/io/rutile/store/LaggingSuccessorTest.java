@@ -45,7 +45,7 @@ class LaggingSuccessorTest {
     cluster.start(2);
     cluster.runNanos(5 * SECOND);
     cluster.latency(0).freeze();
-    Region region = ReplicationTest.where(cluster, "a").getRegion();
+    Region region = ReplicationTest.locate(cluster, "a").getRegion();
     // Any proposal will do: it leaves a Raft log write hanging on the frozen disk.
     var _ =
         cluster.store(0).splitRegion(region.getId(), region.getRegionEpoch(), List.of(bytes("m")));
@@ -80,13 +80,13 @@ class LaggingSuccessorTest {
     transferTo(2);
     cluster.runNanos(SECOND / 2);
 
-    long began = cluster.clock().monotonicNanos();
+    long startNanos = cluster.clock().monotonicNanos();
     client.put("a", "new");
-    assertThat(cluster.clock().monotonicNanos() - began).isLessThan(SECOND);
+    assertThat(cluster.clock().monotonicNanos() - startNanos).isLessThan(SECOND);
   }
 
   private void transferTo(int store) {
-    long regionId = ReplicationTest.where(cluster, "a").getRegion().getId();
+    long regionId = ReplicationTest.locate(cluster, "a").getRegion().getId();
     ReplicationTest.transferLeader(
         cluster, regionId, cluster.store(store).region(regionId).orElseThrow().peer());
   }
@@ -99,6 +99,6 @@ class LaggingSuccessorTest {
   }
 
   private int leader() {
-    return cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
+    return cluster.indexOf(ReplicationTest.locate(cluster, "a").getLeader().getStoreId());
   }
 }

@@ -1,8 +1,8 @@
 package io.rutile.store;
 
 import static io.rutile.store.ReplicationTest.isolate;
+import static io.rutile.store.ReplicationTest.locate;
 import static io.rutile.store.ReplicationTest.replicate;
-import static io.rutile.store.ReplicationTest.where;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.store.settings.RaftstoreConfig;
@@ -42,31 +42,31 @@ class LeaderLeaseTest {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
       replicate(cluster, "a");
-      long region = where(cluster, "a").getRegion().getId();
-      int old = cluster.indexOf(where(cluster, "a").getLeader().getStoreId());
+      long region = locate(cluster, "a").getRegion().getId();
+      int oldLeader = cluster.indexOf(locate(cluster, "a").getLeader().getStoreId());
       long start = (cluster.clock().monotonicNanos() / SECOND + 1) * SECOND;
       runTo(cluster, start + 990 * MILLI);
-      setPaused(cluster, old, true);
+      setPaused(cluster, oldLeader, true);
       runTo(cluster, start + 1_900 * MILLI);
       CompletableFuture<?> write = client.tryPut("b", "2");
       runTo(cluster, start + 1_950 * MILLI);
-      setPaused(cluster, old, false);
+      setPaused(cluster, oldLeader, false);
       runTo(cluster, start + 1_980 * MILLI);
       assertThat(write).isCompleted();
-      assertThat(cluster.leased(old, region)).isTrue();
+      assertThat(cluster.hasLease(oldLeader, region)).isTrue();
 
-      isolate(cluster, old);
+      isolate(cluster, oldLeader);
       for (int store = 0; store < 3; store++) {
-        if (store != old) {
-          cluster.store(store).onStoreUnreachable(cluster.storeId(old));
+        if (store != oldLeader) {
+          cluster.store(store).onStoreUnreachable(cluster.storeId(oldLeader));
         }
       }
       boolean elected =
           cluster.runUntil(
-              () -> where(cluster, "a").getLeader().getStoreId() != cluster.storeId(old),
+              () -> locate(cluster, "a").getLeader().getStoreId() != cluster.storeId(oldLeader),
               30 * SECOND);
       assertThat(elected).isTrue();
-      assertThat(cluster.leased(old, region)).isFalse();
+      assertThat(cluster.hasLease(oldLeader, region)).isFalse();
       assertThat(cluster.clock().monotonicNanos())
           .isBetween(start + 10_950 * MILLI, start + 12 * SECOND);
     }

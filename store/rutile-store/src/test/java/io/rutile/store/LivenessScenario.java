@@ -1,8 +1,8 @@
 package io.rutile.store;
 
 import static io.rutile.store.ReplicationTest.isolate;
+import static io.rutile.store.ReplicationTest.locate;
 import static io.rutile.store.ReplicationTest.replicate;
-import static io.rutile.store.ReplicationTest.where;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.store.settings.RaftstoreConfig;
@@ -52,26 +52,26 @@ abstract class LivenessScenario {
     }
   }
 
-  void inflict(Fault fault) {
+  void injectFault(Fault fault) {
     switch (fault) {
       case CRASH -> cluster.crash(0);
       case QUICK_RESTART -> restart(0, DEFAULTS);
       case PAUSE -> cluster.pause(0);
       case PARTITION -> isolate(cluster, 0);
       case INBOUND_CUT ->
-          others(i -> cluster.network().cut(cluster.storeId(i), cluster.storeId(0)));
+          forEachOtherStore(i -> cluster.network().cut(cluster.storeId(i), cluster.storeId(0)));
       case OUTBOUND_CUT ->
-          others(i -> cluster.network().cut(cluster.storeId(0), cluster.storeId(i)));
+          forEachOtherStore(i -> cluster.network().cut(cluster.storeId(0), cluster.storeId(i)));
       case UNFIT -> cluster.store(0).liveness().setUnfit(true);
     }
   }
 
-  void hibernate() {
+  void startAndHibernate() {
     start(3, DEFAULTS);
     await(() -> hibernates(0) && hibernates(1) && hibernates(2), 5 * SECOND);
   }
 
-  void pauseFirst(int stores, long nanos) {
+  void pauseFirstStores(int stores, long nanos) {
     IntStream.range(0, stores).forEach(cluster::pause);
     long end = cluster.clock().monotonicNanos() + nanos;
     while (cluster.clock().monotonicNanos() < end) {
@@ -90,11 +90,11 @@ abstract class LivenessScenario {
 
   /** Runs until PD sees a later term, and checks that the old lease has ended by then. */
   long nanosToNextLeader() {
-    long began = cluster.clock().monotonicNanos();
+    long startNanos = cluster.clock().monotonicNanos();
     long term = term();
     await(() -> term() > term, 30 * SECOND);
-    assertThat(leader() != 0 && cluster.leased(0, region())).isFalse();
-    return cluster.clock().monotonicNanos() - began;
+    assertThat(leader() != 0 && cluster.hasLease(0, region())).isFalse();
+    return cluster.clock().monotonicNanos() - startNanos;
   }
 
   /** Checks that a write succeeds at the first attempt. */
@@ -107,8 +107,8 @@ abstract class LivenessScenario {
   void assertStableLeader(long term) {
     cluster.runNanos(30 * SECOND);
     assertThat(client.get("a")).isEqualTo("1");
-    assertThat(termsOn(0)).isEqualTo(term);
-    assertThat(leaders(0)).isOne();
+    assertThat(sumOfTerms(0)).isEqualTo(term);
+    assertThat(leaderCount(0)).isOne();
   }
 
   void restart(int store, RaftstoreConfig config) {
@@ -117,7 +117,7 @@ abstract class LivenessScenario {
     cluster.start(store);
   }
 
-  void others(IntConsumer action) {
+  void forEachOtherStore(IntConsumer action) {
     IntStream.range(1, cluster.size()).forEach(action);
   }
 
@@ -126,22 +126,22 @@ abstract class LivenessScenario {
   }
 
   long region() {
-    return where(cluster, "a").getRegion().getId();
+    return locate(cluster, "a").getRegion().getId();
   }
 
   long term() {
-    return where(cluster, "a").getTerm();
+    return locate(cluster, "a").getTerm();
   }
 
   int leader() {
-    return cluster.indexOf(where(cluster, "a").getLeader().getStoreId());
+    return cluster.indexOf(locate(cluster, "a").getLeader().getStoreId());
   }
 
-  long leaders(int store) {
+  long leaderCount(int store) {
     return cluster.store(store).regions().stream().filter(RegionStatus::isLeader).count();
   }
 
-  long termsOn(int store) {
+  long sumOfTerms(int store) {
     return cluster.store(store).regions().stream().mapToLong(RegionStatus::term).sum();
   }
 

@@ -41,8 +41,8 @@ class LoadSplitTest {
   }
 
   private static void read(SimCluster cluster, String key, Consumer<RegionSnapshot> reader) {
-    RegionHeartbeatRequest where = ReplicationTest.where(cluster, key);
-    RegionContext context = SimClient.context(where);
+    RegionHeartbeatRequest location = ReplicationTest.locate(cluster, key);
+    RegionContext context = SimClient.context(location);
     CompletableFuture<RegionSnapshot> done =
         cluster.store(0).snapshot(context, ReadGuard.LEADER).toCompletableFuture();
     cluster.runUntil(done::isDone, SECOND);
@@ -93,13 +93,13 @@ class LoadSplitTest {
       assertThat(cluster.store(0).regions()).as("eight seconds are not enough").hasSize(1);
       readFor(cluster, 8, 100);
       assertThat(cluster.store(0).regions().size()).isGreaterThan(1);
-      Region right = ReplicationTest.where(cluster, "key-099").getRegion();
+      Region right = ReplicationTest.locate(cluster, "key-099").getRegion();
       assertThat(right.getStartKey().toStringUtf8()).isBetween("key-030", "key-070");
       assertThat(client.get("key-000") + client.get("key-099")).isEqualTo("valuevalue");
     }
   }
 
-  enum Shape {
+  enum ReadPattern {
     SORTED_BATCH_GETS,
     SCANS_WITH_A_LIMIT,
     FULL_SCANS,
@@ -108,7 +108,7 @@ class LoadSplitTest {
 
   @ParameterizedTest
   @EnumSource
-  void aHibernatedRegionSplitsNearTheMiddleOfTheRowsThatAreRead(Shape shape) {
+  void aHibernatedRegionSplitsNearTheMiddleOfTheRowsThatAreRead(ReadPattern pattern) {
     try (SimCluster cluster = cluster(10)) {
       SimClient client = new SimClient(cluster);
       for (int i = 0; i < ROWS; i++) {
@@ -122,17 +122,17 @@ class LoadSplitTest {
           25,
           () -> {
             for (int i = 0; i < 3 && cluster.store(0).regions().size() == 1; i++) {
-              read(cluster, key(0), snapshot -> read(shape, snapshot, random));
+              read(cluster, key(0), snapshot -> read(pattern, snapshot, random));
             }
           });
 
-      Region right = ReplicationTest.where(cluster, key(ROWS)).getRegion();
+      Region right = ReplicationTest.locate(cluster, key(ROWS)).getRegion();
       assertThat(right.getStartKey().toStringUtf8()).isBetween(key(ROWS / 3), key(2 * ROWS / 3));
     }
   }
 
-  private static void read(Shape shape, RegionSnapshot snapshot, SplittableRandom random) {
-    switch (shape) {
+  private static void read(ReadPattern pattern, RegionSnapshot snapshot, SplittableRandom random) {
+    switch (pattern) {
       case SORTED_BATCH_GETS ->
           snapshot.multiGet(
               Cf.DEFAULT,
@@ -196,13 +196,13 @@ class LoadSplitTest {
       assertThat(stats.getQueryStats().getGet()).isEqualTo(stats.getKeysRead());
       assertThat(stats.getSlowScore()).isEqualTo(1);
       PeerStat hot = stats.getPeerStats(0);
-      RegionHeartbeatRequest region = ReplicationTest.where(cluster, "key-000");
+      RegionHeartbeatRequest region = ReplicationTest.locate(cluster, "key-000");
       assertThat(hot.getRegionId()).isEqualTo(region.getRegion().getId());
       assertThat(hot.getReadKeys()).isEqualTo(stats.getKeysRead());
       assertThat(region.getQueryStats().getGet()).isGreaterThan(READS_PER_SECOND * 30);
       client.put("key-000", "other");
       cluster.runNanos(61 * SECOND);
-      RegionHeartbeatRequest later = ReplicationTest.where(cluster, "key-000");
+      RegionHeartbeatRequest later = ReplicationTest.locate(cluster, "key-000");
       assertThat(later.getQueryStats().getPut()).isEqualTo(1);
       assertThat(later.getKeysWritten()).isEqualTo(1);
     }

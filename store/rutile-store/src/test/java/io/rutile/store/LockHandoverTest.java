@@ -1,6 +1,6 @@
 package io.rutile.store;
 
-import static io.rutile.store.ReplicationTest.where;
+import static io.rutile.store.ReplicationTest.locate;
 import static io.rutile.store.SimClient.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -35,19 +35,19 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** In-memory pessimistic locks survive leader transfers, splits and merges. */
 class LockHandoverTest {
-  private static final long OWNER = 10;
-  private static final long RIVAL = 20;
+  private static final long OWNER_TS = 10;
+  private static final long CONTENDER_TS = 20;
   private static final List<String> KEYS = List.of("a", "z");
 
   @TempDir Path directory;
 
-  private final TxnStorage[] layers = new TxnStorage[3];
+  private final TxnStorage[] storages = new TxnStorage[3];
   private SimCluster cluster;
 
-  private final class Layer extends IdleHooks implements SimCluster.Upper {
+  private final class TxnLayer extends NoOpTxnHooks implements SimCluster.UpperLayer {
     private final int index;
 
-    Layer(int index) {
+    TxnLayer(int index) {
       this.index = index;
     }
 
@@ -57,20 +57,20 @@ class LockHandoverTest {
     }
 
     @Override
-    public CompletionStage<?> handOverLocks(long regionId) {
-      return layers[index].handOverLocks(regionId);
+    public CompletionStage<?> replicatePessimisticLocks(long regionId) {
+      return storages[index].replicatePessimisticLocks(regionId);
     }
 
     @Override
     public void onOpened(Store store, KvEngine engine) {
       ManualTimers timers = new ManualTimers(0);
-      layers[index] =
+      storages[index] =
           TxnStorage.start(
               new StorageOptions(
                   StorageOptions.Settings.defaults(APIVersion.V1, 2),
                   store,
                   engine,
-                  count -> CompletableFuture.completedFuture(RIVAL),
+                  count -> CompletableFuture.completedFuture(CONTENDER_TS),
                   DeadlockTransport.NONE,
                   timers,
                   timers,
@@ -83,7 +83,7 @@ class LockHandoverTest {
   void start() {
     cluster =
         new SimCluster(
-            1, 3, 0, RaftstoreConfig.defaults(), directory, (i, _) -> new Layer(i), SimPd::new);
+            1, 3, 0, RaftstoreConfig.defaults(), directory, (i, _) -> new TxnLayer(i), SimPd::new);
     new SimClient(cluster).put("b", "1");
     ReplicationTest.replicate(cluster, "b");
   }
@@ -124,8 +124,8 @@ class LockHandoverTest {
 
   private void lockInMemory() {
     for (String key : KEYS) {
-      assertThat(lock(key, OWNER).getErrorsList()).isEmpty();
-      RegionHeartbeatRequest region = where(cluster, key);
+      assertThat(lock(key, OWNER_TS).getErrorsList()).isEmpty();
+      RegionHeartbeatRequest region = locate(cluster, key);
       byte[] encoded = KeyCodec.encode(SimClient.bytes(key));
       assertThat(leader(region).lockTables().locks(region.getRegion().getId()).get(encoded))
           .isNotNull();
@@ -134,27 +134,27 @@ class LockHandoverTest {
 
   private void assertStillLocked() {
     for (String key : KEYS) {
-      assertThat(lock(key, RIVAL).getErrorsList())
+      assertThat(lock(key, CONTENDER_TS).getErrorsList())
           .as(key)
           .extracting(error -> error.getLocked().getLockVersion())
-          .containsExactly(OWNER);
+          .containsExactly(OWNER_TS);
     }
   }
 
   private void moveLeader(String key) {
-    RegionHeartbeatRequest region = where(cluster, key);
+    RegionHeartbeatRequest region = locate(cluster, key);
     Peer target =
         region.getRegion().getPeersList().stream()
             .filter(peer -> !peer.equals(region.getLeader()))
             .findFirst()
             .orElseThrow();
     ReplicationTest.transferLeader(cluster, region.getRegion().getId(), target);
-    assertThat(cluster.runUntil(() -> where(cluster, key).getLeader().equals(target), 10 * SECOND))
+    assertThat(cluster.runUntil(() -> locate(cluster, key).getLeader().equals(target), 10 * SECOND))
         .isTrue();
   }
 
   private PessimisticLockResponse lock(String key, long startTs) {
-    RegionHeartbeatRequest region = where(cluster, key);
+    RegionHeartbeatRequest region = locate(cluster, key);
     ByteString raw = ByteString.copyFromUtf8(key);
     PessimisticLockRequest request =
         PessimisticLockRequest.newBuilder()
@@ -172,6 +172,6 @@ class LockHandoverTest {
   }
 
   private TxnStorage leader(RegionHeartbeatRequest region) {
-    return layers[cluster.indexOf(region.getLeader().getStoreId())];
+    return storages[cluster.indexOf(region.getLeader().getStoreId())];
   }
 }

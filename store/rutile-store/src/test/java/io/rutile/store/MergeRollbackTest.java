@@ -1,6 +1,6 @@
 package io.rutile.store;
 
-import static io.rutile.store.ReplicationTest.where;
+import static io.rutile.store.ReplicationTest.locate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.engine.api.Cf;
@@ -34,14 +34,15 @@ class MergeRollbackTest {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
       ReplicationTest.replicate(cluster, "a");
-      Region region = where(cluster, "a").getRegion();
-      ReplicationTest.change(
+      Region region = locate(cluster, "a").getRegion();
+      ReplicationTest.changePeer(
           cluster,
           region.getId(),
           ConfChangeType.AddLearnerNode,
           region.getPeers(3).toBuilder().setRole(PeerRole.Learner).build());
       cluster.runNanos(5 * SECOND);
-      assertThat(where(cluster, "a").getRegion().getPeers(3).getRole()).isEqualTo(PeerRole.Learner);
+      assertThat(locate(cluster, "a").getRegion().getPeers(3).getRole())
+          .isEqualTo(PeerRole.Learner);
       long source = failMerge(cluster, () -> {});
       for (int store = 0; store < 3; store++) {
         cluster.start(store);
@@ -57,7 +58,7 @@ class MergeRollbackTest {
   @Test
   void failedMergeIsRolledBackAfterARestart() {
     try (SimCluster cluster = new SimCluster(65, 3, CONFIG, directory)) {
-      SimClient client = replicated(cluster);
+      SimClient client = writeAndReplicate(cluster);
       long source = failMerge(cluster, () -> {});
       cluster.start(0);
       cluster.start(1);
@@ -71,7 +72,7 @@ class MergeRollbackTest {
   @Test
   void failedMergeIsRolledBackAfterItsTargetIsMergedAway() {
     try (SimCluster cluster = new SimCluster(65, 3, CONFIG, directory)) {
-      SimClient client = replicated(cluster);
+      SimClient client = writeAndReplicate(cluster);
       long source = failMerge(cluster, () -> MergeTest.merge(cluster, "z", "s"));
 
       cluster.start(0);
@@ -85,20 +86,20 @@ class MergeRollbackTest {
   @Test
   void mergeIsRolledBackIfItsTargetIsMergedAwayAtTheExpectedEpoch() {
     try (SimCluster cluster = new SimCluster(65, 3, CONFIG, directory)) {
-      SimClient client = replicated(cluster);
+      SimClient client = writeAndReplicate(cluster);
       MergeTest.split(cluster, "a", "m");
       cluster.runNanos(10 * SECOND);
       MergeTest.split(cluster, "a", "f");
       cluster.runNanos(10 * SECOND);
-      long source = where(cluster, "a").getRegion().getId();
+      long source = locate(cluster, "a").getRegion().getId();
       String worker =
-          "apply-" + RegionSpread.indexOf(where(cluster, "z").getRegion().getId(), APPLY_WORKERS);
+          "apply-" + RegionSpread.indexOf(locate(cluster, "z").getRegion().getId(), APPLY_WORKERS);
       cluster.latency(0).stall(worker);
       cluster.latency(1).stall(worker);
       cluster.latency(2).stall(worker);
-      MergeTest.orderMerge(cluster, "h", "z");
+      MergeTest.sendMergeOperator(cluster, "h", "z");
       cluster.runNanos(SECOND);
-      MergeTest.orderMerge(cluster, "a", "h");
+      MergeTest.sendMergeOperator(cluster, "a", "h");
       assertThat(cluster.runUntil(() -> isMerging(cluster, 0, source), SECOND)).isTrue();
 
       cluster.crash(2);
@@ -110,7 +111,7 @@ class MergeRollbackTest {
     }
   }
 
-  private static SimClient replicated(SimCluster cluster) {
+  private static SimClient writeAndReplicate(SimCluster cluster) {
     SimClient client = new SimClient(cluster);
     client.put("a", "1");
     ReplicationTest.replicate(cluster, "a");
@@ -122,7 +123,7 @@ class MergeRollbackTest {
    * installing a snapshot.
    */
   private static void recordTargetSnapshot(SimCluster cluster, int store) {
-    Region target = where(cluster, "z").getRegion();
+    Region target = locate(cluster, "z").getRegion();
     try (WriteBatch batch = cluster.engine(store).newWriteBatch()) {
       batch.put(
           Cf.RAFT, LocalKeys.snapshotEpoch(target.getId()), target.getRegionEpoch().toByteArray());
@@ -137,12 +138,12 @@ class MergeRollbackTest {
   private static long failMerge(SimCluster cluster, Runnable afterSplit) {
     MergeTest.split(cluster, "a", "m");
     cluster.runNanos(10 * SECOND);
-    long source = where(cluster, "a").getRegion().getId();
-    Region target = where(cluster, "z").getRegion();
+    long source = locate(cluster, "a").getRegion().getId();
+    Region target = locate(cluster, "z").getRegion();
     String worker = "apply-" + RegionSpread.indexOf(source, APPLY_WORKERS);
     cluster.latency(1).stall(worker);
     cluster.latency(2).stall(worker);
-    MergeTest.orderMerge(cluster, "a", "z");
+    MergeTest.sendMergeOperator(cluster, "a", "z");
     var split =
         cluster
             .store(0)

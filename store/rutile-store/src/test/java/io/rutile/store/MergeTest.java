@@ -2,8 +2,8 @@ package io.rutile.store;
 
 import static io.rutile.store.ReplicationTest.awaitEqualReplicas;
 import static io.rutile.store.ReplicationTest.isolate;
+import static io.rutile.store.ReplicationTest.locate;
 import static io.rutile.store.ReplicationTest.replicate;
-import static io.rutile.store.ReplicationTest.where;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.engine.api.Cf;
@@ -61,60 +61,60 @@ class MergeTest {
     return client;
   }
 
-  static void split(SimCluster cluster, String key, String at) {
-    RegionHeartbeatRequest region = where(cluster, key);
+  static void split(SimCluster cluster, String key, String splitKey) {
+    RegionHeartbeatRequest region = locate(cluster, key);
     CompletableFuture<List<Region>> done =
         cluster
             .store(cluster.indexOf(region.getLeader().getStoreId()))
             .splitRegion(
                 region.getRegion().getId(),
                 region.getRegion().getRegionEpoch(),
-                List.of(SimClient.bytes(at)))
+                List.of(SimClient.bytes(splitKey)))
             .toCompletableFuture();
     cluster.runUntil(done::isDone, 10 * SECOND);
     assertThat(done).isCompleted();
-    boolean parted =
+    boolean splitReported =
         cluster.runUntil(
             () ->
-                id(cluster, key) != 0
-                    && id(cluster, at) != 0
-                    && id(cluster, key) != id(cluster, at),
+                regionId(cluster, key) != 0
+                    && regionId(cluster, splitKey) != 0
+                    && regionId(cluster, key) != regionId(cluster, splitKey),
             20 * SECOND);
-    assertThat(parted).isTrue();
+    assertThat(splitReported).isTrue();
   }
 
-  private static long id(SimCluster cluster, String key) {
+  private static long regionId(SimCluster cluster, String key) {
     RegionHeartbeatRequest found = cluster.pd().locate(SimClient.bytes(key));
     return found == null ? 0 : found.getRegion().getId();
   }
 
-  static void orderMerge(SimCluster cluster, String source, String target) {
-    RegionHeartbeatRequest from = cluster.pd().locate(SimClient.bytes(source));
-    RegionHeartbeatRequest into = cluster.pd().locate(SimClient.bytes(target));
-    if (from != null
-        && into != null
-        && from.getRegion().getId() != into.getRegion().getId()
-        && cluster.isUp(cluster.indexOf(from.getLeader().getStoreId()))) {
+  static void sendMergeOperator(SimCluster cluster, String source, String target) {
+    RegionHeartbeatRequest sourceRegion = cluster.pd().locate(SimClient.bytes(source));
+    RegionHeartbeatRequest targetRegion = cluster.pd().locate(SimClient.bytes(target));
+    if (sourceRegion != null
+        && targetRegion != null
+        && sourceRegion.getRegion().getId() != targetRegion.getRegion().getId()
+        && cluster.isUp(cluster.indexOf(sourceRegion.getLeader().getStoreId()))) {
       cluster
           .pd()
-          .order(
-              from.getRegion().getId(),
+          .sendOperator(
+              sourceRegion.getRegion().getId(),
               RegionHeartbeatResponse.newBuilder()
-                  .setMerge(Merge.newBuilder().setTarget(into.getRegion())));
+                  .setMerge(Merge.newBuilder().setTarget(targetRegion.getRegion())));
     }
   }
 
   /** Repeats a merge operator, as PD does, until the merge is done. */
   static void merge(SimCluster cluster, String source, String target) {
-    long gone = id(cluster, source);
-    long into = id(cluster, target);
+    long sourceId = regionId(cluster, source);
+    long targetId = regionId(cluster, target);
     for (int i = 0; i < 60; i++) {
-      orderMerge(cluster, source, target);
-      if (cluster.runUntil(() -> id(cluster, source) == into, 2 * SECOND)) {
+      sendMergeOperator(cluster, source, target);
+      if (cluster.runUntil(() -> regionId(cluster, source) == targetId, 2 * SECOND)) {
         return;
       }
     }
-    throw new AssertionError("region " + gone + " was not merged into " + into);
+    throw new AssertionError("region " + sourceId + " was not merged into " + targetId);
   }
 
   @Test
@@ -138,7 +138,7 @@ class MergeTest {
             "rutile.Merge");
   }
 
-  private static RegionLocalState stateOf(SimCluster cluster, int store, long regionId) {
+  private static RegionLocalState regionState(SimCluster cluster, int store, long regionId) {
     try {
       byte[] stored = cluster.engine(store).get(Cf.RAFT, LocalKeys.regionState(regionId));
       return stored == null
@@ -149,29 +149,29 @@ class MergeTest {
     }
   }
 
-  private static void awaitGone(SimCluster cluster, long regionId) {
+  private static void awaitDestroyed(SimCluster cluster, long regionId) {
     for (int store = 0; store < cluster.size(); store++) {
-      awaitGone(cluster, store, regionId);
+      awaitDestroyed(cluster, store, regionId);
     }
   }
 
-  private static void awaitGone(SimCluster cluster, int store, long regionId) {
-    boolean gone =
+  private static void awaitDestroyed(SimCluster cluster, int store, long regionId) {
+    boolean sourceId =
         cluster.runUntil(
             () ->
                 cluster.store(store).region(regionId).isEmpty()
-                    && stateOf(cluster, store, regionId).getState() == PeerState.Tombstone,
+                    && regionState(cluster, store, regionId).getState() == PeerState.Tombstone,
             120 * SECOND);
-    assertThat(gone).as("region %d on store %d", regionId, store).isTrue();
+    assertThat(sourceId).as("region %d on store %d", regionId, store).isTrue();
     assertThat(cluster.engine(store).get(Cf.RAFT, LocalKeys.applyState(regionId))).isNull();
   }
 
   private static int leaderOf(SimCluster cluster, String key) {
-    return cluster.indexOf(where(cluster, key).getLeader().getStoreId());
+    return cluster.indexOf(locate(cluster, key).getLeader().getStoreId());
   }
 
   /** Returns a store that leads neither of the two regions. */
-  private static int bystander(SimCluster cluster) {
+  private static int followerOnlyStore(SimCluster cluster) {
     for (int store = 0; store < cluster.size(); store++) {
       if (store != leaderOf(cluster, "a") && store != leaderOf(cluster, "z")) {
         return store;
@@ -182,30 +182,30 @@ class MergeTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"az", "za"})
-  void aMergedRegionServesAndSurvivesRestarts(String order) {
+  void aMergedRegionServesAndSurvivesRestarts(String direction) {
     try (SimCluster cluster = cluster(61, RaftstoreConfig.defaults())) {
       SimClient client = splitInTwo(cluster);
-      String source = order.substring(0, 1);
-      long gone = id(cluster, source);
+      String source = direction.substring(0, 1);
+      long sourceId = regionId(cluster, source);
       long version =
           Math.max(
-              where(cluster, "a").getRegion().getRegionEpoch().getVersion(),
-              where(cluster, "z").getRegion().getRegionEpoch().getVersion());
-      merge(cluster, source, order.substring(1));
+              locate(cluster, "a").getRegion().getRegionEpoch().getVersion(),
+              locate(cluster, "z").getRegion().getRegionEpoch().getVersion());
+      merge(cluster, source, direction.substring(1));
       client.put("b", "3");
       client.put("y", "4");
-      awaitGone(cluster, gone);
-      Region whole = where(cluster, "b").getRegion();
-      assertThat(whole.getStartKey()).isEmpty();
-      assertThat(whole.getEndKey()).isEmpty();
-      assertThat(whole.getRegionEpoch().getVersion()).isGreaterThan(version + 1);
+      awaitDestroyed(cluster, sourceId);
+      Region merged = locate(cluster, "b").getRegion();
+      assertThat(merged.getStartKey()).isEmpty();
+      assertThat(merged.getEndKey()).isEmpty();
+      assertThat(merged.getRegionEpoch().getVersion()).isGreaterThan(version + 1);
       for (int store = 0; store < 3; store++) {
         cluster.crash(store);
         cluster.start(store);
       }
       assertThat(client.get("a") + client.get("b") + client.get("y") + client.get("z"))
           .isEqualTo("1342");
-      awaitGone(cluster, gone);
+      awaitDestroyed(cluster, sourceId);
       awaitEqualReplicas(cluster);
     }
   }
@@ -215,19 +215,19 @@ class MergeTest {
     try (SimCluster cluster = cluster(62, RaftstoreConfig.defaults())) {
       SimClient client = splitInTwo(cluster);
       Peer other =
-          where(cluster, "a").getRegion().getPeersList().stream()
-              .filter(peer -> peer.getId() != where(cluster, "a").getLeader().getId())
+          locate(cluster, "a").getRegion().getPeersList().stream()
+              .filter(peer -> peer.getId() != locate(cluster, "a").getLeader().getId())
               .findFirst()
               .orElseThrow();
       cluster
           .pd()
-          .order(
-              id(cluster, "a"),
+          .sendOperator(
+              regionId(cluster, "a"),
               RegionHeartbeatResponse.newBuilder()
                   .setTransferLeader(TransferLeader.newBuilder().setPeer(other)));
       assertThat(
               cluster.runUntil(
-                  () -> where(cluster, "a").getLeader().getId() == other.getId(), 5 * SECOND))
+                  () -> locate(cluster, "a").getLeader().getId() == other.getId(), 5 * SECOND))
           .isTrue();
       merge(cluster, "a", "z");
       assertThat(client.get("a") + client.get("z")).isEqualTo("12");
@@ -242,23 +242,24 @@ class MergeTest {
   void aMergingSourcesNewLeaderServesNoLocalReads() {
     try (SimCluster cluster = cluster(67, RaftstoreConfig.defaults())) {
       splitInTwo(cluster);
-      long source = id(cluster, "a");
-      int old = leaderOf(cluster, "a");
+      long source = regionId(cluster, "a");
+      int oldLeader = leaderOf(cluster, "a");
       for (int store = 0; store < cluster.size(); store++) {
-        if (store != old) {
-          cluster.network().cut(cluster.storeId(store), cluster.storeId(old));
+        if (store != oldLeader) {
+          cluster.network().cut(cluster.storeId(store), cluster.storeId(oldLeader));
         }
       }
-      orderMerge(cluster, "a", "z");
+      sendMergeOperator(cluster, "a", "z");
       cluster.runNanos(SECOND / 10);
-      cluster.crash(old);
+      cluster.crash(oldLeader);
       boolean ledWhileMerging = false;
       long end = cluster.clock().monotonicNanos() + 60 * SECOND;
       while (cluster.clock().monotonicNanos() < end) {
         cluster.step();
         for (int store = 0; store < cluster.size(); store++) {
-          if (store != old && stateOf(cluster, store, source).getState() == PeerState.Merging) {
-            assertThat(cluster.leased(store, source)).isFalse();
+          if (store != oldLeader
+              && regionState(cluster, store, source).getState() == PeerState.Merging) {
+            assertThat(cluster.hasLease(store, source)).isFalse();
             ledWhileMerging |=
                 cluster.store(store).region(source).filter(RegionStatus::isLeader).isPresent();
           }
@@ -272,16 +273,16 @@ class MergeTest {
   void peerThatMissedTheMergeCatchesUpFromTheLog() {
     try (SimCluster cluster = cluster(63, RaftstoreConfig.defaults())) {
       SimClient client = splitInTwo(cluster);
-      long gone = id(cluster, "a");
-      int lagging = bystander(cluster);
+      long sourceId = regionId(cluster, "a");
+      int lagging = followerOnlyStore(cluster);
       isolate(cluster, lagging);
       client.put("b", "3");
       client.put("c", "4");
       merge(cluster, "a", "z");
       client.put("d", "5");
-      assertThat(stateOf(cluster, lagging, gone).getState()).isEqualTo(PeerState.Normal);
+      assertThat(regionState(cluster, lagging, sourceId).getState()).isEqualTo(PeerState.Normal);
       cluster.network().heal();
-      awaitGone(cluster, gone);
+      awaitDestroyed(cluster, sourceId);
       awaitEqualReplicas(cluster);
       assertThat(client.get("b") + client.get("c") + client.get("d")).isEqualTo("345");
     }
@@ -291,8 +292,8 @@ class MergeTest {
   void aPeerThatMissedTheMergeIsReplacedByASnapshot() {
     try (SimCluster cluster = cluster(64, shortLog())) {
       SimClient client = splitInTwo(cluster);
-      long gone = id(cluster, "a");
-      int lagging = bystander(cluster);
+      long sourceId = regionId(cluster, "a");
+      int lagging = followerOnlyStore(cluster);
       isolate(cluster, lagging);
       client.put("b", "3");
       merge(cluster, "a", "z");
@@ -300,12 +301,12 @@ class MergeTest {
         client.put("key-" + i, "v");
       }
       cluster.runNanos(30 * SECOND);
-      assertThat(stateOf(cluster, lagging, gone).getState()).isEqualTo(PeerState.Normal);
+      assertThat(regionState(cluster, lagging, sourceId).getState()).isEqualTo(PeerState.Normal);
       cluster.network().heal();
-      awaitGone(cluster, gone);
+      awaitDestroyed(cluster, sourceId);
       awaitEqualReplicas(cluster);
-      assertThat(stateOf(cluster, lagging, gone).getMergeState().getTarget().getId())
-          .isEqualTo(id(cluster, "z"));
+      assertThat(regionState(cluster, lagging, sourceId).getMergeState().getTarget().getId())
+          .isEqualTo(regionId(cluster, "z"));
       cluster.crash(lagging);
       cluster.start(lagging);
       awaitEqualReplicas(cluster);
@@ -335,10 +336,11 @@ class MergeTest {
                   () -> ReplicationTest.dump(cluster, restored).containsKey("zc"), 60 * SECOND))
           .isTrue();
       for (int i = 0; i < 5; i++) {
-        orderMerge(cluster, "a", "z");
+        sendMergeOperator(cluster, "a", "z");
         cluster.runNanos(2 * SECOND);
       }
-      assertThat(stateOf(cluster, leader, id(cluster, "a")).getState()).isEqualTo(PeerState.Normal);
+      assertThat(regionState(cluster, leader, regionId(cluster, "a")).getState())
+          .isEqualTo(PeerState.Normal);
       cluster.network().heal();
       merge(cluster, "a", "z");
       assertThat(client.get("b") + client.get("c") + client.get("z")).isEqualTo("342");
@@ -353,9 +355,9 @@ class MergeTest {
       SimClient client = splitInTwo(cluster);
       split(cluster, "a", "g");
       cluster.runNanos(10 * SECOND);
-      long first = id(cluster, "a");
-      long second = id(cluster, "z");
-      int lagging = bystander(cluster);
+      long first = regionId(cluster, "a");
+      long second = regionId(cluster, "z");
+      int lagging = followerOnlyStore(cluster);
       isolate(cluster, lagging);
       client.put("b", "3");
       merge(cluster, "a", "h");
@@ -364,16 +366,16 @@ class MergeTest {
         client.put("key-" + i, "v");
       }
       cluster.runNanos(30 * SECOND);
-      forget(cluster, lagging, second);
+      deleteTombstones(cluster, lagging, second);
       cluster.network().heal();
-      awaitGone(cluster, lagging, first);
-      awaitGone(cluster, lagging, second);
+      awaitDestroyed(cluster, lagging, first);
+      awaitDestroyed(cluster, lagging, second);
       awaitEqualReplicas(cluster);
     }
   }
 
   /** Deletes a region's tombstone on all stores except {@code lagging}. */
-  private static void forget(SimCluster cluster, int lagging, long regionId) {
+  private static void deleteTombstones(SimCluster cluster, int lagging, long regionId) {
     for (int store = 0; store < cluster.size(); store++) {
       if (store != lagging) {
         KvEngine engine = cluster.engine(store);
@@ -395,8 +397,8 @@ class MergeTest {
   void aPeerThatMissedTheMergeAsksPdIfNoTombstoneIsLeft(boolean split) {
     try (SimCluster cluster = cluster(66, shortLog())) {
       SimClient client = splitInTwo(cluster);
-      long gone = id(cluster, "a");
-      int lagging = bystander(cluster);
+      long sourceId = regionId(cluster, "a");
+      int lagging = followerOnlyStore(cluster);
       isolate(cluster, lagging);
       client.put("b", "3");
       merge(cluster, "a", "z");
@@ -407,14 +409,14 @@ class MergeTest {
         client.put("key-" + i, "v");
       }
       cluster.runNanos(30 * SECOND);
-      forget(cluster, lagging, gone);
-      assertThat(stateOf(cluster, lagging, gone).getState()).isEqualTo(PeerState.Normal);
+      deleteTombstones(cluster, lagging, sourceId);
+      assertThat(regionState(cluster, lagging, sourceId).getState()).isEqualTo(PeerState.Normal);
       cluster.network().heal();
-      boolean known =
+      boolean tombstoned =
           cluster.runUntil(
-              () -> stateOf(cluster, lagging, gone).getState() == PeerState.Tombstone,
+              () -> regionState(cluster, lagging, sourceId).getState() == PeerState.Tombstone,
               120 * SECOND);
-      assertThat(known).isTrue();
+      assertThat(tombstoned).isTrue();
       awaitEqualReplicas(cluster);
     }
   }
@@ -427,24 +429,25 @@ class MergeTest {
   void aPeerThatWasRemovedBeforeTheMergeIsDestroyed() {
     try (SimCluster cluster = cluster(67, RaftstoreConfig.defaults())) {
       SimClient client = splitInTwo(cluster);
-      long gone = id(cluster, "a");
-      int lagging = bystander(cluster);
+      long sourceId = regionId(cluster, "a");
+      int lagging = followerOnlyStore(cluster);
       remove(cluster, "z", lagging);
       assertThat(
               cluster.runUntil(
-                  () -> cluster.store(lagging).region(id(cluster, "z")).isEmpty(), 120 * SECOND))
+                  () -> cluster.store(lagging).region(regionId(cluster, "z")).isEmpty(),
+                  120 * SECOND))
           .isTrue();
       isolate(cluster, lagging);
       remove(cluster, "a", lagging);
       split(cluster, "a", "g");
-      assertThat(id(cluster, "g")).isEqualTo(gone);
+      assertThat(regionId(cluster, "g")).isEqualTo(sourceId);
       merge(cluster, "g", "z");
-      assertThat(stateOf(cluster, lagging, gone).getState()).isEqualTo(PeerState.Normal);
+      assertThat(regionState(cluster, lagging, sourceId).getState()).isEqualTo(PeerState.Normal);
 
       cluster.network().heal();
       assertThat(
               cluster.runUntil(
-                  () -> stateOf(cluster, lagging, gone).getState() == PeerState.Tombstone,
+                  () -> regionState(cluster, lagging, sourceId).getState() == PeerState.Tombstone,
                   1800 * SECOND))
           .isTrue();
       assertThat(client.get("a") + client.get("z")).isEqualTo("12");
@@ -452,15 +455,15 @@ class MergeTest {
   }
 
   private static void remove(SimCluster cluster, String key, int store) {
-    Region region = where(cluster, key).getRegion();
+    Region region = locate(cluster, key).getRegion();
     for (Peer peer : region.getPeersList()) {
       if (peer.getStoreId() == cluster.storeId(store)) {
-        ReplicationTest.change(cluster, region.getId(), ConfChangeType.RemoveNode, peer);
+        ReplicationTest.changePeer(cluster, region.getId(), ConfChangeType.RemoveNode, peer);
       }
     }
     assertThat(
             cluster.runUntil(
-                () -> where(cluster, key).getRegion().getPeersCount() == 2, 120 * SECOND))
+                () -> locate(cluster, key).getRegion().getPeersCount() == 2, 120 * SECOND))
         .isTrue();
   }
 
@@ -468,9 +471,9 @@ class MergeTest {
   void aMergeWhoseTargetChangedIsRolledBack() {
     try (SimCluster cluster = cluster(65, RaftstoreConfig.defaults())) {
       SimClient client = splitInTwo(cluster);
-      long source = id(cluster, "a");
-      orderMerge(cluster, "a", "z");
-      RegionHeartbeatRequest target = where(cluster, "z");
+      long source = regionId(cluster, "a");
+      sendMergeOperator(cluster, "a", "z");
+      RegionHeartbeatRequest target = locate(cluster, "z");
       CompletableFuture<List<Region>> split =
           cluster
               .store(leaderOf(cluster, "z"))
@@ -482,21 +485,23 @@ class MergeTest {
       boolean merging =
           cluster.runUntil(
               () ->
-                  stateOf(cluster, leaderOf(cluster, "a"), source).getState() == PeerState.Merging,
+                  regionState(cluster, leaderOf(cluster, "a"), source).getState()
+                      == PeerState.Merging,
               5 * SECOND);
       assertThat(merging).isTrue();
       assertThat(cluster.runUntil(split::isDone, 10 * SECOND)).isTrue();
       for (int store = 0; store < 3; store++) {
-        int at = store;
+        int storeIndex = store;
         assertThat(
                 cluster.runUntil(
-                    () -> stateOf(cluster, at, source).getState() == PeerState.Normal, 30 * SECOND))
+                    () -> regionState(cluster, storeIndex, source).getState() == PeerState.Normal,
+                    30 * SECOND))
             .as("rolled back on store %d", store)
             .isTrue();
       }
       client.put("b", "3");
       assertThat(client.get("a") + client.get("b") + client.get("z")).isEqualTo("132");
-      assertThat(id(cluster, "a")).isEqualTo(source);
+      assertThat(regionId(cluster, "a")).isEqualTo(source);
       merge(cluster, "a", "n");
       assertThat(client.get("a") + client.get("b") + client.get("z")).isEqualTo("132");
     }
@@ -504,7 +509,7 @@ class MergeTest {
 
   @ParameterizedTest
   @ValueSource(longs = {71, 72, 73, 74, 75, 76, 77, 78})
-  void nothingIsLostByMergesAndSplitsUnderCrashesAndPartitions(long seed) {
+  void mergesAndSplitsLoseNoWritesUnderCrashesAndPartitions(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     try (SimCluster cluster = cluster(seed, shortLog())) {
       SimClient client = splitInTwo(cluster);
@@ -513,12 +518,13 @@ class MergeTest {
       // Faults can prevent every merge in the first 12 rounds, so continue until one succeeds.
       for (int round = 0; round < 12 || (merges == 0 && round < 24); round++) {
         injectFault(cluster, random);
-        if (id(cluster, "a") == id(cluster, "z")) {
+        if (regionId(cluster, "a") == regionId(cluster, "z")) {
           merges++;
           trySplit(cluster, random.nextBoolean() ? "m" : "g");
         }
         for (int i = 0; i < 6; i++) {
-          orderMerge(cluster, random.nextBoolean() ? "a" : "z", random.nextBoolean() ? "a" : "z");
+          sendMergeOperator(
+              cluster, random.nextBoolean() ? "a" : "z", random.nextBoolean() ? "a" : "z");
           String key = (char) ('a' + random.nextInt(26)) + "-" + round + "-" + i;
           CompletableFuture<?> done = client.tryPut(key, key);
           cluster.runUntil(done::isDone, SECOND);
@@ -548,13 +554,13 @@ class MergeTest {
       assertThat(acknowledged.size()).as("seed %d", seed).isGreaterThan(8);
       assertThat(merges).as("seed %d", seed).isPositive();
       awaitEqualReplicas(cluster);
-      assertTiling(cluster, seed);
+      assertRegionsCoverKeySpace(cluster, seed);
     }
   }
 
   private static void injectFault(SimCluster cluster, SplittableRandom random) {
     int victim = random.nextInt(3);
-    cluster.network().disturb(0.03, 0.03);
+    cluster.network().setDropAndDuplicateRates(0.03, 0.03);
     switch (random.nextInt(4)) {
       case 0 -> cluster.crash(victim);
       case 1 -> isolate(cluster, victim);
@@ -563,8 +569,8 @@ class MergeTest {
     }
   }
 
-  private static void trySplit(SimCluster cluster, String at) {
-    RegionHeartbeatRequest region = where(cluster, "a");
+  private static void trySplit(SimCluster cluster, String splitKey) {
+    RegionHeartbeatRequest region = locate(cluster, "a");
     int store = cluster.indexOf(region.getLeader().getStoreId());
     if (cluster.isUp(store)) {
       cluster
@@ -572,13 +578,13 @@ class MergeTest {
           .splitRegion(
               region.getRegion().getId(),
               region.getRegion().getRegionEpoch(),
-              List.of(SimClient.bytes(at)));
+              List.of(SimClient.bytes(splitKey)));
       cluster.runNanos(2 * SECOND);
     }
   }
 
   /** Asserts that the regions on every store cover the key space without gaps. */
-  private static void assertTiling(SimCluster cluster, long seed) {
+  private static void assertRegionsCoverKeySpace(SimCluster cluster, long seed) {
     for (int store = 0; store < cluster.size(); store++) {
       List<String> bounds = new ArrayList<>();
       String end = "";

@@ -41,13 +41,13 @@ class MixedClusterSimTest {
 
   @TempDir Path directory;
 
-  private static void lead(SimCluster cluster, int store) {
+  private static void transferLeaderTo(SimCluster cluster, int store) {
     for (int tries = 0; tries < 20; tries++) {
-      RegionHeartbeatRequest at = ReplicationTest.where(cluster, "a");
-      if (at.getLeader().getStoreId() == cluster.storeId(store)) {
+      RegionHeartbeatRequest location = ReplicationTest.locate(cluster, "a");
+      if (location.getLeader().getStoreId() == cluster.storeId(store)) {
         return;
       }
-      Region region = at.getRegion();
+      Region region = location.getRegion();
       Peer target =
           region.getPeersList().stream()
               .filter(peer -> peer.getStoreId() == cluster.storeId(store))
@@ -66,30 +66,30 @@ class MixedClusterSimTest {
       cluster.behaveAsTikv(TIKV);
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
-      assertThat(ReplicationTest.where(cluster, "a").getLeader().getStoreId())
+      assertThat(ReplicationTest.locate(cluster, "a").getLeader().getStoreId())
           .as("the first store bootstrapped the cluster")
           .isEqualTo(cluster.storeId(TIKV));
-      cluster.network().disturb(0.02, 0.02);
+      cluster.network().setDropAndDuplicateRates(0.02, 0.02);
       ReplicationTest.replicate(cluster, "a");
 
-      lead(cluster, 1);
+      transferLeaderTo(cluster, 1);
       client.put("b", "2");
-      CompletableFuture<HashComparison> compared =
+      CompletableFuture<HashComparison> consistencyCheck =
           cluster
               .store(1)
-              .checkConsistency(ReplicationTest.where(cluster, "a").getRegion().getId())
+              .checkConsistency(ReplicationTest.locate(cluster, "a").getRegion().getId())
               .toCompletableFuture();
-      assertThat(cluster.runUntil(compared::isDone, 20 * SECOND)).isTrue();
-      assertThat(compared.join().expectsAnswers())
+      assertThat(cluster.runUntil(consistencyCheck::isDone, 20 * SECOND)).isTrue();
+      assertThat(consistencyCheck.join().expectsAnswers())
           .as("TiKV's hash is sent, although GC has never run")
           .isFalse();
       cluster.crash(TIKV);
       client.put("c", "3");
       cluster.start(TIKV);
       cluster.behaveAsTikv(TIKV);
-      lead(cluster, TIKV);
+      transferLeaderTo(cluster, TIKV);
       client.put("d", "4");
-      lead(cluster, 2);
+      transferLeaderTo(cluster, 2);
 
       cluster.network().heal();
       cluster.runNanos(10 * SECOND);
@@ -120,14 +120,14 @@ class MixedClusterSimTest {
             .setStoreId(cluster.storeId(index))
             .setRole(PeerRole.Learner)
             .build();
-    long regionId = ReplicationTest.where(cluster, "a").getRegion().getId();
-    ReplicationTest.change(cluster, regionId, ConfChangeType.AddLearnerNode, learner);
+    long regionId = ReplicationTest.locate(cluster, "a").getRegion().getId();
+    ReplicationTest.changePeer(cluster, regionId, ConfChangeType.AddLearnerNode, learner);
     assertThat(cluster.runUntil(() -> cluster.hasPeer(index, regionId), 20 * SECOND)).isTrue();
     return index;
   }
 
   private static ScrubStatus scrub(SimCluster cluster) {
-    long leader = ReplicationTest.where(cluster, "a").getLeader().getStoreId();
+    long leader = ReplicationTest.locate(cluster, "a").getLeader().getStoreId();
     Scrubber scrubber = cluster.store(cluster.indexOf(leader)).scrubber();
     scrubber.request();
     cluster.runNanos(10 * SECOND);
@@ -153,7 +153,7 @@ class MixedClusterSimTest {
   }
 
   private static CompletionStage<Void> setFlashback(SimCluster cluster, long startTs) {
-    RegionHeartbeatRequest region = ReplicationTest.where(cluster, "z");
+    RegionHeartbeatRequest region = ReplicationTest.locate(cluster, "z");
     return cluster
         .store(cluster.indexOf(region.getLeader().getStoreId()))
         .setFlashback(SimClient.context(region), startTs);
@@ -161,7 +161,7 @@ class MixedClusterSimTest {
 
   /** The commands in the log of the region that holds "z". */
   private static List<RaftCmdRequest> commands(SimCluster cluster) throws Exception {
-    long regionId = ReplicationTest.where(cluster, "z").getRegion().getId();
+    long regionId = ReplicationTest.locate(cluster, "z").getRegion().getId();
     RaftLog log = cluster.log(TIKV);
     List<RaftCmdRequest> commands = new ArrayList<>();
     for (long index = log.firstIndex(regionId); index <= log.lastIndex(regionId); index++) {
@@ -192,10 +192,10 @@ class MixedClusterSimTest {
   void tikvAcceptsAMergeThatCompletesDuringAFlashback() throws Exception {
     try (SimCluster cluster = new SimCluster(8, 3, RaftstoreConfig.defaults(), directory)) {
       MergeTest.splitInTwo(cluster);
-      long target = ReplicationTest.where(cluster, "z").getRegion().getId();
-      long source = ReplicationTest.where(cluster, "a").getRegion().getId();
+      long target = ReplicationTest.locate(cluster, "z").getRegion().getId();
+      long source = ReplicationTest.locate(cluster, "a").getRegion().getId();
       long beforeMerge = cluster.log(TIKV).lastIndex(source);
-      MergeTest.orderMerge(cluster, "a", "z");
+      MergeTest.sendMergeOperator(cluster, "a", "z");
       while (cluster.log(TIKV).lastIndex(source) == beforeMerge) {
         cluster.step();
       }
@@ -204,7 +204,7 @@ class MixedClusterSimTest {
       cluster.runNanos(10 * SECOND);
 
       assertThat(prepared).isCompleted();
-      assertThat(ReplicationTest.where(cluster, "a").getRegion().getId()).isEqualTo(target);
+      assertThat(ReplicationTest.locate(cluster, "a").getRegion().getId()).isEqualTo(target);
       assertTikvAccepts(commands(cluster));
     }
   }
@@ -215,7 +215,7 @@ class MixedClusterSimTest {
       MergeTest.splitInTwo(cluster);
       var _ = setFlashback(cluster, 100);
       cluster.runNanos(SECOND);
-      RegionHeartbeatRequest region = ReplicationTest.where(cluster, "z");
+      RegionHeartbeatRequest region = ReplicationTest.locate(cluster, "z");
       Store leader = cluster.store(cluster.indexOf(region.getLeader().getStoreId()));
       Modify put = new Modify.Put(Cf.DEFAULT, SimClient.bytes("z"), SimClient.bytes("old"));
       WriteBatchData write =

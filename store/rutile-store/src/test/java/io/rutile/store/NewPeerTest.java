@@ -17,12 +17,12 @@ import org.junit.jupiter.api.io.TempDir;
 class NewPeerTest {
   @TempDir Path directory;
 
-  private static RegionHeartbeatRequest where(SimCluster cluster) {
-    return ReplicationTest.where(cluster, "a");
+  private static RegionHeartbeatRequest locate(SimCluster cluster) {
+    return ReplicationTest.locate(cluster, "a");
   }
 
   private static int leader(SimCluster cluster) {
-    return cluster.indexOf(where(cluster).getLeader().getStoreId());
+    return cluster.indexOf(locate(cluster).getLeader().getStoreId());
   }
 
   private static void addLearner(SimCluster cluster) {
@@ -32,9 +32,10 @@ class NewPeerTest {
             .setStoreId(cluster.storeId(1 - leader(cluster)))
             .setRole(PeerRole.Learner)
             .build();
-    ReplicationTest.change(
-        cluster, where(cluster).getRegion().getId(), ConfChangeType.AddLearnerNode, learner);
-    assertThat(cluster.runUntil(() -> where(cluster).getPendingPeersCount() == 1, SimClient.SECOND))
+    ReplicationTest.changePeer(
+        cluster, locate(cluster).getRegion().getId(), ConfChangeType.AddLearnerNode, learner);
+    assertThat(
+            cluster.runUntil(() -> locate(cluster).getPendingPeersCount() == 1, SimClient.SECOND))
         .isTrue();
   }
 
@@ -45,7 +46,7 @@ class NewPeerTest {
       addLearner(cluster);
       assertThat(
               cluster.runUntil(
-                  () -> where(cluster).getPendingPeersCount() == 0, SimClient.SECOND / 2))
+                  () -> locate(cluster).getPendingPeersCount() == 0, SimClient.SECOND / 2))
           .isTrue();
     }
   }
@@ -59,15 +60,15 @@ class NewPeerTest {
       new SimClient(cluster).put("a", "1");
       cluster.pause(1 - leader(cluster));
       addLearner(cluster);
-      var whole = where(cluster).getRegion();
+      var parent = locate(cluster).getRegion();
       cluster
           .store(leader(cluster))
-          .splitRegion(whole.getId(), whole.getRegionEpoch(), List.of(SimClient.bytes("m")));
+          .splitRegion(parent.getId(), parent.getRegionEpoch(), List.of(SimClient.bytes("m")));
       assertThat(
               cluster.runUntil(
-                  () -> where(cluster).getRegion().getId() != whole.getId(), SimClient.SECOND))
+                  () -> locate(cluster).getRegion().getId() != parent.getId(), SimClient.SECOND))
           .isTrue();
-      assertThat(where(cluster).getPendingPeersCount()).isEqualTo(1);
+      assertThat(locate(cluster).getPendingPeersCount()).isEqualTo(1);
     }
   }
 }

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.proto.metapb.Region;
+import io.rutile.store.repair.OfflineRepair;
+import io.rutile.store.repair.OfflineRepairException;
 import io.rutile.store.repair.StoreRecords;
-import io.rutile.store.repair.StoreSurgery;
-import io.rutile.store.repair.SurgeryException;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
 import java.nio.file.Path;
@@ -50,7 +50,7 @@ class OfflineRecoveryTest {
       StoreRecords records = records(cluster, 0);
       assertThat(records.badRegions()).isEmpty();
       Set<Long> lost = Set.of(cluster.storeId(1), cluster.storeId(2));
-      assertThat(new StoreSurgery(records).removeFailedStores(lost, null, false))
+      assertThat(new OfflineRepair(records).removeFailedStores(lost, null, false))
           .singleElement()
           .satisfies(change -> {
             assertThat(change.before()).hasSize(3);
@@ -67,7 +67,7 @@ class OfflineRecoveryTest {
       assertThat(client.get("key-0")).isEqualTo("new");
       assertThat(
               cluster.runUntil(
-                  () -> ReplicationTest.where(cluster, "key-0").getRegion().getPeersCount() == 1,
+                  () -> ReplicationTest.locate(cluster, "key-0").getRegion().getPeersCount() == 1,
                   120 * SECOND))
           .as("PD sees the new membership")
           .isTrue();
@@ -81,11 +81,11 @@ class OfflineRecoveryTest {
       client.put("key", "value");
       ReplicationTest.replicate(cluster, "key");
       ReplicationTest.awaitEqualReplicas(cluster);
-      Region region = ReplicationTest.where(cluster, "key").getRegion();
+      Region region = ReplicationTest.locate(cluster, "key").getRegion();
       cluster.crash(2);
-      StoreSurgery surgery = new StoreSurgery(records(cluster, 2));
+      OfflineRepair surgery = new OfflineRepair(records(cluster, 2));
       assertThatThrownBy(() -> surgery.tombstone(List.of(region)))
-          .isInstanceOf(SurgeryException.class)
+          .isInstanceOf(OfflineRepairException.class)
           .hasMessageContaining("still has a peer on this store");
 
       surgery.tombstoneByForce(Set.of(region.getId()));
@@ -102,10 +102,10 @@ class OfflineRecoveryTest {
     try (SimCluster cluster = cluster(95)) {
       SimClient client = new SimClient(cluster);
       client.put("key", "value");
-      Region lost = ReplicationTest.where(cluster, "key").getRegion();
-      int home = cluster.indexOf(lost.getPeers(0).getStoreId());
-      int other = home == 0 ? 1 : 0;
-      cluster.crash(home);
+      Region lost = ReplicationTest.locate(cluster, "key").getRegion();
+      int originalStore = cluster.indexOf(lost.getPeers(0).getStoreId());
+      int other = originalStore == 0 ? 1 : 0;
+      cluster.crash(originalStore);
       cluster.crash(other);
       Region recreated =
           lost.toBuilder()
@@ -119,12 +119,12 @@ class OfflineRecoveryTest {
                   lost.getRegionEpoch().toBuilder()
                       .setVersion(lost.getRegionEpoch().getVersion() + 1))
               .build();
-      new StoreSurgery(records(cluster, other)).recreate(recreated);
+      new OfflineRepair(records(cluster, other)).recreate(recreated);
       cluster.start(other);
       assertThat(
               cluster.runUntil(
                   () ->
-                      ReplicationTest.where(cluster, "key").getRegion().getId()
+                      ReplicationTest.locate(cluster, "key").getRegion().getId()
                           == recreated.getId(),
                   120 * SECOND))
           .isTrue();

@@ -20,7 +20,7 @@ class OldImageTest {
       SimClient client = new SimClient(cluster);
       client.put("a", "old");
       ReplicationTest.replicate(cluster, "a");
-      int leader = cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
+      int leader = cluster.indexOf(ReplicationTest.locate(cluster, "a").getLeader().getStoreId());
       int follower = (leader + 1) % 3;
       SimCluster.Image image = cluster.image(follower);
       client.put("a", "new");
@@ -30,7 +30,7 @@ class OldImageTest {
       cluster.start(follower);
 
       assertThatThrownBy(() -> cluster.runNanos(10 * SimClient.SECOND))
-          .matches(OutdatedDataException::caused)
+          .matches(OutdatedDataException::isCauseOf)
           .hasMessageContainingAll("old copy", "empty data directory");
       cluster.crash(follower);
       assertThat(client.get("a")).isEqualTo("new");

@@ -7,7 +7,7 @@ import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.store.settings.RaftstoreConfig;
-import io.rutile.store.snapshot.SnapshotPace;
+import io.rutile.store.snapshot.SnapshotThrottle;
 import io.rutile.store.testing.SimCluster;
 import java.nio.file.Path;
 import java.util.stream.LongStream;
@@ -24,13 +24,13 @@ class PacedMovesTest {
   private static final long BUDGET = 8 << 20;
 
   private SimCluster cluster;
-  private SnapshotPace pace;
+  private SnapshotThrottle pace;
 
   @BeforeEach
   void startWithTwoVoters(@TempDir Path directory) {
     cluster = new SimCluster(5, 4, RaftstoreConfig.defaults(), directory);
     new SimClient(cluster).put("a", "1");
-    pace = cluster.store(0).snapshotPace();
+    pace = cluster.store(0).snapshotThrottle();
     addVoter(1);
   }
 
@@ -39,28 +39,28 @@ class PacedMovesTest {
     cluster.close();
   }
 
-  private RegionHeartbeatRequest report() {
-    return ReplicationTest.where(cluster, "a");
+  private RegionHeartbeatRequest heartbeat() {
+    return ReplicationTest.locate(cluster, "a");
   }
 
-  private void add(int store, ConfChangeType change, PeerRole role) {
-    int before = report().getRegion().getPeersCount();
+  private void addPeer(int store, ConfChangeType change, PeerRole role) {
+    int before = heartbeat().getRegion().getPeersCount();
     Peer peer =
         Peer.newBuilder()
             .setId(cluster.pd().allocId())
             .setStoreId(cluster.storeId(store))
             .setRole(role)
             .build();
-    ReplicationTest.change(cluster, report().getRegion().getId(), change, peer);
+    ReplicationTest.changePeer(cluster, heartbeat().getRegion().getId(), change, peer);
     assertThat(
             cluster.runUntil(
-                () -> report().getRegion().getPeersCount() > before, 5 * SimClient.SECOND))
+                () -> heartbeat().getRegion().getPeersCount() > before, 5 * SimClient.SECOND))
         .isTrue();
   }
 
   private void addVoter(int store) {
-    add(store, ConfChangeType.AddNode, PeerRole.Voter);
-    assertThat(isCopiedWithin(store, 5)).isTrue();
+    addPeer(store, ConfChangeType.AddNode, PeerRole.Voter);
+    assertThat(catchesUpWithin(store, 5)).isTrue();
     cluster.runNanos(40 * SimClient.SECOND);
   }
 
@@ -69,13 +69,13 @@ class PacedMovesTest {
     assertThat(pace.budget()).isEqualTo(BUDGET);
     LongStream.range(1000, 1004).forEach(pace::renewSlot);
     cluster.runNanos(SimClient.SECOND);
-    add(3, ConfChangeType.AddLearnerNode, PeerRole.Learner);
+    addPeer(3, ConfChangeType.AddLearnerNode, PeerRole.Learner);
   }
 
-  private boolean isCopiedWithin(int store, int seconds) {
+  private boolean catchesUpWithin(int store, int seconds) {
     return cluster.runUntil(
         () ->
-            report().getPendingPeersList().stream()
+            heartbeat().getPendingPeersList().stream()
                 .noneMatch(peer -> peer.getStoreId() == cluster.storeId(store)),
         seconds * SimClient.SECOND);
   }
@@ -85,8 +85,8 @@ class PacedMovesTest {
     addVoter(2);
     addLearnerBehindOtherMoves();
 
-    assertThat(isCopiedWithin(3, 7)).isFalse();
-    assertThat(isCopiedWithin(3, 8)).as("after the other slots have expired").isTrue();
+    assertThat(catchesUpWithin(3, 7)).isFalse();
+    assertThat(catchesUpWithin(3, 8)).as("after the other slots have expired").isTrue();
     assertThat(pace.budget()).isEqualTo(BUDGET);
   }
 
@@ -97,7 +97,7 @@ class PacedMovesTest {
     cluster.runNanos(5 * SimClient.SECOND);
     addLearnerBehindOtherMoves();
 
-    assertThat(isCopiedWithin(3, 3)).isTrue();
+    assertThat(catchesUpWithin(3, 3)).isTrue();
     assertThat(pace.budget()).isZero();
   }
 
@@ -105,7 +105,7 @@ class PacedMovesTest {
   void addingAMissingReplicaDisablesPacing() {
     addLearnerBehindOtherMoves();
 
-    assertThat(isCopiedWithin(3, 3)).isTrue();
+    assertThat(catchesUpWithin(3, 3)).isTrue();
     assertThat(pace.budget()).isZero();
   }
 }

@@ -93,7 +93,7 @@ class RealEngineTest {
     try (KvEngine engine = RocksKvEngine.open(data, RocksConfig.small());
         RaftLog log = SegmentRaftLog.open(raft, RaftLogConfig.small());
         Store store = open(config, engine, log, pd.gateway(), APIVersion.V1)) {
-      RegionSnapshot snapshot = RealStore.readable(store, RealStore.context(pd));
+      RegionSnapshot snapshot = RealStore.awaitSnapshot(store, RealStore.context(pd));
       try (snapshot) {
         for (int t = 0; t < WRITERS; t++) {
           for (int i = 0; i < WRITES; i++) {
@@ -106,7 +106,7 @@ class RealEngineTest {
   }
 
   @Test
-  void dataOfAnotherClusterOrVersionIsRefused() {
+  void rejectsDataOfAnotherClusterOrApiVersion() {
     SimPd pd = new SimPd(Clock.system());
     try (KvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small());
         RaftLog log = SegmentRaftLog.open(directory.resolve("raft"), RaftLogConfig.small())) {
@@ -120,11 +120,11 @@ class RealEngineTest {
                   (self, method, args) ->
                       method.getName().equals("clusterId") ? 8L : method.invoke(real, args));
       assertThatThrownBy(() -> open(engine, log, other, APIVersion.V1))
-          .isInstanceOf(StoreRefusedException.class)
+          .isInstanceOf(StoreIdentityException.class)
           .hasMessageContaining("cluster 7")
           .hasMessageContaining("cluster 8");
       assertThatThrownBy(() -> open(engine, log, pd.gateway(), APIVersion.V2))
-          .isInstanceOf(StoreRefusedException.class)
+          .isInstanceOf(StoreIdentityException.class)
           .hasMessageContaining("API version");
     }
   }

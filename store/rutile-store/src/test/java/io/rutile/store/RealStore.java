@@ -72,11 +72,11 @@ final class RealStore {
   }
 
   /** Waits until the condition holds, and fails on timeout. */
-  static void await(String what, BooleanSupplier condition) {
+  static void await(String description, BooleanSupplier condition) {
     long end = System.nanoTime() + TIMEOUT_NANOS;
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - end > 0) {
-        throw new AssertionError("timed out waiting for " + what);
+        throw new AssertionError("timed out waiting for " + description);
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
     }
@@ -85,11 +85,11 @@ final class RealStore {
   /** Waits until the only region has a leader, and returns its request context. */
   static RegionContext context(SimPd pd) {
     await("a leader", () -> pd.locate(SimClient.bytes("a")) != null);
-    RegionHeartbeatRequest where = pd.locate(SimClient.bytes("a"));
-    if (where == null) {
+    RegionHeartbeatRequest location = pd.locate(SimClient.bytes("a"));
+    if (location == null) {
       throw new AssertionError("the region is gone");
     }
-    return SimClient.context(where);
+    return SimClient.context(location);
   }
 
   /** Puts a key, with a timeout. */
@@ -104,7 +104,7 @@ final class RealStore {
   }
 
   /** Takes a snapshot, retrying until the peer has been elected. */
-  static RegionSnapshot readable(Store store, RegionContext context) {
+  static RegionSnapshot awaitSnapshot(Store store, RegionContext context) {
     long end = System.nanoTime() + TIMEOUT_NANOS;
     while (true) {
       try {
@@ -113,9 +113,9 @@ final class RealStore {
             .toCompletableFuture()
             .orTimeout(TIMEOUT_NANOS, TimeUnit.NANOSECONDS)
             .join();
-      } catch (CompletionException notYet) {
+      } catch (CompletionException e) {
         if (System.nanoTime() - end > 0) {
-          throw notYet;
+          throw e;
         }
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
       }

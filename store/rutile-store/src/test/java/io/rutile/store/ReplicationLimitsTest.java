@@ -31,24 +31,24 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Replication state in memory and on disk is bounded. */
 class ReplicationLimitsTest {
   private static final long SECOND = SimClient.SECOND;
-  private static final int ENTRY_MAX = 10_000;
+  private static final int MAX_ENTRY_SIZE = 10_000;
 
   @TempDir Path directory;
 
-  private static RaftstoreConfig config(long entryMax, Duration snapshotLife) {
+  private static RaftstoreConfig config(long maxEntrySize, Duration snapshotGcTimeout) {
     return RaftstoreConfig.defaults()
-        .with("raftstore.raft-entry-max-size", entryMax)
-        .with("raftstore.snap-gc-timeout", snapshotLife);
+        .with("raftstore.raft-entry-max-size", maxEntrySize)
+        .with("raftstore.snap-gc-timeout", snapshotGcTimeout);
   }
 
   @Test
   void anIsolatedLeaderRejectsWritesBeforeTheyExhaustMemory() {
-    RaftstoreConfig config = config(ENTRY_MAX, Duration.ofHours(4));
+    RaftstoreConfig config = config(MAX_ENTRY_SIZE, Duration.ofHours(4));
     try (SimCluster cluster = new SimCluster(81, 3, config, directory)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
       ReplicationTest.replicate(cluster, "a");
-      int leader = cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
+      int leader = cluster.indexOf(ReplicationTest.locate(cluster, "a").getLeader().getStoreId());
       for (int i = 0; i < cluster.size(); i++) {
         if (i != leader) {
           cluster.network().cutBoth(cluster.storeId(leader), cluster.storeId(i));
@@ -56,7 +56,7 @@ class ReplicationLimitsTest {
       }
       List<CompletableFuture<Applied>> writes = new ArrayList<>();
       for (int i = 0; i < 20; i++) {
-        writes.add(client.tryPut("key-" + i, "x".repeat(ENTRY_MAX * 9 / 10)));
+        writes.add(client.tryPut("key-" + i, "x".repeat(MAX_ENTRY_SIZE * 9 / 10)));
       }
       assertThat(cluster.runUntil(() -> writes.getLast().isDone(), SECOND)).isTrue();
       assertThat(writes.getLast().exceptionNow())
@@ -75,7 +75,7 @@ class ReplicationLimitsTest {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
       ReplicationTest.replicate(cluster, "a");
-      int leader = cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
+      int leader = cluster.indexOf(ReplicationTest.locate(cluster, "a").getLeader().getStoreId());
       messagesToCatchUp(cluster, client, leader);
       cluster.crash(leader);
       client.put("b", "2");
@@ -101,10 +101,10 @@ class ReplicationLimitsTest {
             MergeTest.split(cluster, "a", key);
             client.put("a", key);
           });
-      int leader = cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
+      int leader = cluster.indexOf(ReplicationTest.locate(cluster, "a").getLeader().getStoreId());
       int slow = (leader + 1) % cluster.size();
       for (String key : keys) {
-        long region = ReplicationTest.where(cluster, key).getRegion().getId();
+        long region = ReplicationTest.locate(cluster, key).getRegion().getId();
         assertThat(
                 cluster.runUntil(() -> cluster.store(slow).region(region).isPresent(), 10 * SECOND))
             .isTrue();
@@ -116,7 +116,7 @@ class ReplicationLimitsTest {
 
       cluster.latency(slow).heal();
       for (String key : keys) {
-        long region = ReplicationTest.where(cluster, key).getRegion().getId();
+        long region = ReplicationTest.locate(cluster, key).getRegion().getId();
         long applied = cluster.store(leader).region(region).orElseThrow().appliedIndex();
         assertThat(
                 cluster.runUntil(
@@ -189,8 +189,8 @@ class ReplicationLimitsTest {
     ReplicationTest.replicate(cluster, "a");
     MergeTest.split(cluster, "a", "m");
     cluster.runNanos(3 * SECOND);
-    long first = ReplicationTest.where(cluster, "a").getLeader().getStoreId();
-    Region right = ReplicationTest.where(cluster, "n").getRegion();
+    long first = ReplicationTest.locate(cluster, "a").getLeader().getStoreId();
+    Region right = ReplicationTest.locate(cluster, "n").getRegion();
     ReplicationTest.transferLeader(
         cluster,
         right.getId(),
@@ -210,7 +210,7 @@ class ReplicationLimitsTest {
     try (SimCluster cluster = new SimCluster(86, 3, config, directory)) {
       SimClient client = new SimClient(cluster);
       int slow = cluster.indexOf(splitAcrossStores(cluster, client));
-      int other = cluster.indexOf(ReplicationTest.where(cluster, "n").getLeader().getStoreId());
+      int other = cluster.indexOf(ReplicationTest.locate(cluster, "n").getLeader().getStoreId());
       cluster.stop(3 - slow - other);
       cluster.latency(slow).set(Io.LOG, SECOND * 3 / 10);
 
@@ -257,8 +257,8 @@ class ReplicationLimitsTest {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
       ReplicationTest.replicate(cluster, "a");
-      long region = ReplicationTest.where(cluster, "a").getRegion().getId();
-      int leader = cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
+      long region = ReplicationTest.locate(cluster, "a").getRegion().getId();
+      int leader = cluster.indexOf(ReplicationTest.locate(cluster, "a").getLeader().getStoreId());
       int stuck = (leader + 1) % cluster.size();
 
       cluster.latency(stuck).set(Io.LOG, SimLatency.HUNG);
@@ -288,14 +288,14 @@ class ReplicationLimitsTest {
         MergeTest.split(cluster, "a", key);
         client.put("a", key);
       }
-      int leader = cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
-      int behind = (leader + 1) % cluster.size();
+      int leader = cluster.indexOf(ReplicationTest.locate(cluster, "a").getLeader().getStoreId());
+      int lagging = (leader + 1) % cluster.size();
       List<Long> regions =
-          keys.stream().map(k -> ReplicationTest.where(cluster, k).getRegion().getId()).toList();
+          keys.stream().map(k -> ReplicationTest.locate(cluster, k).getRegion().getId()).toList();
       BooleanSupplier caughtUp =
-          () -> regions.stream().allMatch(id -> hasApplied(cluster, behind, leader, id));
+          () -> regions.stream().allMatch(id -> hasApplied(cluster, lagging, leader, id));
       assertThat(cluster.runUntil(caughtUp, 60 * SECOND)).isTrue();
-      cluster.crash(behind);
+      cluster.crash(lagging);
       for (int round = 0; round < 2; round++) {
         keys.forEach(key -> client.put(key, "x".repeat(1000)));
       }
@@ -303,7 +303,7 @@ class ReplicationLimitsTest {
       SimLatency slow = cluster.latency(leader);
       slow.set(Io.LOG, SECOND / 100);
       slow.cacheLogReads();
-      cluster.start(behind);
+      cluster.start(lagging);
       LongAccumulator peak = new LongAccumulator(Math::max, 0);
       BooleanSupplier done =
           () -> {
@@ -359,17 +359,17 @@ class ReplicationLimitsTest {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
       ReplicationTest.replicate(cluster, "a");
-      int leader = cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
-      long inOne = messagesToCatchUp(cluster, client, leader);
+      int leader = cluster.indexOf(ReplicationTest.locate(cluster, "a").getLeader().getStoreId());
+      long unlimitedCount = messagesToCatchUp(cluster, client, leader);
       cluster.store(leader).configure(config.with("raftstore.raft-max-size-per-msg", 1024));
-      assertThat(messagesToCatchUp(cluster, client, leader)).isGreaterThan(inOne + 40);
+      assertThat(messagesToCatchUp(cluster, client, leader)).isGreaterThan(unlimitedCount + 40);
     }
   }
 
   /** Counts the messages sent while a follower catches up on 50 entries of 1 KB. */
   private static long messagesToCatchUp(SimCluster cluster, SimClient client, int leader) {
     int follower = (leader + 1) % cluster.size();
-    long region = ReplicationTest.where(cluster, "a").getRegion().getId();
+    long region = ReplicationTest.locate(cluster, "a").getRegion().getId();
     cluster.network().cutBoth(cluster.storeId(leader), cluster.storeId(follower));
     for (int i = 0; i < 50; i++) {
       client.put("a", "x".repeat(1000));
@@ -391,25 +391,25 @@ class ReplicationLimitsTest {
     RaftstoreConfig config = config(8L << 20, Duration.ofMinutes(5));
     try (SimCluster cluster = new SimCluster(82, 2, config, directory)) {
       new SimClient(cluster).put("a", "1");
-      ReplicationTest.change(
+      ReplicationTest.changePeer(
           cluster,
-          ReplicationTest.where(cluster, "a").getRegion().getId(),
+          ReplicationTest.locate(cluster, "a").getRegion().getId(),
           ConfChangeType.AddLearnerNode,
           Peer.newBuilder()
               .setId(cluster.pd().allocId())
               .setStoreId(cluster.storeId(1))
               .setRole(PeerRole.Learner)
               .build());
-      assertThat(cluster.runUntil(() -> built() > 0, 60 * SECOND)).isTrue();
+      assertThat(cluster.runUntil(() -> snapshotFileCount() > 0, 60 * SECOND)).isTrue();
       cluster.network().cutBoth(cluster.storeId(0), cluster.storeId(1));
       cluster.runNanos(60 * SECOND);
-      assertThat(built()).as("the snapshot may still be needed").isPositive();
-      assertThat(cluster.runUntil(() -> built() == 0, 600 * SECOND)).isTrue();
+      assertThat(snapshotFileCount()).as("the snapshot may still be needed").isPositive();
+      assertThat(cluster.runUntil(() -> snapshotFileCount() == 0, 600 * SECOND)).isTrue();
     }
   }
 
   /** Counts the snapshot files that the first store has generated. */
-  private long built() {
+  private long snapshotFileCount() {
     try (Stream<Path> files = Files.list(directory.resolve("snap-0"))) {
       return files.filter(file -> file.getFileName().toString().startsWith("gen_")).count();
     } catch (IOException e) {

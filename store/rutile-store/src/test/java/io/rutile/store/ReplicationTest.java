@@ -44,7 +44,7 @@ class ReplicationTest {
     return new SimCluster(seed, 3, RaftstoreConfig.defaults(), directory);
   }
 
-  static RegionHeartbeatRequest where(SimCluster cluster, String key) {
+  static RegionHeartbeatRequest locate(SimCluster cluster, String key) {
     RegionHeartbeatRequest found = cluster.pd().locate(SimClient.bytes(key));
     assertThat(found).isNotNull();
     return found;
@@ -53,16 +53,16 @@ class ReplicationTest {
   static void transferLeader(SimCluster cluster, long regionId, Peer target) {
     cluster
         .pd()
-        .order(
+        .sendOperator(
             regionId,
             RegionHeartbeatResponse.newBuilder()
                 .setTransferLeader(TransferLeader.newBuilder().setPeer(target)));
   }
 
-  static void change(SimCluster cluster, long regionId, ConfChangeType type, Peer peer) {
+  static void changePeer(SimCluster cluster, long regionId, ConfChangeType type, Peer peer) {
     cluster
         .pd()
-        .order(
+        .sendOperator(
             regionId,
             RegionHeartbeatResponse.newBuilder()
                 .setChangePeer(ChangePeer.newBuilder().setChangeType(type).setPeer(peer)));
@@ -71,8 +71,8 @@ class ReplicationTest {
   /** Adds a learner on every store that has no peer, then makes all learners voters. */
   static void replicate(SimCluster cluster, String key) {
     for (int round = 0; round < 200; round++) {
-      RegionHeartbeatRequest at = where(cluster, key);
-      Region region = at.getRegion();
+      RegionHeartbeatRequest location = locate(cluster, key);
+      Region region = location.getRegion();
       boolean complete = region.getPeersCount() == cluster.size();
       for (int i = 0; i < cluster.size(); i++) {
         long storeId = cluster.storeId(i);
@@ -83,15 +83,15 @@ class ReplicationTest {
                   .setStoreId(storeId)
                   .setRole(PeerRole.Learner)
                   .build();
-          change(cluster, region.getId(), ConfChangeType.AddLearnerNode, learner);
+          changePeer(cluster, region.getId(), ConfChangeType.AddLearnerNode, learner);
           break;
         }
       }
       for (Peer peer : region.getPeersList()) {
         if (peer.getRole() == PeerRole.Learner) {
           complete = false;
-          if (at.getPendingPeersList().stream().noneMatch(p -> p.getId() == peer.getId())) {
-            change(cluster, region.getId(), ConfChangeType.AddNode, peer);
+          if (location.getPendingPeersList().stream().noneMatch(p -> p.getId() == peer.getId())) {
+            changePeer(cluster, region.getId(), ConfChangeType.AddNode, peer);
           }
         }
       }
@@ -100,7 +100,7 @@ class ReplicationTest {
       }
       cluster.runNanos(2 * SECOND);
     }
-    throw new AssertionError("region of " + key + " is not replicated: " + where(cluster, key));
+    throw new AssertionError("region of " + key + " is not replicated: " + locate(cluster, key));
   }
 
   /** Partitions a store from all others. */
@@ -113,19 +113,19 @@ class ReplicationTest {
   }
 
   static Map<String, String> dump(SimCluster cluster, int index) {
-    Map<String, String> found = new TreeMap<>();
+    Map<String, String> data = new TreeMap<>();
     try (EngineIterator it =
         cluster
             .engine(index)
             .iterator(
                 Cf.DEFAULT, SimClient.bytes("z"), SimClient.bytes("{"), ReadOptions.DEFAULT)) {
       for (it.seekToFirst(); it.valid(); it.next()) {
-        found.put(
+        data.put(
             new String(it.key(), StandardCharsets.UTF_8),
             new String(it.value(), StandardCharsets.UTF_8));
       }
     }
-    return found;
+    return data;
   }
 
   static void awaitEqualReplicas(SimCluster cluster) {
@@ -157,20 +157,20 @@ class ReplicationTest {
   void aLearnerThatHasCaughtUpIsReportedAtOnce() {
     try (SimCluster cluster = cluster(26)) {
       new SimClient(cluster).put("a", "1");
-      Region region = where(cluster, "a").getRegion();
+      Region region = locate(cluster, "a").getRegion();
       Peer learner =
           Peer.newBuilder()
               .setId(cluster.pd().allocId())
               .setStoreId(cluster.storeId(1))
               .setRole(PeerRole.Learner)
               .build();
-      change(cluster, region.getId(), ConfChangeType.AddLearnerNode, learner);
+      changePeer(cluster, region.getId(), ConfChangeType.AddLearnerNode, learner);
       assertThat(
-              cluster.runUntil(() -> where(cluster, "a").getPendingPeersCount() == 1, 5 * SECOND))
+              cluster.runUntil(() -> locate(cluster, "a").getPendingPeersCount() == 1, 5 * SECOND))
           .as("the learner is pending at first")
           .isTrue();
       assertThat(
-              cluster.runUntil(() -> where(cluster, "a").getPendingPeersCount() == 0, 10 * SECOND))
+              cluster.runUntil(() -> locate(cluster, "a").getPendingPeersCount() == 0, 10 * SECOND))
           .as("long before the next periodic report")
           .isTrue();
     }
@@ -182,7 +182,7 @@ class ReplicationTest {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
       replicate(cluster, "a");
-      int leader = cluster.indexOf(where(cluster, "a").getLeader().getStoreId());
+      int leader = cluster.indexOf(locate(cluster, "a").getLeader().getStoreId());
       cluster.crash(leader);
       client.put("b", "2");
       assertThat(client.get("a") + client.get("b")).isEqualTo("12");
@@ -193,13 +193,13 @@ class ReplicationTest {
 
   /** Only the first of the old leader's entries is overwritten by a new entry at the same index. */
   @Test
-  void writesOfADeposedLeaderAreAnswered() {
+  void writesOfADeposedLeaderFailWithStaleCommand() {
     try (SimCluster cluster = cluster(29)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
       replicate(cluster, "a");
-      int old = cluster.indexOf(where(cluster, "a").getLeader().getStoreId());
-      isolate(cluster, old);
+      int oldLeader = cluster.indexOf(locate(cluster, "a").getLeader().getStoreId());
+      isolate(cluster, oldLeader);
       List<CompletableFuture<?>> writes = new ArrayList<>();
       for (int i = 0; i < 5; i++) {
         writes.add(client.tryPut("key-" + i, "lost"));
@@ -207,7 +207,7 @@ class ReplicationTest {
       }
       assertThat(
               cluster.runUntil(
-                  () -> where(cluster, "a").getLeader().getStoreId() != cluster.storeId(old),
+                  () -> locate(cluster, "a").getLeader().getStoreId() != cluster.storeId(oldLeader),
                   45 * SECOND))
           .isTrue();
       assertThat(writes).noneMatch(CompletableFuture::isDone);
@@ -217,8 +217,7 @@ class ReplicationTest {
         assertThat(write).isCompletedExceptionally();
         assertThat(write.exceptionNow())
             .isInstanceOfSatisfying(
-                RegionErrorException.class,
-                refused -> assertThat(refused.error().hasStaleCommand()).isTrue());
+                RegionErrorException.class, e -> assertThat(e.error().hasStaleCommand()).isTrue());
       }
       assertThat(client.get("key-4")).isEmpty();
     }
@@ -231,25 +230,25 @@ class ReplicationTest {
       client.put("a", "1");
       replicate(cluster, "a");
       cluster.runNanos(3 * SECOND);
-      RegionHeartbeatRequest at = where(cluster, "a");
-      int leader = cluster.indexOf(at.getLeader().getStoreId());
+      RegionHeartbeatRequest location = locate(cluster, "a");
+      int leader = cluster.indexOf(location.getLeader().getStoreId());
       Peer dead =
-          at.getRegion().getPeersList().stream()
-              .filter(p -> p.getId() != at.getLeader().getId())
+          location.getRegion().getPeersList().stream()
+              .filter(p -> p.getId() != location.getLeader().getId())
               .findFirst()
               .orElseThrow();
       cluster.crash(cluster.indexOf(dead.getStoreId()));
       cluster
           .pd()
-          .order(
-              at.getRegion().getId(),
+          .sendOperator(
+              location.getRegion().getId(),
               RegionHeartbeatResponse.newBuilder()
                   .setTransferLeader(TransferLeader.newBuilder().setPeer(dead)));
       cluster.runNanos(SECOND / 10);
       CompletableFuture<?> write = client.tryPut("b", "2");
       cluster.runNanos(SECOND / 10);
       assertThat(write).isCompleted();
-      assertThat(cluster.leased(leader, at.getRegion().getId())).isTrue();
+      assertThat(cluster.hasLease(leader, location.getRegion().getId())).isTrue();
     }
   }
 
@@ -259,16 +258,16 @@ class ReplicationTest {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
       replicate(cluster, "a");
-      RegionHeartbeatRequest at = where(cluster, "a");
+      RegionHeartbeatRequest location = locate(cluster, "a");
       Peer target =
-          at.getRegion().getPeersList().stream()
-              .filter(p -> p.getId() != at.getLeader().getId())
+          location.getRegion().getPeersList().stream()
+              .filter(p -> p.getId() != location.getLeader().getId())
               .findFirst()
               .orElseThrow();
-      transferLeader(cluster, at.getRegion().getId(), target);
+      transferLeader(cluster, location.getRegion().getId(), target);
       assertThat(
               cluster.runUntil(
-                  () -> where(cluster, "a").getLeader().getId() == target.getId(), SECOND))
+                  () -> locate(cluster, "a").getLeader().getId() == target.getId(), SECOND))
           .isTrue();
       client.put("a", "2");
       assertThat(client.get("a")).isEqualTo("2");
@@ -282,14 +281,14 @@ class ReplicationTest {
       client.put("a", "1");
       client.put("z", "2");
       replicate(cluster, "a");
-      RegionHeartbeatRequest at = where(cluster, "a");
-      int leader = cluster.indexOf(at.getLeader().getStoreId());
+      RegionHeartbeatRequest location = locate(cluster, "a");
+      int leader = cluster.indexOf(location.getLeader().getStoreId());
       var split =
           cluster
               .store(leader)
               .splitRegion(
-                  at.getRegion().getId(),
-                  at.getRegion().getRegionEpoch(),
+                  location.getRegion().getId(),
+                  location.getRegion().getRegionEpoch(),
                   List.of(SimClient.bytes("m")))
               .toCompletableFuture();
       cluster.runUntil(split::isDone, 10 * SECOND);
@@ -322,13 +321,13 @@ class ReplicationTest {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
       replicate(cluster, "a");
-      RegionHeartbeatRequest at = where(cluster, "a");
+      RegionHeartbeatRequest location = locate(cluster, "a");
       Peer victim =
-          at.getRegion().getPeersList().stream()
-              .filter(p -> p.getId() != at.getLeader().getId())
+          location.getRegion().getPeersList().stream()
+              .filter(p -> p.getId() != location.getLeader().getId())
               .findFirst()
               .orElseThrow();
-      change(cluster, at.getRegion().getId(), ConfChangeType.RemoveNode, victim);
+      changePeer(cluster, location.getRegion().getId(), ConfChangeType.RemoveNode, victim);
       int store = cluster.indexOf(victim.getStoreId());
       assertThat(cluster.runUntil(() -> dump(cluster, store).isEmpty(), 20 * SECOND)).isTrue();
       assertThat(cluster.store(store).regions()).isEmpty();
@@ -340,20 +339,20 @@ class ReplicationTest {
   }
 
   @Test
-  void aReplicaComesBackAfterACrashBetweenItsTombstoneAndItsLogsDeletion() {
+  void replicaCanBeAddedAgainAfterACrashBetweenTombstoneAndLogDeletion() {
     try (SimCluster cluster = cluster(27)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
       replicate(cluster, "a");
-      RegionHeartbeatRequest at = where(cluster, "a");
-      long regionId = at.getRegion().getId();
+      RegionHeartbeatRequest location = locate(cluster, "a");
+      long regionId = location.getRegion().getId();
       Peer victim =
-          at.getRegion().getPeersList().stream()
-              .filter(p -> p.getId() != at.getLeader().getId())
+          location.getRegion().getPeersList().stream()
+              .filter(p -> p.getId() != location.getLeader().getId())
               .findFirst()
               .orElseThrow();
       int store = cluster.indexOf(victim.getStoreId());
-      change(cluster, regionId, ConfChangeType.RemoveNode, victim);
+      changePeer(cluster, regionId, ConfChangeType.RemoveNode, victim);
       BooleanSupplier tombstoned =
           () ->
               LocalRecords.regionState(cluster.engine(store), regionId).getState()
@@ -377,28 +376,28 @@ class ReplicationTest {
     try (SimCluster cluster = cluster(28)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
-      RegionHeartbeatRequest at = where(cluster, "a");
-      long regionId = at.getRegion().getId();
+      RegionHeartbeatRequest location = locate(cluster, "a");
+      long regionId = location.getRegion().getId();
       Peer learner =
           Peer.newBuilder()
               .setId(cluster.pd().allocId())
               .setStoreId(cluster.storeId(1))
               .setRole(PeerRole.Learner)
               .build();
-      change(cluster, regionId, ConfChangeType.AddLearnerNode, learner);
+      changePeer(cluster, regionId, ConfChangeType.AddLearnerNode, learner);
       assertThat(cluster.runUntil(() -> !dump(cluster, 1).isEmpty(), 20 * SECOND)).isTrue();
-      RegionEpoch epoch = where(cluster, "a").getRegion().getRegionEpoch();
+      RegionEpoch epoch = locate(cluster, "a").getRegion().getRegionEpoch();
       cluster
           .store(1)
           .onRaftMessage(
               RaftMessage.newBuilder()
                   .setRegionId(regionId)
-                  .setFromPeer(at.getLeader())
+                  .setFromPeer(location.getLeader())
                   .setToPeer(learner)
                   .setRegionEpoch(epoch.toBuilder().setConfVer(epoch.getConfVer() + 1))
                   .setIsTombstone(true)
                   .build());
-      change(cluster, regionId, ConfChangeType.RemoveNode, learner);
+      changePeer(cluster, regionId, ConfChangeType.RemoveNode, learner);
       assertThat(cluster.runUntil(() -> dump(cluster, 1).isEmpty(), 20 * SECOND)).isTrue();
 
       // The tombstone has the old conf_ver. A message with a higher conf_ver must not recreate the
@@ -410,15 +409,15 @@ class ReplicationTest {
           .onRaftMessage(
               RaftMessage.newBuilder()
                   .setRegionId(regionId)
-                  .setFromPeer(at.getLeader())
+                  .setFromPeer(location.getLeader())
                   .setToPeer(learner)
                   .setRegionEpoch(epoch.toBuilder().setConfVer(epoch.getConfVer() + 1))
                   .setMessage(
                       Message.newBuilder()
                           .setMsgType(MessageType.MsgRequestVote)
-                          .setFrom(at.getLeader().getId())
+                          .setFrom(location.getLeader().getId())
                           .setTo(learner.getId())
-                          .setTerm(at.getTerm()))
+                          .setTerm(location.getTerm()))
                   .build());
       assertThat(cluster.runUntil(() -> cluster.hasPeer(1, regionId), SECOND)).isFalse();
 
@@ -438,7 +437,7 @@ class ReplicationTest {
       Map<String, String> acknowledged = new TreeMap<>();
       for (int round = 0; round < 12; round++) {
         int victim = random.nextInt(3);
-        cluster.network().disturb(0.05, 0.05);
+        cluster.network().setDropAndDuplicateRates(0.05, 0.05);
         switch (random.nextInt(3)) {
           case 0 -> cluster.crash(victim);
           case 1 -> isolate(cluster, victim);

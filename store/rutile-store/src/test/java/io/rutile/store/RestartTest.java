@@ -1,8 +1,8 @@
 package io.rutile.store;
 
 import static io.rutile.store.ReplicationTest.isolate;
+import static io.rutile.store.ReplicationTest.locate;
 import static io.rutile.store.ReplicationTest.transferLeader;
-import static io.rutile.store.ReplicationTest.where;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.proto.eraftpb.Message;
@@ -28,11 +28,11 @@ class RestartTest extends LivenessScenario {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void clusterServesSoonAfterACleanStopOfAllStores(boolean drained) {
-    hibernate();
+    startAndHibernate();
     for (int round = 0; round < 2; round++) {
       all(store -> {
         if (drained) {
-          var left = cluster.store(store).leaveLeadership().toCompletableFuture();
+          var left = cluster.store(store).transferAllLeaders().toCompletableFuture();
           cluster.runUntil(left::isDone, 3 * SECOND);
         }
         cluster.stop(store);
@@ -45,7 +45,7 @@ class RestartTest extends LivenessScenario {
 
   @Test
   void cleanStopDoesNotCoverALaterCrash() {
-    hibernate();
+    startAndHibernate();
     all(cluster::stop);
     nanosToLeaderAfterStart();
     all(cluster::crash);
@@ -54,7 +54,7 @@ class RestartTest extends LivenessScenario {
 
   @Test
   void cleanStopDoesNotShortenTheEmbargoOfAnEarlierCrash() {
-    hibernate();
+    startAndHibernate();
     all(cluster::crash);
     all(cluster::start);
     cluster.runNanos(SECOND);
@@ -64,7 +64,7 @@ class RestartTest extends LivenessScenario {
 
   @Test
   void startOfAnOlderReleaseVoidsTheRecord() {
-    hibernate();
+    startAndHibernate();
     all(cluster::stop);
     all(store -> SnapshotFiles.deleteAll(directory.resolve("snap-" + store)));
     assertThat(nanosToLeaderAfterStart()).isGreaterThanOrEqualTo(FULL_EMBARGO);
@@ -72,7 +72,7 @@ class RestartTest extends LivenessScenario {
 
   @Test
   void corruptRecordIsIgnored() throws IOException {
-    hibernate();
+    startAndHibernate();
     all(cluster::stop);
     try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
@@ -86,7 +86,7 @@ class RestartTest extends LivenessScenario {
 
   @Test
   void restartedFollowerDoesNotCampaign() {
-    hibernate();
+    startAndHibernate();
     long term = term();
     cluster.stop(2);
     cluster.start(2);
@@ -95,7 +95,7 @@ class RestartTest extends LivenessScenario {
 
   @Test
   void leaderFailsOverSoonAfterAFollowerRestartedCleanly() {
-    hibernate();
+    startAndHibernate();
     cluster.stop(2);
     cluster.start(2);
     cluster.runNanos(3 * SECOND);
@@ -116,14 +116,14 @@ class RestartTest extends LivenessScenario {
     client.put("b", "2");
     long term = term();
     isolate(cluster, 0);
-    others(cluster::stop);
-    others(cluster::start);
-    assertThat(cluster.leased(0, region())).isTrue();
-    while (termsOn(2) == term) {
+    forEachOtherStore(cluster::stop);
+    forEachOtherStore(cluster::start);
+    assertThat(cluster.hasLease(0, region())).isTrue();
+    while (sumOfTerms(2) == term) {
       requestVote(1, 2, term + 1);
       cluster.runNanos(100 * MILLI);
     }
-    assertThat(cluster.leased(0, region())).isFalse();
+    assertThat(cluster.hasLease(0, region())).isFalse();
   }
 
   private void requestVote(int from, int to, long term) {
@@ -132,7 +132,7 @@ class RestartTest extends LivenessScenario {
         .onRaftMessage(
             RaftMessage.newBuilder()
                 .setRegionId(region())
-                .setRegionEpoch(where(cluster, "a").getRegion().getRegionEpoch())
+                .setRegionEpoch(locate(cluster, "a").getRegion().getRegionEpoch())
                 .setFromPeer(peerOn(from))
                 .setToPeer(peerOn(to))
                 .setMessage(
@@ -145,7 +145,7 @@ class RestartTest extends LivenessScenario {
   }
 
   private Peer peerOn(int store) {
-    return where(cluster, "a").getRegion().getPeersList().stream()
+    return locate(cluster, "a").getRegion().getPeersList().stream()
         .filter(peer -> peer.getStoreId() == cluster.storeId(store))
         .findFirst()
         .orElseThrow();
@@ -154,7 +154,7 @@ class RestartTest extends LivenessScenario {
   private long nanosToLeaderAfterStart() {
     long began = cluster.clock().monotonicNanos();
     all(cluster::start);
-    await(() -> leaders(0) + leaders(1) + leaders(2) > 0, 30 * SECOND);
+    await(() -> leaderCount(0) + leaderCount(1) + leaderCount(2) > 0, 30 * SECOND);
     return cluster.clock().monotonicNanos() - began;
   }
 

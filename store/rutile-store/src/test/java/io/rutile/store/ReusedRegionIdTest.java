@@ -1,6 +1,6 @@
 package io.rutile.store;
 
-import static io.rutile.store.ReplicationTest.where;
+import static io.rutile.store.ReplicationTest.locate;
 import static io.rutile.store.SimClient.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -26,16 +26,17 @@ class ReusedRegionIdTest {
   @TempDir Path directory;
 
   @Test
-  void theLeaderRefusesTheSplit() {
+  void leaderRejectsTheSplit() {
     try (SimCluster cluster = cluster(1)) {
       SimClient client = new SimClient(cluster);
       client.put("n", "kept");
       MergeTest.split(cluster, "a", "m");
       long unused = cluster.pd().allocId();
-      cluster.pd().rewindIds(where(cluster, "a").getRegion().getId());
+      cluster.pd().rewindIds(locate(cluster, "a").getRegion().getId());
 
-      CompletableFuture<List<Region>> refused = split(cluster, "t");
-      assertThatThrownBy(() -> refused.getNow(List.of())).hasMessageContaining("ID is in use");
+      CompletableFuture<List<Region>> rejectedSplit = split(cluster, "t");
+      assertThatThrownBy(() -> rejectedSplit.getNow(List.of()))
+          .hasMessageContaining("ID is in use");
       assertThat(client.get("n")).isEqualTo("kept");
 
       cluster.pd().rewindIds(unused);
@@ -49,17 +50,17 @@ class ReusedRegionIdTest {
     try (SimCluster cluster = cluster(3)) {
       new SimClient(cluster).put("n", "kept");
       ReplicationTest.replicate(cluster, "n");
-      RegionHeartbeatRequest parent = where(cluster, "n");
+      RegionHeartbeatRequest parent = locate(cluster, "n");
       int follower = (cluster.indexOf(parent.getLeader().getStoreId()) + 1) % 3;
       long reused = cluster.pd().allocId();
       cluster.pd().rewindIds(reused);
-      RegionLocalState other =
+      RegionLocalState tombstone =
           RegionLocalState.newBuilder()
               .setState(PeerState.Tombstone)
               .setRegion(parent.getRegion().toBuilder().setId(reused))
               .build();
       try (WriteBatch batch = cluster.engine(follower).newWriteBatch()) {
-        batch.put(Cf.RAFT, LocalKeys.regionState(reused), other.toByteArray());
+        batch.put(Cf.RAFT, LocalKeys.regionState(reused), tombstone.toByteArray());
         cluster.engine(follower).write(batch, true);
       }
 
@@ -67,7 +68,7 @@ class ReusedRegionIdTest {
       cluster.runNanos(5 * SECOND);
       assertThat(cluster.store(follower).regions())
           .extracting(RegionStatus::region)
-          .containsExactly(where(cluster, "t").getRegion());
+          .containsExactly(locate(cluster, "t").getRegion());
       assertThat(ReplicationTest.dump(cluster, follower)).containsEntry("zn", "kept");
     }
   }
@@ -77,13 +78,13 @@ class ReusedRegionIdTest {
   }
 
   private static CompletableFuture<List<Region>> split(SimCluster cluster, String key) {
-    RegionHeartbeatRequest at = where(cluster, key);
+    RegionHeartbeatRequest location = locate(cluster, key);
     CompletableFuture<List<Region>> done =
         cluster
-            .store(cluster.indexOf(at.getLeader().getStoreId()))
+            .store(cluster.indexOf(location.getLeader().getStoreId()))
             .splitRegion(
-                at.getRegion().getId(),
-                at.getRegion().getRegionEpoch(),
+                location.getRegion().getId(),
+                location.getRegion().getRegionEpoch(),
                 List.of(SimClient.bytes(key)))
             .toCompletableFuture();
     cluster.runUntil(done::isDone, 10 * SECOND);

@@ -27,28 +27,28 @@ final class SimClient {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  static RegionContext context(RegionHeartbeatRequest where) {
+  static RegionContext context(RegionHeartbeatRequest location) {
     return RegionContext.of(
         Context.newBuilder()
-            .setRegionId(where.getRegion().getId())
-            .setRegionEpoch(where.getRegion().getRegionEpoch())
-            .setPeer(where.getLeader())
+            .setRegionId(location.getRegion().getId())
+            .setRegionEpoch(location.getRegion().getRegionEpoch())
+            .setPeer(location.getLeader())
             .build());
   }
 
   CompletableFuture<Applied> tryPut(String key, String value) {
-    RegionHeartbeatRequest where = cluster.pd().locate(bytes(key));
-    if (where == null) {
+    RegionHeartbeatRequest location = cluster.pd().locate(bytes(key));
+    if (location == null) {
       return CompletableFuture.failedFuture(new IllegalStateException("no region"));
     }
-    int store = cluster.indexOf(where.getLeader().getStoreId());
+    int store = cluster.indexOf(location.getLeader().getStoreId());
     if (!cluster.isUp(store)) {
       return CompletableFuture.failedFuture(new IllegalStateException("store down"));
     }
     return cluster
         .store(store)
         .propose(
-            context(where),
+            context(location),
             WriteBatchData.of(List.of(new Modify.Put(Cf.DEFAULT, bytes(key), bytes(value)))))
         .toCompletableFuture();
   }
@@ -71,12 +71,15 @@ final class SimClient {
   String get(String key) {
     long end = cluster.clock().monotonicNanos() + 120 * SECOND;
     while (cluster.clock().monotonicNanos() < end) {
-      RegionHeartbeatRequest where = cluster.pd().locate(bytes(key));
-      if (where != null) {
-        int store = cluster.indexOf(where.getLeader().getStoreId());
+      RegionHeartbeatRequest location = cluster.pd().locate(bytes(key));
+      if (location != null) {
+        int store = cluster.indexOf(location.getLeader().getStoreId());
         if (cluster.isUp(store)) {
           CompletableFuture<RegionSnapshot> done =
-              cluster.store(store).snapshot(context(where), ReadGuard.LEADER).toCompletableFuture();
+              cluster
+                  .store(store)
+                  .snapshot(context(location), ReadGuard.LEADER)
+                  .toCompletableFuture();
           cluster.runUntil(done::isDone, 30 * SECOND);
           if (done.isDone() && !done.isCompletedExceptionally()) {
             try (RegionSnapshot snapshot = done.join()) {

@@ -53,11 +53,11 @@ class SingleStoreTest {
     try (SimCluster cluster = cluster(2)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
-      RegionHeartbeatRequest where = cluster.pd().locate(SimClient.bytes("a"));
+      RegionHeartbeatRequest location = cluster.pd().locate(SimClient.bytes("a"));
       CompletableFuture<RegionSnapshot> read =
           cluster
               .store(0)
-              .snapshot(SimClient.context(where), ReadGuard.LEADER)
+              .snapshot(SimClient.context(location), ReadGuard.LEADER)
               .toCompletableFuture();
       assertThat(read).isCompleted();
       read.join().close();
@@ -124,18 +124,18 @@ class SingleStoreTest {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
       client.put("z", "2");
-      RegionHeartbeatRequest where = cluster.pd().locate(SimClient.bytes("a"));
+      RegionHeartbeatRequest location = cluster.pd().locate(SimClient.bytes("a"));
       var split =
           cluster
               .store(0)
               .splitRegion(
-                  where.getRegion().getId(),
-                  where.getRegion().getRegionEpoch(),
+                  location.getRegion().getId(),
+                  location.getRegion().getRegionEpoch(),
                   List.of(SimClient.bytes("m")))
               .toCompletableFuture();
       cluster.runUntil(split::isDone, 10 * SimClient.SECOND);
       assertThat(split.join()).hasSize(2);
-      assertThatThrownBy(() -> staleRead(cluster, where))
+      assertThatThrownBy(() -> staleRead(cluster, location))
           .satisfies(
               e -> assertThat(((RegionErrorException) e).error().hasEpochNotMatch()).isTrue());
       cluster.runNanos(5 * SimClient.SECOND);
@@ -155,13 +155,13 @@ class SingleStoreTest {
     try (SimCluster cluster = cluster(5)) {
       new SimClient(cluster).put("a", "1");
       byte[] row = KeyCodec.encode(SimClient.bytes("m"));
-      RegionHeartbeatRequest where = cluster.pd().locate(row);
+      RegionHeartbeatRequest location = cluster.pd().locate(row);
       var split =
           cluster
               .store(0)
               .splitRegion(
-                  where.getRegion().getId(),
-                  where.getRegion().getRegionEpoch(),
+                  location.getRegion().getId(),
+                  location.getRegion().getRegionEpoch(),
                   List.of(
                       KeyCodec.appendTimestamp(row, 7),
                       SimClient.bytes("a"),
@@ -184,9 +184,9 @@ class SingleStoreTest {
       assertThat(cluster.runUntil(() -> reportedSize(cluster) > 400_000, 600 * SimClient.SECOND))
           .isTrue();
       cluster.runNanos(60 * SimClient.SECOND); // the region hibernates
-      try (WriteBatch dropped = cluster.engine(0).newWriteBatch()) {
-        dropped.deleteRange(Cf.DEFAULT, SimClient.bytes("z"), SimClient.bytes("{"));
-        cluster.engine(0).write(dropped, true);
+      try (WriteBatch batch = cluster.engine(0).newWriteBatch()) {
+        batch.deleteRange(Cf.DEFAULT, SimClient.bytes("z"), SimClient.bytes("{"));
+        cluster.engine(0).write(batch, true);
       }
       assertThat(cluster.runUntil(() -> reportedSize(cluster) < 1_000, 1_200 * SimClient.SECOND))
           .isTrue();
@@ -210,7 +210,7 @@ class SingleStoreTest {
     try (SimCluster cluster = cluster(8)) {
       new SimClient(cluster).put("a", "1");
       cluster.runNanos(SimClient.SECOND);
-      cluster.disk(0).fill(DiskSpace.Usage.ALMOST_FULL);
+      cluster.disk(0).setUsage(DiskSpace.Usage.ALMOST_FULL);
       cluster.runNanos(2 * SimClient.SECOND);
       Map<String, Long> values = new HashMap<>();
       cluster
@@ -228,9 +228,12 @@ class SingleStoreTest {
     return cluster.pd().locate(SimClient.bytes("key-1")).getApproximateSize();
   }
 
-  private static void staleRead(SimCluster cluster, RegionHeartbeatRequest where) {
+  private static void staleRead(SimCluster cluster, RegionHeartbeatRequest location) {
     var read =
-        cluster.store(0).snapshot(SimClient.context(where), ReadGuard.LEADER).toCompletableFuture();
+        cluster
+            .store(0)
+            .snapshot(SimClient.context(location), ReadGuard.LEADER)
+            .toCompletableFuture();
     cluster.runUntil(read::isDone, SimClient.SECOND);
     try {
       read.join().close();
@@ -240,27 +243,28 @@ class SingleStoreTest {
   }
 
   @Test
-  void aRequestForAnotherRegionStoreOrPeerIsRefusedWithTheTypedError() {
+  void requestForTheWrongRegionStoreOrPeerFailsWithARegionError() {
     try (SimCluster cluster = cluster(5)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
-      RegionHeartbeatRequest where = cluster.pd().locate(SimClient.bytes("a"));
-      assertThat(refusal(cluster, where, c -> c.setRegionId(99)).hasRegionNotFound()).isTrue();
+      RegionHeartbeatRequest location = cluster.pd().locate(SimClient.bytes("a"));
+      assertThat(regionError(cluster, location, c -> c.setRegionId(99)).hasRegionNotFound())
+          .isTrue();
       assertThat(
-              refusal(cluster, where, c -> c.setPeer(c.getPeer().toBuilder().setStoreId(99)))
+              regionError(cluster, location, c -> c.setPeer(c.getPeer().toBuilder().setStoreId(99)))
                   .hasStoreNotMatch())
           .isTrue();
       assertThat(
-              refusal(cluster, where, c -> c.setPeer(c.getPeer().toBuilder().setId(99)))
+              regionError(cluster, location, c -> c.setPeer(c.getPeer().toBuilder().setId(99)))
                   .hasMismatchPeerId())
           .isTrue();
-      assertThat(refusal(cluster, where, c -> c.setTerm(1)).hasStaleCommand()).isTrue();
-      assertThat(refusal(cluster, where, c -> c.clearRegionEpoch()).getMessage())
+      assertThat(regionError(cluster, location, c -> c.setTerm(1)).hasStaleCommand()).isTrue();
+      assertThat(regionError(cluster, location, c -> c.clearRegionEpoch()).getMessage())
           .isEqualTo("missing epoch!");
       assertThat(
-              refusal(
+              regionError(
                       cluster,
-                      where,
+                      location,
                       c -> c.setRegionEpoch(c.getRegionEpoch().toBuilder().setVersion(77).build()))
                   .getEpochNotMatch()
                   .getCurrentRegionsList())
@@ -268,14 +272,14 @@ class SingleStoreTest {
     }
   }
 
-  private interface Change {
+  private interface ContextModifier {
     void apply(io.rutile.proto.kvrpcpb.Context.Builder context);
   }
 
-  private static io.rutile.proto.errorpb.Error refusal(
-      SimCluster cluster, RegionHeartbeatRequest where, Change change) {
-    var proto = SimClient.context(where).proto().toBuilder();
-    change.apply(proto);
+  private static io.rutile.proto.errorpb.Error regionError(
+      SimCluster cluster, RegionHeartbeatRequest location, ContextModifier modifier) {
+    var proto = SimClient.context(location).proto().toBuilder();
+    modifier.apply(proto);
     var write =
         cluster
             .store(0)

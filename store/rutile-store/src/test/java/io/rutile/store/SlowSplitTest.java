@@ -2,7 +2,7 @@ package io.rutile.store;
 
 import static io.rutile.store.MergeTest.merge;
 import static io.rutile.store.MergeTest.split;
-import static io.rutile.store.ReplicationTest.where;
+import static io.rutile.store.ReplicationTest.locate;
 import static io.rutile.store.SimClient.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -62,7 +62,7 @@ class SlowSplitTest {
     client.put("a", "new");
     split(cluster, "a", "f");
     cluster.runNanos(5 * SECOND);
-    ReplicationTest.change(cluster, id("h"), ConfChangeType.RemoveNode, slowPeer("h"));
+    ReplicationTest.changePeer(cluster, regionId("h"), ConfChangeType.RemoveNode, slowPeer("h"));
     cluster.runNanos(SECOND);
     heal();
 
@@ -102,7 +102,7 @@ class SlowSplitTest {
     split(cluster, "a", "m");
     cluster.runNanos(5 * SECOND);
     cluster.latency(SLOW).set(Io.DATA, SimLatency.HUNG);
-    long parent = id("h");
+    long parent = regionId("h");
     split(cluster, "a", "f");
     cluster.runNanos(2 * SECOND);
     client.put("h", "new");
@@ -126,8 +126,8 @@ class SlowSplitTest {
     start(RaftstoreConfig.defaults().with("raftstore.apply-pool-size", 7));
     split(cluster, "a", "f");
     cluster.runNanos(5 * SECOND);
-    long source = id("a");
-    String parentsWorker = "apply-" + RegionSpread.indexOf(id("h"), 7);
+    long source = regionId("a");
+    String parentsWorker = "apply-" + RegionSpread.indexOf(regionId("h"), 7);
     cluster.latency(SLOW).stall(parentsWorker);
     split(cluster, "h", "m");
     client.put("h", "old");
@@ -147,7 +147,7 @@ class SlowSplitTest {
     start(RaftstoreConfig.defaults());
     split(cluster, "a", "m");
     cluster.runNanos(5 * SECOND);
-    long source = id("a");
+    long source = regionId("a");
     SimLatency slow = cluster.latency(SLOW);
     slow.stall("apply");
     merge(cluster, "a", "z");
@@ -156,8 +156,8 @@ class SlowSplitTest {
     cluster.step(); // the target asks its source to catch up
     slow.stall("apply");
     cluster.runNanos(SECOND);
-    ReplicationTest.change(cluster, id("z"), ConfChangeType.RemoveNode, slowPeer("z"));
-    assertThat(cluster.runUntil(() -> !cluster.hasPeer(SLOW, id("z")), 60 * SECOND)).isTrue();
+    ReplicationTest.changePeer(cluster, regionId("z"), ConfChangeType.RemoveNode, slowPeer("z"));
+    assertThat(cluster.runUntil(() -> !cluster.hasPeer(SLOW, regionId("z")), 60 * SECOND)).isTrue();
     slow.resume("apply");
     heal();
 
@@ -170,10 +170,10 @@ class SlowSplitTest {
     split(cluster, "a", "m");
     cluster.runNanos(5 * SECOND);
     assertThat(readFromSlowStore("z")).isEqualTo("first");
-    assertThat(RegionSpread.indexOf(id("a"), 11))
+    assertThat(RegionSpread.indexOf(regionId("a"), 11))
         .as("apply worker")
-        .isNotEqualTo(RegionSpread.indexOf(id("z"), 11));
-    cluster.latency(SLOW).stall("apply-" + RegionSpread.indexOf(id("a"), 11));
+        .isNotEqualTo(RegionSpread.indexOf(regionId("z"), 11));
+    cluster.latency(SLOW).stall("apply-" + RegionSpread.indexOf(regionId("a"), 11));
 
     merge(cluster, "a", "z");
 
@@ -181,16 +181,16 @@ class SlowSplitTest {
   }
 
   @Test
-  void anAbsorbedSourceStaysFrozenAlthoughItsTargetAskedTwice() {
+  void mergedSourceStaysFrozenAfterARepeatedCatchUpRequest() {
     start(RaftstoreConfig.defaults().with("raftstore.store-pool-size", 9));
     split(cluster, "a", "f");
     split(cluster, "h", "m");
     split(cluster, "p", "t");
     cluster.runNanos(5 * SECOND);
     SimLatency slow = cluster.latency(SLOW);
-    String sourceLoop = "store-loop-" + RegionSpread.indexOf(id("a"), 9);
-    String targetLoop = "store-loop-" + RegionSpread.indexOf(id("h"), 9);
-    long target = id("h");
+    String sourceLoop = "store-loop-" + RegionSpread.indexOf(regionId("a"), 9);
+    String targetLoop = "store-loop-" + RegionSpread.indexOf(regionId("h"), 9);
+    long target = regionId("h");
     slow.stall(targetLoop);
     merge(cluster, "a", "h");
     cluster.runNanos(SECOND);
@@ -249,9 +249,9 @@ class SlowSplitTest {
     split(cluster, "h", "m");
     cluster.runNanos(5 * SECOND);
     SimLatency slow = cluster.latency(SLOW);
-    long target = id("a");
+    long target = regionId("a");
     String targetLoop = "store-loop-" + RegionSpread.indexOf(target, 9);
-    String sourceLoop = "store-loop-" + RegionSpread.indexOf(id("h"), 9);
+    String sourceLoop = "store-loop-" + RegionSpread.indexOf(regionId("h"), 9);
     slow.stall("apply");
     merge(cluster, "h", "a");
     cluster.runNanos(SECOND);
@@ -261,17 +261,17 @@ class SlowSplitTest {
     // The target's loop sees a message for the replacement peer before it sees the merges.
     slow.stall(targetLoop);
     Peer removed = slowPeer("z");
-    ReplicationTest.change(cluster, target, ConfChangeType.RemoveNode, removed);
+    ReplicationTest.changePeer(cluster, target, ConfChangeType.RemoveNode, removed);
     cluster.runNanos(SECOND);
     Peer successor = removed.toBuilder().setId(cluster.pd().allocId()).build();
-    ReplicationTest.change(cluster, target, ConfChangeType.AddLearnerNode, successor);
+    ReplicationTest.changePeer(cluster, target, ConfChangeType.AddLearnerNode, successor);
     cluster.runNanos(5 * SECOND);
     slow.resume("apply");
     cluster.runNanos(SECOND);
     slow.stall(sourceLoop);
     slow.resume(targetLoop);
     cluster.runNanos(5 * SECOND);
-    String parentsWorker = "apply-" + RegionSpread.indexOf(id("p"), 11);
+    String parentsWorker = "apply-" + RegionSpread.indexOf(regionId("p"), 11);
     slow.stall(parentsWorker);
     client.put("p", "old");
     split(cluster, "a", "n");
@@ -286,11 +286,11 @@ class SlowSplitTest {
   }
 
   @Test
-  void unsafeRecoveryDoesNotDestroyASourceThatIsBeingAbsorbed() {
+  void unsafeRecoveryDoesNotDestroyASourceThatIsBeingMerged() {
     start(RaftstoreConfig.defaults());
     split(cluster, "a", "m");
     cluster.runNanos(5 * SECOND);
-    long source = id("a");
+    long source = regionId("a");
     SimLatency slow = cluster.latency(SLOW);
     slow.stall("apply");
     merge(cluster, "a", "z");
@@ -299,7 +299,7 @@ class SlowSplitTest {
     cluster.step(); // the target asks its source to catch up
     slow.stall("apply");
     cluster.runNanos(SECOND);
-    UnsafeRecoveryTest.step(cluster, SLOW, RecoveryPlan.newBuilder().addTombstones(source));
+    UnsafeRecoveryTest.runPlan(cluster, SLOW, RecoveryPlan.newBuilder().addTombstones(source));
     slow.resume("apply");
     heal();
 
@@ -315,29 +315,29 @@ class SlowSplitTest {
     split(cluster, "a", "m");
     cluster.runNanos(5 * SECOND);
     SimLatency slow = cluster.latency(SLOW);
-    String sourceWorker = "apply-" + RegionSpread.indexOf(id("a"), 11);
-    String sourceLoop = "store-loop-" + RegionSpread.indexOf(id("a"), 9);
-    long version = where(cluster, "a").getRegion().getRegionEpoch().getVersion();
+    String sourceWorker = "apply-" + RegionSpread.indexOf(regionId("a"), 11);
+    String sourceLoop = "store-loop-" + RegionSpread.indexOf(regionId("a"), 9);
+    long version = locate(cluster, "a").getRegion().getRegionEpoch().getVersion();
     slow.stall(sourceWorker);
     // The target splits during the first merge, which is rolled back.
     cluster.latency(0).stall(sourceWorker);
-    MergeTest.orderMerge(cluster, "a", "z");
+    MergeTest.sendMergeOperator(cluster, "a", "z");
     cluster.runNanos(SECOND);
     split(cluster, "p", "t");
     cluster.latency(0).resume(sourceWorker);
     cluster.runNanos(10 * SECOND);
-    assertThat(where(cluster, "a").getRegion().getRegionEpoch().getVersion())
+    assertThat(locate(cluster, "a").getRegion().getRegionEpoch().getVersion())
         .isEqualTo(version + 2);
     ReplicationTest.isolate(cluster, SLOW);
     merge(cluster, "a", "p");
-    String targetWorker = "apply-" + RegionSpread.indexOf(id("p"), 11);
+    String targetWorker = "apply-" + RegionSpread.indexOf(regionId("p"), 11);
     slow.stall(targetWorker);
     cluster.runNanos(SECOND);
     cluster.network().heal();
     cluster.runNanos(60 * SECOND); // the source learns that it was merged
     slow.stall(sourceLoop);
     Peer removed = slowPeer("a");
-    ReplicationTest.change(cluster, id("a"), ConfChangeType.RemoveNode, removed);
+    ReplicationTest.changePeer(cluster, regionId("a"), ConfChangeType.RemoveNode, removed);
     cluster.runNanos(SECOND);
     slow.resume(targetWorker);
     cluster.runNanos(SECOND);
@@ -346,7 +346,7 @@ class SlowSplitTest {
     slow.resume(sourceLoop);
     cluster.runNanos(5 * SECOND);
     Peer successor = removed.toBuilder().setId(cluster.pd().allocId()).build();
-    ReplicationTest.change(cluster, id("a"), ConfChangeType.AddNode, successor);
+    ReplicationTest.changePeer(cluster, regionId("a"), ConfChangeType.AddNode, successor);
     heal();
 
     assertThat(readFromSlowStore("a")).isEqualTo("first");
@@ -357,12 +357,12 @@ class SlowSplitTest {
     cluster.runNanos(120 * SECOND);
   }
 
-  private long id(String key) {
-    return where(cluster, key).getRegion().getId();
+  private long regionId(String key) {
+    return locate(cluster, key).getRegion().getId();
   }
 
   private Peer slowPeer(String key) {
-    return where(cluster, key).getRegion().getPeersList().stream()
+    return locate(cluster, key).getRegion().getPeersList().stream()
         .filter(peer -> peer.getStoreId() == cluster.storeId(SLOW))
         .findAny()
         .orElseThrow();
@@ -370,11 +370,11 @@ class SlowSplitTest {
 
   private String readFromSlowStore(String key) {
     Peer peer = slowPeer(key);
-    for (int i = 0; i < 60 && where(cluster, key).getLeader().getId() != peer.getId(); i++) {
-      ReplicationTest.transferLeader(cluster, id(key), peer);
+    for (int i = 0; i < 60 && locate(cluster, key).getLeader().getId() != peer.getId(); i++) {
+      ReplicationTest.transferLeader(cluster, regionId(key), peer);
       cluster.runNanos(2 * SECOND);
     }
-    assertThat(where(cluster, key).getLeader().getId()).isEqualTo(peer.getId());
+    assertThat(locate(cluster, key).getLeader().getId()).isEqualTo(peer.getId());
     return client.get(key);
   }
 }

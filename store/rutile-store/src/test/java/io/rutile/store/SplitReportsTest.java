@@ -20,13 +20,13 @@ class SplitReportsTest {
     try (SimCluster cluster = new SimCluster(73, 3, RaftstoreConfig.defaults(), directory)) {
       new SimClient(cluster).put("a", "1");
       ReplicationTest.replicate(cluster, "a");
-      var where = ReplicationTest.where(cluster, "a");
+      var location = ReplicationTest.locate(cluster, "a");
       var split =
           cluster
-              .store(cluster.indexOf(where.getLeader().getStoreId()))
+              .store(cluster.indexOf(location.getLeader().getStoreId()))
               .splitRegion(
-                  where.getRegion().getId(),
-                  where.getRegion().getRegionEpoch(),
+                  location.getRegion().getId(),
+                  location.getRegion().getRegionEpoch(),
                   List.of(SimClient.bytes("g"), SimClient.bytes("m")));
 
       assertThat(cluster.runUntil(() -> hasThreeRegions(cluster), 10 * SimClient.SECOND)).isTrue();

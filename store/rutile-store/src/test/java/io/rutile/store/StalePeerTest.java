@@ -1,9 +1,9 @@
 package io.rutile.store;
 
 import static io.rutile.store.ReplicationTest.awaitEqualReplicas;
-import static io.rutile.store.ReplicationTest.change;
+import static io.rutile.store.ReplicationTest.changePeer;
+import static io.rutile.store.ReplicationTest.locate;
 import static io.rutile.store.ReplicationTest.replicate;
-import static io.rutile.store.ReplicationTest.where;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.proto.eraftpb.ConfChangeType;
@@ -35,40 +35,41 @@ class StalePeerTest {
       client.put("a", "1");
       replicate(cluster, "a");
       awaitEqualReplicas(cluster);
-      Region region = where(cluster, "a").getRegion();
-      int leader = cluster.indexOf(where(cluster, "a").getLeader().getStoreId());
-      int away = (leader + 1) % 3;
+      Region region = locate(cluster, "a").getRegion();
+      int leader = cluster.indexOf(locate(cluster, "a").getLeader().getStoreId());
+      int partitioned = (leader + 1) % 3;
       Peer peer =
           region.getPeersList().stream()
-              .filter(each -> each.getStoreId() == cluster.storeId(away))
+              .filter(candidate -> candidate.getStoreId() == cluster.storeId(partitioned))
               .findFirst()
               .orElseThrow();
       if (role == PeerRole.Learner) {
-        change(cluster, region.getId(), ConfChangeType.AddLearnerNode, peer);
+        changePeer(cluster, region.getId(), ConfChangeType.AddLearnerNode, peer);
         boolean demoted =
             cluster.runUntil(
                 () ->
-                    cluster.store(away).region(region.getId()).orElseThrow().peer().getRole()
+                    cluster.store(partitioned).region(region.getId()).orElseThrow().peer().getRole()
                         == PeerRole.Learner,
                 MINUTE);
         assertThat(demoted).isTrue();
       }
       client.put("a", "2"); // so that no peer hibernates
       for (int other = 0; other < 3; other++) {
-        if (other != away) {
-          cluster.network().cutBoth(cluster.storeId(away), cluster.storeId(other));
+        if (other != partitioned) {
+          cluster.network().cutBoth(cluster.storeId(partitioned), cluster.storeId(other));
         }
       }
-      change(cluster, region.getId(), ConfChangeType.RemoveNode, peer);
+      changePeer(cluster, region.getId(), ConfChangeType.RemoveNode, peer);
       boolean removed =
-          cluster.runUntil(() -> where(cluster, "a").getRegion().getPeersCount() == 2, 2 * MINUTE);
+          cluster.runUntil(() -> locate(cluster, "a").getRegion().getPeersCount() == 2, 2 * MINUTE);
       assertThat(removed).isTrue();
-      assertThat(cluster.store(away).region(region.getId())).isPresent();
+      assertThat(cluster.store(partitioned).region(region.getId())).isPresent();
 
       cluster.network().heal();
-      boolean gone =
-          cluster.runUntil(() -> cluster.store(away).region(region.getId()).isEmpty(), 30 * MINUTE);
-      assertThat(gone).as("the removed peer is destroyed").isTrue();
+      boolean destroyed =
+          cluster.runUntil(
+              () -> cluster.store(partitioned).region(region.getId()).isEmpty(), 30 * MINUTE);
+      assertThat(destroyed).as("the removed peer is destroyed").isTrue();
       assertThat(client.get("a")).isEqualTo("2");
     }
   }
@@ -80,14 +81,14 @@ class StalePeerTest {
       new SimClient(cluster).put("a", "1");
       replicate(cluster, "a");
       awaitEqualReplicas(cluster);
-      long regionId = where(cluster, "a").getRegion().getId();
+      long regionId = locate(cluster, "a").getRegion().getId();
       Peer peer = cluster.store(2).region(regionId).orElseThrow().peer();
-      change(cluster, regionId, ConfChangeType.AddLearnerNode, peer);
+      changePeer(cluster, regionId, ConfChangeType.AddLearnerNode, peer);
       cluster.runNanos(2 * SECOND);
       assertThat(cluster.store(2).region(regionId).orElseThrow().peer().getRole())
           .isEqualTo(PeerRole.Learner);
       cluster.crash(2);
-      change(cluster, regionId, ConfChangeType.RemoveNode, peer);
+      changePeer(cluster, regionId, ConfChangeType.RemoveNode, peer);
       cluster.runNanos(20 * SECOND);
 
       cluster.start(2);
@@ -108,12 +109,12 @@ class StalePeerTest {
       client.put("a", "1");
       replicate(cluster, "a");
       awaitEqualReplicas(cluster);
-      Region whole = where(cluster, "a").getRegion();
+      Region parent = locate(cluster, "a").getRegion();
       cluster.crash(2);
       var split =
           cluster
               .store(0)
-              .splitRegion(whole.getId(), whole.getRegionEpoch(), List.of(new byte[] {'m'}));
+              .splitRegion(parent.getId(), parent.getRegionEpoch(), List.of(new byte[] {'m'}));
       assertThat(cluster.runUntil(split.toCompletableFuture()::isDone, MINUTE)).isTrue();
       client.put("z", "1");
       cluster.start(cluster.add(RaftstoreConfig.defaults()));
@@ -121,20 +122,20 @@ class StalePeerTest {
       for (int store = 1; store <= 2; store++) {
         long storeId = cluster.storeId(store);
         Peer peer =
-            whole.getPeersList().stream()
-                .filter(each -> each.getStoreId() == storeId)
+            parent.getPeersList().stream()
+                .filter(candidate -> candidate.getStoreId() == storeId)
                 .findFirst()
                 .orElseThrow();
-        change(cluster, whole.getId(), ConfChangeType.RemoveNode, peer);
+        changePeer(cluster, parent.getId(), ConfChangeType.RemoveNode, peer);
         cluster.runNanos(5 * SECOND);
       }
-      assertThat(where(cluster, "z").getRegion().getPeersCount()).isEqualTo(2);
+      assertThat(locate(cluster, "z").getRegion().getPeersCount()).isEqualTo(2);
       cluster.crash(0);
       cluster.start(2);
 
       assertThat(
               cluster.runUntil(
-                  () -> where(cluster, "a").getLeader().getStoreId() == cluster.storeId(1),
+                  () -> locate(cluster, "a").getLeader().getStoreId() == cluster.storeId(1),
                   2 * MINUTE))
           .isTrue();
       assertThat(client.get("a")).isEqualTo("1");
@@ -148,26 +149,26 @@ class StalePeerTest {
       client.put("a", "1");
       replicate(cluster, "a");
       awaitEqualReplicas(cluster);
-      Region whole = where(cluster, "a").getRegion();
+      Region parent = locate(cluster, "a").getRegion();
       cluster.crash(2);
       MergeTest.split(cluster, "a", "m");
       client.put("z", "1");
       cluster.start(cluster.add(RaftstoreConfig.defaults()));
       replicate(cluster, "z");
       Peer moved =
-          whole.getPeersList().stream()
-              .filter(each -> each.getStoreId() == cluster.storeId(1))
+          parent.getPeersList().stream()
+              .filter(candidate -> candidate.getStoreId() == cluster.storeId(1))
               .findFirst()
               .orElseThrow();
-      change(cluster, whole.getId(), ConfChangeType.RemoveNode, moved);
+      changePeer(cluster, parent.getId(), ConfChangeType.RemoveNode, moved);
       cluster.runNanos(5 * SECOND);
       cluster.crash(0);
-      cluster.pd().missById(whole.getId());
+      cluster.pd().hideRegionById(parent.getId());
       cluster.network().cutBoth(cluster.storeId(2), cluster.storeId(3));
       cluster.start(2);
       cluster.runNanos(2 * MINUTE);
 
-      assertThat(cluster.hasPeer(2, whole.getId())).isTrue();
+      assertThat(cluster.hasPeer(2, parent.getId())).isTrue();
       cluster.network().heal();
       cluster.runNanos(MINUTE);
       assertThat(client.get("z")).isEqualTo("1");
@@ -180,27 +181,27 @@ class StalePeerTest {
     try (SimCluster cluster = new SimCluster(72, 2, RaftstoreConfig.defaults(), directory)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
-      Region region = where(cluster, "a").getRegion();
-      int away = 1 - cluster.indexOf(where(cluster, "a").getLeader().getStoreId());
+      Region region = locate(cluster, "a").getRegion();
+      int partitioned = 1 - cluster.indexOf(locate(cluster, "a").getLeader().getStoreId());
       Peer learner =
           Peer.newBuilder()
               .setId(cluster.pd().allocId())
-              .setStoreId(cluster.storeId(away))
+              .setStoreId(cluster.storeId(partitioned))
               .setRole(PeerRole.Learner)
               .build();
       cluster.network().corruptSnapshots(true);
-      change(cluster, region.getId(), ConfChangeType.AddLearnerNode, learner);
+      changePeer(cluster, region.getId(), ConfChangeType.AddLearnerNode, learner);
       cluster.runNanos(10 * SECOND);
-      assertThat(cluster.hasPeer(away, region.getId())).isTrue();
-      assertThat(cluster.store(away).regions()).isEmpty();
+      assertThat(cluster.hasPeer(partitioned, region.getId())).isTrue();
+      assertThat(cluster.store(partitioned).regions()).isEmpty();
       cluster.network().cutBoth(cluster.storeId(0), cluster.storeId(1));
-      change(cluster, region.getId(), ConfChangeType.RemoveNode, learner);
+      changePeer(cluster, region.getId(), ConfChangeType.RemoveNode, learner);
       cluster.runNanos(10 * SECOND);
-      assertThat(where(cluster, "a").getRegion().getPeersCount()).isEqualTo(1);
-      assertThat(cluster.hasPeer(away, region.getId())).isTrue();
+      assertThat(locate(cluster, "a").getRegion().getPeersCount()).isEqualTo(1);
+      assertThat(cluster.hasPeer(partitioned, region.getId())).isTrue();
 
       cluster.network().heal();
-      assertThat(cluster.runUntil(() -> !cluster.hasPeer(away, region.getId()), 30 * MINUTE))
+      assertThat(cluster.runUntil(() -> !cluster.hasPeer(partitioned, region.getId()), 30 * MINUTE))
           .isTrue();
     }
   }

@@ -1,6 +1,6 @@
 package io.rutile.store;
 
-import static io.rutile.store.ReplicationTest.where;
+import static io.rutile.store.ReplicationTest.locate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -49,8 +49,8 @@ class StoreHealthTest {
     ReplicationTest.replicate(cluster, KEY);
     client.put(KEY, "0");
     cluster.runNanos(3 * SECOND);
-    regionId = where(cluster, KEY).getRegion().getId();
-    leader = leaderNow();
+    regionId = locate(cluster, KEY).getRegion().getId();
+    leader = currentLeader();
   }
 
   @AfterEach
@@ -66,19 +66,19 @@ class StoreHealthTest {
    * Returns the index of the leader's store, even if PD does not know it yet, or -1 if there is no
    * leader.
    */
-  private int leaderNow() {
+  private int currentLeader() {
     return IntStream.range(0, cluster.size())
         .filter(store -> cluster.isUp(store) && status(store).isLeader())
         .findFirst()
         .orElse(-1);
   }
 
-  private boolean hasMoved() {
-    return leaderNow() != leader && leaderNow() >= 0;
+  private boolean leaderHasChanged() {
+    return currentLeader() != leader && currentLeader() >= 0;
   }
 
-  private int follower(int nth) {
-    return (leader + nth) % cluster.size();
+  private int follower(int offset) {
+    return (leader + offset) % cluster.size();
   }
 
   private StoreStats stats(int store) {
@@ -90,9 +90,9 @@ class StoreHealthTest {
   }
 
   private long nanosToPut(String value) {
-    long began = cluster.clock().monotonicNanos();
+    long startNanos = cluster.clock().monotonicNanos();
     client.put(KEY, value);
-    return cluster.clock().monotonicNanos() - began;
+    return cluster.clock().monotonicNanos() - startNanos;
   }
 
   private void writeFor(long nanos) {
@@ -131,23 +131,24 @@ class StoreHealthTest {
     start(3, withTinyBacklog().with("raftstore.disk-stall-timeout", "0s"));
     cluster.latency(leader).set(Io.LOG, SimLatency.HUNG);
     client.put(KEY, "x".repeat(5_000));
-    CompletableFuture<Applied> held = client.tryPut(KEY, "held");
-    assertThat(cluster.runUntil(held::isDone, SECOND)).isFalse();
+    CompletableFuture<Applied> blockedWrite = client.tryPut(KEY, "held");
+    assertThat(cluster.runUntil(blockedWrite::isDone, SECOND)).isFalse();
     cluster.latency(leader).heal();
-    assertThat(cluster.runUntil(held::isDone, SECOND)).isTrue();
+    assertThat(cluster.runUntil(blockedWrite::isDone, SECOND)).isTrue();
   }
 
   @Test
   void aStalledFollowerDropsEntriesAndGetsThemLater() {
-    dropsEntriesAndGetsThemLater(withTinyBacklog());
+    assertFollowerDropsEntriesAndCatchesUp(withTinyBacklog());
   }
 
   @Test
   void aSlowFollowerDropsEntriesEvenWithoutStallDetection() {
-    dropsEntriesAndGetsThemLater(withTinyBacklog().with("raftstore.disk-stall-timeout", "0s"));
+    assertFollowerDropsEntriesAndCatchesUp(
+        withTinyBacklog().with("raftstore.disk-stall-timeout", "0s"));
   }
 
-  private void dropsEntriesAndGetsThemLater(RaftstoreConfig config) {
+  private void assertFollowerDropsEntriesAndCatchesUp(RaftstoreConfig config) {
     start(3, config);
     int stalled = follower(1);
     cluster.latency(stalled).set(Io.LOG, SimLatency.HUNG);
@@ -236,9 +237,9 @@ class StoreHealthTest {
   void aLogThatAlsoLostSyncedEntriesIsStillCorrupt() {
     start(3);
     stopWithDataAheadOfLog();
-    RaftLogBatch lost = cluster.log(leader).newBatch();
-    lost.reset(regionId, cluster.log(leader).lastIndex(regionId));
-    cluster.log(leader).write(lost, true);
+    RaftLogBatch truncation = cluster.log(leader).newBatch();
+    truncation.reset(regionId, cluster.log(leader).lastIndex(regionId));
+    cluster.log(leader).write(truncation, true);
     assertThatThrownBy(() -> cluster.start(leader)).isInstanceOf(CorruptionException.class);
   }
 
@@ -253,7 +254,8 @@ class StoreHealthTest {
     }
     CompletableFuture<Applied> inFlight = client.tryPut(KEY, "caught");
 
-    assertThat(cluster.runUntil(() -> hasMoved() && inFlight.isDone(), 1_500 * MILLI)).isTrue();
+    assertThat(cluster.runUntil(() -> leaderHasChanged() && inFlight.isDone(), 1_500 * MILLI))
+        .isTrue();
     assertThat(inFlight).isCompleted();
     assertThat(client.get(KEY)).isEqualTo("caught");
     cluster.runNanos(SECOND);
@@ -277,7 +279,7 @@ class StoreHealthTest {
     cluster.network().cutBoth(cluster.storeId(leader), cluster.storeId(follower(1)));
     cluster.network().cutBoth(cluster.storeId(leader), cluster.storeId(follower(2)));
     CompletableFuture<Applied> replaced = client.tryPut(KEY, "replaced");
-    assertThat(cluster.runUntil(this::hasMoved, 60 * SECOND)).isTrue();
+    assertThat(cluster.runUntil(this::leaderHasChanged, 60 * SECOND)).isTrue();
     assertThat(committed).as("before it knows the new leader").isNotDone();
 
     cluster.network().heal();
@@ -303,7 +305,7 @@ class StoreHealthTest {
     start(3);
     cluster.latency(leader).freeze();
     split();
-    assertThat(cluster.runUntil(this::hasMoved, 1_500 * MILLI)).isTrue();
+    assertThat(cluster.runUntil(this::leaderHasChanged, 1_500 * MILLI)).isTrue();
   }
 
   @Test
@@ -311,7 +313,7 @@ class StoreHealthTest {
     start(3);
     assertThat(cluster.runUntil(() -> status(leader).hibernating(), 60 * SECOND)).isTrue();
     cluster.latency(leader).set(Io.DATA_SYNC, SimLatency.HUNG);
-    assertThat(cluster.runUntil(this::hasMoved, 16 * SECOND)).isTrue();
+    assertThat(cluster.runUntil(this::leaderHasChanged, 16 * SECOND)).isTrue();
   }
 
   @Test
@@ -353,7 +355,7 @@ class StoreHealthTest {
   private void assertLeaderUnchanged(Runnable scenario) {
     long term = status(leader).term();
     scenario.run();
-    assertThat(leaderNow()).isEqualTo(leader);
+    assertThat(currentLeader()).isEqualTo(leader);
     assertThat(status(leader).term()).isEqualTo(term);
   }
 
@@ -379,19 +381,19 @@ class StoreHealthTest {
   void storeCutOffFromPdEvictsLeadersAndRejectsTransfers() {
     start(3);
     cluster.cutFromPd(leader);
-    assertThat(cluster.runUntil(this::hasMoved, 6 * SECOND)).isTrue();
+    assertThat(cluster.runUntil(this::leaderHasChanged, 6 * SECOND)).isTrue();
 
-    int cut = leader;
-    leader = leaderNow();
+    int disconnected = leader;
+    leader = currentLeader();
     assertLeaderUnchanged(() -> {
-      transferLeaderTo(cut);
+      transferLeaderTo(disconnected);
       cluster.runNanos(SECOND);
     });
 
-    cluster.reconnectToPd(cut);
+    cluster.reconnectToPd(disconnected);
     cluster.runNanos(5 * SECOND);
-    transferLeaderTo(cut);
-    assertThat(cluster.runUntil(() -> leaderNow() == cut, SECOND)).isTrue();
+    transferLeaderTo(disconnected);
+    assertThat(cluster.runUntil(() -> currentLeader() == disconnected, SECOND)).isTrue();
   }
 
   @Test
@@ -400,8 +402,8 @@ class StoreHealthTest {
     assertLeaderUnchanged(() -> {
       IntStream.range(0, cluster.size()).forEach(cluster::cutFromPd);
       writeFor(20 * SECOND);
-      for (int nth : new int[] {1, 2, 0}) {
-        cluster.reconnectToPd(follower(nth));
+      for (int offset : new int[] {1, 2, 0}) {
+        cluster.reconnectToPd(follower(offset));
         writeFor(2 * SECOND);
       }
     });
@@ -414,7 +416,7 @@ class StoreHealthTest {
     cluster.runNanos(10 * SECOND);
     cluster.latency(leader).freeze();
     client.tryPut(KEY, "caught");
-    assertThat(cluster.runUntil(this::hasMoved, 1_500 * MILLI)).isTrue();
+    assertThat(cluster.runUntil(this::leaderHasChanged, 1_500 * MILLI)).isTrue();
   }
 
   @Test
@@ -434,7 +436,7 @@ class StoreHealthTest {
     writeFor(3 * SECOND);
     assertThat(stats(restarted).getIsBusy()).isFalse();
     transferLeaderTo(restarted);
-    assertThat(cluster.runUntil(() -> leaderNow() == restarted, SECOND)).isTrue();
+    assertThat(cluster.runUntil(() -> currentLeader() == restarted, SECOND)).isTrue();
   }
 
   @Test
@@ -446,13 +448,13 @@ class StoreHealthTest {
     StoreHealth health = cluster.store(restarted).health();
     health.setReachable(false);
     cluster.runNanos(15 * SECOND);
-    assertThat(health.condition()).isEqualTo(Condition.RETURNING);
+    assertThat(health.condition()).isEqualTo(Condition.RECOVERING);
 
     health.setReachable(true);
     writeFor(8 * SECOND);
-    assertThat(health.condition()).isEqualTo(Condition.RETURNING);
+    assertThat(health.condition()).isEqualTo(Condition.RECOVERING);
     writeFor(3 * SECOND);
-    assertThat(health.condition()).isEqualTo(Condition.FIT);
+    assertThat(health.condition()).isEqualTo(Condition.HEALTHY);
   }
 
   @Test
@@ -479,8 +481,8 @@ class StoreHealthTest {
     cluster.stop(follower(1));
     cluster.start(follower(1));
     writeFor(3 * SECOND);
-    cluster.store(leader).leaveLeadership();
-    assertThat(cluster.runUntil(this::hasMoved, SECOND)).isTrue();
-    assertThat(leaderNow()).isEqualTo(follower(2));
+    cluster.store(leader).transferAllLeaders();
+    assertThat(cluster.runUntil(this::leaderHasChanged, SECOND)).isTrue();
+    assertThat(currentLeader()).isEqualTo(follower(2));
   }
 }

@@ -41,10 +41,10 @@ class UnsafeRecoveryTest {
     return new SimCluster(seed, stores, RaftstoreConfig.defaults(), directory);
   }
 
-  static StoreReport step(SimCluster cluster, int index, RecoveryPlan.Builder plan) {
+  static StoreReport runPlan(SimCluster cluster, int index, RecoveryPlan.Builder plan) {
     StoreReport before = cluster.pd().storeReport(cluster.storeId(index));
     long step = (before == null ? 0 : before.getStep()) + 1;
-    cluster.pd().plan(cluster.storeId(index), plan.setStep(step).build());
+    cluster.pd().setRecoveryPlan(cluster.storeId(index), plan.setStep(step).build());
     assertThat(
             cluster.runUntil(
                 () -> {
@@ -59,40 +59,43 @@ class UnsafeRecoveryTest {
     return report;
   }
 
-  private static PeerReport peerOf(StoreReport report, long regionId) {
+  private static PeerReport peerReport(StoreReport report, long regionId) {
     return report.getPeerReportsList().stream()
         .filter(peer -> peer.getRegionState().getRegion().getId() == regionId)
         .findFirst()
         .orElseThrow();
   }
 
-  static RecoveryPlan.Builder force(SimCluster cluster, long regionId, int... failed) {
-    ForceLeader.Builder order = ForceLeader.newBuilder().addEnterForceLeaders(regionId);
+  static RecoveryPlan.Builder forceLeaderPlan(SimCluster cluster, long regionId, int... failed) {
+    ForceLeader.Builder request = ForceLeader.newBuilder().addEnterForceLeaders(regionId);
     for (int index : failed) {
-      order.addFailedStores(cluster.storeId(index));
+      request.addFailedStores(cluster.storeId(index));
     }
-    return RecoveryPlan.newBuilder().setForceLeader(order);
+    return RecoveryPlan.newBuilder().setForceLeader(request);
   }
 
-  static RecoveryPlan.Builder demote(SimCluster cluster, Region region, int... failed) {
-    DemoteFailedVoters.Builder order = DemoteFailedVoters.newBuilder().setRegionId(region.getId());
+  static RecoveryPlan.Builder demotePlan(SimCluster cluster, Region region, int... failed) {
+    DemoteFailedVoters.Builder request =
+        DemoteFailedVoters.newBuilder().setRegionId(region.getId());
     for (int index : failed) {
       long store = cluster.storeId(index);
       region.getPeersList().stream()
           .filter(peer -> peer.getStoreId() == store)
-          .forEach(order::addFailedVoters);
+          .forEach(request::addFailedVoters);
     }
-    return RecoveryPlan.newBuilder().addDemotes(order);
+    return RecoveryPlan.newBuilder().addDemotes(request);
   }
 
-  private static boolean refused(
-      SimCluster cluster, CompletableFuture<Applied> write, Predicate<RegionErrorException> how) {
+  private static boolean isRejected(
+      SimCluster cluster,
+      CompletableFuture<Applied> write,
+      Predicate<RegionErrorException> errorMatcher) {
     cluster.runUntil(write::isDone, 5 * SECOND);
     try {
       write.join();
       return false;
     } catch (CompletionException e) {
-      return e.getCause() instanceof RegionErrorException error && how.test(error);
+      return e.getCause() instanceof RegionErrorException error && errorMatcher.test(error);
     }
   }
 
@@ -106,26 +109,26 @@ class UnsafeRecoveryTest {
       }
       ReplicationTest.replicate(cluster, "key-0");
       ReplicationTest.awaitEqualReplicas(cluster);
-      Region region = ReplicationTest.where(cluster, "key-0").getRegion();
+      Region region = ReplicationTest.locate(cluster, "key-0").getRegion();
       cluster.crash(1);
       cluster.crash(2);
       cluster.runNanos(60 * SECOND);
 
-      StoreReport found = step(cluster, 0, RecoveryPlan.newBuilder());
-      assertThat(peerOf(found, region.getId()).getIsForceLeader()).isFalse();
+      StoreReport initialReport = runPlan(cluster, 0, RecoveryPlan.newBuilder());
+      assertThat(peerReport(initialReport, region.getId()).getIsForceLeader()).isFalse();
 
-      StoreReport forced = step(cluster, 0, force(cluster, region.getId(), 1, 2));
-      assertThat(peerOf(forced, region.getId()).getIsForceLeader()).isTrue();
+      StoreReport forced = runPlan(cluster, 0, forceLeaderPlan(cluster, region.getId(), 1, 2));
+      assertThat(peerReport(forced, region.getId()).getIsForceLeader()).isTrue();
       assertThat(
-              refused(
+              isRejected(
                   cluster,
                   client.tryPut("key-0", "early"),
                   error -> error.error().hasRecoveryInProgress()))
           .as("a forced leader rejects writes")
           .isTrue();
 
-      StoreReport demoted = step(cluster, 0, demote(cluster, region, 1, 2));
-      Region after = peerOf(demoted, region.getId()).getRegionState().getRegion();
+      StoreReport demoted = runPlan(cluster, 0, demotePlan(cluster, region, 1, 2));
+      Region after = peerReport(demoted, region.getId()).getRegionState().getRegion();
       assertThat(after.getPeersList().stream().filter(p -> p.getRole() == PeerRole.Voter).count())
           .isEqualTo(1);
       client.put("key-20", "value-20");
@@ -143,7 +146,7 @@ class UnsafeRecoveryTest {
   void aLearnerWithTheBestLogRecoversItsRegion(boolean aVoterSurvives) {
     try (SimCluster cluster = cluster(93, 4)) {
       SimClient client = new SimClient(cluster);
-      Region region = withLearner(cluster, client);
+      Region region = setUpRegionWithLearner(cluster, client);
       long id = region.getId();
       cluster.crash(2);
       client.put("a", "2");
@@ -156,9 +159,11 @@ class UnsafeRecoveryTest {
       cluster.runNanos(60 * SECOND);
 
       int[] failed = aVoterSurvives ? new int[] {0, 1} : new int[] {0, 1, 2};
-      assertThat(peerOf(step(cluster, 3, force(cluster, id, failed)), id).getIsForceLeader())
+      assertThat(
+              peerReport(runPlan(cluster, 3, forceLeaderPlan(cluster, id, failed)), id)
+                  .getIsForceLeader())
           .isTrue();
-      step(cluster, 3, demote(cluster, region, failed));
+      runPlan(cluster, 3, demotePlan(cluster, region, failed));
       client.put("b", "3");
       cluster.crash(3);
       cluster.start(3);
@@ -170,17 +175,17 @@ class UnsafeRecoveryTest {
   void oneOfTwoLearnersRecoversItsRegionAndCatchesTheOtherUp() {
     try (SimCluster cluster = cluster(93, 5)) {
       SimClient client = new SimClient(cluster);
-      long id = withLearner(cluster, client).getId();
+      long id = setUpRegionWithLearner(cluster, client).getId();
       var other = status(cluster, 4, id).peer().toBuilder().setRole(PeerRole.Learner).build();
-      ReplicationTest.change(cluster, id, ConfChangeType.AddLearnerNode, other);
+      ReplicationTest.changePeer(cluster, id, ConfChangeType.AddLearnerNode, other);
       cluster.runNanos(10 * SECOND);
       cluster.crash(4);
       client.put("a", "2");
-      loseVoters(cluster);
+      crashVoters(cluster);
       cluster.start(4);
 
-      step(cluster, 3, force(cluster, id, 0, 1, 2));
-      step(cluster, 3, demote(cluster, status(cluster, 3, id).region(), 0, 1, 2));
+      runPlan(cluster, 3, forceLeaderPlan(cluster, id, 0, 1, 2));
+      runPlan(cluster, 3, demotePlan(cluster, status(cluster, 3, id).region(), 0, 1, 2));
       assertThat(client.get("a")).isEqualTo("2");
       long applied = status(cluster, 3, id).appliedIndex();
       assertThat(
@@ -192,12 +197,12 @@ class UnsafeRecoveryTest {
   @Test
   void peerReportsItsLogTermRatherThanItsCurrentTerm() {
     try (SimCluster cluster = cluster(93, 4)) {
-      long id = withLearner(cluster, new SimClient(cluster)).getId();
+      long id = setUpRegionWithLearner(cluster, new SimClient(cluster)).getId();
       long logTerm = status(cluster, 3, id).term();
-      loseVoters(cluster);
+      crashVoters(cluster);
 
       // The third voter is down, so this election cannot be won.
-      var report = peerOf(step(cluster, 3, force(cluster, id, 0, 1)), id);
+      var report = peerReport(runPlan(cluster, 3, forceLeaderPlan(cluster, id, 0, 1)), id);
       assertThat(status(cluster, 3, id).term()).isGreaterThan(logTerm + 1);
       assertThat(report.getRaftState().getHardState().getTerm()).isEqualTo(logTerm);
     }
@@ -206,16 +211,19 @@ class UnsafeRecoveryTest {
   @Test
   void theLastCopyDoesNotCommitItsOwnRemoval() {
     try (SimCluster cluster = cluster(93, 4)) {
-      long id = withLearner(cluster, new SimClient(cluster)).getId();
+      long id = setUpRegionWithLearner(cluster, new SimClient(cluster)).getId();
       long applied = status(cluster, 0, id).appliedIndex();
-      ReplicationTest.change(cluster, id, ConfChangeType.RemoveNode, status(cluster, 3, id).peer());
+      ReplicationTest.changePeer(
+          cluster, id, ConfChangeType.RemoveNode, status(cluster, 3, id).peer());
       // Once the probe entry is applied, the removal has just been proposed.
       assertThat(
               cluster.runUntil(() -> status(cluster, 0, id).appliedIndex() > applied, 70 * SECOND))
           .isTrue();
-      loseVoters(cluster);
+      crashVoters(cluster);
 
-      assertThat(peerOf(step(cluster, 3, force(cluster, id, 0, 1, 2)), id).getIsForceLeader())
+      assertThat(
+              peerReport(runPlan(cluster, 3, forceLeaderPlan(cluster, id, 0, 1, 2)), id)
+                  .getIsForceLeader())
           .isFalse();
     }
   }
@@ -224,11 +232,14 @@ class UnsafeRecoveryTest {
   void emptyDemotionExitsAJointStateLeftByARestart() {
     try (SimCluster cluster = cluster(93, 4)) {
       SimClient client = new SimClient(cluster);
-      Region region = withLearner(cluster, client);
+      Region region = setUpRegionWithLearner(cluster, client);
       long id = region.getId();
-      loseVoters(cluster);
-      step(cluster, 3, force(cluster, id, 0, 1, 2));
-      cluster.pd().plan(cluster.storeId(3), demote(cluster, region, 0, 1, 2).setStep(2).build());
+      crashVoters(cluster);
+      runPlan(cluster, 3, forceLeaderPlan(cluster, id, 0, 1, 2));
+      cluster
+          .pd()
+          .setRecoveryPlan(
+              cluster.storeId(3), demotePlan(cluster, region, 0, 1, 2).setStep(2).build());
       assertThat(
               cluster.runUntil(
                   () -> PeerChanges.isJoint(status(cluster, 3, id).region()), 60 * SECOND))
@@ -237,19 +248,19 @@ class UnsafeRecoveryTest {
       cluster.start(3);
       cluster.runNanos(30 * SECOND);
 
-      step(cluster, 3, force(cluster, id, 0, 1, 2));
-      step(cluster, 3, demote(cluster, region));
+      runPlan(cluster, 3, forceLeaderPlan(cluster, id, 0, 1, 2));
+      runPlan(cluster, 3, demotePlan(cluster, region));
       assertThat(client.get("a")).isEqualTo("1");
     }
   }
 
   /** Writes {@code a} to a region with three voters, and a learner on the fourth store. */
-  private static Region withLearner(SimCluster cluster, SimClient client) {
+  private static Region setUpRegionWithLearner(SimCluster cluster, SimClient client) {
     client.put("a", "1");
     ReplicationTest.replicate(cluster, "a");
-    long id = ReplicationTest.where(cluster, "a").getRegion().getId();
+    long id = ReplicationTest.locate(cluster, "a").getRegion().getId();
     var learner = status(cluster, 3, id).peer().toBuilder().setRole(PeerRole.Learner).build();
-    ReplicationTest.change(cluster, id, ConfChangeType.AddLearnerNode, learner);
+    ReplicationTest.changePeer(cluster, id, ConfChangeType.AddLearnerNode, learner);
     cluster.runNanos(10 * SECOND);
     Region region = status(cluster, 3, id).region();
     assertThat(region.getPeersList()).contains(learner);
@@ -260,7 +271,7 @@ class UnsafeRecoveryTest {
    * Crashes the three voters. The leader crashes last, so that its uncommitted entries reach the
    * learner.
    */
-  private static void loseVoters(SimCluster cluster) {
+  private static void crashVoters(SimCluster cluster) {
     cluster.crash(1);
     cluster.crash(2);
     cluster.runNanos(SECOND);
@@ -273,10 +284,10 @@ class UnsafeRecoveryTest {
   }
 
   /** Writes {@code a}, crashes all stores but the first, and returns the region's ID. */
-  private static long loseTwoOfThree(SimCluster cluster, SimClient client) {
+  private static long crashTwoOfThree(SimCluster cluster, SimClient client) {
     client.put("a", "1");
     ReplicationTest.replicate(cluster, "a");
-    long region = ReplicationTest.where(cluster, "a").getRegion().getId();
+    long region = ReplicationTest.locate(cluster, "a").getRegion().getId();
     cluster.crash(1);
     cluster.crash(2);
     cluster.runNanos(60 * SECOND);
@@ -289,9 +300,9 @@ class UnsafeRecoveryTest {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
       ReplicationTest.replicate(cluster, "a");
-      RegionHeartbeatRequest where = ReplicationTest.where(cluster, "a");
-      Region region = where.getRegion();
-      int behind = (cluster.indexOf(where.getLeader().getStoreId()) + 1) % 5;
+      RegionHeartbeatRequest location = ReplicationTest.locate(cluster, "a");
+      Region region = location.getRegion();
+      int behind = (cluster.indexOf(location.getLeader().getStoreId()) + 1) % 5;
       int ahead = (behind + 1) % 5;
       for (int i = 0; i < 5; i++) {
         if (i != behind) {
@@ -300,21 +311,23 @@ class UnsafeRecoveryTest {
       }
       client.put("a", "2");
       int[] failed = new int[3];
-      for (int i = 0, at = 0; i < 5; i++) {
+      for (int i = 0, count = 0; i < 5; i++) {
         if (i != behind && i != ahead) {
           cluster.crash(i);
-          failed[at++] = i;
+          failed[count++] = i;
         }
       }
       cluster.network().heal();
-      StoreReport tried = step(cluster, behind, force(cluster, region.getId(), failed));
-      assertThat(peerOf(tried, region.getId()).getIsForceLeader())
+      StoreReport firstAttempt =
+          runPlan(cluster, behind, forceLeaderPlan(cluster, region.getId(), failed));
+      assertThat(peerReport(firstAttempt, region.getId()).getIsForceLeader())
           .as("the one with the shorter log is not elected")
           .isFalse();
-      step(cluster, behind, RecoveryPlan.newBuilder());
-      StoreReport forced = step(cluster, ahead, force(cluster, region.getId(), failed));
-      assertThat(peerOf(forced, region.getId()).getIsForceLeader()).isTrue();
-      step(cluster, ahead, demote(cluster, region, failed));
+      runPlan(cluster, behind, RecoveryPlan.newBuilder());
+      StoreReport forced =
+          runPlan(cluster, ahead, forceLeaderPlan(cluster, region.getId(), failed));
+      assertThat(peerReport(forced, region.getId()).getIsForceLeader()).isTrue();
+      runPlan(cluster, ahead, demotePlan(cluster, region, failed));
       client.put("b", "3");
       assertThat(client.get("a") + client.get("b")).isEqualTo("23");
       assertThat(cluster.store(behind).failure()).isEmpty();
@@ -329,21 +342,21 @@ class UnsafeRecoveryTest {
       ReplicationTest.replicate(cluster, "a");
       MergeTest.split(cluster, "a", "m");
       cluster.runNanos(5 * SECOND);
-      long source = ReplicationTest.where(cluster, "a").getRegion().getId();
-      Region target = ReplicationTest.where(cluster, "z").getRegion();
+      long source = ReplicationTest.locate(cluster, "a").getRegion().getId();
+      Region target = ReplicationTest.locate(cluster, "z").getRegion();
       ReplicationTest.transferLeader(cluster, target.getId(), target.getPeers(4));
       cluster.runNanos(5 * SECOND);
       cluster.latency(4).stall("apply-" + RegionSpread.indexOf(source, 11));
-      MergeTest.orderMerge(cluster, "a", "z");
+      MergeTest.sendMergeOperator(cluster, "a", "z");
       cluster.runNanos(2 * SECOND);
       cluster.crash(2);
       cluster.crash(3);
       cluster.crash(4);
       cluster.runNanos(60 * SECOND);
-      step(cluster, 0, force(cluster, source, 2, 3, 4));
-      StoreReport forced = step(cluster, 1, force(cluster, target.getId(), 2, 3, 4));
+      runPlan(cluster, 0, forceLeaderPlan(cluster, source, 2, 3, 4));
+      StoreReport forced = runPlan(cluster, 1, forceLeaderPlan(cluster, target.getId(), 2, 3, 4));
 
-      assertThat(peerOf(forced, target.getId()).getIsForceLeader()).isTrue();
+      assertThat(peerReport(forced, target.getId()).getIsForceLeader()).isTrue();
       Store leader = cluster.store(1);
       assertThat(
               cluster.runUntil(
@@ -361,19 +374,19 @@ class UnsafeRecoveryTest {
   void anEmptyPlanEndsAForcedLeadership() {
     try (SimCluster cluster = cluster(92, 3)) {
       SimClient client = new SimClient(cluster);
-      long region = loseTwoOfThree(cluster, client);
-      StoreReport forced = step(cluster, 0, force(cluster, region, 1, 2));
-      assertThat(peerOf(forced, region).getIsForceLeader()).isTrue();
+      long region = crashTwoOfThree(cluster, client);
+      StoreReport forced = runPlan(cluster, 0, forceLeaderPlan(cluster, region, 1, 2));
+      assertThat(peerReport(forced, region).getIsForceLeader()).isTrue();
       StoreReport kept =
-          step(
+          runPlan(
               cluster,
               0,
               RecoveryPlan.newBuilder().setForceLeader(ForceLeader.getDefaultInstance()));
-      assertThat(peerOf(kept, region).getIsForceLeader())
+      assertThat(peerReport(kept, region).getIsForceLeader())
           .as("an empty ForceLeader keeps it")
           .isTrue();
-      StoreReport ended = step(cluster, 0, RecoveryPlan.newBuilder());
-      assertThat(peerOf(ended, region).getIsForceLeader()).isFalse();
+      StoreReport ended = runPlan(cluster, 0, RecoveryPlan.newBuilder());
+      assertThat(peerReport(ended, region).getIsForceLeader()).isFalse();
       cluster.runNanos(60 * SECOND);
       assertThat(cluster.store(0).region(region).orElseThrow().leader()).isNull();
       cluster.start(1);
@@ -386,8 +399,8 @@ class UnsafeRecoveryTest {
   void aForcedLeaderStepsDownIfPdAbandonsTheRecovery() {
     try (SimCluster cluster = cluster(94, 3)) {
       SimClient client = new SimClient(cluster);
-      long region = loseTwoOfThree(cluster, client);
-      step(cluster, 0, force(cluster, region, 1, 2));
+      long region = crashTwoOfThree(cluster, client);
+      runPlan(cluster, 0, forceLeaderPlan(cluster, region, 1, 2));
       cluster.runNanos(300 * SECOND);
       assertThat(cluster.store(0).region(region).orElseThrow().isLeader()).isTrue();
       cluster.runNanos(400 * SECOND);
@@ -400,10 +413,10 @@ class UnsafeRecoveryTest {
     try (SimCluster cluster = cluster(93, 2)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
-      RegionHeartbeatRequest where = ReplicationTest.where(cluster, "a");
-      long lost = where.getRegion().getId();
+      RegionHeartbeatRequest location = ReplicationTest.locate(cluster, "a");
+      long lost = location.getRegion().getId();
       StoreReport tombstoned =
-          step(cluster, 0, RecoveryPlan.newBuilder().addTombstones(lost).addTombstones(4711));
+          runPlan(cluster, 0, RecoveryPlan.newBuilder().addTombstones(lost).addTombstones(4711));
       assertThat(tombstoned.getPeerReportsList()).isEmpty();
       cluster.runNanos(SECOND);
 
@@ -415,14 +428,17 @@ class UnsafeRecoveryTest {
               .addPeers(
                   Peer.newBuilder().setId(cluster.pd().allocId()).setStoreId(cluster.storeId(0)))
               .build();
-      step(cluster, 0, RecoveryPlan.newBuilder().addCreates(region));
-      assertThat(cluster.runUntil(() -> led(cluster, region.getId()), 30 * SECOND)).isTrue();
+      runPlan(cluster, 0, RecoveryPlan.newBuilder().addCreates(region));
+      assertThat(cluster.runUntil(() -> isLeader(cluster, region.getId()), 30 * SECOND)).isTrue();
       client.put("b", "2");
       assertThat(client.get("b")).isEqualTo("2");
       assertThat(client.get("a")).as("its data is lost").isEmpty();
-      Region twice = region.toBuilder().setId(cluster.pd().allocId()).build();
-      StoreReport refused = step(cluster, 0, RecoveryPlan.newBuilder().addCreates(twice));
-      assertThat(refused.getPeerReportsList()).as("the range already has a region").hasSize(1);
+      Region duplicate = region.toBuilder().setId(cluster.pd().allocId()).build();
+      StoreReport afterDuplicate =
+          runPlan(cluster, 0, RecoveryPlan.newBuilder().addCreates(duplicate));
+      assertThat(afterDuplicate.getPeerReportsList())
+          .as("the range already has a region")
+          .hasSize(1);
       cluster.crash(0);
       cluster.start(0);
       assertThat(client.get("b")).as("after a restart").isEqualTo("2");
@@ -434,9 +450,9 @@ class UnsafeRecoveryTest {
     try (SimCluster cluster = cluster(93, 1)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
-      Region stopped = ReplicationTest.where(cluster, "a").getRegion();
+      Region stopped = ReplicationTest.locate(cluster, "a").getRegion();
       cluster.pd().keepRemnants(true);
-      step(cluster, 0, RecoveryPlan.newBuilder().addTombstones(stopped.getId()));
+      runPlan(cluster, 0, RecoveryPlan.newBuilder().addTombstones(stopped.getId()));
       cluster.runNanos(SECOND);
 
       cluster.pd().keepRemnants(false);
@@ -448,8 +464,8 @@ class UnsafeRecoveryTest {
       Region.Builder region = stopped.toBuilder().setId(cluster.pd().allocId());
       region.getRegionEpochBuilder().setVersion(1000);
       region.getPeersBuilder(0).setId(cluster.pd().allocId());
-      step(cluster, 0, RecoveryPlan.newBuilder().addCreates(region));
-      assertThat(cluster.runUntil(() -> led(cluster, region.getId()), 30 * SECOND)).isTrue();
+      runPlan(cluster, 0, RecoveryPlan.newBuilder().addCreates(region));
+      assertThat(cluster.runUntil(() -> isLeader(cluster, region.getId()), 30 * SECOND)).isTrue();
       assertThat(client.get("a")).isEqualTo("1");
     }
   }
@@ -460,29 +476,29 @@ class UnsafeRecoveryTest {
       new SimClient(cluster).put("a", "1");
       cluster.pd().keepRemnants(true);
       cluster.network().corruptSnapshots(true);
-      long id = ReplicationTest.where(cluster, "a").getRegion().getId();
+      long id = ReplicationTest.locate(cluster, "a").getRegion().getId();
       Peer learner =
           Peer.newBuilder()
               .setId(cluster.pd().allocId())
               .setStoreId(cluster.storeId(1))
               .setRole(PeerRole.Learner)
               .build();
-      ReplicationTest.change(cluster, id, ConfChangeType.AddLearnerNode, learner);
+      ReplicationTest.changePeer(cluster, id, ConfChangeType.AddLearnerNode, learner);
       assertThat(cluster.runUntil(() -> cluster.hasPeer(1, id), 70 * SECOND)).isTrue();
-      assertThat(step(cluster, 1, RecoveryPlan.newBuilder()).getRanges().getUninitializedList())
+      assertThat(runPlan(cluster, 1, RecoveryPlan.newBuilder()).getRanges().getUninitializedList())
           .containsExactly(id);
 
-      step(cluster, 1, RecoveryPlan.newBuilder().addTombstones(id));
+      runPlan(cluster, 1, RecoveryPlan.newBuilder().addTombstones(id));
       cluster.crash(1);
       cluster.start(1);
 
       assertThat(cluster.runUntil(() -> cluster.hasPeer(1, id), 60 * SECOND)).isFalse();
-      assertThat(step(cluster, 1, RecoveryPlan.newBuilder()).getRanges().getStoppedPeersList())
+      assertThat(runPlan(cluster, 1, RecoveryPlan.newBuilder()).getRanges().getStoppedPeersList())
           .containsExactly(learner.getId());
     }
   }
 
-  private static boolean led(SimCluster cluster, long regionId) {
+  private static boolean isLeader(SimCluster cluster, long regionId) {
     return cluster.store(0).region(regionId).map(RegionStatus::isLeader).orElse(false);
   }
 }

@@ -1,7 +1,7 @@
 package io.rutile.store;
 
+import static io.rutile.store.ReplicationTest.locate;
 import static io.rutile.store.ReplicationTest.replicate;
-import static io.rutile.store.ReplicationTest.where;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
@@ -25,7 +25,7 @@ class WriteBatchingTest {
 
   @ParameterizedTest
   @CsvSource({"2, 3", "20, 2"})
-  void laterWritesShareAnEntryWhenManyRegionsAreBusy(int regions, int entriesOfEach) {
+  void laterWritesShareAnEntryWhenManyRegionsAreBusy(int regions, int entriesPerRegion) {
     RaftstoreConfig oneLoop = RaftstoreConfig.defaults().with("raftstore.store-pool-size", 1);
     try (SimCluster cluster = new SimCluster(59, 3, oneLoop, directory)) {
       SimClient client = new SimClient(cluster);
@@ -35,8 +35,8 @@ class WriteBatchingTest {
       for (int i = 0; i < regions; i++) {
         client.put(key(i), "known to lead");
       }
-      int leader = cluster.indexOf(where(cluster, key(0)).getLeader().getStoreId());
-      long before = entries(cluster, leader, regions);
+      int leader = cluster.indexOf(locate(cluster, key(0)).getLeader().getStoreId());
+      long before = sumOfLastIndexes(cluster, leader, regions);
       List<CompletableFuture<Applied>> writes = new ArrayList<>();
       for (int round = 0; round < WRITES; round++) {
         for (int i = 0; i < regions; i++) {
@@ -49,8 +49,8 @@ class WriteBatchingTest {
           CompletableFuture.allOf(writes.toArray(CompletableFuture[]::new));
       assertThat(cluster.runUntil(all::isDone, SECOND)).isTrue();
       assertThat(all).isCompleted();
-      assertThat(entries(cluster, leader, regions) - before)
-          .isEqualTo((long) regions * entriesOfEach);
+      assertThat(sumOfLastIndexes(cluster, leader, regions) - before)
+          .isEqualTo((long) regions * entriesPerRegion);
       for (int i = 0; i < regions; i++) {
         assertThat(client.get(key(i))).isEqualTo("" + (WRITES - 1));
       }
@@ -62,25 +62,25 @@ class WriteBatchingTest {
   }
 
   private static void split(SimCluster cluster, int regions) {
-    RegionHeartbeatRequest whole = where(cluster, key(0));
+    RegionHeartbeatRequest parent = locate(cluster, key(0));
     List<byte[]> keys = new ArrayList<>();
     for (int i = 1; i < regions; i++) {
       keys.add(SimClient.bytes(key(i)));
     }
     var split =
         cluster
-            .store(cluster.indexOf(whole.getLeader().getStoreId()))
-            .splitRegion(whole.getRegion().getId(), whole.getRegion().getRegionEpoch(), keys)
+            .store(cluster.indexOf(parent.getLeader().getStoreId()))
+            .splitRegion(parent.getRegion().getId(), parent.getRegion().getRegionEpoch(), keys)
             .toCompletableFuture();
     assertThat(cluster.runUntil(split::isDone, 10 * SECOND)).isTrue();
     split.join();
   }
 
   /** Returns the sum of the last log indexes of all regions. */
-  private static long entries(SimCluster cluster, int store, int regions) {
+  private static long sumOfLastIndexes(SimCluster cluster, int store, int regions) {
     long sum = 0;
     for (int i = 0; i < regions; i++) {
-      sum += cluster.log(store).lastIndex(where(cluster, key(i)).getRegion().getId());
+      sum += cluster.log(store).lastIndex(locate(cluster, key(i)).getRegion().getId());
     }
     return sum;
   }

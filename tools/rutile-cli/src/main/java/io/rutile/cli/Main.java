@@ -174,7 +174,7 @@ public final class Main implements Runnable {
   private static int reportFailure(Exception failure, List<String> arguments, PrintWriter err) {
     String text =
         switch (failure) {
-          case StorageException storage -> "rutile: " + storage.what();
+          case StorageException storage -> "rutile: " + storage.description();
           case RutileException e -> "rutile: " + e.getMessage();
           case IOException _, UncheckedIOException _ -> "rutile: " + Causes.describe(failure);
           default -> stackTrace(failure);

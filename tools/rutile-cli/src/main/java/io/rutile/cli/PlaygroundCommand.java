@@ -131,7 +131,7 @@ final class PlaygroundCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     checkOptions();
     PrintWriter out = spec.commandLine().getOut();
-    DirectMemory.limit(Machine.here().budget().directBytes());
+    DirectMemory.limit(Machine.current().budget().directBytes());
     return ForegroundProcess.run(process -> {
       Path directory = directory(process, out);
       Logging.start(LogConfig.defaults().withFile(directory.resolve("rutile.log").toString()));
@@ -188,7 +188,7 @@ final class PlaygroundCommand implements Callable<Integer> {
   }
 
   static TikvConfig config(Map<String, String> items) {
-    return TikvConfig.load(null, items, Machine.here());
+    return TikvConfig.load(null, items, Machine.current());
   }
 
   /** Starts a store in this process. */

@@ -57,7 +57,7 @@ final class StoreProcess {
       stores.forEach(StoreProcess::stop);
       stores.forEach(StoreProcess::awaitExit);
     });
-    List<String> memory = memoryOptions(Machine.here(), items.size() + 1);
+    List<String> memory = memoryOptions(Machine.current(), items.size() + 1);
     items.forEach(storeItems -> stores.add(new StoreProcess(command(storeItems, memory), out)));
     return stores.stream().map(StoreProcess::awaitServing).toList();
   }

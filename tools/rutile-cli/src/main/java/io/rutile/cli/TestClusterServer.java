@@ -119,7 +119,7 @@ public final class TestClusterServer {
   }
 
   private void prepare() {
-    DirectMemory.limit(Machine.here().budget().directBytes());
+    DirectMemory.limit(Machine.current().budget().directBytes());
     Logging.start(LogConfig.defaults().withFile(directory.resolve(name + ".log").toString()));
     RocksLibrary.load();
   }

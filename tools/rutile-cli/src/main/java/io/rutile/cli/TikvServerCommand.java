@@ -141,10 +141,11 @@ final class TikvServerCommand implements Callable<Integer> {
     }
     if (configCheck) {
       TikvConfig.load(
-          config, configOverrides(), Machine.here()); // This overload rejects unknown settings.
+          config, configOverrides(), Machine.current()); // This overload rejects unknown settings.
     }
     List<String> warnings = new ArrayList<>();
-    TikvConfig loaded = TikvConfig.load(config, configOverrides(), Machine.here(), warnings::add);
+    TikvConfig loaded =
+        TikvConfig.load(config, configOverrides(), Machine.current(), warnings::add);
     DataDirectories.rejectEmpty("storage.data-dir", loaded.storage().dataDir(), loaded.engineDir());
     if (configInfo != null) {
       out.println(ConfigInfo.json(TikvConfig.mapper(), loaded, StoreNode.TIKV_VERSION));
@@ -164,7 +165,7 @@ final class TikvServerCommand implements Callable<Integer> {
       LOG.warn(warning);
     }
     Redaction.set(Redaction.Mode.of(loaded.security().redactInfoLog()));
-    MemoryBudget memory = loaded.memory(Machine.here());
+    MemoryBudget memory = loaded.memory(Machine.current());
     DirectMemory.limit(memory.directBytes());
     if (memory.fits()) {
       LOG.info("{}", memory);

@@ -75,7 +75,7 @@ class CommandErrorsTest {
         "pd-server --config-check",
         "playground --pd-port 0 --kv-port 0 --status-port 0"
       })
-  void anEmptyDataDirectoryIsRefused(String command) {
+  void anEmptyDataDirectoryIsRejected(String command) {
     CommandRun run = CommandRun.of((command + " --data-dir ").split(" ", -1));
     assertThat(run.exitCode()).isNotZero();
     assertThat(run.err()).hasLineCount(1).contains("data-dir is empty");
@@ -88,7 +88,7 @@ class CommandErrorsTest {
   }
 
   @Test
-  void microservicesAreRefusedByName() {
+  void microservicesAreRejectedWithAClearError() {
     CommandRun run = CommandRun.of("pd-server", "services", "api", "--name=a");
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).hasLineCount(2).startsWith("PD microservices are not supported");

@@ -19,7 +19,7 @@ class ForegroundProcessTest {
                 "--enable-native-access=ALL-UNNAMED",
                 "-cp",
                 System.getProperty("java.class.path"),
-                Stuck.class.getName())
+                StuckServer.class.getName())
             .redirectErrorStream(true)
             .start();
     assertThat(process.inputReader().readLine()).isEqualTo("started");
@@ -30,8 +30,8 @@ class ForegroundProcessTest {
   }
 
   /** A server with a component that never stops. */
-  static final class Stuck {
-    private Stuck() {}
+  static final class StuckServer {
+    private StuckServer() {}
 
     public static void main(String[] args) throws InterruptedException {
       ForegroundProcess.run(

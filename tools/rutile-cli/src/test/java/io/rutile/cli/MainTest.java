@@ -108,8 +108,8 @@ class MainTest {
 
   @Test
   void portInUseGivesAOneLineError() throws Exception {
-    try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      String address = "127.0.0.1:" + taken.getLocalPort();
+    try (ServerSocket occupied = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      String address = "127.0.0.1:" + occupied.getLocalPort();
       CommandRun pd =
           CommandRun.of(
               "pd-server",
@@ -171,7 +171,7 @@ class MainTest {
   }
 
   @Test
-  void aDataDirectoryThatIsAFileIsNamed() throws Exception {
+  void reportsADataDirectoryThatIsAFile() throws Exception {
     Path file = config("");
     CommandRun run =
         CommandRun.of("tikv-server", "-A", "127.0.0.1:0", "-s", file.toString(), "-L", "error");

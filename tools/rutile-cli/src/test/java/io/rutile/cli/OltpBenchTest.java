@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class OltpBenchTest {
   @Test
   @Tag("night")
-  void everyLoadCompletesTransactions(@TempDir Path directory) {
+  void everyWorkloadCompletesTransactions(@TempDir Path directory) {
     CommandRun run;
     try (OneNode cluster = OneNode.start(directory, Map.of())) {
       String options =
@@ -96,7 +96,7 @@ class OltpBenchTest {
     "--cacert ca.pem, Missing required argument",
     "--cacert ca.pem --cert cert.pem --key key.pem --floor, TLS cannot be used"
   })
-  void badOptionsAreRefusedBeforeConnecting(String options, String message) {
+  void badOptionsAreRejectedBeforeConnecting(String options, String message) {
     CommandRun run = CommandRun.of(("bench oltp --pd a=127.0.0.1:1 " + options).split(" "));
 
     assertThat(run.exitCode()).isEqualTo(2);
@@ -104,7 +104,7 @@ class OltpBenchTest {
   }
 
   @Test
-  void aMissingCertificateIsNamed(@TempDir Path empty) {
+  void reportsAMissingCertificate(@TempDir Path empty) {
     String missing = empty.resolve("missing.pem").toString();
 
     CommandRun run =

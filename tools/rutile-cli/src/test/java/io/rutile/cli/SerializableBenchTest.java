@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SerializableBenchTest {
   @Test
   @Tag("night")
-  void everyCallerCommitsInEveryLoad(@TempDir Path directory) {
+  void everyCallerCommitsInEveryWorkload(@TempDir Path directory) {
     CommandRun run;
     try (OneNode cluster = OneNode.start(directory, Map.of())) {
       String options = " --callers 4 --warmup 0 --rounds 1 --round-millis 100";

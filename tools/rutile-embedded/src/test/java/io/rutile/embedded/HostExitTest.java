@@ -41,7 +41,7 @@ class HostExitTest {
     assertThat(runHost(false)).isZero();
   }
 
-  private int runHost(boolean closes) throws Exception {
+  private int runHost(boolean closeCluster) throws Exception {
     Path key = Files.writeString(directory.resolve("key"), "ab".repeat(32) + "\n");
     Path output = directory.resolve("output");
     Process host =
@@ -55,7 +55,7 @@ class HostExitTest {
                 Host.class.getName(),
                 key.toString(),
                 directory.resolve("own").toString(),
-                String.valueOf(closes))
+                String.valueOf(closeCluster))
             .redirectErrorStream(true)
             .redirectOutput(output.toFile())
             .start();
@@ -93,11 +93,11 @@ class HostExitTest {
       RutileCluster cluster = RutileCluster.start(1, encrypted);
       if (Boolean.parseBoolean(arguments[2])) {
         write(cluster);
-        try (RocksDB own = RocksDB.open(arguments[1]);
-            FlushOptions waiting = new FlushOptions()) {
+        try (RocksDB hostDb = RocksDB.open(arguments[1]);
+            FlushOptions flushOptions = new FlushOptions()) {
           cluster.close();
-          own.put(new byte[1], new byte[1]);
-          own.flush(waiting);
+          hostDb.put(new byte[1], new byte[1]);
+          hostDb.flush(flushOptions);
         }
       } else {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> write(cluster)));

@@ -55,7 +55,7 @@ class RetentionTest {
   private Router router;
 
   @Test
-  void pdResolvesOldLocksAndStoresRefuseOldTransactions() throws IOException, InterruptedException {
+  void pdResolvesOldLocksAndStoresRejectOldTransactions() throws IOException, InterruptedException {
     try (RutileCluster cluster = RutileCluster.start(1);
         Rutile db = Rutile.connect(cluster.pdEndpoint());
         ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
@@ -64,43 +64,44 @@ class RetentionTest {
                 channels, List.of(cluster.pdEndpoint()), Clock.system(), TIMEOUT)) {
       router = new Router(new Cluster(channels, pd, Clock.system()), Keyspace.TXN_V1);
       db.update(txn -> txn.put(Bytes.of("kept"), Bytes.of("value")));
-      long abandoned = db.timestamp();
-      assertThat(prewrite("abandoned", abandoned, 1).getErrorsList()).isEmpty();
+      long abandonedTs = db.timestamp();
+      assertThat(prewrite("abandoned", abandonedTs, 1).getErrorsList()).isEmpty();
       long twoDays = TimeStamp.compose(Duration.ofDays(2).toMillis(), 0);
       long month = Duration.ofDays(30).toMillis();
-      assertThat(prewrite("overdue", abandoned - twoDays, month).getErrorsList()).isEmpty();
+      assertThat(prewrite("overdue", abandonedTs - twoDays, month).getErrorsList()).isEmpty();
       db.timestamp(); // Stores still serve the timestamp just below the safe point.
-      long running = db.timestamp();
-      assertThat(prewrite("running", running, Duration.ofHours(1).toMillis()).getErrorsList())
+      long runningTs = db.timestamp();
+      assertThat(prewrite("running", runningTs, Duration.ofHours(1).toMillis()).getErrorsList())
           .isEmpty();
 
       assertThat(setRetention(cluster, "1s")).isEqualTo(400);
       assertThat(setRetention(cluster, "10s")).isEqualTo(200);
 
-      await().atMost(TIMEOUT).until(() -> PdClient.await(pd.getGcSafePoint()) == running);
-      await().atMost(TIMEOUT).until(() -> get("kept", abandoned).hasError());
-      assertThat(get("kept", abandoned).getError().getAbort()).contains("below the GC safe point");
-      assertThat(prewrite("late", abandoned, 1).getErrors(0).getAbort())
+      await().atMost(TIMEOUT).until(() -> PdClient.await(pd.getGcSafePoint()) == runningTs);
+      await().atMost(TIMEOUT).until(() -> get("kept", abandonedTs).hasError());
+      assertThat(get("kept", abandonedTs).getError().getAbort())
           .contains("below the GC safe point");
-      assertThat(flush(channels, cluster, abandoned).getErrors(0).getAbort())
+      assertThat(prewrite("late", abandonedTs, 1).getErrors(0).getAbort())
           .contains("below the GC safe point");
-      assertThat(checksum(channels, cluster, abandoned).getOtherError())
+      assertThat(flush(channels, cluster, abandonedTs).getErrors(0).getAbort())
+          .contains("below the GC safe point");
+      assertThat(checksum(channels, cluster, abandonedTs).getOtherError())
           .contains("below the GC safe point");
       assertThat(
-              ChecksumResponse.parseFrom(checksum(channels, cluster, running).getData())
+              ChecksumResponse.parseFrom(checksum(channels, cluster, runningTs).getData())
                   .getTotalKvs())
           .isOne();
-      assertThat(backupErrors(channels, cluster, 0, abandoned))
+      assertThat(backupErrors(channels, cluster, 0, abandonedTs))
           .anyMatch(error -> error.contains("below the GC safe point"));
-      assertThat(backupErrors(channels, cluster, abandoned, running))
+      assertThat(backupErrors(channels, cluster, abandonedTs, runningTs))
           .anyMatch(error -> error.contains("below the GC safe point"));
       assertThat(get("overdue", db.timestamp()).getNotFound()).isTrue();
-      assertThat(get("kept", running).getValue().toStringUtf8()).isEqualTo("value");
+      assertThat(get("kept", runningTs).getValue().toStringUtf8()).isEqualTo("value");
       assertThat(get("abandoned", db.timestamp()).getNotFound()).isTrue();
       assertThat(get("running", db.timestamp()).getError().hasLocked()).isTrue();
 
       assertThat(setRetention(cluster, "0s")).isEqualTo(200);
-      await().atMost(TIMEOUT).until(() -> !get("kept", abandoned).hasError());
+      await().atMost(TIMEOUT).until(() -> !get("kept", abandonedTs).hasError());
     }
   }
 

@@ -39,7 +39,7 @@ class RutileClusterTest {
   }
 
   @Test
-  void wrongSettingsAreRefusedByName() {
+  void invalidSettingIsRejectedWithItsName() {
     assertThatThrownBy(() -> RutileCluster.start(1, Map.of("storage.api-version", "7")))
         .hasMessageContaining("api-version");
     assertThatThrownBy(() -> RutileCluster.start(0)).isInstanceOf(IllegalArgumentException.class);

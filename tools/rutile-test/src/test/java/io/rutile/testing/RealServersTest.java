@@ -38,7 +38,7 @@ class RealServersTest {
   @Test
   void killingTestJvmCleansUpEvenPausedServers() throws IOException {
     Process jvm =
-        new ProcessBuilder(java(Victim.class.getName())).redirectErrorStream(true).start();
+        new ProcessBuilder(java(HangingTestJvm.class.getName())).redirectErrorStream(true).start();
     Path directory;
     List<ProcessHandle> children;
     try {
@@ -60,7 +60,7 @@ class RealServersTest {
   }
 
   /** A child JVM that pauses its store and then hangs. */
-  static final class Victim {
+  static final class HangingTestJvm {
     public static void main(String[] arguments) throws IOException {
       TestStore store = start(Map.of()).stores().get(0);
       store.pause();

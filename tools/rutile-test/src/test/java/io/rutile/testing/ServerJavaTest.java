@@ -15,32 +15,33 @@ class ServerJavaTest {
   @Test
   void prefersTheConfiguredJavaThenItsOwnThenAnInstalledOne() throws IOException {
     Path configured = javaHome("26-ea");
-    Path own = javaHome("25.0.1");
+    Path current = javaHome("25.0.1");
     Path installed = javaHome("25");
-    Path search = script("echo '" + installed + "'");
+    Path searchScript = script("echo '" + installed + "'");
 
-    assertThat(ServerJava.find(configured.toString(), own, search)).startsWith(configured);
-    assertThat(ServerJava.find("", own, search)).startsWith(own);
-    assertThat(ServerJava.find(null, javaHome("17.0.15"), search)).startsWith(installed);
+    assertThat(ServerJava.find(configured.toString(), current, searchScript))
+        .startsWith(configured);
+    assertThat(ServerJava.find("", current, searchScript)).startsWith(current);
+    assertThat(ServerJava.find(null, javaHome("17.0.15"), searchScript)).startsWith(installed);
   }
 
   @Test
   void errorSaysWhatToInstallWhenNoJavaIsFound() throws IOException {
-    Path own = javaHome("21.0.2");
-    Path search = script("exit 1");
+    Path current = javaHome("21.0.2");
+    Path searchScript = script("exit 1");
 
-    assertThatThrownBy(() -> ServerJava.find(null, own, search))
+    assertThatThrownBy(() -> ServerJava.find(null, current, searchScript))
         .isInstanceOf(TestClusterException.class)
         .hasMessageContainingAll("Java 25 or newer", "Install one", "RUTILE_JAVA_HOME");
   }
 
   @Test
   void rejectsAConfiguredJavaThatIsTooOldOrMissing() throws IOException {
-    Path own = javaHome("25");
-    Path search = script("exit 1");
+    Path current = javaHome("25");
+    Path searchScript = script("exit 1");
 
     for (Path home : new Path[] {javaHome("1.8.0_402"), directory.resolve("missing")}) {
-      assertThatThrownBy(() -> ServerJava.find(home.toString(), own, search))
+      assertThatThrownBy(() -> ServerJava.find(home.toString(), current, searchScript))
           .hasMessageContaining("RUTILE_JAVA_HOME is " + home);
     }
   }

@@ -44,7 +44,7 @@ class TestClusterTest {
       paused.pause();
     }
     assertThatThrownBy(killed::restart).hasMessageContaining("closed");
-    assertNothingIsLeft();
+    assertCleanedUp();
   }
 
   @Test
@@ -52,14 +52,14 @@ class TestClusterTest {
     assertThatThrownBy(() -> start(2, PD, "echo 'unknown key' >&2; exit 1"))
         .isInstanceOf(TestClusterException.class)
         .hasMessage("store-1 failed to start: unknown key");
-    assertNothingIsLeft();
+    assertCleanedUp();
   }
 
   @Test
   void storesDoNotWaitForAPdThatHasExited() {
     assertThatThrownBy(() -> start(1, "echo disk full; echo ready pd:1", "read pd; read never"))
         .hasMessage("PD exited: disk full");
-    assertNothingIsLeft();
+    assertCleanedUp();
   }
 
   @Test
@@ -71,7 +71,7 @@ class TestClusterTest {
         .isEqualTo(Map.of("server.labels", "zone=a"));
   }
 
-  private void assertNothingIsLeft() {
+  private void assertCleanedUp() {
     assertThat(ProcessHandle.current().descendants()).isEmpty();
     assertThat(directory.get()).doesNotExist();
   }

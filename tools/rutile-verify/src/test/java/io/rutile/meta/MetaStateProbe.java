@@ -36,7 +36,7 @@ public final class MetaStateProbe {
                 .setRevision(MvccState.FIRST_REVISION)
                 .addMembers(MemberRecord.newBuilder().setId(1).setName("pd"))
                 .build());
-    byte[] fresh = saved(machine).toByteArray();
+    byte[] empty = takeSnapshot(machine).toByteArray();
     machine.apply(
         MetaCommand.newBuilder()
             .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(5).setTTL(60))
@@ -45,10 +45,10 @@ public final class MetaStateProbe {
     machine.apply(put("b", 0));
     machine.apply(put("a", 0));
     machine.apply(put("b", 5));
-    byte[] some = saved(machine).toByteArray();
+    byte[] populated = takeSnapshot(machine).toByteArray();
     machine.apply(deletion(ByteString.copyFromUtf8("b")));
     machine.setApplied(9, 3);
-    return List.of(fresh, some, saved(machine).toByteArray());
+    return List.of(empty, populated, takeSnapshot(machine).toByteArray());
   }
 
   private static Clock clock() {
@@ -85,7 +85,7 @@ public final class MetaStateProbe {
     return SnapshotStore.fileAt(path);
   }
 
-  private static MetaSnapshot saved(MetaMachine machine) {
+  private static MetaSnapshot takeSnapshot(MetaMachine machine) {
     return machine.snapshot(ConfState.getDefaultInstance());
   }
 
@@ -98,8 +98,9 @@ public final class MetaStateProbe {
    */
   public static void check(MetaSnapshot snapshot) {
     MetaMachine machine = new MetaMachine(clock(), SnapshotCheck.validate(snapshot));
-    MetaSnapshot first = saved(machine);
-    assertThat(saved(new MetaMachine(clock(), SnapshotCheck.validate(first)))).isEqualTo(first);
+    MetaSnapshot first = takeSnapshot(machine);
+    assertThat(takeSnapshot(new MetaMachine(clock(), SnapshotCheck.validate(first))))
+        .isEqualTo(first);
     assertThat(versions(first)).isEqualTo(versions(snapshot));
     assertThat(first.getLeasesCount()).isEqualTo(snapshot.getLeasesCount());
     for (LeaseRecord lease : snapshot.getLeasesList()) {
@@ -109,7 +110,7 @@ public final class MetaStateProbe {
     for (HistoryRecord history : snapshot.getHistoriesList()) {
       checkWritable(machine, history.getKey());
     }
-    SnapshotCheck.validate(saved(machine));
+    SnapshotCheck.validate(takeSnapshot(machine));
   }
 
   private static Map<ByteString, List<KeyValue>> versions(MetaSnapshot snapshot) {

@@ -10,10 +10,10 @@ import java.util.Map;
 /** Translates a run of {@link MetaSim} into the actions of {@code specs/LeaderLease.tla}. */
 public final class MetaSteps implements MetaSim.Listener {
   private static final int STEPS = 3_000;
-  private static final int SEEDS_MAX = 200;
+  private static final int MAX_SEEDS = 200;
 
   private final Trace trace = new Trace();
-  private final Map<Long, Integer> numbers = new HashMap<>();
+  private final Map<Long, Integer> memberNumbers = new HashMap<>();
   private long term;
   private long bound;
   private long allocator;
@@ -34,38 +34,43 @@ public final class MetaSteps implements MetaSim.Listener {
    * timestamp.
    */
   public static Trace withoutLeases(Path directory) {
-    for (long seed = 1; seed <= SEEDS_MAX; seed++) {
+    for (long seed = 1; seed <= MAX_SEEDS; seed++) {
       MetaSteps steps = new MetaSteps();
       try {
         MetaSim.run(seed, STEPS, directory, MetaSim.Bug.NO_LEASES, steps);
-      } catch (AssertionError broken) {
-        System.out.println(broken.getMessage());
+      } catch (AssertionError e) {
+        System.out.println(e.getMessage());
         steps.flushAllocation();
         return steps.trace;
       }
     }
-    throw new AssertionError("no leader allocated a stale timestamp in " + SEEDS_MAX + " seeds");
+    throw new AssertionError("no leader allocated a stale timestamp in " + MAX_SEEDS + " seeds");
   }
 
   @Override
-  public void stored(long member, long inTerm, long boundMillis) {
-    long now = TimestampOracle.compose(boundMillis, 0);
-    if (now <= bound) {
+  public void onWindowSaved(long member, long writeTerm, long boundMillis) {
+    long newBound = TimestampOracle.compose(boundMillis, 0);
+    if (newBound <= bound) {
       return; // a late acknowledgement of a deposed leader's write
     }
     flushAllocation();
-    bound = now;
-    boolean begins = inTerm > term;
-    if (begins) {
-      term = inTerm;
-      trace.step("elect", "member", number(member), "term", inTerm);
+    bound = newBound;
+    boolean isNewTerm = writeTerm > term;
+    if (isNewTerm) {
+      term = writeTerm;
+      trace.step("elect", "member", memberNumber(member), "term", writeTerm);
     }
-    trace.step(begins ? "store" : "extend", "member", number(member), "bound", new Time(now));
+    trace.step(
+        isNewTerm ? "store" : "extend",
+        "member",
+        memberNumber(member),
+        "bound",
+        new Time(newBound));
   }
 
   /** Consecutive allocations by one member form a single step. */
   @Override
-  public void gave(long member, long from, long to) {
+  public void onAllocated(long member, long from, long to) {
     if (member != allocator || from <= last) {
       flushAllocation();
       allocator = member;
@@ -78,14 +83,20 @@ public final class MetaSteps implements MetaSim.Listener {
    * The specification numbers its members 1 to 16, whereas each attempt to add a member uses a new
    * ID.
    */
-  private int number(long member) {
-    return numbers.computeIfAbsent(member, _ -> numbers.size() + 1);
+  private int memberNumber(long member) {
+    return memberNumbers.computeIfAbsent(member, _ -> memberNumbers.size() + 1);
   }
 
   private void flushAllocation() {
     if (allocator != 0) {
       trace.step(
-          "give", "member", number(allocator), "first", new Time(first), "last", new Time(last));
+          "give",
+          "member",
+          memberNumber(allocator),
+          "first",
+          new Time(first),
+          "last",
+          new Time(last));
       allocator = 0;
     }
   }

@@ -45,10 +45,10 @@ import java.util.function.Function;
  * blocks, and throws {@link BulkException} if the RPC fails. Thread-safe.
  */
 public final class BulkClient {
-  private static final long DOWNLOAD_MINUTES = 25;
-  private static final long SHORT_MINUTES = 1;
-  private static final long CHECKPOINT_SECONDS = 10;
-  private static final long INGEST_MINUTES = 10;
+  private static final long DOWNLOAD_TIMEOUT_MINUTES = 25;
+  private static final long DEFAULT_TIMEOUT_MINUTES = 1;
+  private static final long CHECKPOINT_TIMEOUT_SECONDS = 10;
+  private static final long INGEST_TIMEOUT_MINUTES = 10;
 
   private final ChannelPool channels;
   private final PdClient pd;
@@ -107,7 +107,7 @@ public final class BulkClient {
         channel -> {
           try {
             return LogBackupGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(SHORT_MINUTES, TimeUnit.MINUTES)
+                    .withDeadlineAfter(DEFAULT_TIMEOUT_MINUTES, TimeUnit.MINUTES)
                     .getLastFlushTSOfRegion(GetLastFlushTSOfRegionRequest.getDefaultInstance())
                     .getCheckpointsCount()
                 == 0;
@@ -129,7 +129,7 @@ public final class BulkClient {
         storeId,
         channel ->
             LogBackupGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(CHECKPOINT_SECONDS, TimeUnit.SECONDS)
+                .withDeadlineAfter(CHECKPOINT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .getLastFlushTSOfRegion(
                     GetLastFlushTSOfRegionRequest.newBuilder().addAllRegions(regions).build())
                 .getCheckpointsList());
@@ -141,7 +141,7 @@ public final class BulkClient {
         storeId,
         channel ->
             LogBackupGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(CHECKPOINT_SECONDS, TimeUnit.SECONDS)
+                .withDeadlineAfter(CHECKPOINT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .flushNow(FlushNowRequest.getDefaultInstance()));
   }
 
@@ -151,7 +151,7 @@ public final class BulkClient {
         storeId,
         channel ->
             DebugGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(SHORT_MINUTES, TimeUnit.MINUTES)
+                .withDeadlineAfter(DEFAULT_TIMEOUT_MINUTES, TimeUnit.MINUTES)
                 .getStoreInfo(GetStoreInfoRequest.getDefaultInstance())
                 .getApiVersion());
   }
@@ -162,7 +162,7 @@ public final class BulkClient {
         storeId,
         channel ->
             ImportSSTGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(DOWNLOAD_MINUTES, TimeUnit.MINUTES)
+                .withDeadlineAfter(DOWNLOAD_TIMEOUT_MINUTES, TimeUnit.MINUTES)
                 .download(request));
   }
 
@@ -173,7 +173,7 @@ public final class BulkClient {
             request.getContext().getPeer().getStoreId(),
             channel ->
                 ImportSSTGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(INGEST_MINUTES, TimeUnit.MINUTES)
+                    .withDeadlineAfter(INGEST_TIMEOUT_MINUTES, TimeUnit.MINUTES)
                     .multiIngest(request));
     return response.hasError() ? Optional.of(response.getError()) : Optional.empty();
   }
@@ -184,7 +184,7 @@ public final class BulkClient {
         request.getContext().getPeer().getStoreId(),
         channel ->
             ImportSSTGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(INGEST_MINUTES, TimeUnit.MINUTES)
+                .withDeadlineAfter(INGEST_TIMEOUT_MINUTES, TimeUnit.MINUTES)
                 .apply(request)
                 .getError());
   }
@@ -195,7 +195,7 @@ public final class BulkClient {
             storeId,
             channel ->
                 ImportSSTGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(SHORT_MINUTES, TimeUnit.MINUTES)
+                    .withDeadlineAfter(DEFAULT_TIMEOUT_MINUTES, TimeUnit.MINUTES)
                     .switchMode(SwitchModeRequest.newBuilder().setMode(mode).build()));
   }
 
@@ -205,7 +205,7 @@ public final class BulkClient {
         request.getContext().getPeer().getStoreId(),
         channel ->
             TikvGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(SHORT_MINUTES, TimeUnit.MINUTES)
+                .withDeadlineAfter(DEFAULT_TIMEOUT_MINUTES, TimeUnit.MINUTES)
                 .splitRegion(request));
   }
 }

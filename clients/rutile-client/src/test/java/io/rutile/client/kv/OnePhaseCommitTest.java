@@ -48,7 +48,7 @@ class OnePhaseCommitTest {
   private static final Peer PEER = Peer.newBuilder().setId(2).setStoreId(1).build();
 
   private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
-  private final ForgetfulStore store = new ForgetfulStore();
+  private final ResponseDroppingStore store = new ResponseDroppingStore();
   private final AtomicLong timestamps = new AtomicLong(100);
   private volatile boolean splitsOnCommit;
   private Server server;
@@ -115,7 +115,7 @@ class OnePhaseCommitTest {
   }
 
   /** Commits in one phase and drops the response, then answers retries as a real store would. */
-  private static final class ForgetfulStore extends TikvGrpc.TikvImplBase {
+  private static final class ResponseDroppingStore extends TikvGrpc.TikvImplBase {
     volatile long committedTs;
 
     @Override
@@ -132,24 +132,24 @@ class OnePhaseCommitTest {
       } else if (request.getUseAsyncCommit()) {
         response.setMinCommitTs(committedTs);
       }
-      answer(response.build(), responses);
+      respond(response.build(), responses);
     }
 
     @Override
     public void kvCheckTxnStatus(
         CheckTxnStatusRequest request, StreamObserver<CheckTxnStatusResponse> responses) {
-      answer(CheckTxnStatusResponse.newBuilder().setCommitVersion(committedTs).build(), responses);
+      respond(CheckTxnStatusResponse.newBuilder().setCommitVersion(committedTs).build(), responses);
     }
 
     @Override
     public void kvCommit(CommitRequest request, StreamObserver<CommitResponse> responses) {
-      answer(
+      respond(
           CommitResponse.newBuilder().setCommitVersion(request.getCommitVersion()).build(),
           responses);
     }
 
-    private static <A> void answer(A answer, StreamObserver<A> responses) {
-      responses.onNext(answer);
+    private static <A> void respond(A response, StreamObserver<A> responses) {
+      responses.onNext(response);
       responses.onCompleted();
     }
   }

@@ -45,8 +45,8 @@ class RawClientTest {
   private static final Peer FOLLOWER = Peer.newBuilder().setId(4).setStoreId(2).build();
 
   private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
-  private final CuttingStore store = new CuttingStore();
-  private final AtomicInteger refusals = new AtomicInteger();
+  private final ResponseDroppingStore store = new ResponseDroppingStore();
+  private final AtomicInteger connectionsToRefuse = new AtomicInteger();
   private final AtomicInteger lookupsLeft = new AtomicInteger(Integer.MAX_VALUE);
   private Server server;
   private RawClient client;
@@ -87,16 +87,16 @@ class RawClientTest {
 
   @Test
   void unsentSwapIsRetried() {
-    store.cut = false;
-    refusals.set(1);
+    store.dropNextResponse = false;
+    connectionsToRefuse.set(1);
     assertThat(client.compareAndSwap(KEY, Optional.empty(), VALUE).swapped()).isTrue();
-    assertThat(refusals).hasNegativeValue();
+    assertThat(connectionsToRefuse).hasNegativeValue();
     assertThat(store.swaps).hasValue(1);
   }
 
   @Test
   void lostResponseStaysUndeterminedWhenRetriesFail() throws IOException {
-    store.onCut = () -> refusals.set(Integer.MAX_VALUE);
+    store.onDrop = () -> connectionsToRefuse.set(Integer.MAX_VALUE);
     RawClient fastClockClient = fastClockClient();
     assertFailsWith(KvException.Kind.UNDETERMINED, () -> fastClockClient.delete(KEY, false));
     assertThat(store.deletes).hasValue(1);
@@ -104,7 +104,7 @@ class RawClientTest {
 
   @Test
   void unsentWriteTimesOutWithoutEffect() throws IOException {
-    refusals.set(Integer.MAX_VALUE);
+    connectionsToRefuse.set(Integer.MAX_VALUE);
     RawClient fastClockClient = fastClockClient();
     assertFailsWith(KvException.Kind.TIMEOUT, () -> fastClockClient.delete(KEY, false));
     assertThat(store.deletes).hasValue(0);
@@ -112,28 +112,28 @@ class RawClientTest {
 
   @Test
   void retrySucceedsWhilePdIsDown() {
-    store.onCut = () -> lookupsLeft.set(0);
+    store.onDrop = () -> lookupsLeft.set(0);
     client.delete(KEY, false);
     assertThat(store.deletes).hasValue(2);
   }
 
   @Test
   void internalErrorIsUndetermined() {
-    store.cutBy = Status.INTERNAL;
+    store.dropStatus = Status.INTERNAL;
     assertUndetermined(() -> client.delete(KEY, false));
     assertThat(store.deletes).hasValue(1);
   }
 
   @Test
   void denialIsADefiniteFailure() {
-    store.cutBy = Status.PERMISSION_DENIED;
+    store.dropStatus = Status.PERMISSION_DENIED;
     assertFailsWith(KvException.Kind.ABORTED, () -> client.delete(KEY, false));
   }
 
   @Test
   void triesOtherPeersBeforePdWhenLeaderIsDown() throws IOException {
-    store.cut = false;
-    refusals.set(Integer.MAX_VALUE);
+    store.dropNextResponse = false;
+    connectionsToRefuse.set(Integer.MAX_VALUE);
     RawClient twoPeerClient =
         new RawClient(channels, pd(List.of(LEADER, FOLLOWER)), KeyMode.RAW_V1, Clock.system());
     lookupsLeft.set(1);
@@ -143,8 +143,8 @@ class RawClientTest {
 
   @Test
   void pdIsAskedAgainWhenNoPeerIsReached() throws IOException {
-    store.cut = false;
-    refusals.set(2);
+    store.dropNextResponse = false;
+    connectionsToRefuse.set(2);
     List<Peer> peers = List.of(LEADER, LEADER.toBuilder().setId(5).build());
     RawClient twoPeerClient = new RawClient(channels, pd(peers), KeyMode.RAW_V1, Clock.system());
     twoPeerClient.delete(KEY, false);
@@ -179,13 +179,13 @@ class RawClientTest {
 
   /**
    * Returns a fake PD with one region, led by the first of its peers. The leader's store resolves
-   * to a closed port for the first {@code refusals} lookups; all other lookups return the test
-   * server.
+   * to a closed port for the first {@code connectionsToRefuse} lookups; all other lookups return
+   * the test server.
    */
   private PdClient pd(List<Peer> peers) throws IOException {
-    int closed;
+    int closedPort;
     try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      closed = socket.getLocalPort();
+      closedPort = socket.getLocalPort();
     }
     RegionInfo region =
         new RegionInfo(
@@ -214,8 +214,8 @@ class RawClientTest {
                               .setAddress(
                                   "127.0.0.1:"
                                       + (arguments[0].equals(LEADER.getStoreId())
-                                              && refusals.getAndDecrement() > 0
-                                          ? closed
+                                              && connectionsToRefuse.getAndDecrement() > 0
+                                          ? closedPort
                                           : server.getPort()))
                               .build());
                   default -> throw new UnsupportedOperationException(method.getName());
@@ -223,35 +223,35 @@ class RawClientTest {
   }
 
   /** Accepts every write and drops the first response. */
-  private static final class CuttingStore extends TikvGrpc.TikvImplBase {
+  private static final class ResponseDroppingStore extends TikvGrpc.TikvImplBase {
     final AtomicInteger deletes = new AtomicInteger();
     final AtomicInteger swaps = new AtomicInteger();
-    volatile boolean cut = true;
-    volatile Status cutBy = Status.UNAVAILABLE;
-    volatile Runnable onCut = () -> {};
+    volatile boolean dropNextResponse = true;
+    volatile Status dropStatus = Status.UNAVAILABLE;
+    volatile Runnable onDrop = () -> {};
 
     @Override
     public void rawDelete(RawDeleteRequest request, StreamObserver<RawDeleteResponse> responses) {
       deletes.incrementAndGet();
-      answer(RawDeleteResponse.getDefaultInstance(), responses);
+      respond(RawDeleteResponse.getDefaultInstance(), responses);
     }
 
     @Override
     public void rawCompareAndSwap(RawCASRequest request, StreamObserver<RawCASResponse> responses) {
       swaps.incrementAndGet();
-      answer(
+      respond(
           RawCASResponse.newBuilder().setSucceed(true).setPreviousNotExist(true).build(),
           responses);
     }
 
-    private <A> void answer(A answer, StreamObserver<A> responses) {
-      if (cut) {
-        cut = false;
-        onCut.run();
-        responses.onError(cutBy.withDescription("cut").asRuntimeException());
+    private <A> void respond(A response, StreamObserver<A> responses) {
+      if (dropNextResponse) {
+        dropNextResponse = false;
+        onDrop.run();
+        responses.onError(dropStatus.withDescription("cut").asRuntimeException());
         return;
       }
-      responses.onNext(answer);
+      responses.onNext(response);
       responses.onCompleted();
     }
   }

@@ -38,7 +38,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * A fake PD cluster on real sockets. Its members share their state, and one of them is the leader.
  */
 final class FakePd implements AutoCloseable {
-  static final long CLUSTER = 77;
+  static final long CLUSTER_ID = 77;
 
   final AtomicLong timestamp = new AtomicLong(1000L << 18);
   final AtomicLong ids = new AtomicLong();
@@ -51,12 +51,12 @@ final class FakePd implements AutoCloseable {
   private volatile int leader;
   private volatile boolean leaderKnown = true;
   private volatile boolean clusterKnown = true;
-  private volatile boolean silent;
-  private volatile int joined;
-  private volatile Runnable late = () -> {};
+  private volatile boolean leaderFrozen;
+  private volatile int memberCount;
+  private volatile Runnable delayedResponse = () -> {};
 
   FakePd(int members) throws IOException {
-    joined = members;
+    memberCount = members;
     for (int i = 0; i < members; i++) {
       servers.add(
           NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
@@ -72,7 +72,7 @@ final class FakePd implements AutoCloseable {
   }
 
   /** Moves leadership and breaks the streams to the old leader. */
-  void lead(int member) {
+  void transferLeader(int member) {
     leader = member;
     for (StreamObserver<TsoResponse> stream : tsoStreams) {
       stream.onError(Status.UNAVAILABLE.withDescription("not leader").asRuntimeException());
@@ -82,16 +82,16 @@ final class FakePd implements AutoCloseable {
 
   /** Makes the leader accept TSO requests without responding, like a frozen process. */
   void freezeLeader() {
-    silent = true;
+    leaderFrozen = true;
   }
 
   /** Makes the frozen leader answer its last request. */
-  void answerLate() {
-    silent = false;
-    late.run();
+  void unfreezeLeader() {
+    leaderFrozen = false;
+    delayedResponse.run();
   }
 
-  private void answer(StreamObserver<TsoResponse> responses, TsoRequest request) {
+  private void respond(StreamObserver<TsoResponse> responses, TsoRequest request) {
     long last = timestamp.addAndGet(request.getCount());
     responses.onNext(
         TsoResponse.newBuilder()
@@ -103,9 +103,9 @@ final class FakePd implements AutoCloseable {
   }
 
   /** Moves leadership without breaking the streams to the frozen old leader. */
-  void electAnother(int member) {
+  void electNewLeader(int member) {
     leader = member;
-    silent = false;
+    leaderFrozen = false;
   }
 
   /** Stops the leader. The other members still report it as the leader. */
@@ -114,17 +114,17 @@ final class FakePd implements AutoCloseable {
   }
 
   /** Limits the cluster to its first {@code members} members. */
-  void join(int members) {
-    joined = members;
+  void setMemberCount(int members) {
+    memberCount = members;
   }
 
-  void forgetLeader(boolean forget) {
-    leaderKnown = !forget;
+  void hideLeader(boolean hidden) {
+    leaderKnown = !hidden;
   }
 
   /** Omits the cluster ID from responses, as members do just after they start. */
-  void forgetCluster(boolean forget) {
-    clusterKnown = !forget;
+  void hideClusterId(boolean hidden) {
+    clusterKnown = !hidden;
   }
 
   @Override
@@ -133,7 +133,7 @@ final class FakePd implements AutoCloseable {
   }
 
   private static ResponseHeader header() {
-    return ResponseHeader.newBuilder().setClusterId(CLUSTER).build();
+    return ResponseHeader.newBuilder().setClusterId(CLUSTER_ID).build();
   }
 
   private final class Service extends PDGrpc.PDImplBase {
@@ -151,7 +151,7 @@ final class FakePd implements AutoCloseable {
       if (clusterKnown) {
         response.setHeader(header());
       }
-      for (String endpoint : endpoints().subList(0, joined)) {
+      for (String endpoint : endpoints().subList(0, memberCount)) {
         response.addMembers(Member.newBuilder().addClientUrls("http://" + endpoint));
       }
       if (leaderKnown) {
@@ -165,17 +165,17 @@ final class FakePd implements AutoCloseable {
     public StreamObserver<TsoRequest> tso(StreamObserver<TsoResponse> responses) {
       if (self != leader) {
         responses.onError(Status.UNAVAILABLE.withDescription("not leader").asRuntimeException());
-        return new Ignore<>();
+        return new NoOpObserver<>();
       }
       tsoStreams.add(responses);
-      return new Ignore<>() {
+      return new NoOpObserver<>() {
         @Override
         public void onNext(TsoRequest request) {
           tsoRequests.incrementAndGet();
-          if (silent) {
-            late = () -> answer(responses, request);
+          if (leaderFrozen) {
+            delayedResponse = () -> respond(responses, request);
           } else {
-            answer(responses, request);
+            respond(responses, request);
           }
         }
       };
@@ -231,7 +231,7 @@ final class FakePd implements AutoCloseable {
     @Override
     public StreamObserver<RegionHeartbeatRequest> regionHeartbeat(
         StreamObserver<RegionHeartbeatResponse> responses) {
-      return new Ignore<>() {
+      return new NoOpObserver<>() {
         @Override
         public void onNext(RegionHeartbeatRequest request) {
           heartbeats.add(request);
@@ -245,7 +245,7 @@ final class FakePd implements AutoCloseable {
     }
   }
 
-  private static class Ignore<T> implements StreamObserver<T> {
+  private static class NoOpObserver<T> implements StreamObserver<T> {
     @Override
     public void onNext(T message) {}
 

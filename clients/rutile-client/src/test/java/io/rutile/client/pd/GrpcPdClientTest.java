@@ -47,14 +47,14 @@ class GrpcPdClientTest {
 
   @Test
   void knowsItsClusterAndLeader() {
-    assertThat(client.clusterId()).isEqualTo(FakePd.CLUSTER);
+    assertThat(client.clusterId()).isEqualTo(FakePd.CLUSTER_ID);
     assertThat(client.leaderAddress()).isEqualTo(pd.endpoints().get(0));
   }
 
   @Test
   void connectRetriesUntilMemberReportsClusterId() {
     client.close();
-    pd.forgetCluster(true);
+    pd.hideClusterId(true);
     int discoveries = pd.discoveries.get();
     CompletableFuture<GrpcPdClient> connecting =
         CompletableFuture.supplyAsync(() ->
@@ -62,9 +62,9 @@ class GrpcPdClientTest {
     while (pd.discoveries.get() == discoveries) {
       LockSupport.parkNanos(1_000_000);
     }
-    pd.forgetCluster(false);
+    pd.hideClusterId(false);
     client = connecting.join();
-    assertThat(client.clusterId()).isEqualTo(FakePd.CLUSTER);
+    assertThat(client.clusterId()).isEqualTo(FakePd.CLUSTER_ID);
     assertThat(client.allocId(1).join()).isEqualTo(1);
   }
 
@@ -74,16 +74,16 @@ class GrpcPdClientTest {
    */
   @Test
   void refreshDiscoversNewMembers() {
-    pd.join(1);
+    pd.setMemberCount(1);
     LeaderTracker leaders = new LeaderTracker(channels, pd.endpoints().subList(0, 1));
     assertThat(leaders.discover().join().urls()).hasSize(1);
-    pd.join(3);
+    pd.setMemberCount(3);
     leaders.refresh().join();
     assertThat(leaders.members().urls()).hasSize(3);
     assertThat(leaders.members().leader()).endsWith(pd.endpoints().get(0));
 
     leaders.suspect("http://" + pd.endpoints().get(0));
-    pd.lead(2);
+    pd.transferLeader(2);
     assertThat(leaders.leader().join().leader()).endsWith(pd.endpoints().get(2));
   }
 
@@ -95,8 +95,8 @@ class GrpcPdClientTest {
     }
     Set<Long> seen = new HashSet<>();
     long previous = 0;
-    for (CompletableFuture<Long> one : pending) {
-      long timestamp = one.join();
+    for (CompletableFuture<Long> future : pending) {
+      long timestamp = future.join();
       assertThat(timestamp).isGreaterThan(previous);
       previous = timestamp;
       seen.add(timestamp);
@@ -112,35 +112,35 @@ class GrpcPdClientTest {
   @Test
   void tsoFailsOverFromAFrozenLeader() throws Exception {
     long before = client.tso().join();
-    CompletableFuture<Long> waiting = askSilentLeader();
-    pd.electAnother(1);
-    assertThat(waiting.get(20, TimeUnit.SECONDS)).isGreaterThan(before);
+    CompletableFuture<Long> pendingTso = requestTsoFromFrozenLeader();
+    pd.electNewLeader(1);
+    assertThat(pendingTso.get(20, TimeUnit.SECONDS)).isGreaterThan(before);
     assertThat(client.leaderAddress()).isEqualTo(pd.endpoints().get(1));
   }
 
   @Test
   void tsoWaitsForSlowLeaderWithoutResending() throws Exception {
     long before = client.tso().join();
-    CompletableFuture<Long> waiting = askSilentLeader();
+    CompletableFuture<Long> pendingTso = requestTsoFromFrozenLeader();
     int requests = pd.tsoRequests.get();
-    pd.answerLate();
-    assertThat(waiting.get(20, TimeUnit.SECONDS)).isGreaterThan(before);
+    pd.unfreezeLeader();
+    assertThat(pendingTso.get(20, TimeUnit.SECONDS)).isGreaterThan(before);
     assertThat(pd.tsoRequests.get()).isEqualTo(requests);
   }
 
   /**
    * Freezes the leader, requests a timestamp, and waits for the client to run a few discoveries.
    */
-  private CompletableFuture<Long> askSilentLeader() {
+  private CompletableFuture<Long> requestTsoFromFrozenLeader() {
     int discoveries = pd.discoveries.get();
     pd.freezeLeader();
     int requests = pd.tsoRequests.get();
-    CompletableFuture<Long> waiting = client.tso();
+    CompletableFuture<Long> pendingTso = client.tso();
     while (pd.discoveries.get() <= discoveries + 6) {
       LockSupport.parkNanos(1_000_000);
     }
     assertThat(pd.tsoRequests.get()).as("requests to the frozen leader").isEqualTo(requests + 1);
-    return waiting;
+    return pendingTso;
   }
 
   @Test
@@ -153,7 +153,7 @@ class GrpcPdClientTest {
   @Test
   void tsoContinuesAfterALeaderChange() {
     long before = client.tso().join();
-    pd.lead(2);
+    pd.transferLeader(2);
     assertThat(client.tso().join()).isGreaterThan(before);
     assertThat(client.leaderAddress()).isEqualTo(pd.endpoints().get(2));
   }
@@ -161,18 +161,18 @@ class GrpcPdClientTest {
   @Test
   void requestIsRetriedOnTheNewLeader() {
     assertThat(client.allocId(10).join()).isEqualTo(1);
-    pd.lead(1);
+    pd.transferLeader(1);
     assertThat(client.allocId(5).join()).isEqualTo(11);
   }
 
   @Test
   void aRequestWaitsForALeader() throws Exception {
-    pd.forgetLeader(true);
-    pd.lead(1);
+    pd.hideLeader(true);
+    pd.transferLeader(1);
     CompletableFuture<Long> id = client.allocId(1);
     assertThatThrownBy(() -> id.get(300, TimeUnit.MILLISECONDS))
         .isInstanceOf(java.util.concurrent.TimeoutException.class);
-    pd.forgetLeader(false);
+    pd.hideLeader(false);
     assertThat(id.get(10, TimeUnit.SECONDS)).isEqualTo(1);
   }
 
@@ -219,14 +219,14 @@ class GrpcPdClientTest {
 
   @Test
   void heartbeatStreamSendsAndReceives() throws Exception {
-    LinkedBlockingQueue<RegionHeartbeatResponse> orders = new LinkedBlockingQueue<>();
+    LinkedBlockingQueue<RegionHeartbeatResponse> responses = new LinkedBlockingQueue<>();
     CountDownLatch connected = new CountDownLatch(1);
     try (RegionHeartbeats heartbeats =
         client.regionHeartbeats(
             new RegionHeartbeats.Listener() {
               @Override
-              public void onOrder(RegionHeartbeatResponse order) {
-                orders.add(order);
+              public void onOrder(RegionHeartbeatResponse response) {
+                responses.add(response);
               }
 
               @Override
@@ -241,15 +241,15 @@ class GrpcPdClientTest {
                       .setRegion(Region.newBuilder().setId(9))
                       .build()))
           .isTrue();
-      assertThat(orders.poll(10, TimeUnit.SECONDS).getRegionId()).isEqualTo(9);
-      assertThat(pd.heartbeats.get(0).getHeader().getClusterId()).isEqualTo(FakePd.CLUSTER);
+      assertThat(responses.poll(10, TimeUnit.SECONDS).getRegionId()).isEqualTo(9);
+      assertThat(pd.heartbeats.get(0).getHeader().getClusterId()).isEqualTo(FakePd.CLUSTER_ID);
     }
   }
 
   @Test
   void closeFailsPendingRequests() {
-    pd.forgetLeader(true);
-    pd.lead(1);
+    pd.hideLeader(true);
+    pd.transferLeader(1);
     CompletableFuture<Long> pending = client.tso();
     client.close();
     assertThatThrownBy(() -> PdClient.await(pending))

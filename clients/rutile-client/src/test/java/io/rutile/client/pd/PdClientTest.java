@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class PdClientTest {
   @Test
   void defaultKeyspaceGcSafePointUsesOlderMethods() {
-    InvocationHandler older =
+    InvocationHandler oldClient =
         (proxy, method, arguments) ->
             switch (method.getName()) {
               case "getGcSafePoint" -> completedFuture(10L);
@@ -21,7 +21,7 @@ class PdClientTest {
     PdClient pd =
         (PdClient)
             Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {PdClient.class}, older);
+                getClass().getClassLoader(), new Class<?>[] {PdClient.class}, oldClient);
 
     assertThat(pd.keyspaceGcSafePoint(1)).isCompletedWithValue(20L);
     assertThat(pd.keyspaceGcSafePoint(2)).isCompletedWithValue(10L);

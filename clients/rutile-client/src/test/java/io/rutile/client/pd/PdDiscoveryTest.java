@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests leader discovery when addresses are retired or reused. */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
 class PdDiscoveryTest {
-  private static final long CLUSTER = 7;
+  private static final long CLUSTER_ID = 7;
 
   private final Map<String, String> dns = new ConcurrentHashMap<>();
   private final ChannelPool channels =
@@ -62,11 +62,11 @@ class PdDiscoveryTest {
     c.leader = c;
     c.gate = new CompletableFuture<>();
 
-    var found = new LeaderTracker(channels, List.of(a.url, b.url, c.url)).discover();
-    await().during(Duration.ofMillis(200)).until(() -> !found.isDone());
+    var discovery = new LeaderTracker(channels, List.of(a.url, b.url, c.url)).discover();
+    await().during(Duration.ofMillis(200)).until(() -> !discovery.isDone());
     c.gate.complete(null);
 
-    assertThat(found.join().leader()).isEqualTo(c.url);
+    assertThat(discovery.join().leader()).isEqualTo(c.url);
   }
 
   @Test
@@ -113,19 +113,19 @@ class PdDiscoveryTest {
     leaders.discover().join();
     c.server.shutdownNow().awaitTermination();
     leaders.suspect(c.url);
-    await().until(() -> blamesTheLeader(leaders));
+    await().until(() -> reportsLeaderFailure(leaders));
 
     members.forEach(member -> member.leader = null);
-    await().during(Duration.ofMillis(300)).until(() -> !blamesTheLeader(leaders));
+    await().during(Duration.ofMillis(300)).until(() -> !reportsLeaderFailure(leaders));
 
     members.forEach(member -> member.leader = b);
-    await().during(Duration.ofMillis(300)).until(() -> !blamesTheLeader(leaders));
+    await().during(Duration.ofMillis(300)).until(() -> !reportsLeaderFailure(leaders));
   }
 
-  private static boolean blamesTheLeader(LeaderTracker leaders) {
+  private static boolean reportsLeaderFailure(LeaderTracker leaders) {
     return leaders
         .discover()
-        .handle((found, failure) -> leaders.leaderFailure().isPresent())
+        .handle((discovery, failure) -> leaders.leaderFailure().isPresent())
         .join();
   }
 
@@ -142,19 +142,19 @@ class PdDiscoveryTest {
   }
 
   @ParameterizedTest
-  @ValueSource(longs = {CLUSTER, CLUSTER + 1})
-  void requestFollowsDnsAfterAnotherServerTookTheLeadersIp(long clusterOfOther) {
+  @ValueSource(longs = {CLUSTER_ID, CLUSTER_ID + 1})
+  void requestFollowsDnsAfterAnotherServerTookTheLeadersIp(long otherClusterId) {
     members.forEach(member -> member.leader = a);
-    b.clusterId = clusterOfOther;
+    b.clusterId = otherClusterId;
     dns.put("a", "127.0.0.2");
     try (GrpcPdClient client = connect(c)) {
       CompletableFuture<Long> id = client.allocId(1);
-      b.refused.join();
+      b.requestRejected.join();
 
       dns.put("a", "127.0.0.1");
 
       assertThat(id.join()).isEqualTo(5);
-      assertThat(client.clusterId()).isEqualTo(CLUSTER);
+      assertThat(client.clusterId()).isEqualTo(CLUSTER_ID);
     }
   }
 
@@ -166,9 +166,9 @@ class PdDiscoveryTest {
   private final class Member extends PDGrpc.PDImplBase {
     final Server server;
     final String url;
-    final CompletableFuture<Void> refused = new CompletableFuture<>();
+    final CompletableFuture<Void> requestRejected = new CompletableFuture<>();
     volatile CompletableFuture<Void> gate = CompletableFuture.completedFuture(null);
-    volatile long clusterId = CLUSTER;
+    volatile long clusterId = CLUSTER_ID;
     volatile Member leader;
 
     Member(String name, String ip) throws IOException {
@@ -204,12 +204,12 @@ class PdDiscoveryTest {
         call.onCompleted();
         return;
       }
-      Status refusal =
-          clusterId == CLUSTER
+      Status status =
+          clusterId == CLUSTER_ID
               ? Status.UNAVAILABLE.withDescription("not leader")
               : Status.FAILED_PRECONDITION.withDescription("mismatch cluster id, need 8 but got 7");
-      call.onError(refusal.asRuntimeException());
-      refused.complete(null);
+      call.onError(status.asRuntimeException());
+      requestRejected.complete(null);
     }
   }
 }

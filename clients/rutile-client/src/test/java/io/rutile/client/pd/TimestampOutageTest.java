@@ -40,8 +40,8 @@ class TimestampOutageTest {
 
   @Test
   void missingLeaderIsRecognizedAsOutage() {
-    pd.forgetLeader(true);
-    pd.lead(1);
+    pd.hideLeader(true);
+    pd.transferLeader(1);
     assertOutage();
   }
 

@@ -66,7 +66,7 @@ public final class FlightEvents {
   }
 
   /** Records a committed proposal. */
-  public static void raftCommit(long region, long nanos) {
+  public static void recordRaftCommit(long region, long nanos) {
     RaftCommit event = new RaftCommit();
     if (event.shouldCommit()) {
       event.region = region;

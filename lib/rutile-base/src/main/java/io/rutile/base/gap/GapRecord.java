@@ -39,7 +39,7 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
   private static final Duration LEASE_MAX = Duration.ofMinutes(10);
 
   /** A longer range bound is shortened, in the direction that widens the range. */
-  private static final int BOUND_BYTES_MAX = 128;
+  private static final int MAX_BOUND_BYTES = 128;
 
   private static final HexFormat HEX = HexFormat.of();
   private static final JsonMapper JSON =
@@ -63,17 +63,15 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
       String endKey) {}
 
   public static GapRecord begun(long id, Kind kind, long beginTs, KeyRange range) {
-    byte[] start = shortened(range.start());
+    byte[] start = truncate(range.start());
     byte[] end =
-        range.end().length > BOUND_BYTES_MAX
-            ? Bytes.prefixEnd(shortened(range.end()))
-            : range.end();
+        range.end().length > MAX_BOUND_BYTES ? Bytes.prefixEnd(truncate(range.end())) : range.end();
     return new GapRecord(
         id, new LogGap(kind, beginTs, plus(id, LEASE), new KeyRange(start, end)), false);
   }
 
-  private static byte[] shortened(byte[] bound) {
-    return Arrays.copyOf(bound, Math.min(bound.length, BOUND_BYTES_MAX));
+  private static byte[] truncate(byte[] bound) {
+    return Arrays.copyOf(bound, Math.min(bound.length, MAX_BOUND_BYTES));
   }
 
   /** Stands in for a corrupt record, which may have been any change of any keys. */
@@ -139,15 +137,15 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
   }
 
   private Json toJson() {
-    Kind known =
+    Kind legacyKind =
         switch (gap.kind()) {
           case INGEST, LOG_RESTORE, DELETE_RANGE -> gap.kind();
           case UNSAFE_RECOVERY, LATE_COMMIT, DROPPED_TABLE, UNKNOWN -> Kind.DELETE_RANGE;
         };
     return new Json(
         id,
-        known,
-        known == gap.kind() ? null : gap.kind().name(),
+        legacyKind,
+        legacyKind == gap.kind() ? null : gap.kind().name(),
         gap.beginTs(),
         gap.endTs(),
         finished,
@@ -172,7 +170,7 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
   private static GapRecord of(Json json) {
     Kind kind =
         Arrays.stream(Kind.values())
-            .filter(one -> one.name().equals(json.cause()))
+            .filter(candidate -> candidate.name().equals(json.cause()))
             .findFirst()
             .orElse(Objects.requireNonNull(json.kind(), "no kind"));
     KeyRange range = new KeyRange(HEX.parseHex(json.startKey()), HEX.parseHex(json.endKey()));

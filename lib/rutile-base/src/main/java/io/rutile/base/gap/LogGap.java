@@ -37,8 +37,8 @@ public record LogGap(Kind kind, long beginTs, long endTs, KeyRange range) {
 
   /** Whether a user key belongs to a table of TiDB, with or without a keyspace prefix. */
   public static boolean isTableKey(byte[] key) {
-    int at = key.length > 4 && key[0] == 'x' ? 4 : 0;
-    return key.length > at + 1 && key[at] == 't' && key[at + 1] == (byte) 0x80;
+    int offset = key.length > 4 && key[0] == 'x' ? 4 : 0;
+    return key.length > offset + 1 && key[offset] == 't' && key[offset + 1] == (byte) 0x80;
   }
 
   /** Whether it touched any of the encoded keys [start, end). */

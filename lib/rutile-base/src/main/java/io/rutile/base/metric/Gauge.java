@@ -50,7 +50,7 @@ public final class Gauge extends MetricFamily<Gauge.Child> {
     }
 
     /** Reads the value from {@code source} at each scrape. It must be fast and must not throw. */
-    public synchronized void callback(DoubleSupplier source) {
+    public synchronized void setSource(DoubleSupplier source) {
       delta.reset();
       base = source;
     }

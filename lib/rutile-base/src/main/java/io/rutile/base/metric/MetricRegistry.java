@@ -53,7 +53,7 @@ public final class MetricRegistry {
   }
 
   /** Registers a source that is read at each scrape. */
-  public void readings(Readings source) {
+  public void registerReadings(Readings source) {
     readings.add(source);
   }
 

@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
 public final class ManualTimers implements Timers, Clock {
   private static final class Entry implements Timeout {
     private final long dueNanos;
-    private final long number;
+    private final long sequence;
     private final Runnable task;
     private final ManualTimers owner;
 
-    Entry(long dueNanos, long number, Runnable task, ManualTimers owner) {
+    Entry(long dueNanos, long sequence, Runnable task, ManualTimers owner) {
       this.dueNanos = dueNanos;
-      this.number = number;
+      this.sequence = sequence;
       this.task = task;
       this.owner = owner;
     }
@@ -32,9 +32,9 @@ public final class ManualTimers implements Timers, Clock {
   private final Queue<Entry> entries =
       new PriorityQueue<>(
           Comparator.<Entry>comparingLong(entry -> entry.dueNanos)
-              .thenComparingLong(entry -> entry.number));
+              .thenComparingLong(entry -> entry.sequence));
   private final ManualClock clock;
-  private long nextNumber;
+  private long nextSequence;
 
   /**
    * @param startWallMillis the initial wall-clock time
@@ -55,23 +55,23 @@ public final class ManualTimers implements Timers, Clock {
 
   @Override
   public synchronized Timeout after(long delayNanos, Runnable task) {
-    Entry entry = new Entry(monotonicNanos() + Math.max(0, delayNanos), nextNumber++, task, this);
+    Entry entry = new Entry(monotonicNanos() + Math.max(0, delayNanos), nextSequence++, task, this);
     entries.add(entry);
     return entry;
   }
 
   /** Advances the clock, running each due task with the clock set to its deadline. */
   public void advanceNanos(long nanos) {
-    long until = monotonicNanos() + nanos;
-    for (Entry due = nextDue(until); due != null; due = nextDue(until)) {
+    long targetNanos = monotonicNanos() + nanos;
+    for (Entry due = nextDue(targetNanos); due != null; due = nextDue(targetNanos)) {
       due.task.run();
     }
   }
 
-  private synchronized @Nullable Entry nextDue(long until) {
+  private synchronized @Nullable Entry nextDue(long targetNanos) {
     Entry first = entries.peek();
-    if (first == null || first.dueNanos > until) {
-      moveTo(until);
+    if (first == null || first.dueNanos > targetNanos) {
+      moveTo(targetNanos);
       return null;
     }
     moveTo(first.dueNanos);

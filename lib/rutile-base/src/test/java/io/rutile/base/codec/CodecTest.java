@@ -72,12 +72,12 @@ class CodecTest {
       byte[] plain = bytes(random);
       byte[] encoded = MemComparable.encode(plain);
       assertThat(MemComparable.ceiling(encoded)).isEqualTo(plain);
-      byte[] bound = random.nextInt(4) == 0 ? bytes(random) : near(encoded, random);
+      byte[] bound = random.nextInt(4) == 0 ? bytes(random) : perturb(encoded, random);
       byte[] ceiling = MemComparable.ceiling(bound);
       assertThat(Bytes.compare(MemComparable.encode(ceiling), bound))
           .as("%s of %s", HexFormat.of().formatHex(ceiling), HexFormat.of().formatHex(bound))
           .isNotNegative();
-      for (byte[] other : new byte[][] {plain, near(ceiling, random), bytes(random)}) {
+      for (byte[] other : new byte[][] {plain, perturb(ceiling, random), bytes(random)}) {
         assertThat(Bytes.compare(other, ceiling) >= 0)
             .as("%s at %s", HexFormat.of().formatHex(other), HexFormat.of().formatHex(bound))
             .isEqualTo(Bytes.compare(MemComparable.encode(other), bound) >= 0);
@@ -88,13 +88,13 @@ class CodecTest {
   /**
    * Returns a copy whose length differs by at most 3, possibly with one byte changed near the end.
    */
-  private static byte[] near(byte[] bytes, SplittableRandom random) {
-    byte[] near = Arrays.copyOf(bytes, Math.max(0, bytes.length + random.nextInt(-3, 4)));
-    if (near.length > 0 && random.nextBoolean()) {
-      near[near.length - 1 - random.nextInt(Math.min(3, near.length))] +=
+  private static byte[] perturb(byte[] bytes, SplittableRandom random) {
+    byte[] result = Arrays.copyOf(bytes, Math.max(0, bytes.length + random.nextInt(-3, 4)));
+    if (result.length > 0 && random.nextBoolean()) {
+      result[result.length - 1 - random.nextInt(Math.min(3, result.length))] +=
           (byte) random.nextInt(-1, 2);
     }
-    return near;
+    return result;
   }
 
   @Seeds(5)
@@ -105,7 +105,7 @@ class CodecTest {
       ByteReader reader = new ByteReader(input);
       try {
         while (reader.hasRemaining()) {
-          readSomething(reader, random.nextInt(9));
+          readOneValue(reader, random.nextInt(9));
         }
       } catch (CorruptionException e) {
         assertThat(e.getMessage()).isNotBlank();
@@ -118,7 +118,7 @@ class CodecTest {
     }
   }
 
-  private static void readSomething(ByteReader reader, int kind) {
+  private static void readOneValue(ByteReader reader, int kind) {
     switch (kind) {
       case 0 -> reader.readByte();
       case 1 -> reader.readLong();
@@ -160,9 +160,9 @@ class CodecTest {
     for (int i = 0; i < ROUNDS; i++) {
       long a = random.nextLong() >> random.nextInt(64);
       long b = random.nextInt(3) == 0 ? a + 1 : random.nextLong() >> random.nextInt(64);
-      byte[] inA = new ByteWriter(1).writeComparableLong(a).toByteArray();
-      byte[] inB = new ByteWriter(1).writeComparableLong(b).toByteArray();
-      assertThat(Integer.signum(Bytes.compare(inA, inB))).isEqualTo(Long.compare(a, b));
+      byte[] encodedA = new ByteWriter(1).writeComparableLong(a).toByteArray();
+      byte[] encodedB = new ByteWriter(1).writeComparableLong(b).toByteArray();
+      assertThat(Integer.signum(Bytes.compare(encodedA, encodedB))).isEqualTo(Long.compare(a, b));
 
       ByteWriter writer = new ByteWriter(1);
       writer.writeVarint(a).writeSignedVarint(b).writeComparableLong(b);
@@ -179,10 +179,11 @@ class CodecTest {
       double x = Double.longBitsToDouble(random.nextLong());
       double y = Double.longBitsToDouble(random.nextLong());
       if (!Double.isNaN(x) && !Double.isNaN(y)) {
-        byte[] inX = new ByteWriter().writeComparableDouble(x).toByteArray();
-        byte[] inY = new ByteWriter().writeComparableDouble(y).toByteArray();
-        assertThat(Integer.signum(Bytes.compare(inX, inY))).isEqualTo(Double.compare(x, y));
-        assertThat(new ByteReader(inX).readComparableDouble()).isEqualTo(x);
+        byte[] encodedX = new ByteWriter().writeComparableDouble(x).toByteArray();
+        byte[] encodedY = new ByteWriter().writeComparableDouble(y).toByteArray();
+        assertThat(Integer.signum(Bytes.compare(encodedX, encodedY)))
+            .isEqualTo(Double.compare(x, y));
+        assertThat(new ByteReader(encodedX).readComparableDouble()).isEqualTo(x);
       }
     }
   }

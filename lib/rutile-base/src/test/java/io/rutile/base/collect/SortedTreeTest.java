@@ -33,11 +33,11 @@ class SortedTreeTest {
       List<String> changed = new ArrayList<>();
       tree.forEachNotIn(previous, (_, value) -> changed.add(value));
       assertThat(changed).isEqualTo(added);
-      assertAgreeAt(key(random), tree, model);
+      assertLookupsMatch(key(random), tree, model);
     }
   }
 
-  private static void assertAgreeAt(
+  private static void assertLookupsMatch(
       byte[] key, SortedTree<String> tree, TreeMap<byte[], String> model) {
     assertThat(tree.size()).isEqualTo(model.size());
     assertThat(tree.get(key)).isEqualTo(model.get(key));

@@ -33,7 +33,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void insertsWhereTheItemBelongs() {
+  void insertsANewKeyIntoItsSection() {
     String text = "[net]\nother = 1\n[net.limits]\nlow = 1\n";
     assertThat(set(text, "net.max-message", "\"2MB\""))
         .isEqualTo("[net]\nother = 1\nmax-message = \"2MB\"\n[net.limits]\nlow = 1\n");

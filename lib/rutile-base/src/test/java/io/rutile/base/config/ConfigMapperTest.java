@@ -40,7 +40,7 @@ class ConfigMapperTest {
   }
 
   @Test
-  void readsEveryKindOfItem() {
+  void readsEveryKindOfSetting() {
     SampleConfig config =
         mapper.parse(
             "x.toml",
@@ -83,8 +83,8 @@ class ConfigMapperTest {
                     List.of("a:1", "b:2")),
                 100,
                 2,
-                new SampleConfig.Part(2 << 10, Duration.ofMillis(1500)),
-                new SampleConfig.Part(77, Duration.ofSeconds(1))));
+                new SampleConfig.CacheLimits(2 << 10, Duration.ofMillis(1500)),
+                new SampleConfig.CacheLimits(77, Duration.ofSeconds(1))));
   }
 
   @ParameterizedTest
@@ -132,16 +132,16 @@ class ConfigMapperTest {
 
   @Test
   void reportsAllProblemsWithTheirLines() {
-    ConfigException refused =
+    ConfigException error =
         catchThrowableOfType(
             ConfigException.class,
             () -> mapper.parse("x.toml", "counter = 0\n\n[net]\nkeep-alive = 'soon'\nx = 1\n"));
-    assertThat(refused.getMessage().lines())
+    assertThat(error.getMessage().lines())
         .containsExactly(
             "x.toml:1: counter = 0: expected an integer from 1 to 100",
             "x.toml:4: net.keep-alive = \"soon\": expected a duration such as \"10s\", at most 1h",
             "x.toml:5: net.x = 1: unknown setting");
-    assertThat(refused.code()).isEqualTo(ErrorCodes.SERVER_CONFIG);
+    assertThat(error.code()).isEqualTo(ErrorCodes.SERVER_CONFIG);
   }
 
   @Test
@@ -179,10 +179,10 @@ class ConfigMapperTest {
     assertThatThrownBy(() -> mapper.read(dir.resolve("missing.toml")))
         .isInstanceOf(ConfigException.class)
         .hasMessage(dir.resolve("missing.toml") + ": no such file");
-    Path open = Files.writeString(dir.resolve("open.toml"), "labels = { a = 'b',\0\n[net]\n");
-    assertThatThrownBy(() -> mapper.read(open))
+    Path unclosed = Files.writeString(dir.resolve("open.toml"), "labels = { a = 'b',\0\n[net]\n");
+    assertThatThrownBy(() -> mapper.read(unclosed))
         .isInstanceOf(ConfigException.class)
-        .hasMessageStartingWith(open + ": invalid TOML");
+        .hasMessageStartingWith(unclosed + ": invalid TOML");
     Path deep = Files.writeString(dir.resolve("deep.toml"), "counter = " + "[".repeat(100_000));
     assertThatThrownBy(() -> mapper.read(deep))
         .isInstanceOf(ConfigException.class)
@@ -204,13 +204,13 @@ class ConfigMapperTest {
             "## Derived from the available resources or other settings if not set.\n"
                 + "# threads = 4\n")
         .doesNotContain("secret");
-    String active = sample.replaceAll("(?m)^# ", "").replace("threads = 4", "");
-    assertThat(mapper.parse("sample", active)).isEqualTo(SampleConfig.defaults());
+    String uncommented = sample.replaceAll("(?m)^# ", "").replace("threads = 4", "");
+    assertThat(mapper.parse("sample", uncommented)).isEqualTo(SampleConfig.defaults());
     assertThat(mapper.parse("sample", sample)).isEqualTo(SampleConfig.defaults());
   }
 
   @Test
-  void changesOnlineItemsOnly() {
+  void changesOnlyOnlineSettings() {
     SampleConfig changed =
         mapper.change(SampleConfig.defaults(), Map.of("counter", "8", "net.max-message", "2MB"));
     assertThat(changed.counter()).isEqualTo(8);
@@ -218,16 +218,16 @@ class ConfigMapperTest {
     assertThat(mapper.changedKeys(SampleConfig.defaults(), changed))
         .containsExactlyInAnyOrder("counter", "net.max-message");
 
-    assertRefused(
+    assertRejected(
         Map.of("counter", "8", "version", "2"),
         "version cannot be changed online: set it in the configuration file and restart");
-    assertRefused(Map.of("counter", "x"), "counter = \"x\": expected an integer from 1 to 100");
-    assertRefused(Map.of("countr", "1"), "unknown setting countr; did you mean counter?");
-    assertRefused(Map.of("net.limits.high", "1"), "low = 5 must not be above high = 1");
+    assertRejected(Map.of("counter", "x"), "counter = \"x\": expected an integer from 1 to 100");
+    assertRejected(Map.of("countr", "1"), "unknown setting countr; did you mean counter?");
+    assertRejected(Map.of("net.limits.high", "1"), "low = 5 must not be above high = 1");
   }
 
-  private void assertRefused(Map<String, String> items, String message) {
-    assertThatThrownBy(() -> mapper.change(SampleConfig.defaults(), items))
+  private void assertRejected(Map<String, String> settings, String message) {
+    assertThatThrownBy(() -> mapper.change(SampleConfig.defaults(), settings))
         .isInstanceOf(ConfigException.class)
         .hasMessage(message);
   }
@@ -257,13 +257,13 @@ class ConfigMapperTest {
   @Test
   void onlyUnsetSettingsAreDerived() {
     Map<String, String> derived = Map.of("net.limits.threads", "8", "counter", "9");
-    SampleConfig left = mapper.draft().with(Map.of("version", "2")).complete(derived);
-    assertThat(left.net().limits().threads()).isEqualTo(8);
-    assertThat(left.counter()).as("counter is not a derived setting").isEqualTo(7);
-    Draft<SampleConfig> set = mapper.parse("x.toml", "net.limits.threads = 3", line -> {});
-    assertThat(set.complete(derived).net().limits().threads()).isEqualTo(3);
-    Draft<SampleConfig> typed = mapper.draft().with(Map.of("net.limits.threads", "4"));
-    assertThat(typed.complete(derived).net().limits().threads()).isEqualTo(4);
+    SampleConfig unset = mapper.draft().with(Map.of("version", "2")).complete(derived);
+    assertThat(unset.net().limits().threads()).isEqualTo(8);
+    assertThat(unset.counter()).as("counter is not a derived setting").isEqualTo(7);
+    Draft<SampleConfig> setInFile = mapper.parse("x.toml", "net.limits.threads = 3", line -> {});
+    assertThat(setInFile.complete(derived).net().limits().threads()).isEqualTo(3);
+    Draft<SampleConfig> setOnCommandLine = mapper.draft().with(Map.of("net.limits.threads", "4"));
+    assertThat(setOnCommandLine.complete(derived).net().limits().threads()).isEqualTo(4);
   }
 
   @Test

@@ -23,17 +23,17 @@ class ReadableUnitsTest {
     "1PB, 1125899906842624, 1PiB",
     "1024PB, 1152921504606846976, 1024PiB"
   })
-  void readsSizes(String text, long bytes, String written) {
+  void readsSizes(String text, long bytes, String formatted) {
     ReadableSize size = ReadableSize.parse(text);
     assertThat(size.bytes()).isEqualTo(bytes);
-    assertThat(size).hasToString(written);
-    assertThat(ReadableSize.parse(written)).isEqualTo(size);
+    assertThat(size).hasToString(formatted);
+    assertThat(ReadableSize.parse(formatted)).isEqualTo(size);
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {"", "MB", "8XB", "-1MB", "8 M B", "99999999999999999999", "9000PB", "1,5MB"})
-  void refusesSizes(String text) {
+  void rejectsInvalidSizes(String text) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> ReadableSize.parse(text))
         .withMessageContaining("\"" + text + "\"");
@@ -51,16 +51,16 @@ class ReadableUnitsTest {
     "7d, 604800000000000, 7d",
     "10944d10h13m11s999ms999us872ns, 945598391999999872, 10944d10h13m11s999ms999us872ns"
   })
-  void readsDurations(String text, long nanos, String written) {
+  void readsDurations(String text, long nanos, String formatted) {
     ReadableDuration duration = ReadableDuration.parse(text);
     assertThat(duration.duration()).isEqualTo(Duration.ofNanos(nanos));
-    assertThat(duration).hasToString(written);
-    assertThat(ReadableDuration.parse(written)).isEqualTo(duration);
+    assertThat(duration).hasToString(formatted);
+    assertThat(ReadableDuration.parse(formatted)).isEqualTo(duration);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", "10", "s", "10x", "30m1h", "1h1h", "-1s", "1h 30m", "999999999d"})
-  void refusesDurations(String text) {
+  void rejectsInvalidDurations(String text) {
     assertThatIllegalArgumentException().isThrownBy(() -> ReadableDuration.parse(text));
   }
 }

@@ -16,8 +16,8 @@ record SampleConfig(
             byDefault = "1",
             oneOf = {"1", "2"})
         int version,
-    @Section(value = "near", defaults = "size=2KB") Part near,
-    @Section("far") Part far) {
+    @Section(value = "near", defaults = "size=2KB") CacheLimits near,
+    @Section("far") CacheLimits far) {
 
   record Net(
       @Setting(
@@ -52,7 +52,7 @@ record SampleConfig(
   }
 
   /** Uses plain types instead of the readable units. */
-  record Part(
+  record CacheLimits(
       @Setting(key = "size", about = "Maximum size.", byDefault = "1KB", bytes = true) long bytes,
       @Setting(about = "Maximum age.", byDefault = "1s", alsoMillis = true) Duration age) {}
 

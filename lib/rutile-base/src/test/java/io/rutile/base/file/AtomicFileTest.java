@@ -38,11 +38,11 @@ class AtomicFileTest {
   }
 
   @Test
-  void aFailedWriteLeavesTheOldFileAndNoDraft() throws IOException {
+  void failedWriteKeepsTheOldFileAndRemovesTheTempFile() throws IOException {
     Path file = Files.writeString(directory.resolve("file"), "old");
     AtomicFile.Contents failing =
-        draft -> {
-          Files.writeString(draft, "half");
+        tempFile -> {
+          Files.writeString(tempFile, "half");
           throw new IOException("disk full");
         };
     assertThatThrownBy(() -> AtomicFile.replace(file, failing)).hasMessage("disk full");

@@ -14,12 +14,12 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class BackgroundAppenderTest {
-  private final CompletableFuture<Void> thawed = new CompletableFuture<>();
+  private final CompletableFuture<Void> diskRecovered = new CompletableFuture<>();
   private final ListAppender<ILoggingEvent> disk =
       new ListAppender<>() {
         @Override
         protected void append(ILoggingEvent event) {
-          thawed.join();
+          diskRecovered.join();
           super.append(event);
         }
       };
@@ -40,7 +40,7 @@ class BackgroundAppenderTest {
   void hungDiskDoesNotBlockCallersOrLoseEvents() {
     log.info("first");
     log.info("second");
-    thawed.complete(null);
+    diskRecovered.complete(null);
     appender.stop();
 
     assertThat(disk.list).extracting(ILoggingEvent::getMessage).containsExactly("first", "second");
@@ -52,7 +52,7 @@ class BackgroundAppenderTest {
     for (int i = 0; i < 20; i++) {
       log.info(mebibyte);
     }
-    thawed.complete(null);
+    diskRecovered.complete(null);
     appender.flush();
     appender.stop();
 

@@ -70,13 +70,13 @@ class LoggingTest {
   @Test
   void aLoggerCanHaveItsOwnFile() throws Exception {
     Path file = start("info", "text");
-    Path own = dir.resolve("slow.log");
-    Logging.redirectToFile("slow", own.toString(), LogConfig.defaults());
+    Path slowLog = dir.resolve("slow.log");
+    Logging.redirectToFile("slow", slowLog.toString(), LogConfig.defaults());
     LoggerFactory.getLogger("slow").warn("took long");
     log.info("welcome");
     Logging.flush();
     assertThat(file).content().contains("welcome").doesNotContain("took long");
-    assertThat(own).content().contains("took long").doesNotContain("welcome");
+    assertThat(slowLog).content().contains("took long").doesNotContain("welcome");
   }
 
   @Test
@@ -150,7 +150,7 @@ class LoggingTest {
   }
 
   @Test
-  void refusesAFileThatCannotBeWritten() {
+  void rejectsAnUnwritableFile() {
     LogConfig config = LogConfig.defaults().withFile(dir.toString());
     assertThatThrownBy(() -> Logging.start(config))
         .isInstanceOf(ConfigException.class)

@@ -23,16 +23,16 @@ class OffHeapTest {
         }
         long x = one.set(a);
         long y = other.set(b);
-        String at = "seed " + seed + ": " + Bytes.hex(a) + " " + Bytes.hex(b);
+        String context = "seed " + seed + ": " + Bytes.hex(a) + " " + Bytes.hex(b);
         assertThat(Integer.signum(OffHeap.compare(x, a.length, y, b.length)))
-            .as(at)
+            .as(context)
             .isEqualTo(Integer.signum(Bytes.compare(a, b)));
         int common = Math.min(a.length, b.length);
         assertThat(OffHeap.equal(x, y, common))
-            .as(at)
+            .as(context)
             .isEqualTo(Arrays.equals(a, 0, common, b, 0, common));
         OffHeap.copy(x, other.reserve(a.length), a.length);
-        assertThat(OffHeap.toArray(other.address(), a.length)).as(at).isEqualTo(a);
+        assertThat(OffHeap.toArray(other.address(), a.length)).as(context).isEqualTo(a);
       }
     }
   }

@@ -33,7 +33,8 @@ class MetricRegistryTest {
     counter.labels("lock_wait");
     registry.histogram("tikv_pd_request_duration_seconds", "Calls", new double[] {1}).labels();
     registry.gauge("tikv_pd_pending_heartbeat_total", "Waiting").labels().set(0);
-    registry.readings(sink -> sink.put("tikv_engine_pending_compaction_bytes", Map.of(), 0));
+    registry.registerReadings(
+        sink -> sink.put("tikv_engine_pending_compaction_bytes", Map.of(), 0));
     assertThat(text()).contains("lock_wait", "tikv_pd_request_duration_seconds");
     registry.setOmitZeroSeries(true);
     assertThat(text())
@@ -46,7 +47,7 @@ class MetricRegistryTest {
     Gauge gauge = registry.gauge("tikv_store_size_bytes", "Sizes", "type");
     gauge.labels("capacity").set(10);
     gauge.labels("capacity").add(-3);
-    gauge.labels("available").callback(() -> 5);
+    gauge.labels("available").setSource(() -> 5);
     assertThat(text())
         .contains("tikv_store_size_bytes{type=\"capacity\"} 7.0")
         .contains("tikv_store_size_bytes{type=\"available\"} 5.0");
@@ -74,12 +75,12 @@ class MetricRegistryTest {
 
   @Test
   void readingsAreGroupedByNameAndSurviveAFailingSource() {
-    registry.readings(sink -> sink.put("size", Map.of("db", "kv"), 1));
-    registry.readings(sink -> {
+    registry.registerReadings(sink -> sink.put("size", Map.of("db", "kv"), 1));
+    registry.registerReadings(sink -> {
       sink.put("size", Map.of("db", "raft"), 2);
       throw new IllegalStateException("closed");
     });
-    registry.readings(new ProcessMetrics());
+    registry.registerReadings(new ProcessMetrics());
     assertThat(text())
         .contains("size{db=\"kv\"} 1.0\nsize{db=\"raft\"} 2.0\n")
         .containsPattern("process_cpu_seconds_total \\S+\n")

@@ -38,7 +38,7 @@ public final class Mutations {
   /**
    * Replaces {@code Math.min(a, b)} on longs with a if {@code first} is set, and with b otherwise.
    */
-  public static CodeTransform insteadOfMin(boolean first) {
+  public static CodeTransform replaceMinWithOperand(boolean first) {
     return (builder, element) -> {
       boolean isMin =
           element instanceof InvokeInstruction call
@@ -83,16 +83,16 @@ public final class Mutations {
   }
 
   /**
-   * Replaces calls of a method with {@code instead}, which must consume the arguments on the stack
-   * and push the result.
+   * Replaces calls of a method with {@code replacement}, which must consume the arguments on the
+   * stack and push the result.
    *
    * @param owner the simple name of the call's target class, with a dollar sign if nested
    */
-  public static CodeTransform insteadOfCall(
-      String owner, String method, Consumer<CodeBuilder> instead) {
+  public static CodeTransform replaceCall(
+      String owner, String method, Consumer<CodeBuilder> replacement) {
     return (builder, element) -> {
       if (isCall(element, owner, method)) {
-        instead.accept(builder);
+        replacement.accept(builder);
       } else {
         builder.with(element);
       }
@@ -111,11 +111,11 @@ public final class Mutations {
   }
 
   /** Inserts code at the start of the method. */
-  public static CodeTransform atStart(Consumer<CodeBuilder> first) {
+  public static CodeTransform atStart(Consumer<CodeBuilder> prologue) {
     return new CodeTransform() {
       @Override
       public void atStart(CodeBuilder builder) {
-        first.accept(builder);
+        prologue.accept(builder);
       }
 
       @Override

@@ -48,8 +48,8 @@ final class ThresholdLoader extends ClassLoader {
    */
   private static final String NOT_SHARED = "io.rutile.engine.api.NeighborLookup";
 
-  private static final String MARKER = Threshold.class.getName().replace('.', '/');
-  private static final ClassDesc VALUES = ClassDesc.of(Thresholds.class.getName());
+  private static final String THRESHOLD_CLASS = Threshold.class.getName().replace('.', '/');
+  private static final ClassDesc THRESHOLDS_CLASS = ClassDesc.of(Thresholds.class.getName());
 
   /**
    * Threshold indexes by internal class name and field name, including inherited fields. Guarded by
@@ -95,7 +95,8 @@ final class ThresholdLoader extends ClassLoader {
     if (index == null) {
       code.with(element);
     } else {
-      code.loadConstant(index).invokestatic(VALUES, "value", MethodTypeDesc.of(CD_int, CD_int));
+      code.loadConstant(index)
+          .invokestatic(THRESHOLDS_CLASS, "value", MethodTypeDesc.of(CD_int, CD_int));
     }
   }
 
@@ -109,15 +110,17 @@ final class ThresholdLoader extends ClassLoader {
     if (!owner.startsWith("io/rutile/")) {
       return Map.of();
     }
-    Map<String, Integer> known = indexes.get(owner);
-    if (known != null) {
-      return known;
+    Map<String, Integer> cached = indexes.get(owner);
+    if (cached != null) {
+      return cached;
     }
     ClassModel model = parse(owner);
-    Map<String, Integer> found = new HashMap<>();
-    model.superclass().ifPresent(parent -> found.putAll(thresholdsOf(parent.asInternalName())));
-    model.interfaces().forEach(parent -> found.putAll(thresholdsOf(parent.asInternalName())));
-    model.fields().forEach(field -> found.remove(field.fieldName().stringValue()));
+    Map<String, Integer> thresholds = new HashMap<>();
+    model
+        .superclass()
+        .ifPresent(parent -> thresholds.putAll(thresholdsOf(parent.asInternalName())));
+    model.interfaces().forEach(parent -> thresholds.putAll(thresholdsOf(parent.asInternalName())));
+    model.fields().forEach(field -> thresholds.remove(field.fieldName().stringValue()));
     List<Instruction> initializer =
         model.methods().stream()
             .filter(method -> method.methodName().equalsString(CLASS_INIT_NAME))
@@ -125,15 +128,15 @@ final class ThresholdLoader extends ClassLoader {
             .filter(Instruction.class::isInstance)
             .map(Instruction.class::cast)
             .toList();
-    for (int at = 0; at < initializer.size(); at++) {
-      if (initializer.get(at) instanceof InvokeInstruction call
-          && call.owner().asInternalName().equals(MARKER)) {
+    for (int i = 0; i < initializer.size(); i++) {
+      if (initializer.get(i) instanceof InvokeInstruction call
+          && call.owner().asInternalName().equals(THRESHOLD_CLASS)) {
         int arguments = call.typeSymbol().parameterCount();
-        declare(owner, initializer.subList(at - arguments, at + 2), found);
+        declare(owner, initializer.subList(i - arguments, i + 2), thresholds);
       }
     }
-    indexes.put(owner, found);
-    return found;
+    indexes.put(owner, thresholds);
+    return thresholds;
   }
 
   /**
@@ -141,10 +144,10 @@ final class ThresholdLoader extends ClassLoader {
    * instructions for the arguments, the call and the assignment.
    */
   private static void declare(
-      String owner, List<Instruction> statement, Map<String, Integer> found) {
+      String owner, List<Instruction> statement, Map<String, Integer> thresholds) {
     if (!(statement.getLast() instanceof FieldInstruction field
         && statement.getFirst() instanceof ConstantInstruction first
-        && statement.get(statement.size() - 3) instanceof ConstantInstruction standard)) {
+        && statement.get(statement.size() - 3) instanceof ConstantInstruction defaultValue)) {
       throw new IllegalStateException(
           owner + ": a threshold must initialize an int field from constants");
     }
@@ -153,8 +156,8 @@ final class ThresholdLoader extends ClassLoader {
         Thresholds.declare(
             owner.substring(owner.lastIndexOf('/') + 1) + "." + name,
             statement.size() == 3 ? 1 : (Integer) first.constantValue(),
-            (Integer) standard.constantValue());
-    found.put(name, index);
+            (Integer) defaultValue.constantValue());
+    thresholds.put(name, index);
   }
 
   private static ClassModel parse(String owner) {

@@ -20,9 +20,9 @@ public final class Thresholds {
   private static final Pattern SELECTED =
       Pattern.compile(System.getProperty("rutile.thresholds", ""));
 
-  private record Declared(String name, int min, int standard) {}
+  private record Declaration(String name, int min, int defaultValue) {}
 
-  private static final List<Declared> DECLARED = new ArrayList<>();
+  private static final List<Declaration> DECLARED = new ArrayList<>();
   private static volatile int[] values = {};
   private static boolean inTest;
   private static @Nullable Long seed;
@@ -59,8 +59,8 @@ public final class Thresholds {
   }
 
   /** Registers a threshold and returns its index for {@link #value}. */
-  static synchronized int declare(String name, int min, int standard) {
-    DECLARED.add(new Declared(name, min, standard));
+  static synchronized int declare(String name, int min, int defaultValue) {
+    DECLARED.add(new Declaration(name, min, defaultValue));
     publish();
     return DECLARED.size() - 1;
   }
@@ -68,8 +68,8 @@ public final class Thresholds {
   /** Returns the thresholds that differ from their defaults. */
   static synchronized Map<String, Integer> drawn() {
     Map<String, Integer> drawn = new TreeMap<>();
-    for (Declared threshold : DECLARED) {
-      if (valueOf(threshold) != threshold.standard()) {
+    for (Declaration threshold : DECLARED) {
+      if (valueOf(threshold) != threshold.defaultValue()) {
         drawn.put(threshold.name(), valueOf(threshold));
       }
     }
@@ -84,15 +84,15 @@ public final class Thresholds {
    * Draws a value between the minimum and the default. Both ends are likely, and so is every order
    * of magnitude between them.
    */
-  private static int valueOf(Declared threshold) {
+  private static int valueOf(Declaration threshold) {
     if (seed == null || !SELECTED.matcher(threshold.name()).find()) {
-      return threshold.standard();
+      return threshold.defaultValue();
     }
     SplittableRandom random =
         new SplittableRandom(new SplittableRandom(seed).nextLong() + threshold.name().hashCode());
-    double choices = threshold.standard() - threshold.min() + 1;
+    double choices = threshold.defaultValue() - threshold.min() + 1;
     return switch (random.nextInt(8)) {
-      case 0, 1, 2 -> threshold.standard();
+      case 0, 1, 2 -> threshold.defaultValue();
       case 3 -> threshold.min();
       default -> threshold.min() + (int) StrictMath.pow(choices + 1, random.nextDouble()) - 1;
     };

@@ -27,9 +27,9 @@ final class ThresholdsExtension implements InvocationInterceptor {
     Thresholds.begin();
     try {
       method.invoke(constructor.newInstance(), call.getArguments().toArray());
-    } catch (InvocationTargetException failed) {
-      failed.getCause().addSuppressed(new Note("thresholds " + Thresholds.drawn()));
-      throw failed.getCause();
+    } catch (InvocationTargetException e) {
+      e.getCause().addSuppressed(new FailureNote("thresholds " + Thresholds.drawn()));
+      throw e.getCause();
     } finally {
       Thresholds.end();
     }
@@ -42,8 +42,8 @@ final class ThresholdsExtension implements InvocationInterceptor {
     interceptTestMethod(invocation, call, test);
   }
 
-  private static final class Note extends RuntimeException {
-    Note(String text) {
+  private static final class FailureNote extends RuntimeException {
+    FailureNote(String text) {
       super(text, null, false, false);
     }
   }

@@ -36,7 +36,7 @@ class RateLimiterTest {
   }
 
   @Test
-  void theNextCallerPaysForBytesTakenOnCredit() {
+  void reserveOnCreditDelaysTheNextCaller() {
     assertThat(limiter.reserveOnCredit(1_000)).isZero();
     assertThat(limiter.reserveOnCredit(100)).isEqualTo(10 * SECOND);
     assertThat(limiter.reserveOnCredit(100, 2 * SECOND)).isEqualTo(2 * SECOND);

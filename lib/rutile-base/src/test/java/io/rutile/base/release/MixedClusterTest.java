@@ -34,13 +34,13 @@ class MixedClusterTest {
       assertThat(MixedCluster.incompatibility(tikv(version), RUTILE)).as(version).isEmpty();
     }
     for (String version : new String[] {"6.4.9", "5.0.0", "10.0.0", "nightly", ""}) {
-      Optional<String> why =
+      Optional<String> reason =
           Optional.of(
               "store 4, which runs TiKV "
                   + version
                   + ": mixed clusters are supported only with TiKV 6.5.0 to 9.x");
-      assertThat(MixedCluster.incompatibility(RUTILE, tikv(version))).isEqualTo(why);
-      assertThat(MixedCluster.incompatibility(tikv(version), RUTILE)).isEqualTo(why);
+      assertThat(MixedCluster.incompatibility(RUTILE, tikv(version))).isEqualTo(reason);
+      assertThat(MixedCluster.incompatibility(tikv(version), RUTILE)).isEqualTo(reason);
     }
   }
 
@@ -48,7 +48,7 @@ class MixedClusterTest {
   void theFirstReleaseCannotShareAClusterWithTikv() {
     assertThat(MixedCluster.incompatibility(FIRST, tikv("8.5.0")))
         .isEqualTo(MixedCluster.incompatibility(tikv("8.5.0"), FIRST))
-        .hasValueSatisfying(why -> assertThat(why).contains("must be upgraded"));
+        .hasValueSatisfying(reason -> assertThat(reason).contains("must be upgraded"));
     assertThat(MixedCluster.incompatibility(RUTILE, FIRST)).isEmpty();
     assertThat(MixedCluster.incompatibility(FIRST, RUTILE)).isEmpty();
     assertThat(MixedCluster.incompatibility(tikv("5.0.0"), tikv("8.5.0"))).isEmpty();

@@ -30,14 +30,14 @@ public final class FreePorts {
   public static int consecutive(int count) {
     for (int tried = 0; tried < COUNT; tried += count) {
       int first = FIRST + Math.floorMod(NEXT.getAndAdd(count), COUNT);
-      if (free(first, count)) {
+      if (areFree(first, count)) {
         return first;
       }
     }
     throw new IllegalStateException("no " + count + " consecutive ports are free");
   }
 
-  private static boolean free(int first, int count) {
+  private static boolean areFree(int first, int count) {
     for (int port = first; port < first + count; port++) {
       try (ServerSocket probe = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
         assert probe.isBound();

@@ -56,8 +56,8 @@ public record SeedRange(int count, Duration time) {
       long seed = FirstSeed.get() + done++;
       try {
         simulation.accept(seed);
-      } catch (AssertionError | RuntimeException failure) {
-        throw new AssertionError("replay with -Drutile.seed=" + seed + ": " + failure, failure);
+      } catch (AssertionError | RuntimeException e) {
+        throw new AssertionError("replay with -Drutile.seed=" + seed + ": " + e, e);
       }
     } while (!isReplay()
         && (done < count

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.extension.TestTemplateInvocationContextProvider;
 
 /** Implements {@link Seeds}. */
 final class SeedsExtension implements TestTemplateInvocationContextProvider {
-  private static final String ONE = "rutile.seed";
-  private static final String BASE = "rutile.seed.base";
+  private static final String SEED_PROPERTY = "rutile.seed";
+  private static final String BASE_PROPERTY = "rutile.seed.base";
 
   @Override
   public boolean supportsTestTemplate(ExtensionContext context) {
@@ -26,11 +26,12 @@ final class SeedsExtension implements TestTemplateInvocationContextProvider {
   public Stream<TestTemplateInvocationContext> provideTestTemplateInvocationContexts(
       ExtensionContext context) {
     int count = context.getRequiredTestMethod().getAnnotation(Seeds.class).value();
-    String one = System.getProperty(ONE);
+    String replaySeed = System.getProperty(SEED_PROPERTY);
     LongStream seeds =
-        one != null
-            ? LongStream.of(Long.parseLong(one))
-            : new SplittableRandom(Long.getLong(BASE, FirstSeed.get())).longs(count, 0, 1L << 48);
+        replaySeed != null
+            ? LongStream.of(Long.parseLong(replaySeed))
+            : new SplittableRandom(Long.getLong(BASE_PROPERTY, FirstSeed.get()))
+                .longs(count, 0, 1L << 48);
     return seeds.mapToObj(Run::new);
   }
 
@@ -59,7 +60,8 @@ final class SeedsExtension implements TestTemplateInvocationContextProvider {
     @Override
     public void handleTestExecutionException(ExtensionContext context, Throwable failure)
         throws Throwable {
-      System.err.println(context.getDisplayName() + ": run it alone with -D" + ONE + "=" + seed);
+      System.err.println(
+          context.getDisplayName() + ": run it alone with -D" + SEED_PROPERTY + "=" + seed);
       failure.addSuppressed(new SeedNote(seed));
       throw failure;
     }
@@ -68,7 +70,7 @@ final class SeedsExtension implements TestTemplateInvocationContextProvider {
   /** Adds the seed to a failure's stack trace. */
   private static final class SeedNote extends RuntimeException {
     SeedNote(long seed) {
-      super("run it alone with -D" + ONE + "=" + seed, null, false, false);
+      super("run it alone with -D" + SEED_PROPERTY + "=" + seed, null, false, false);
     }
   }
 }

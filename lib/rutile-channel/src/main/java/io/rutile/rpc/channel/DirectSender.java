@@ -46,7 +46,7 @@ public final class DirectSender {
    * message to {@link #send}. Otherwise it sends the message through gRPC, and then calls {@link
    * #onSentThroughGrpc}.
    */
-  public boolean reserve(int messageBytes) {
+  public boolean tryReserve(int messageBytes) {
     if (queuedInGrpc > 0) {
       return false;
     }

@@ -28,8 +28,8 @@ import org.junit.jupiter.api.condition.OS;
 
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
 class ChannelPoolTest {
-  private static final MethodDescriptor<String, String> WHO =
-      MethodDescriptor.newBuilder(new Text(), new Text())
+  private static final MethodDescriptor<String, String> GET_IP =
+      MethodDescriptor.newBuilder(new StringMarshaller(), new StringMarshaller())
           .setType(MethodDescriptor.MethodType.UNARY)
           .setFullMethodName("test/Who")
           .build();
@@ -51,32 +51,32 @@ class ChannelPoolTest {
     serve("127.0.0.2", port);
     ServerTarget target = new ServerTarget(1, 1, "http://db_tikv:" + port);
     Channel channel = pool.channel(target, "raft");
-    assertThat(who(channel)).isEqualTo("127.0.0.1");
+    assertThat(serverIp(channel)).isEqualTo("127.0.0.1");
     ip = "127.0.0.2";
-    assertThat(who(channel)).isEqualTo("127.0.0.1");
+    assertThat(serverIp(channel)).isEqualTo("127.0.0.1");
 
     pool.reconnect(target);
 
-    assertThat(who(channel)).isEqualTo("127.0.0.2");
+    assertThat(serverIp(channel)).isEqualTo("127.0.0.2");
   }
 
   @Test
   void reconnectDuringADnsOutageKeepsTheLastAddress() throws IOException {
     ServerTarget target = new ServerTarget(1, 0, "pd:" + serve("127.0.0.1", 0));
     Channel channel = pool.channel(target);
-    assertThat(who(channel)).isEqualTo("127.0.0.1");
+    assertThat(serverIp(channel)).isEqualTo("127.0.0.1");
     dnsDown = true;
 
     pool.reconnect(target);
 
-    assertThat(who(channel)).isEqualTo("127.0.0.1");
+    assertThat(serverIp(channel)).isEqualTo("127.0.0.1");
   }
 
   @Test
   void malformedAddressFailsTheCall() {
     for (String address : List.of("", "a b:1", "host:port", "host:65536")) {
       Channel channel = pool.channel(address);
-      assertThatThrownBy(() -> who(channel))
+      assertThatThrownBy(() -> serverIp(channel))
           .hasMessageContainingAll("UNAVAILABLE", "expected host:port");
     }
   }
@@ -100,7 +100,7 @@ class ChannelPoolTest {
     var service =
         ServerServiceDefinition.builder("test")
             .addMethod(
-                WHO,
+                GET_IP,
                 ServerCalls.asyncUnaryCall((request, response) -> {
                   response.onNext(host);
                   response.onCompleted();
@@ -114,11 +114,11 @@ class ChannelPoolTest {
     return server.getPort();
   }
 
-  private static String who(Channel channel) {
-    return ClientCalls.blockingUnaryCall(channel, WHO, CallOptions.DEFAULT, "");
+  private static String serverIp(Channel channel) {
+    return ClientCalls.blockingUnaryCall(channel, GET_IP, CallOptions.DEFAULT, "");
   }
 
-  private static final class Text implements MethodDescriptor.Marshaller<String> {
+  private static final class StringMarshaller implements MethodDescriptor.Marshaller<String> {
     @Override
     public InputStream stream(String value) {
       return new ByteArrayInputStream(value.getBytes(UTF_8));

@@ -9,17 +9,17 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class CountingAllocatorTest {
-  private long held;
+  private long allocatedBytes;
   private final CountingAllocator allocator =
       new CountingAllocator() {
         @Override
         protected void onAllocated(long bytes) {
-          held += bytes;
+          allocatedBytes += bytes;
         }
 
         @Override
         protected void onFreed(long bytes) {
-          held -= bytes;
+          allocatedBytes -= bytes;
         }
       };
 
@@ -28,21 +28,21 @@ class CountingAllocatorTest {
     ByteBuf buffer = allocator.buffer(100_000).writeZero(10);
     ByteBuf slice = buffer.readRetainedSlice(5);
     buffer.release();
-    assertThat(held).isEqualTo(100_000);
+    assertThat(allocatedBytes).isEqualTo(100_000);
     slice.release();
-    assertThat(held).isZero();
+    assertThat(allocatedBytes).isZero();
   }
 
   @Test
   void smallBuffersCountWithThePoolsRoundingAndAMinimum() {
     ByteBuf rounded = allocator.ioBuffer(9_000);
     assertThat(rounded.writableBytes()).isEqualTo(9_000);
-    assertThat(held).isEqualTo(10_240);
+    assertThat(allocatedBytes).isEqualTo(10_240);
     ByteBuf tiny = allocator.buffer(5, 5);
-    assertThat(held).isEqualTo(10_240 + CountingAllocator.MIN_BYTES);
+    assertThat(allocatedBytes).isEqualTo(10_240 + CountingAllocator.MIN_BYTES);
     rounded.release();
     tiny.release();
-    assertThat(held).isZero();
+    assertThat(allocatedBytes).isZero();
   }
 
   @Test
@@ -50,17 +50,17 @@ class CountingAllocatorTest {
     byte[] content = new byte[300_000];
     new Random(1).nextBytes(content);
     ByteBuf buffer = allocator.buffer(0);
-    for (int at = 0; at < content.length; at += 100) {
-      buffer.writeBytes(content, at, 100);
+    for (int offset = 0; offset < content.length; offset += 100) {
+      buffer.writeBytes(content, offset, 100);
     }
     assertThat(ByteBufUtil.getBytes(buffer)).isEqualTo(content);
-    assertThat(held).isEqualTo(buffer.capacity());
+    assertThat(allocatedBytes).isEqualTo(buffer.capacity());
 
     buffer.skipBytes(250_000).discardReadBytes().capacity(50_000).capacity(50_000);
     assertThat(ByteBufUtil.getBytes(buffer))
         .isEqualTo(Arrays.copyOfRange(content, 250_000, 300_000));
-    assertThat(held).isEqualTo(50_000);
+    assertThat(allocatedBytes).isEqualTo(50_000);
     buffer.release();
-    assertThat(held).isZero();
+    assertThat(allocatedBytes).isZero();
   }
 }

@@ -69,7 +69,7 @@ public final class EncodedBatch implements WriteBatch {
   private int lane;
   private int[] savePoints = new int[4];
   private int savePointInts;
-  private boolean deletesRanges;
+  private boolean hasRangeDeletes;
 
   /** A bitmask of the CFs that any operation touches. */
   private int touchedCfs;
@@ -113,7 +113,7 @@ public final class EncodedBatch implements WriteBatch {
           EngineException.Kind.INVALID_ARGUMENT,
           "the end key of a range deletion is before its start key");
     }
-    deletesRanges = true;
+    hasRangeDeletes = true;
     begin(DELETE_RANGE, CF_DELETE_RANGE, cf, (long) start.length + end.length);
     writeBytes(start);
     writeBytes(end);
@@ -167,7 +167,7 @@ public final class EncodedBatch implements WriteBatch {
     count = 0;
     lane = SHARED_LANE;
     savePointInts = 0;
-    deletesRanges = false;
+    hasRangeDeletes = false;
     touchedCfs = 0;
     cfsWithDeletes = 0;
     if (buffer.length > MAX_RETAINED_BYTES) {
@@ -181,17 +181,17 @@ public final class EncodedBatch implements WriteBatch {
   }
 
   /** Whether the batch may hold range deletions. Stays true after a rollback. */
-  public boolean deletesRanges() {
-    return deletesRanges;
+  public boolean hasRangeDeletes() {
+    return hasRangeDeletes;
   }
 
   /** Whether the batch may delete a key in that CF. Stays true after a rollback. */
-  public boolean deletesKeys(Cf cf) {
+  public boolean hasPointDeletes(Cf cf) {
     return (cfsWithDeletes & 1 << cf.ordinal()) != 0;
   }
 
   /** Whether the batch may change that CF. Stays true after a rollback. */
-  public boolean touches(Cf cf) {
+  public boolean touchesCf(Cf cf) {
     return (touchedCfs & 1 << cf.ordinal()) != 0;
   }
 

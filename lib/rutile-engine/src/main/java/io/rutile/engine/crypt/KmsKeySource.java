@@ -32,7 +32,7 @@ final class KmsKeySource implements MasterKeySource {
   @Override
   public synchronized MasterKey sealingKey() {
     if (sealingKey == null) {
-      sealingKey = verified(kms.generate());
+      sealingKey = verifyKey(kms.generate());
     }
     return sealingKey;
   }
@@ -42,7 +42,7 @@ final class KmsKeySource implements MasterKeySource {
   public synchronized void refresh() {
     Kms.GeneratedKey generated = kms.generate();
     if (sealingKey == null || !generated.wrapped().hasSameVersion(sealingKey.wrapped())) {
-      sealingKey = verified(generated);
+      sealingKey = verifyKey(generated);
     }
   }
 
@@ -50,7 +50,7 @@ final class KmsKeySource implements MasterKeySource {
    * Checks that the KMS can unwrap the key. With permission to encrypt but not to decrypt, the
    * store would seal data that it could never open.
    */
-  private MasterKey verified(Kms.GeneratedKey generated) {
+  private MasterKey verifyKey(Kms.GeneratedKey generated) {
     if (!MessageDigest.isEqual(generated.plaintext(), kms.unwrap(generated.wrapped()))) {
       throw new KmsException(
           KmsException.Kind.REFUSED, "the KMS did not decrypt a key that it had just encrypted");

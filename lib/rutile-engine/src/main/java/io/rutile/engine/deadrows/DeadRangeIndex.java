@@ -103,7 +103,7 @@ public final class DeadRangeIndex implements WriteTracker {
    */
   @Override
   public Pending beginWrite(EncodedBatch batch) {
-    if (!batch.touches(Cf.WRITE)) {
+    if (!batch.touchesCf(Cf.WRITE)) {
       return Pending.NONE;
     }
     long write = nextWriteNumber();
@@ -150,18 +150,19 @@ public final class DeadRangeIndex implements WriteTracker {
   /**
    * Truncates the range that contains this new Put, if any, so that it ends before the Put's row.
    */
-  private void onPut(byte[] version) {
-    if (find(version) != null) {
-      truncateRangeAt(version);
+  private void onPut(byte[] versionKey) {
+    if (find(versionKey) != null) {
+      truncateRangeAt(versionKey);
     }
   }
 
-  private synchronized void truncateRangeAt(byte[] version) {
-    Entry hit = find(version);
+  private synchronized void truncateRangeAt(byte[] versionKey) {
+    Entry hit = find(versionKey);
     if (hit != null) {
       List<Entry> changed = new ArrayList<>(entries);
       changed.remove(hit);
-      byte[] row = Arrays.copyOf(version, Math.max(0, version.length - KeyCodec.TIMESTAMP_LENGTH));
+      byte[] row =
+          Arrays.copyOf(versionKey, Math.max(0, versionKey.length - KeyCodec.TIMESTAMP_LENGTH));
       addUnlessEmpty(changed, hit.subRange(hit.start(), row));
       publish(changed);
     }
@@ -204,23 +205,23 @@ public final class DeadRangeIndex implements WriteTracker {
     List<Entry> changed = new ArrayList<>();
     Entry watch = new Entry(dead, false, lastWrite);
     Entry confirmed = new Entry(dead, true, lastWrite);
-    byte[] uncovered = dead.start();
-    for (Entry entry : merged(snapshotHorizon)) {
+    byte[] uncoveredStart = dead.start();
+    for (Entry entry : mergeAdjacent(snapshotHorizon)) {
       byte[] start = max(entry.start(), dead.start());
       byte[] end = min(entry.end(), dead.end());
       if (Bytes.compare(start, end) >= 0) {
         changed.add(entry);
         continue;
       }
-      addUnlessEmpty(changed, watch.subRange(uncovered, start));
-      uncovered = end;
+      addUnlessEmpty(changed, watch.subRange(uncoveredStart, start));
+      uncoveredStart = end;
       if (entry.confirmed || entry.horizon > snapshotHorizon) {
         changed.add(entry);
       } else {
         changed.add(confirmed.subRange(start, end));
       }
     }
-    addUnlessEmpty(changed, watch.subRange(uncovered, dead.end()));
+    addUnlessEmpty(changed, watch.subRange(uncoveredStart, dead.end()));
     publish(changed);
   }
 
@@ -229,7 +230,7 @@ public final class DeadRangeIndex implements WriteTracker {
    * range gets the later of the two horizons, so joining a recently confirmed range would make a
    * long range unusable for concurrent scans just to add a few rows.
    */
-  private List<Entry> merged(long snapshotHorizon) {
+  private List<Entry> mergeAdjacent(long snapshotHorizon) {
     List<Entry> merged = new ArrayList<>();
     for (Entry entry : entries) {
       Entry last = merged.isEmpty() ? null : merged.getLast();

@@ -9,27 +9,27 @@ import java.util.function.LongConsumer;
  */
 final class ChangeApplier implements LogChange.Visitor {
   private final Map<Long, GroupIndex> groups;
-  private final GroupIndex.LiveBytes live;
+  private final GroupIndex.LiveBytes liveBytes;
   private final LongConsumer onTrim;
   private long segmentId;
-  private int base;
+  private int frameOffset;
 
-  ChangeApplier(Map<Long, GroupIndex> groups, GroupIndex.LiveBytes live, LongConsumer onTrim) {
+  ChangeApplier(Map<Long, GroupIndex> groups, GroupIndex.LiveBytes liveBytes, LongConsumer onTrim) {
     this.groups = groups;
-    this.live = live;
+    this.liveBytes = liveBytes;
     this.onTrim = onTrim;
   }
 
   /** Sets the location of the frame whose changes come next. */
-  void setFrameLocation(long segment, int frameOffset) {
+  void setFrameLocation(long segment, int offset) {
     segmentId = segment;
-    base = frameOffset;
+    frameOffset = offset;
   }
 
   @Override
   public void append(long groupId, long firstIndex, int count, byte[] buffer, int entriesOffset) {
     LogChange.Entries entries = new LogChange.Entries(firstIndex, count, entriesOffset);
-    group(groupId).append(segmentId, base, entries, buffer, live);
+    group(groupId).append(segmentId, frameOffset, entries, buffer, liveBytes);
   }
 
   @Override
@@ -41,20 +41,20 @@ final class ChangeApplier implements LogChange.Visitor {
   public void compact(long groupId, long firstKept) {
     GroupIndex group = groups.get(groupId);
     if (group != null) {
-      group.compact(firstKept, live);
+      group.compact(firstKept, liveBytes);
     }
   }
 
   @Override
   public void reset(long groupId, long firstIndex) {
-    group(groupId).reset(firstIndex, segmentId, live);
+    group(groupId).reset(firstIndex, segmentId, liveBytes);
   }
 
   @Override
   public void remove(long groupId) {
     GroupIndex group = groups.remove(groupId);
     if (group != null) {
-      group.remove(live);
+      group.remove(liveBytes);
     }
   }
 
@@ -62,7 +62,7 @@ final class ChangeApplier implements LogChange.Visitor {
   public void rewrite(
       long groupId, long first, long last, LogChange.Entries entries, byte[] buffer) {
     GroupIndex.RewrittenRange rewritten = new GroupIndex.RewrittenRange(first, last, entries);
-    group(groupId).rewrite(segmentId, base, rewritten, buffer, live);
+    group(groupId).rewrite(segmentId, frameOffset, rewritten, buffer, liveBytes);
   }
 
   @Override

@@ -170,7 +170,8 @@ final class EntryReader {
 
     private byte[] verifyEntry(Segment segment, CRC32C crc, byte[] bytes, long start, int i) {
       int header = (int) (GroupIndex.offsetOf(locations[i]) - start) - LogChange.ENTRY_HEADER_BYTES;
-      int stored = (int) LogBatch.INT.get(bytes, header + 4) ^ LogChange.entryFlag(bytes, header);
+      int storedCrc =
+          (int) LogBatch.INT.get(bytes, header + 4) ^ LogChange.entryFlag(bytes, header);
       int length = lengths[i];
       if (LogChange.entryLength(bytes, header) != length
           || LogBatch.entryCrc(
@@ -180,7 +181,7 @@ final class EntryReader {
                   bytes,
                   header + LogChange.ENTRY_HEADER_BYTES,
                   length)
-              != stored) {
+              != storedCrc) {
         throw Segment.corrupt(
             segment.path,
             start + header,

@@ -67,7 +67,7 @@ final class GroupIndex {
    * growing.
    */
   synchronized long heapBytes() {
-    return range.established() ? 2 * (range.last() - range.first() + 1) * SLOT_BYTES : 0;
+    return range.isEstablished() ? 2 * (range.last() - range.first() + 1) * SLOT_BYTES : 0;
   }
 
   synchronized void copyRangeTo(LogRange target) {
@@ -111,41 +111,45 @@ final class GroupIndex {
   }
 
   /**
-   * Indexes appended entries. An entry's header is in the segment at {@code base} plus its offset
-   * in the buffer. A replay that starts partway through a group's history may see an append below
-   * the group's first index.
+   * Indexes appended entries. An entry's header is in the segment at {@code frameOffset} plus its
+   * offset in the buffer. A replay that starts partway through a group's history may see an append
+   * below the group's first index.
    */
   synchronized void append(
-      long segmentId, int base, LogChange.Entries entries, byte[] buffer, LiveBytes live) {
+      long segmentId,
+      int frameOffset,
+      LogChange.Entries entries,
+      byte[] buffer,
+      LiveBytes liveBytes) {
     long firstIndex = entries.firstIndex();
-    if (!range.established()) {
+    if (!range.isEstablished()) {
       rangeSegment = segmentId;
     } else if (firstIndex < range.first()) {
-      release(range.first(), range.last(), live);
+      release(range.first(), range.last(), liveBytes);
       range.set(firstIndex, firstIndex - 1);
     } else {
-      release(firstIndex, range.last(), live);
+      release(firstIndex, range.last(), liveBytes);
     }
     range.append(groupId, firstIndex, entries.count());
     reserve(range.last() - range.first() + 1, range.first(), firstIndex - 1);
-    indexEntries(segmentId, base, entries, buffer, live);
+    indexEntries(segmentId, frameOffset, entries, buffer, liveBytes);
   }
 
-  synchronized void compact(long firstKept, LiveBytes live) {
-    if (range.established() && firstKept > range.first()) {
-      release(range.first(), Math.min(firstKept - 1, range.last()), live);
+  synchronized void compact(long firstKept, LiveBytes liveBytes) {
+    if (range.isEstablished() && firstKept > range.first()) {
+      release(range.first(), Math.min(firstKept - 1, range.last()), liveBytes);
       range.compact(groupId, firstKept);
     }
   }
 
-  synchronized void reset(long firstIndex, long segmentId, LiveBytes live) {
-    release(range.first(), range.last(), live);
+  synchronized void reset(long firstIndex, long segmentId, LiveBytes liveBytes) {
+    release(range.first(), range.last(), liveBytes);
     range.reset(groupId, firstIndex);
     rangeSegment = segmentId;
   }
 
-  synchronized void remove(LiveBytes live) {
-    release(range.first(), range.last(), live);
+  synchronized void remove(LiveBytes liveBytes) {
+    release(range.first(), range.last(), liveBytes);
     range.remove();
   }
 
@@ -154,11 +158,15 @@ final class GroupIndex {
    * Other entries keep their locations.
    */
   synchronized void rewrite(
-      long segmentId, int base, RewrittenRange rewritten, byte[] buffer, LiveBytes live) {
+      long segmentId,
+      int frameOffset,
+      RewrittenRange rewritten,
+      byte[] buffer,
+      LiveBytes liveBytes) {
     long keptFirst = Math.max(range.first(), rewritten.first());
     long keptLast = Math.min(range.last(), rewritten.last());
-    release(range.first(), Math.min(range.last(), keptFirst - 1), live);
-    release(Math.max(range.first(), keptLast + 1), range.last(), live);
+    release(range.first(), Math.min(range.last(), keptFirst - 1), liveBytes);
+    release(Math.max(range.first(), keptLast + 1), range.last(), liveBytes);
     reserve(rewritten.last() - rewritten.first() + 1, keptFirst, keptLast);
     range.set(rewritten.first(), rewritten.last());
     for (long index = rewritten.first(); index <= rewritten.last(); index++) {
@@ -167,8 +175,8 @@ final class GroupIndex {
       }
     }
     LogChange.Entries entries = rewritten.entries();
-    release(entries.firstIndex(), entries.firstIndex() + entries.count() - 1, live);
-    indexEntries(segmentId, base, entries, buffer, live);
+    release(entries.firstIndex(), entries.firstIndex() + entries.count() - 1, liveBytes);
+    indexEntries(segmentId, frameOffset, entries, buffer, liveBytes);
     rangeSegment = segmentId;
   }
 
@@ -180,7 +188,7 @@ final class GroupIndex {
   }
 
   synchronized boolean isRangeInSegment(long segmentId) {
-    return range.established() && rangeSegment == segmentId;
+    return range.isEstablished() && rangeSegment == segmentId;
   }
 
   /**
@@ -220,22 +228,26 @@ final class GroupIndex {
   }
 
   private void indexEntries(
-      long segmentId, int base, LogChange.Entries entries, byte[] buffer, LiveBytes live) {
+      long segmentId,
+      int frameOffset,
+      LogChange.Entries entries,
+      byte[] buffer,
+      LiveBytes liveBytes) {
     int offset = entries.offset();
     long bytes = 0;
     for (int i = 0; i < entries.count(); i++) {
       int slot = slot(entries.firstIndex() + i);
       int length = LogChange.entryLength(buffer, offset);
-      locations[slot] = location(segmentId, base + offset + LogChange.ENTRY_HEADER_BYTES);
+      locations[slot] = location(segmentId, frameOffset + offset + LogChange.ENTRY_HEADER_BYTES);
       lengths[slot] = length;
       bytes += length + LogChange.ENTRY_HEADER_BYTES;
       offset += LogChange.ENTRY_HEADER_BYTES + length;
     }
-    live.add(segmentId, bytes);
+    liveBytes.add(segmentId, bytes);
   }
 
   /** Removes entries [from, to], and subtracts them from their segments' live bytes. */
-  private void release(long from, long to, LiveBytes live) {
+  private void release(long from, long to, LiveBytes liveBytes) {
     long segmentId = MISSING;
     long bytes = 0;
     for (long index = from; index <= to; index++) {
@@ -243,7 +255,7 @@ final class GroupIndex {
       long entrySegment = segmentOf(locations[slot]);
       if (entrySegment != segmentId) {
         if (bytes > 0) {
-          live.add(segmentId, -bytes);
+          liveBytes.add(segmentId, -bytes);
         }
         segmentId = entrySegment;
         bytes = 0;
@@ -254,7 +266,7 @@ final class GroupIndex {
       }
     }
     if (bytes > 0) {
-      live.add(segmentId, -bytes);
+      liveBytes.add(segmentId, -bytes);
     }
   }
 

@@ -57,19 +57,19 @@ final class LogPurger {
     try {
       long threshold =
           Math.clamp(maxBytes, config.targetFileSizeBytes(), config.purgeThresholdBytes());
-      delete(locked(log.directory()::takeSurplus));
-      long end = locked(() -> log.activeSegment().id);
-      Segment oldest = locked(() -> nextSegmentToFree(end, threshold));
+      delete(callLocked(log.directory()::takeSurplus));
+      long endSegmentId = callLocked(() -> log.activeSegment().id);
+      Segment oldest = callLocked(() -> nextSegmentToFree(endSegmentId, threshold));
       while (oldest != null) {
         rewriteLiveData(oldest);
         Segment emptied = oldest;
-        delete(locked(() -> log.dropOldest(emptied)));
-        oldest = locked(() -> nextSegmentToFree(end, threshold));
+        delete(callLocked(() -> log.dropOldest(emptied)));
+        oldest = callLocked(() -> nextSegmentToFree(endSegmentId, threshold));
       }
       while (log.directory().recycledCount() > 0 && bytesWithRecycled() > maxBytes) {
-        delete(locked(log.directory()::takeRecycled));
+        delete(callLocked(log.directory()::takeRecycled));
       }
-      reportLaggingGroups(locked(() -> lastExcessSegmentId(threshold)), onLaggingGroup);
+      reportLaggingGroups(callLocked(() -> lastExcessSegmentId(threshold)), onLaggingGroup);
     } finally {
       purgeLock.unlock();
     }
@@ -79,7 +79,7 @@ final class LogPurger {
     return log.totalSegmentBytes() + log.directory().recycledCount() * config.targetFileSizeBytes();
   }
 
-  private <T extends @Nullable Object> T locked(Supplier<T> action) {
+  private <T extends @Nullable Object> T callLocked(Supplier<T> action) {
     log.writeLock().lock();
     try {
       log.requireUsable();
@@ -101,22 +101,22 @@ final class LogPurger {
     }
   }
 
-  /** The oldest segment, if it is before {@code end} and worth emptying. */
-  private @Nullable Segment nextSegmentToFree(long end, long threshold) {
+  /** The oldest segment, if it is before {@code endSegmentId} and worth emptying. */
+  private @Nullable Segment nextSegmentToFree(long endSegmentId, long threshold) {
     Segment oldest = log.oldestClosed();
-    if (oldest == null || oldest.id >= end) {
+    if (oldest == null || oldest.id >= endSegmentId) {
       return null;
     }
-    long live = oldest.liveBytes();
-    long used = log.totalSegmentBytes();
+    long liveBytes = oldest.liveBytes();
+    long usedBytes = log.totalSegmentBytes();
     // Normally leave the newest closed segment alone: most of its live entries are about to be
     // truncated.
-    boolean oldEnough = oldest.id + 1 < end || used > threshold;
+    boolean oldEnough = oldest.id + 1 < endSegmentId || usedBytes > threshold;
     boolean worthwhile =
-        live == 0
-            || oldEnough && live <= config.targetFileSizeBytes() / REWRITE_DIVISOR
-            || oldEnough && log.liveBytesLocked() <= used / REWRITE_DIVISOR
-            || used > 2 * threshold && log.liveBytesLocked() <= used / 2;
+        liveBytes == 0
+            || oldEnough && liveBytes <= config.targetFileSizeBytes() / REWRITE_DIVISOR
+            || oldEnough && log.liveBytesLocked() <= usedBytes / REWRITE_DIVISOR
+            || usedBytes > 2 * threshold && log.liveBytesLocked() <= usedBytes / 2;
     return worthwhile ? oldest : null;
   }
 
@@ -135,14 +135,15 @@ final class LogPurger {
   }
 
   private void reportLaggingGroups(long lastExcessSegmentId, LongConsumer onLaggingGroup) {
-    LongSummaryStatistics indexes =
+    LongSummaryStatistics indexSizes =
         log.groups().values().stream().mapToLong(GroupIndex::heapBytes).summaryStatistics();
-    if (lastExcessSegmentId == 0 && indexes.getSum() <= maxIndexBytes) {
+    if (lastExcessSegmentId == 0 && indexSizes.getSum() <= maxIndexBytes) {
       return;
     }
     for (GroupIndex group : log.groups().values()) {
       if ((lastExcessSegmentId > 0 && group.firstIndexUpToSegment(lastExcessSegmentId, 0) >= 0)
-          || (indexes.getSum() > maxIndexBytes && group.heapBytes() >= indexes.getAverage())) {
+          || (indexSizes.getSum() > maxIndexBytes
+              && group.heapBytes() >= indexSizes.getAverage())) {
         onLaggingGroup.accept(group.groupId);
       }
     }

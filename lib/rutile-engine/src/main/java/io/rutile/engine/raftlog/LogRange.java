@@ -14,7 +14,7 @@ public final class LogRange {
   private long first = 1;
   private long last;
 
-  public boolean established() {
+  public boolean isEstablished() {
     return established;
   }
 

@@ -133,22 +133,22 @@ final class LogRecovery {
 
   private void truncateTail(Segment segment, FrameReader reader, long end) throws IOException {
     long eraseTo = 0;
-    for (FrameReader.Frame later = reader.firstAfter(end);
-        later != null;
-        later = reader.firstAfter(later.offset())) {
-      if (later.durableSequence() > lastSequence) {
+    for (FrameReader.Frame laterFrame = reader.firstAfter(end);
+        laterFrame != null;
+        laterFrame = reader.firstAfter(laterFrame.offset())) {
+      if (laterFrame.durableSequence() > lastSequence) {
         throw Segment.corrupt(
             segment.path,
             end,
             "frame "
                 + (lastSequence + 1)
                 + " is corrupt, but frame "
-                + later.sequence()
+                + laterFrame.sequence()
                 + " at offset "
-                + later.offset()
+                + laterFrame.offset()
                 + " was written after it was synced");
       }
-      eraseTo = later.end();
+      eraseTo = laterFrame.end();
     }
     requireSyncedFrames(segment.path + " at offset " + end);
     if (eraseTo > 0) {

@@ -56,7 +56,7 @@ final class SegmentDirectory {
     this.path = path;
     this.config = config;
     this.lock = lock;
-    this.syncedMark = mark(path);
+    this.syncedMark = markFileIn(path);
     this.keys = keys;
   }
 
@@ -86,10 +86,10 @@ final class SegmentDirectory {
 
   /** Whether the directory has segments, or a mark file that records a synced write. */
   static boolean hasLog(Path path) throws IOException {
-    return hasSegments(path) || mark(path).read().isPresent();
+    return hasSegments(path) || markFileIn(path).read().isPresent();
   }
 
-  private static MarkFile mark(Path path) {
+  private static MarkFile markFileIn(Path path) {
     return new MarkFile(path, 1);
   }
 
@@ -157,7 +157,7 @@ final class SegmentDirectory {
 
   private Segment openSegment(long id) throws IOException {
     Path file = path.resolve(segmentName(id));
-    SegmentFile segmentFile = SegmentFile.fileChannel(file, keys);
+    SegmentFile segmentFile = SegmentFile.open(file, keys);
     try {
       if (segmentFile.size() < Segment.HEADER_BYTES) {
         throw Segment.corrupt(file, 0, "the file is too short for a header");
@@ -194,7 +194,7 @@ final class SegmentDirectory {
     }
     Directories.force(path);
     return new Segment(
-        target, SegmentFile.fileChannel(target, keys), header, config.targetFileSizeBytes());
+        target, SegmentFile.open(target, keys), header, config.targetFileSizeBytes());
   }
 
   /**

@@ -41,7 +41,7 @@ final class SegmentFile implements Closeable {
   }
 
   /** Opens an existing file for reading and writing. */
-  static SegmentFile fileChannel(Path path, @Nullable FileKeys keys) throws IOException {
+  static SegmentFile open(Path path, @Nullable FileKeys keys) throws IOException {
     FileChannel channel = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
     try {
       byte[] header = null;

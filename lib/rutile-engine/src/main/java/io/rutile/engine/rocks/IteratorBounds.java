@@ -29,13 +29,13 @@ final class IteratorBounds implements AutoCloseable {
    * Whether these bounds can be stored. A range without an upper bound cannot, because that would
    * need a null pointer.
    */
-  static boolean canHold(byte[] from, byte[] to) {
+  static boolean canStore(byte[] from, byte[] to) {
     return to.length > 0 && Math.max(from.length, to.length) <= MAX_KEY_BYTES;
   }
 
   /** Replaces the bounds. The iterator's next move must be a seek. */
   void set(byte[] from, byte[] to) {
-    if (!canHold(from, to)) {
+    if (!canStore(from, to)) {
       throw new IllegalArgumentException("the bounds do not fit a pooled iterator");
     }
     OffHeap.copyFrom(from, lowerAddress);

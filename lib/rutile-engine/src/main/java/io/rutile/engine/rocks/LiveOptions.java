@@ -36,7 +36,7 @@ final class LiveOptions {
   /**
    * The CFs whose compactions stay off regardless of the configuration. Guarded by {@code this}.
    */
-  private final Set<Cf> paused = EnumSet.noneOf(Cf.class);
+  private final Set<Cf> pausedCfs = EnumSet.noneOf(Cf.class);
 
   LiveOptions(
       RocksDB database, ColumnFamilyHandle[] cfHandles, RocksOptions options, RocksConfig initial) {
@@ -87,7 +87,7 @@ final class LiveOptions {
   /** Pauses the automatic compactions of these column families, and resumes those of the others. */
   synchronized void pauseCompactions(Set<Cf> cfs) {
     for (Cf cf : Cf.values()) {
-      boolean changed = cfs.contains(cf) ? paused.add(cf) : paused.remove(cf);
+      boolean changed = cfs.contains(cf) ? pausedCfs.add(cf) : pausedCfs.remove(cf);
       if (changed) {
         apply(
             cf,
@@ -98,7 +98,7 @@ final class LiveOptions {
   }
 
   private boolean isCompactionOff(Cf cf, CfConfig config) {
-    return paused.contains(cf) || config.disableAutoCompactions();
+    return pausedCfs.contains(cf) || config.disableAutoCompactions();
   }
 
   private void apply(Cf cf, MutableColumnFamilyOptionsBuilder changes) {
@@ -129,7 +129,7 @@ final class LiveOptions {
       changed = true;
     }
     if (newConfig.maxOpenFiles() != oldConfig.maxOpenFiles()) {
-      changes.setMaxOpenFiles(OpenFiles.allowed(newConfig.maxOpenFiles()));
+      changes.setMaxOpenFiles(OpenFiles.clampToProcessLimit(newConfig.maxOpenFiles()));
       changed = true;
     }
     if (newConfig.bytesPerSync() != oldConfig.bytesPerSync()) {

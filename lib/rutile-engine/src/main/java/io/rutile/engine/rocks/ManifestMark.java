@@ -100,9 +100,9 @@ final class ManifestMark extends AbstractEventListener {
     }
   }
 
-  private void readUpTo(long current, long limit) throws IOException {
-    if (current != number) {
-      number = current;
+  private void readUpTo(long manifestNumber, long limit) throws IOException {
+    if (manifestNumber != number) {
+      number = manifestNumber;
       length = 0;
       checksum.reset();
     }

@@ -17,11 +17,11 @@ final class OpenFiles {
   private OpenFiles() {}
 
   /** The configured number, lowered if necessary to fit the process limit. */
-  static int allowed(int configured) {
+  static int clampToProcessLimit(int configured) {
     if (!(ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix)) {
       return configured;
     }
-    int allowed = allowed(configured, unix.getMaxFileDescriptorCount());
+    int allowed = clampToProcessLimit(configured, unix.getMaxFileDescriptorCount());
     if (allowed != configured) {
       LOG.atWarn()
           .addKeyValue("max_open_files", allowed)
@@ -36,7 +36,7 @@ final class OpenFiles {
    * Leaves a quarter of the limit, and no less than {@link #RESERVED_DESCRIPTORS}, for connections,
    * logs and compaction files. Client connections get an eighth of the limit.
    */
-  static int allowed(int configured, long limit) {
+  static int clampToProcessLimit(int configured, long limit) {
     long maxAllowed = Math.max(limit / 4, Math.min(limit / 4 * 3, limit - RESERVED_DESCRIPTORS));
     return configured < 0 || configured > maxAllowed
         ? (int) Math.min(maxAllowed, Integer.MAX_VALUE)

@@ -12,12 +12,12 @@ import org.rocksdb.AbstractRocksIterator;
  */
 final class PooledIterator implements GuardedIterator {
   private final RocksSnapshot owner;
-  private final int pool;
+  private final int poolIndex;
   private @Nullable RocksCursor cursor;
 
-  PooledIterator(RocksSnapshot owner, int pool, RocksCursor cursor) {
+  PooledIterator(RocksSnapshot owner, int poolIndex, RocksCursor cursor) {
     this.owner = owner;
-    this.pool = pool;
+    this.poolIndex = poolIndex;
     this.cursor = cursor;
   }
 
@@ -54,7 +54,7 @@ final class PooledIterator implements GuardedIterator {
     if (used != null) {
       cursor = null;
       used.freeAttached();
-      owner.returnToPool(pool, used);
+      owner.returnToPool(poolIndex, used);
     }
   }
 }

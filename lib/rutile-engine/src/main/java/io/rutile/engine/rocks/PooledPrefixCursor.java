@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
 final class PooledPrefixCursor extends AbstractPrefixCursor {
   private final RocksSnapshot owner;
   private final Cf cf;
-  private final int pool;
+  private final int poolIndex;
   private @Nullable RocksCursor cursor;
   private @Nullable RocksCursor boundedCursor;
 
-  PooledPrefixCursor(RocksSnapshot owner, Cf cf, int pool, RocksCursor cursor) {
+  PooledPrefixCursor(RocksSnapshot owner, Cf cf, int poolIndex, RocksCursor cursor) {
     this.owner = owner;
     this.cf = cf;
-    this.pool = pool;
+    this.poolIndex = poolIndex;
     this.cursor = cursor;
   }
 
@@ -92,7 +92,7 @@ final class PooledPrefixCursor extends AbstractPrefixCursor {
     RocksCursor active = cursor;
     if (active != null) {
       cursor = null;
-      owner.returnToPool(pool, active);
+      owner.returnToPool(poolIndex, active);
     }
   }
 }

@@ -76,7 +76,7 @@ final class RangeDeletions {
           public void deleteRange(Cf cf, byte[] start, byte[] end) {
             ranges.accept(new DeletedSpace.Span(cf, start, end));
             List<byte[]> storedKeys =
-                keys(
+                collectKeys(
                     engine,
                     cf,
                     start,
@@ -105,7 +105,7 @@ final class RangeDeletions {
    * Returns the keys in the range, or null if the keys or the tombstones exceed a limit or the data
    * is corrupt.
    */
-  private static @Nullable List<byte[]> keys(
+  private static @Nullable List<byte[]> collectKeys(
       RocksKvEngine engine, Cf cf, byte[] start, byte[] end, int maxKeys, long maxBytes) {
     List<byte[]> keys = new ArrayList<>();
     if (Arrays.equals(start, end)) {

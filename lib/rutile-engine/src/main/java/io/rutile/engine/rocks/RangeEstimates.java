@@ -55,14 +55,18 @@ final class RangeEstimates {
    * files.
    */
   long bytes(Cf cf, ColumnFamilyHandle cfHandle, byte[] start, byte[] end) throws RocksDBException {
-    long inMemory = size(database, cfHandle, start, end, SizeApproximationFlag.INCLUDE_MEMTABLES);
-    long inFiles = fileBytes(cfHandle, start, end);
-    long blobs = inFiles == 0 ? 0 : metrics.liveBlobBytes(cf);
-    if (blobs > 0) {
-      long allFiles = allFileBytes(database, cfHandle);
-      blobs = Math.round(blobs * Math.min(1, inFiles / (double) Math.max(1, allFiles)));
+    long memtableBytes =
+        size(database, cfHandle, start, end, SizeApproximationFlag.INCLUDE_MEMTABLES);
+    long sstBytes = fileBytes(cfHandle, start, end);
+    long blobBytes = sstBytes == 0 ? 0 : metrics.liveBlobBytes(cf);
+    if (blobBytes > 0) {
+      long totalSstBytes = allFileBytes(database, cfHandle);
+      blobBytes =
+          Math.round(blobBytes * Math.min(1, sstBytes / (double) Math.max(1, totalSstBytes)));
     }
-    return inMemory + prorate(cfHandle, start, end, inFiles, SstSummary::rawBytes) + blobs;
+    return memtableBytes
+        + prorate(cfHandle, start, end, sstBytes, SstSummary::rawBytes)
+        + blobBytes;
   }
 
   /** The range's on-disk size in SST files. */
@@ -71,11 +75,11 @@ final class RangeEstimates {
   }
 
   CompactionCost cost(ColumnFamilyHandle cfHandle, byte[] start, byte[] end) {
-    long wholeFiles =
+    long overlappingFileBytes =
         catalog.files(cfHandle, start, end).stream()
             .mapToLong(file -> catalog.summary(file.name()).fileBytes())
             .sum();
-    return new CompactionCost(fileBytes(cfHandle, start, end), wholeFiles);
+    return new CompactionCost(fileBytes(cfHandle, start, end), overlappingFileBytes);
   }
 
   /** Estimates the number of the range's entries in memtables. */
@@ -108,29 +112,29 @@ final class RangeEstimates {
     }
     double total = 0;
     long remainingBytes = fileBytes;
-    List<Sst> partial = new ArrayList<>();
+    List<Sst> partialFiles = new ArrayList<>();
     for (Sst file : catalog.files(cfHandle, start, end)) {
       if (file.isWithin(start, end)) {
         SstSummary fileSummary = catalog.summary(file.name());
         total += property.applyAsLong(fileSummary);
         remainingBytes -= fileSummary.fileBytes();
       } else {
-        partial.add(file);
+        partialFiles.add(file);
       }
     }
     double[] weights =
-        partial.stream().mapToDouble(file -> weight(cfHandle, file, start, end)).toArray();
+        partialFiles.stream().mapToDouble(file -> weight(cfHandle, file, start, end)).toArray();
     double totalWeight = Arrays.stream(weights).sum();
     for (int i = 0; i < weights.length && remainingBytes > 0; i++) {
       if (weights[i] > 0) {
-        Sst file = partial.get(i);
+        Sst file = partialFiles.get(i);
         SstSummary fileSummary = catalog.summary(file.name());
         double bytes = remainingBytes * weights[i] / totalWeight;
-        SstSummary typical =
+        SstSummary sample =
             bytes < MIN_SAMPLED_FRACTION * fileBytes
                 ? fileSummary
                 : catalog.summaryForRange(file, start, end);
-        double rate = property.applyAsLong(typical) / (double) Math.max(1, typical.fileBytes());
+        double rate = property.applyAsLong(sample) / (double) Math.max(1, sample.fileBytes());
         total += Math.min(rate * bytes, property.applyAsLong(fileSummary));
       }
     }

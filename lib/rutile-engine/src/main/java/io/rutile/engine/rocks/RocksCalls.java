@@ -25,7 +25,7 @@ record RocksCalls(String name, UseGate gate, Runnable onStall) {
    * The number of attempts, about half a second's worth, before a stall is reported. Shorter write
    * stalls are routine.
    */
-  private static final long QUIET_ATTEMPTS = 32;
+  private static final long ATTEMPTS_BEFORE_STALL_REPORT = 32;
 
   interface Query<T> {
     T get() throws RocksDBException;
@@ -52,10 +52,10 @@ record RocksCalls(String name, UseGate gate, Runnable onStall) {
         if (!RocksErrors.isTransient(e) || !backOff(attempt)) {
           throw RocksErrors.translate(name + ": " + errorMessage, e);
         }
-        if (attempt >= QUIET_ATTEMPTS) {
+        if (attempt >= ATTEMPTS_BEFORE_STALL_REPORT) {
           onStall.run();
         }
-        if (attempt >= QUIET_ATTEMPTS && Long.bitCount(attempt) == 1) {
+        if (attempt >= ATTEMPTS_BEFORE_STALL_REPORT && Long.bitCount(attempt) == 1) {
           LOG.atWarn()
               .addKeyValue("attempt", attempt)
               .addKeyValue("err", e.getMessage())

@@ -97,7 +97,7 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
    * Returns the address of the argument buffer for the C API, which starts with the iterator
    * pointer and has room for a key. C API calls are cheaper than JNI calls that pass arrays.
    */
-  private long arguments(int keyBytes) {
+  private long prepareArguments(int keyBytes) {
     if (scratch == null) {
       scratch = new OffHeapBuffer();
     }
@@ -120,7 +120,7 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
   public boolean seek(byte[] key) {
     int slot = gate().enter();
     try {
-      long arguments = arguments(key.length);
+      long arguments = prepareArguments(key.length);
       OffHeap.copyFrom(key, arguments + KEY_OFFSET);
       IteratorCalls.seek(arguments, arguments + KEY_OFFSET, key.length);
       return afterMove();
@@ -218,7 +218,7 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
     int slot = gate().enter();
     try {
       requireValid();
-      long arguments = arguments(0);
+      long arguments = prepareArguments(0);
       return copy(IteratorCalls.key(arguments, arguments + Long.BYTES), arguments);
     } finally {
       gate().exit(slot);
@@ -230,7 +230,7 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
     int slot = gate().enter();
     try {
       requireValid();
-      long arguments = arguments(0);
+      long arguments = prepareArguments(0);
       return copy(IteratorCalls.value(arguments, arguments + Long.BYTES), arguments);
     } finally {
       gate().exit(slot);

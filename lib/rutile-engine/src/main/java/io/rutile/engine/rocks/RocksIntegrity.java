@@ -67,19 +67,19 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   private volatile Runnable listener = () -> {};
 
   /** Guarded by {@code this}, like the fields below. */
-  private final Map<String, CorruptFile> corrupt = new TreeMap<>();
+  private final Map<String, CorruptFile> corruptFiles = new TreeMap<>();
 
   /** The corrupt files that could not be read, as opposed to those that returned wrong data. */
   private final Set<String> unreadable = new HashSet<>();
 
   /** The database's sequence number at the first attempt to drop each file. */
-  private final Map<String, Long> abandonedAt = new HashMap<>();
+  private final Map<String, Long> dropRequestSequences = new HashMap<>();
 
   /**
    * Files that cannot be dropped because a compaction is using them. Their CFs' compactions are
    * paused.
    */
-  private final Set<String> heldByCompaction = new HashSet<>();
+  private final Set<String> pinnedByCompaction = new HashSet<>();
 
   RocksIntegrity(Dependencies dependencies, SstCatalog catalog) {
     this.dependencies = dependencies;
@@ -137,7 +137,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     KeyRange range = new KeyRange(file.smallestKey(), Bytes.next(file.largestKey()));
     synchronized (this) {
       boolean isNew =
-          corrupt.putIfAbsent(name, new CorruptFile(name, cfOf(file), range, reason)) == null;
+          corruptFiles.putIfAbsent(name, new CorruptFile(name, cfOf(file), range, reason)) == null;
       if (!isReadError(name, reason)) {
         unreadable.remove(name);
       } else if (isNew) {
@@ -165,7 +165,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   }
 
   private synchronized boolean mayRecover(String name) {
-    return unreadable.contains(name) && !abandonedAt.containsKey(name);
+    return unreadable.contains(name) && !dropRequestSequences.containsKey(name);
   }
 
   private synchronized boolean clear(String name) {
@@ -173,7 +173,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
       return false;
     }
     unreadable.remove(name);
-    corrupt.remove(name);
+    corruptFiles.remove(name);
     return true;
   }
 
@@ -191,20 +191,20 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   }
 
   private synchronized boolean isKnown(String name) {
-    return corrupt.containsKey(name);
+    return corruptFiles.containsKey(name);
   }
 
   private synchronized List<CorruptFile> liveCorruptFiles() throws RocksDBException {
     // Listing all files holds RocksDB's mutex for a long time, and a repair may poll for hours, so
     // list them only when a corrupt file has disappeared.
-    if (!corrupt.values().stream().allMatch(this::isLive)) {
-      corrupt.keySet().retainAll(liveFiles().keySet());
-      abandonedAt.keySet().retainAll(corrupt.keySet());
-      unreadable.retainAll(corrupt.keySet());
+    if (!corruptFiles.values().stream().allMatch(this::isLive)) {
+      corruptFiles.keySet().retainAll(liveFiles().keySet());
+      dropRequestSequences.keySet().retainAll(corruptFiles.keySet());
+      unreadable.retainAll(corruptFiles.keySet());
     }
     updatePausedCompactions();
     updateWriteStalls();
-    return List.copyOf(corrupt.values());
+    return List.copyOf(corruptFiles.values());
   }
 
   private boolean isLive(CorruptFile file) {
@@ -220,7 +220,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
    */
   synchronized boolean updateWriteStalls() throws RocksDBException {
     boolean backlogged = dependencies.liveOptions().isLevel0Backlogged();
-    if (!corrupt.isEmpty() || (blobFailedCompaction && backlogged)) {
+    if (!corruptFiles.isEmpty() || (blobFailedCompaction && backlogged)) {
       dependencies.liveOptions().allowBacklog(true);
     } else if (!backlogged) {
       blobFailedCompaction = false;
@@ -255,43 +255,43 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   }
 
   private synchronized void release(CorruptFile file) {
-    heldByCompaction.remove(file.name());
+    pinnedByCompaction.remove(file.name());
     updatePausedCompactions();
   }
 
   private synchronized DropResult tryDrop(CorruptFile file) throws RocksDBException {
     RocksDB database = dependencies.database();
-    LiveFileMetaData live = liveFiles().get(file.name());
-    if (live == null) {
+    LiveFileMetaData liveFile = liveFiles().get(file.name());
+    if (liveFile == null) {
       return DropResult.DONE;
     }
-    if (!corrupt.containsKey(file.name())) {
+    if (!corruptFiles.containsKey(file.name())) {
       throw new IllegalArgumentException(file.name() + " has not failed verification");
     }
-    long abandonedSequence =
-        abandonedAt.computeIfAbsent(file.name(), _ -> database.getLatestSequenceNumber());
-    if (live.level() == 0) {
+    long dropSequence =
+        dropRequestSequences.computeIfAbsent(file.name(), _ -> database.getLatestSequenceNumber());
+    if (liveFile.level() == 0) {
       return DropResult.AT_CLOSE;
     }
     // File deletion ignores snapshots, so an older snapshot would silently lose rows.
-    long oldest = database.getLongProperty("rocksdb.oldest-snapshot-sequence");
-    if (oldest != 0 && oldest < abandonedSequence) {
+    long oldestSnapshotSequence = database.getLongProperty("rocksdb.oldest-snapshot-sequence");
+    if (oldestSnapshotSequence != 0 && oldestSnapshotSequence < dropSequence) {
       return DropResult.LATER;
     }
     database.deleteFilesInRanges(
         dependencies.cfHandles()[file.cf().ordinal()],
-        List.of(live.smallestKey(), live.largestKey()),
+        List.of(liveFile.smallestKey(), liveFile.largestKey()),
         true);
     Map<String, LiveFileMetaData> remaining = liveFiles();
     if (!remaining.containsKey(file.name())) {
       liveCorruptFiles();
       return DropResult.DONE;
     }
-    if (!live.beingCompacted()
-        && remaining.values().stream().anyMatch(other -> shareKey(live, other))) {
+    if (!liveFile.beingCompacted()
+        && remaining.values().stream().anyMatch(other -> shareKey(liveFile, other))) {
       return DropResult.AT_CLOSE;
     }
-    heldByCompaction.add(file.name());
+    pinnedByCompaction.add(file.name());
     updatePausedCompactions();
     return DropResult.LATER;
   }
@@ -309,12 +309,12 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   }
 
   private synchronized void updatePausedCompactions() {
-    heldByCompaction.retainAll(corrupt.keySet());
+    pinnedByCompaction.retainAll(corruptFiles.keySet());
     dependencies
         .liveOptions()
         .pauseCompactions(
-            heldByCompaction.stream()
-                .map(corrupt::get)
+            pinnedByCompaction.stream()
+                .map(corruptFiles::get)
                 .map(CorruptFile::cf)
                 .collect(Collectors.toSet()));
   }
@@ -323,13 +323,13 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
    * The first phase of closing, once the engine rejects new calls. If files are waiting to be
    * dropped, stops compactions and lists those files with their final levels.
    */
-  synchronized List<LiveFileMetaData> listAbandonedFiles() {
-    if (abandonedAt.isEmpty()) {
+  synchronized List<LiveFileMetaData> listFilesToDrop() {
+    if (dropRequestSequences.isEmpty()) {
       return List.of();
     }
     dependencies.database().cancelAllBackgroundWork(true);
     Map<String, LiveFileMetaData> files = liveFiles();
-    files.keySet().retainAll(abandonedAt.keySet());
+    files.keySet().retainAll(dropRequestSequences.keySet());
     return List.copyOf(files.values());
   }
 
@@ -337,9 +337,9 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
    * The second phase of closing, after the database has closed cleanly: removes the files that are
    * waiting to be dropped from the MANIFEST.
    */
-  void remove(List<LiveFileMetaData> abandoned, DataFiles files) {
+  void remove(List<LiveFileMetaData> filesToDrop, DataFiles files) {
     try {
-      for (LiveFileMetaData file : abandoned) {
+      for (LiveFileMetaData file : filesToDrop) {
         long number = Long.parseLong(nameOf(file).replace(".sst", ""));
         ManifestEdits.removeFile(dependencies.directory(), files, cfOf(file), file.level(), number);
       }

@@ -242,14 +242,14 @@ public final class RocksKvEngine implements KvEngine {
   @Override
   public void write(WriteBatch batch, boolean sync) {
     EncodedBatch encoded = EncodedBatch.of(batch);
-    if (!encoded.deletesRanges()) {
+    if (!encoded.hasRangeDeletes()) {
       apply(encoded, sync);
       return;
     }
     List<DeletedSpace.Span> ranges = new ArrayList<>();
-    EncodedBatch resolved =
+    EncodedBatch rewritten =
         RangeDeletions.rewrite(this, encoded, liveOptions.current().pointDeletesMax(), ranges::add);
-    blockReader.writeRangeDeletions(resolved, () -> apply(resolved, sync));
+    blockReader.writeRangeDeletions(rewritten, () -> apply(rewritten, sync));
     ranges.forEach(deletedSpace::onRangeDeleted);
   }
 
@@ -480,7 +480,7 @@ public final class RocksKvEngine implements KvEngine {
   @Override
   public EngineDiskUsage diskUsage() {
     calls.run("failed to trim the block reader", blockReader::trim);
-    return calls.get("failed to read disk usage", metrics::diskUse);
+    return calls.get("failed to read disk usage", metrics::readDiskUsage);
   }
 
   @Override
@@ -493,12 +493,12 @@ public final class RocksKvEngine implements KvEngine {
     }
     NativeObjects.closeAll(List.of(blockReader, pointReads, writeGuard));
     CorruptionReports.removeListener(integrity);
-    List<LiveFileMetaData> abandoned = integrity.listAbandonedFiles();
+    List<LiveFileMetaData> filesToDrop = integrity.listFilesToDrop();
     NativeObjects.closeAll(List.of(cfHandles));
     try {
       database.closeE();
       archive.remove();
-      integrity.remove(abandoned, files);
+      integrity.remove(filesToDrop, files);
     } catch (RocksDBException e) {
       throw RocksErrors.translate(name + ": failed to close the engine cleanly", e);
     } finally {
@@ -556,10 +556,10 @@ public final class RocksKvEngine implements KvEngine {
       byte[] upper,
       ReadOptions callOptions,
       @Nullable Snapshot snapshot,
-      CursorOptions.Kind use) {
+      CursorOptions.Kind kind) {
     int slot = gate.enter();
     try {
-      CursorOptions options = new CursorOptions(lower, upper, callOptions, snapshot, use);
+      CursorOptions options = new CursorOptions(lower, upper, callOptions, snapshot, kind);
       RocksIterator iterator = database.newIterator(cfHandle(cf), options.readOptions());
       return register(new RocksCursor(this, iterator, options));
     } finally {

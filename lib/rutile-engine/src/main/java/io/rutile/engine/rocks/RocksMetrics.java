@@ -245,7 +245,7 @@ final class RocksMetrics {
   }
 
   /** Reads the disk usage without the properties that RocksDB returns as string maps. */
-  EngineDiskUsage diskUse() throws RocksDBException {
+  EngineDiskUsage readDiskUsage() throws RocksDBException {
     long files = 0;
     long memtableBytes = 0;
     for (ColumnFamilyHandle cfHandle : cfHandles) {

@@ -92,15 +92,16 @@ final class RocksOptions implements AutoCloseable {
       @Nullable FileKeys keys,
       DataFiles files) {
     this.files = files;
-    manifest = own(new ManifestMark(directory, files));
-    wal = own(new WalMark(directory));
-    walSync = own(new WalSync(directory));
+    manifest = registerForClose(new ManifestMark(directory, files));
+    wal = registerForClose(new WalMark(directory));
+    walSync = registerForClose(new WalSync(directory));
     environment = keys == null ? null : EncryptedEnvironment.of(keys);
     blockCache =
-        own(new HyperClockCache(config.blockCacheBytes(), AUTOMATIC_TABLE_SIZE, -1, false));
-    statistics = config.statistics() ? own(new Statistics()) : null;
-    writeRate = own(new WriteRate(config.rateBytesPerSecond()));
-    database = own(baseDbOptions());
+        registerForClose(
+            new HyperClockCache(config.blockCacheBytes(), AUTOMATIC_TABLE_SIZE, -1, false));
+    statistics = config.statistics() ? registerForClose(new Statistics()) : null;
+    writeRate = registerForClose(new WriteRate(config.rateBytesPerSecond()));
+    database = registerForClose(baseDbOptions());
     configureDbOptions(config);
     if (environment != null) {
       environment.applyTo(database);
@@ -108,7 +109,7 @@ final class RocksOptions implements AutoCloseable {
     for (Cf cf : Cf.values()) {
       cfOptions.put(cf, cfOptions(config.of(cf), cf == Cf.WRITE, filters.get(cf)));
     }
-    own(ExitHandler.trackEngine(keys != null));
+    registerForClose(ExitHandler.trackEngine(keys != null));
   }
 
   DataFiles files() {
@@ -172,7 +173,7 @@ final class RocksOptions implements AutoCloseable {
     }
   }
 
-  private <T extends AutoCloseable> T own(T object) {
+  private <T extends AutoCloseable> T registerForClose(T object) {
     owned.addLast(object);
     return object;
   }
@@ -182,7 +183,7 @@ final class RocksOptions implements AutoCloseable {
         .setCreateIfMissing(true)
         .setCreateMissingColumnFamilies(true)
         .setParanoidChecks(true)
-        .setMaxOpenFiles(OpenFiles.allowed(config.maxOpenFiles()))
+        .setMaxOpenFiles(OpenFiles.clampToProcessLimit(config.maxOpenFiles()))
         .setMaxBackgroundJobs(config.maxBackgroundJobs())
         .setMaxSubcompactions(config.maxSubCompactions())
         .setBytesPerSync(config.bytesPerSync())
@@ -203,7 +204,8 @@ final class RocksOptions implements AutoCloseable {
         .setStatsDumpPeriodSec(0)
         .setStatsPersistPeriodSec(0);
     database.setRateLimiter(writeRate.limiter());
-    database.setListeners(List.of(own(compactionListener), manifest, writeRate, walSync));
+    database.setListeners(
+        List.of(registerForClose(compactionListener), manifest, writeRate, walSync));
     BackgroundErrors.install(database);
     if (statistics != null) {
       statistics.setStatsLevel(StatsLevel.EXCEPT_DETAILED_TIMERS);
@@ -222,12 +224,13 @@ final class RocksOptions implements AutoCloseable {
    * Applies the options that only the C API can set. That API has no type for CF options, so they
    * are set on a temporary {@code Options}.
    */
-  private ColumnFamilyOptions baseCfOptions(boolean versioned, @Nullable CompactionFilter filter) {
+  private ColumnFamilyOptions baseCfOptions(
+      boolean hasTimestampedKeys, @Nullable CompactionFilter filter) {
     try (ColumnFamilyOptions plain =
             ColumnFamilyOptions.getColumnFamilyOptionsFromProps(propertiesWithoutSetters());
         DBOptions dbOptions = new DBOptions();
         Options combined = new Options(dbOptions, plain)) {
-      if (versioned) {
+      if (hasTimestampedKeys) {
         RowPrefix.install(combined);
       }
       if (filter != null) {
@@ -246,7 +249,7 @@ final class RocksOptions implements AutoCloseable {
   }
 
   private ColumnFamilyOptions cfOptions(
-      CfConfig config, boolean versioned, @Nullable CompactionFilter filter) {
+      CfConfig config, boolean hasTimestampedKeys, @Nullable CompactionFilter filter) {
     BlockBasedTableConfig table = new BlockBasedTableConfig();
     table
         .setBlockCache(blockCache)
@@ -255,16 +258,16 @@ final class RocksOptions implements AutoCloseable {
         .setCacheIndexAndFilterBlocksWithHighPriority(true)
         .setPinL0FilterAndIndexBlocksInCache(true)
         .setUniformCvThreshold(DISABLE_UNIFORM_FLAG)
-        .setWholeKeyFiltering(!versioned);
+        .setWholeKeyFiltering(!hasTimestampedKeys);
     if (config.bloomBitsPerKey() > 0) {
-      table.setFilterPolicy(own(new BloomFilter(config.bloomBitsPerKey(), false)));
+      table.setFilterPolicy(registerForClose(new BloomFilter(config.bloomBitsPerKey(), false)));
       table.setOptimizeFiltersForMemory(true);
       // Partition the filters, because a whole file's filter takes megabytes. A filter that is
       // larger than a shard of the block cache is never cached, and every lookup would read it from
       // disk.
       table.setPartitionFilters(true).setIndexType(IndexType.kTwoLevelIndexSearch);
     }
-    ColumnFamilyOptions options = own(baseCfOptions(versioned, filter));
+    ColumnFamilyOptions options = registerForClose(baseCfOptions(hasTimestampedKeys, filter));
     BlockReader.pinOptions(options, table);
     options
         .setTableFormatConfig(table)
@@ -285,14 +288,16 @@ final class RocksOptions implements AutoCloseable {
         .setCompressionPerLevel(compressions(config.compressionPerLevel()))
         .setBottommostCompressionType(compression(config.bottommostCompression()))
         // Avoids the skip list search for a key that is not in the memtable.
-        .setMemtableWholeKeyFiltering(!versioned)
+        .setMemtableWholeKeyFiltering(!hasTimestampedKeys)
         .setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_SIZE_RATIO)
         // By default, RocksDB rewrites every file after 30 days.
         .setTtl(0)
         .setPeriodicCompactionSeconds(0);
     if (config.bottommostCompression().equals("zstd")) {
       options.setBottommostCompressionOptions(
-          own(new CompressionOptions()).setLevel(BOTTOMMOST_ZSTD_LEVEL).setEnabled(true));
+          registerForClose(new CompressionOptions())
+              .setLevel(BOTTOMMOST_ZSTD_LEVEL)
+              .setEnabled(true));
     }
     TitanConfig titan = config.titan();
     if (titan.enabled()) {

@@ -41,16 +41,16 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
    * The index of the pool of version cursors. It follows the pools of prefix cursors, which are
    * indexed by CF ordinal.
    */
-  private static final int ROW_POOL = Cf.values().length;
+  private static final int VERSION_POOL = Cf.values().length;
 
   /** The index of the first pool of range cursors. These are also ordered by CF ordinal. */
-  private static final int RANGE_POOLS = ROW_POOL + 1;
+  private static final int FIRST_RANGE_POOL = VERSION_POOL + 1;
 
   /**
    * A cursor's read tier is fixed when it is created, so cache-only cursors have a second set of
    * pools.
    */
-  private static final int POOLS_PER_TIER = RANGE_POOLS + Cf.values().length;
+  private static final int POOLS_PER_TIER = FIRST_RANGE_POOL + Cf.values().length;
 
   private final int poolSize = Math.min(MAX_IDLE_CURSORS, CONCURRENT_READERS);
   private final AtomicReferenceArray<@Nullable RocksCursor> idle =
@@ -131,10 +131,10 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   private GuardedIterator rangeIterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
     if (!options.fillCache()
         || options.readaheadBytes() > 0
-        || !IteratorBounds.canHold(lower, upper)) {
+        || !IteratorBounds.canStore(lower, upper)) {
       return engine().open(cf, lower, upper, options, snapshot);
     }
-    int pool = poolOf(RANGE_POOLS + cf.ordinal());
+    int pool = poolForReadTier(FIRST_RANGE_POOL + cf.ordinal());
     RocksCursor cursor = takeIdle(pool);
     if (cursor == null) {
       cursor = engine().open(cf, lower, upper, options, snapshot, CursorOptions.Kind.POOLED_RANGE);
@@ -152,12 +152,12 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   @Override
   public PrefixCursor versionCursor() {
     return RowPrefix.isAvailable()
-        ? borrowPrefixCursor(Cf.WRITE, ROW_POOL, CursorOptions.Kind.ROW)
+        ? borrowPrefixCursor(Cf.WRITE, VERSION_POOL, CursorOptions.Kind.ROW)
         : prefixCursor(Cf.WRITE);
   }
 
   private PrefixCursor borrowPrefixCursor(Cf cf, int basePool, CursorOptions.Kind cursorKind) {
-    int pool = poolOf(basePool);
+    int pool = poolForReadTier(basePool);
     int slot = gate().enter();
     try {
       RocksCursor cursor = takeIdle(pool);
@@ -171,7 +171,7 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
     }
   }
 
-  private static int poolOf(int basePool) {
+  private static int poolForReadTier(int basePool) {
     return CacheOnlyReads.isActive() ? POOLS_PER_TIER + basePool : basePool;
   }
 

@@ -105,7 +105,7 @@ public final class RowCache implements CachedRows, WriteTracker {
   public @Nullable CachedRow find(Cf cf, byte[] key) {
     Stale ranges =
         stale; // Read this first: a stale range is removed only after its rows have been purged.
-    if (ranges.purging.touches(key) || ranges.waiting.touches(key)) {
+    if (ranges.purging.overlapsRow(key) || ranges.waiting.overlapsRow(key)) {
       return null;
     }
     long hash = BytesHash.of(key);
@@ -120,7 +120,7 @@ public final class RowCache implements CachedRows, WriteTracker {
   public void offer(long time, Cf cf, byte[] key, CachedRow row) {
     long hash = BytesHash.of(key);
     if (key.length + row.value().length <= MAX_ROW_BYTES
-        && (shardOf(hash).isMostlyEmpty() || offeredBefore(hash))) {
+        && (shardOf(hash).isMostlyEmpty() || wasOfferedBefore(hash))) {
       shardOf(hash).offer(time, /* byWriter= */ false, hash, cf, key, row);
     }
   }
@@ -236,7 +236,7 @@ public final class RowCache implements CachedRows, WriteTracker {
     return shards[(int) (hash >>> Integer.SIZE) & shards.length - 1];
   }
 
-  private boolean offeredBefore(long hash) {
+  private boolean wasOfferedBefore(long hash) {
     int slot = (int) (hash >>> Byte.SIZE) & offeredOnce.length - 1;
     byte tag = (byte) (hash >>> Integer.SIZE + Byte.SIZE);
     if (offeredOnce[slot] == tag) {

@@ -145,7 +145,7 @@ final class RowShard {
         }
         RowPage page = pages.get(pageIndex);
         for (int offset = 0; offset < page.end(); offset += page.size(offset)) {
-          if (stale.touches(page.key(offset))) {
+          if (stale.overlapsRow(page.key(offset))) {
             subtractLiveBytes(locations.remove((int) page.hash(offset)));
           }
         }

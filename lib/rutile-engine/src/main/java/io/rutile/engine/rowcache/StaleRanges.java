@@ -40,7 +40,7 @@ final class StaleRanges {
   }
 
   /** Whether a range contains the row, or starts among the row's versions. */
-  boolean touches(byte[] row) {
+  boolean overlapsRow(byte[] row) {
     if (ends.size() == 0) {
       return false;
     }

@@ -58,7 +58,7 @@ final class LockIndex {
 
   /** Writes a batch to the engine, unsynced. */
   void write(int lane, EncodedBatch batch) {
-    if (!batch.touches(Cf.LOCK)) {
+    if (!batch.touchesCf(Cf.LOCK)) {
       engine.write(batch, false);
       return;
     }
@@ -72,7 +72,7 @@ final class LockIndex {
             update(current ->
                 current.withPutsOf(
                     batch)); // Add the keys again: a concurrent write may have collapsed them into
-                             // an unindexed range meanwhile.
+            // an unindexed range meanwhile.
             throw e;
           }
           update(current -> current.withBatch(batch, _ -> true));

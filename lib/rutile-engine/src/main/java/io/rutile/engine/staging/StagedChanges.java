@@ -35,12 +35,12 @@ final class StagedChanges {
 
   private final SortedTree<Change>[] trees;
   private final long writtenBytes;
-  private final boolean touchesLocks;
+  private final boolean hasLockChanges;
 
-  private StagedChanges(SortedTree<Change>[] trees, long writtenBytes, boolean touchesLocks) {
+  private StagedChanges(SortedTree<Change>[] trees, long writtenBytes, boolean hasLockChanges) {
     this.trees = trees;
     this.writtenBytes = writtenBytes;
-    this.touchesLocks = touchesLocks;
+    this.hasLockChanges = hasLockChanges;
   }
 
   @SuppressWarnings("unchecked") // The array holds only empty trees.
@@ -68,8 +68,8 @@ final class StagedChanges {
   }
 
   /** Whether any staged batch put or deleted a lock. */
-  boolean touchesLocks() {
-    return touchesLocks;
+  boolean hasLockChanges() {
+    return hasLockChanges;
   }
 
   /**
@@ -90,8 +90,9 @@ final class StagedChanges {
           @Override
           public void delete(Cf cf, byte[] key) {
             SortedTree<Change> tree = next[cf.ordinal()];
-            boolean cancels = cf == Cf.LOCK && !mayBeStored.test(key);
-            next[cf.ordinal()] = cancels ? tree.remove(key) : tree.put(key, Change.DELETION);
+            boolean cancelsStagedLock = cf == Cf.LOCK && !mayBeStored.test(key);
+            next[cf.ordinal()] =
+                cancelsStagedLock ? tree.remove(key) : tree.put(key, Change.DELETION);
           }
 
           @Override
@@ -100,7 +101,7 @@ final class StagedChanges {
           }
         });
     return new StagedChanges(
-        next, writtenBytes + batch.sizeBytes(), touchesLocks || batch.touches(Cf.LOCK));
+        next, writtenBytes + batch.sizeBytes(), hasLockChanges || batch.touchesCf(Cf.LOCK));
   }
 
   /** All changes as one batch, in key order, which is the cheapest for a memtable. */

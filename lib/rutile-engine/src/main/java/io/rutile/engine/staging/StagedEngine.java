@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * the engine drains all lanes first.
  *
  * <p><b>Snapshots.</b> A reader takes the engine's snapshot, then the staged changes and the
- * {@linkplain LockIndex lock index}, and retries if the engine's change count has increased
+ * {@linkplain LockIndex lock lockIndex}, and retries if the engine's change count has increased
  * meanwhile. A writer removes staged changes only after their drain has increased that count. So
  * the reader sees every write, whether or not the snapshot includes a drain that is in flight.
  *
@@ -72,7 +72,7 @@ public final class StagedEngine extends ForwardingEngine {
   private final int maxKeys;
   private final long maxBytes;
   private final SharedSnapshots snapshots;
-  private final LockIndex index;
+  private final LockIndex lockIndex;
   private final Object publishLock = new Object();
   private final ReadWriteLock ingestLock = new ReentrantReadWriteLock();
   private final AtomicLong changes = new AtomicLong();
@@ -83,7 +83,7 @@ public final class StagedEngine extends ForwardingEngine {
    */
   private final ReentrantLock[] laneLocks = new ReentrantLock[StagingArea.LANES];
 
-  private volatile StagingArea area = StagingArea.EMPTY;
+  private volatile StagingArea stagingArea = StagingArea.EMPTY;
   private volatile boolean closed;
 
   /**
@@ -98,9 +98,9 @@ public final class StagedEngine extends ForwardingEngine {
     this.maxKeys = maxKeys;
     this.maxBytes = (long) maxKeys * BYTES_PER_KEY;
     this.snapshots = new SharedSnapshots(engine);
-    this.index = new LockIndex(engine, maxStoredLocks);
+    this.lockIndex = new LockIndex(engine, maxStoredLocks);
     Arrays.setAll(laneLocks, _ -> new ReentrantLock());
-    index.scanUnknownRanges();
+    lockIndex.scanUnknownRanges();
   }
 
   @Override
@@ -112,8 +112,8 @@ public final class StagedEngine extends ForwardingEngine {
     while (true) {
       requireOpen();
       SharedSnapshots.SharedSnapshot shared = snapshots.acquire();
-      StagingArea staged = area;
-      StoredLocks locks = index.locks();
+      StagingArea staged = stagingArea;
+      StoredLocks locks = lockIndex.locks();
       if (engine.changeCount() == shared.changes) {
         return new StagedSnapshot(this, shared, staged, locks);
       }
@@ -124,7 +124,7 @@ public final class StagedEngine extends ForwardingEngine {
   @Override
   public byte @Nullable [] get(Cf cf, byte[] key) {
     requireOpen();
-    StagedChanges.Change change = area.get(cf, key);
+    StagedChanges.Change change = stagingArea.get(cf, key);
     return change != null ? change.copy() : engine.get(cf, key);
   }
 
@@ -167,7 +167,7 @@ public final class StagedEngine extends ForwardingEngine {
   @Override
   public void write(WriteBatch batch, boolean sync) {
     EncodedBatch encoded = EncodedBatch.of(batch);
-    int lane = sync || encoded.deletesRanges() ? WriteBatch.SHARED_LANE : encoded.lane();
+    int lane = sync || encoded.hasRangeDeletes() ? WriteBatch.SHARED_LANE : encoded.lane();
     if (lane != WriteBatch.SHARED_LANE) {
       drain(WriteBatch.SHARED_LANE);
     }
@@ -183,12 +183,12 @@ public final class StagedEngine extends ForwardingEngine {
     } else {
       drain(lane);
     }
-    if (!batch.touches(Cf.LOCK)) {
+    if (!batch.touchesCf(Cf.LOCK)) {
       engine.write(batch, sync);
-    } else if (batch.deletesRanges() && !StoredLocks.addsLocks(batch)) {
-      index.deleteRanges(batch, sync);
+    } else if (batch.hasRangeDeletes() && !StoredLocks.hasLockPuts(batch)) {
+      lockIndex.deleteRanges(batch, sync);
     } else {
-      index.write(lane, batch);
+      lockIndex.write(lane, batch);
       if (sync) {
         engine.sync();
       }
@@ -201,8 +201,8 @@ public final class StagedEngine extends ForwardingEngine {
    * may still show those versions.
    */
   private boolean canStage(EncodedBatch batch) {
-    return !batch.deletesRanges()
-        && !batch.deletesKeys(Cf.WRITE)
+    return !batch.hasRangeDeletes()
+        && !batch.hasPointDeletes(Cf.WRITE)
         && batch.count() <= maxKeys / BATCH_LIMIT_DIVISOR
         && batch.sizeBytes() <= maxBytes / BATCH_LIMIT_DIVISOR;
   }
@@ -214,15 +214,15 @@ public final class StagedEngine extends ForwardingEngine {
   private boolean tryStage(int lane, EncodedBatch batch) {
     laneLocks[lane].lock();
     try {
-      if (isFull(area.lane(lane))) {
+      if (isFull(stagingArea.lane(lane))) {
         drain(lane);
       }
       // Check this here as well as in publish. Otherwise the batch could miss a lock that another
       // lane is about to write to the engine.
-      if (!area.admits(lane)) {
+      if (!stagingArea.canStageIn(lane)) {
         return false;
       }
-      boolean staged = publish(lane, area.lane(lane).with(batch, this::mayBeStored));
+      boolean staged = publish(lane, stagingArea.lane(lane).with(batch, this::mayBeStored));
       requireOpen(); // Checked last, so that close drains every write that succeeded.
       return staged;
     } finally {
@@ -231,7 +231,7 @@ public final class StagedEngine extends ForwardingEngine {
   }
 
   private boolean mayBeStored(byte[] lock) {
-    return index.locks().mayContain(lock);
+    return lockIndex.locks().mayContain(lock);
   }
 
   /**
@@ -240,16 +240,17 @@ public final class StagedEngine extends ForwardingEngine {
    */
   private boolean publish(int lane, StagedChanges changes) {
     synchronized (publishLock) {
-      boolean admitted = area.admits(lane);
+      boolean admitted = stagingArea.canStageIn(lane);
       if (admitted) {
-        area = area.with(lane, changes);
+        stagingArea = stagingArea.with(lane, changes);
       }
       return admitted;
     }
   }
 
   private boolean isFull(StagedChanges staged) {
-    return staged.keyCount() >= (staged.touchesLocks() ? maxKeys : maxKeys / LOCKLESS_LIMIT_DIVISOR)
+    return staged.keyCount()
+            >= (staged.hasLockChanges() ? maxKeys : maxKeys / LOCKLESS_LIMIT_DIVISOR)
         || staged.writtenBytes() >= maxBytes;
   }
 
@@ -260,14 +261,14 @@ public final class StagedEngine extends ForwardingEngine {
   }
 
   private void drain(int lane) {
-    if (area.lane(lane) == StagedChanges.NONE) {
+    if (stagingArea.lane(lane) == StagedChanges.NONE) {
       return;
     }
     laneLocks[lane].lock();
     try {
-      StagedChanges staged = area.lane(lane);
+      StagedChanges staged = stagingArea.lane(lane);
       if (staged.keyCount() > 0) {
-        index.write(lane, staged.toBatch());
+        lockIndex.write(lane, staged.toBatch());
       }
       publish(lane, StagedChanges.NONE);
     } finally {
@@ -332,7 +333,7 @@ public final class StagedEngine extends ForwardingEngine {
   private void changeFiles(Cf cf, KeyRange range, Runnable change) {
     drain();
     if (cf == Cf.LOCK) {
-      index.changeFiles(range, change);
+      lockIndex.changeFiles(range, change);
     } else {
       change.run();
     }
@@ -342,24 +343,24 @@ public final class StagedEngine extends ForwardingEngine {
   @Override
   public long approximateSize(Cf cf, byte[] start, byte[] end) {
     return engine.approximateSize(cf, start, end)
-        + area.sum(cf, start, end, (key, value) -> key.length + value.length);
+        + stagingArea.sum(cf, start, end, (key, value) -> key.length + value.length);
   }
 
   @Override
   public long approximateKeys(Cf cf, byte[] start, byte[] end) {
-    return engine.approximateKeys(cf, start, end) + area.sum(cf, start, end, (_, _) -> 1);
+    return engine.approximateKeys(cf, start, end) + stagingArea.sum(cf, start, end, (_, _) -> 1);
   }
 
   @Override
   public void maintain() {
     snapshots.trim();
-    index.scanUnknownRanges();
+    lockIndex.scanUnknownRanges();
     engine.maintain();
   }
 
   /** Returns the number of the engine's lock CF keys in the lock index. */
   int storedLocks() {
-    return index.locks().keys().size();
+    return lockIndex.locks().keys().size();
   }
 
   boolean isClosed() {

@@ -10,21 +10,23 @@ import org.jspecify.annotations.Nullable;
  * A sorted view of one CF's staged (buffered) changes across several write lanes. It is a linked
  * list with one tree per lane, searched as a single map. Immutable.
  */
-record StagedKeys(SortedTree<Change> lane, @Nullable StagedKeys others) {
+record StagedKeys(SortedTree<Change> laneChanges, @Nullable StagedKeys otherLanes) {
   @Nullable Node<Change> ceilingEntry(byte[] key) {
-    return min(lane.ceilingEntry(key), others == null ? null : others.ceilingEntry(key));
+    return min(
+        laneChanges.ceilingEntry(key), otherLanes == null ? null : otherLanes.ceilingEntry(key));
   }
 
   @Nullable Node<Change> higherEntry(byte[] key) {
-    return min(lane.higherEntry(key), others == null ? null : others.higherEntry(key));
+    return min(
+        laneChanges.higherEntry(key), otherLanes == null ? null : otherLanes.higherEntry(key));
   }
 
   @Nullable Node<Change> lowerEntry(byte[] key) {
-    return max(lane.lowerEntry(key), others == null ? null : others.lowerEntry(key));
+    return max(laneChanges.lowerEntry(key), otherLanes == null ? null : otherLanes.lowerEntry(key));
   }
 
   @Nullable Node<Change> last() {
-    return max(lane.last(), others == null ? null : others.last());
+    return max(laneChanges.last(), otherLanes == null ? null : otherLanes.last());
   }
 
   private static @Nullable Node<Change> min(@Nullable Node<Change> a, @Nullable Node<Change> b) {

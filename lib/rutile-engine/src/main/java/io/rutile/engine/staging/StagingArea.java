@@ -37,7 +37,7 @@ final class StagingArea {
     return lanes[lane];
   }
 
-  boolean admits(int lane) {
+  boolean canStageIn(int lane) {
     return (usedLanes & (lane == WriteBatch.SHARED_LANE ? ~SHARED_BIT : SHARED_BIT)) == 0;
   }
 

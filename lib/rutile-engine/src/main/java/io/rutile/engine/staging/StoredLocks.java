@@ -156,10 +156,10 @@ final class StoredLocks {
   }
 
   /** Whether the batch writes a lock. */
-  static boolean addsLocks(EncodedBatch batch) {
-    boolean[] adds = {false};
-    batch.forEachInPlace((cf, _, _, _, _, _) -> adds[0] |= cf == Cf.LOCK);
-    return adds[0];
+  static boolean hasLockPuts(EncodedBatch batch) {
+    boolean[] found = {false};
+    batch.forEachInPlace((cf, _, _, _, _, _) -> found[0] |= cf == Cf.LOCK);
+    return found[0];
   }
 
   private StoredLocks withKeys(KeySetBuilder changed) {

@@ -31,25 +31,26 @@ class EnginesAgreeTest {
     ArrayDeque<EngineSnapshot> rocksSnapshots = new ArrayDeque<>();
     ArrayDeque<EngineSnapshot> memorySnapshots = new ArrayDeque<>();
     for (int step = 0; step < STEPS; step++) {
-      String at = "seed " + seed + " step " + step;
+      String context = "seed " + seed + " step " + step;
       switch (random.nextInt(20)) {
         case 0, 1, 2, 3, 4, 5, 6, 7 -> write(random, rocks, memory);
-        case 8, 9, 10 -> compareGet(at, random, rocks, memory);
-        case 11, 12, 13, 14 -> compareWalk(at, random, rocks, memory);
+        case 8, 9, 10 -> compareGet(context, random, rocks, memory);
+        case 11, 12, 13, 14 -> compareIterators(context, random, rocks, memory);
         case 15 -> {
           rocksSnapshots.add(rocks.snapshot());
           memorySnapshots.add(memory.snapshot());
         }
         case 16 -> {
           if (!rocksSnapshots.isEmpty()) {
-            compareWalk(at, random, rocksSnapshots.getFirst(), memorySnapshots.getFirst());
+            compareIterators(
+                context, random, rocksSnapshots.getFirst(), memorySnapshots.getFirst());
             rocksSnapshots.removeFirst().close();
             memorySnapshots.removeFirst().close();
           }
         }
         case 17 -> ingest(random, step, rocks, memory);
         case 18 -> {
-          Cf cf = family(random);
+          Cf cf = randomCf(random);
           rocks.flush();
           rocks.compactRange(cf, Bytes.EMPTY, Bytes.EMPTY, random.nextBoolean());
         }
@@ -71,7 +72,7 @@ class EnginesAgreeTest {
     WriteBatch other = memory.newWriteBatch();
     int operations = 1 + random.nextInt(6);
     for (int i = 0; i < operations; i++) {
-      Cf cf = family(random);
+      Cf cf = randomCf(random);
       byte[] key = key(random);
       switch (random.nextInt(8)) {
         case 0 -> {
@@ -96,7 +97,7 @@ class EnginesAgreeTest {
   }
 
   private void ingest(SplittableRandom random, int step, KvEngine rocks, KvEngine memory) {
-    Cf cf = family(random);
+    Cf cf = randomCf(random);
     Path one = directory.resolve("rocks-" + step + ".sst");
     Path other = directory.resolve("memory-" + step + ".sst");
     try (SstWriter first = rocks.newSstWriter(cf, one);
@@ -120,15 +121,15 @@ class EnginesAgreeTest {
   }
 
   private static void compareGet(
-      String at, SplittableRandom random, EngineReader rocks, EngineReader memory) {
-    Cf cf = family(random);
+      String context, SplittableRandom random, EngineReader rocks, EngineReader memory) {
+    Cf cf = randomCf(random);
     byte[] key = key(random);
-    assertThat(rocks.get(cf, key)).as(at).isEqualTo(memory.get(cf, key));
+    assertThat(rocks.get(cf, key)).as(context).isEqualTo(memory.get(cf, key));
   }
 
-  private static void compareWalk(
-      String at, SplittableRandom random, EngineReader rocks, EngineReader memory) {
-    Cf cf = family(random);
+  private static void compareIterators(
+      String context, SplittableRandom random, EngineReader rocks, EngineReader memory) {
+    Cf cf = randomCf(random);
     byte[] lower = random.nextInt(3) == 0 ? Bytes.EMPTY : key(random);
     byte[] upper = random.nextInt(3) == 0 ? Bytes.EMPTY : key(random);
     try (EngineIterator one = rocks.iterator(cf, lower, upper, ReadOptions.DEFAULT);
@@ -172,20 +173,20 @@ class EnginesAgreeTest {
             expected = other.prev();
           }
         }
-        assertThat(moved).as(at).isEqualTo(expected);
-        assertThat(movedInPlace).as(at).isEqualTo(expected);
+        assertThat(moved).as(context).isEqualTo(expected);
+        assertThat(movedInPlace).as(context).isEqualTo(expected);
         if (moved) {
-          assertThat(one.key()).as(at).isEqualTo(other.key());
-          assertThat(one.value()).as(at).isEqualTo(other.value());
-          assertThat(inPlace.key()).as(at).isEqualTo(other.key());
-          assertThat(inPlace.value()).as(at).isEqualTo(other.value());
+          assertThat(one.key()).as(context).isEqualTo(other.key());
+          assertThat(one.value()).as(context).isEqualTo(other.value());
+          assertThat(inPlace.key()).as(context).isEqualTo(other.key());
+          assertThat(inPlace.value()).as(context).isEqualTo(other.value());
         }
         inPlace.release();
       }
     }
   }
 
-  private static Cf family(SplittableRandom random) {
+  private static Cf randomCf(SplittableRandom random) {
     return Cf.values()[random.nextInt(Cf.values().length)];
   }
 

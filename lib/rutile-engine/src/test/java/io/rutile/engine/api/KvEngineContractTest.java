@@ -62,7 +62,7 @@ class KvEngineContractTest {
         new Factory() {
           @Override
           public KvEngine open(Path directory) {
-            return IndexedEngine.over(
+            return IndexedEngine.wrap(
                 RocksKvEngine.open(directory, RocksConfig.small()), IndexOptions.defaults(1 << 20));
           }
 
@@ -119,7 +119,7 @@ class KvEngineContractTest {
   void pooledLookupCursorsCanBeReused() {
     put(Cf.WRITE, "a", "1");
     put(Cf.WRITE, "c", "3");
-    PrefixCursor kept;
+    PrefixCursor survivingCursor;
     try (EngineSnapshot snapshot = engine().snapshot()) {
       put(Cf.WRITE, "b", "later");
       for (int lookup = 0; lookup < 10; lookup++) {
@@ -138,14 +138,14 @@ class KvEngineContractTest {
       try (PrefixCursor cursor = snapshot.prefixCursor(Cf.DEFAULT)) {
         assertThat(cursor.seek(bytes("a"), 0)).isFalse();
       }
-      kept = snapshot.prefixCursor(Cf.WRITE);
-      assertThat(kept.seek(bytes("a"), 0)).isTrue();
+      survivingCursor = snapshot.prefixCursor(Cf.WRITE);
+      assertThat(survivingCursor.seek(bytes("a"), 0)).isTrue();
     }
     // A cursor pins its data, so it may outlive its snapshot.
-    assertThat(kept.next()).isTrue();
-    assertThat(kept.key()).isEqualTo(bytes("c"));
-    kept.close();
-    kept.close();
+    assertThat(survivingCursor.next()).isTrue();
+    assertThat(survivingCursor.key()).isEqualTo(bytes("c"));
+    survivingCursor.close();
+    survivingCursor.close();
   }
 
   @Test

@@ -116,11 +116,11 @@ class RaftLogContractTest {
   @Test
   void aBatchThatWouldBreakTheRangeIsRejectedEntirely() {
     write(batch -> batch.append(1, 10, entries("a", "b")));
-    refused(batch -> batch.append(1, 13, entries("gap")));
-    refused(batch -> batch.append(1, 9, entries("below")));
-    refused(batch -> batch.compact(1, 13));
-    refused(batch -> batch.append(2, 0, entries("zero")));
-    refused(batch -> {
+    assertRejected(batch -> batch.append(1, 13, entries("gap")));
+    assertRejected(batch -> batch.append(1, 9, entries("below")));
+    assertRejected(batch -> batch.compact(1, 13));
+    assertRejected(batch -> batch.append(2, 0, entries("zero")));
+    assertRejected(batch -> {
       batch.append(1, 12, entries("fine"));
       batch.append(3, 1, entries("fine too"));
       batch.compact(1, 14);
@@ -161,7 +161,7 @@ class RaftLogContractTest {
     log().write(batch, true);
   }
 
-  private void refused(Consumer<RaftLogBatch> changes) {
+  private void assertRejected(Consumer<RaftLogBatch> changes) {
     RaftLogBatch batch = log().newBatch();
     changes.accept(batch);
     assertThatThrownBy(() -> log().write(batch, true))

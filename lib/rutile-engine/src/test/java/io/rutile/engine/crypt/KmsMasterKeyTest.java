@@ -34,9 +34,9 @@ class KmsMasterKeyTest {
   void dataKeysRotateWhileTheKmsIsDown() {
     FileKeys keys = start(key("a"), NONE);
     kms.down = true;
-    use(keys);
+    useCurrentKey(keys);
     clock.advanceMillis(PERIOD.toMillis());
-    use(keys);
+    useCurrentKey(keys);
     kms.down = false;
 
     assertThat(inUse).hasSize(2);
@@ -45,7 +45,7 @@ class KmsMasterKeyTest {
 
   @Test
   void kmsOutageAtStartIsRetryableAndLeavesKeyFileUnchanged() throws IOException {
-    use(start(key("a"), NONE));
+    useCurrentKey(start(key("a"), NONE));
     byte[] before = Files.readAllBytes(keyFile());
     kms.down = true;
 
@@ -61,7 +61,7 @@ class KmsMasterKeyTest {
 
   @Test
   void aWrongKeyErrorIncludesTheKmsResponse() throws IOException {
-    use(start(key("a"), NONE));
+    useCurrentKey(start(key("a"), NONE));
 
     assertThatThrownBy(() -> start(key("b"), key("c")))
         .hasMessageContainingAll("either master-key or", "incorrect key b", "incorrect key c")
@@ -72,7 +72,7 @@ class KmsMasterKeyTest {
 
   @Test
   void thePreviousKeyIsNotNeededAfterTheRotation() throws IOException {
-    use(start(key("a"), NONE));
+    useCurrentKey(start(key("a"), NONE));
     start(file(), key("a"));
     kms.down = true;
 
@@ -83,7 +83,7 @@ class KmsMasterKeyTest {
   @Test
   void doesNotRotateToKeyWithoutDecryptPermission() throws IOException {
     MasterKeySettings file = file();
-    use(start(file, NONE));
+    useCurrentKey(start(file, NONE));
     byte[] before = Files.readAllBytes(keyFile());
     kms.deniesDecryption = true;
 
@@ -94,7 +94,7 @@ class KmsMasterKeyTest {
 
   @Test
   void unusedKeyFileIsMovedAsideOnlyIfMasterKeyWorks() {
-    use(start(key("a"), NONE));
+    useCurrentKey(start(key("a"), NONE));
     inUse.clear();
     kms.deniesDecryption = true;
     assertThatThrownBy(() -> start(key("a"), NONE)).hasMessageContaining("access denied");
@@ -106,11 +106,11 @@ class KmsMasterKeyTest {
   }
 
   @Test
-  void aTruncatedKeyFileIsRefused() throws IOException {
-    use(start(key("a"), NONE));
-    byte[] whole = Files.readAllBytes(keyFile());
-    for (int length = 0; length < whole.length; length++) {
-      Files.write(keyFile(), Arrays.copyOf(whole, length));
+  void rejectsATruncatedKeyFile() throws IOException {
+    useCurrentKey(start(key("a"), NONE));
+    byte[] content = Files.readAllBytes(keyFile());
+    for (int length = 0; length < content.length; length++) {
+      Files.write(keyFile(), Arrays.copyOf(content, length));
       assertThatThrownBy(() -> start(key("a"), NONE))
           .as("%d bytes", length)
           .isInstanceOf(EngineException.class);
@@ -120,22 +120,22 @@ class KmsMasterKeyTest {
   @Test
   void aRunningStoreFollowsARotationOnceTheNewVersionWorks() throws Exception {
     FileKeys keys = start(key("a"), NONE);
-    use(keys);
+    useCurrentKey(keys);
     byte[] before = Files.readAllBytes(keyFile());
     try (AutoCloseable _ = keys.followKmsRotation(timers)) {
-      passRefreshPeriod();
+      advanceByRefreshPeriod();
       kms.version = "v2";
       kms.down = true;
-      passRefreshPeriod();
+      advanceByRefreshPeriod();
       kms.down = false;
       kms.deniesDecryption = true;
-      passRefreshPeriod();
+      advanceByRefreshPeriod();
       assertThat(keyFile()).hasBinaryContent(before);
 
       kms.deniesDecryption = false;
       kms.destroyedVersions.add("v1");
       assertThatThrownBy(() -> start(key("a"), NONE)).hasMessageContaining("version v1");
-      passRefreshPeriod();
+      advanceByRefreshPeriod();
       assertThat(start(key("a"), NONE)).isNotNull();
       rotateDataKey(keys);
     }
@@ -145,7 +145,7 @@ class KmsMasterKeyTest {
 
   @Test
   void aRewrapAtStartKeepsDataKeysThatAreAddedMeanwhile() throws Exception {
-    use(start(key("a"), NONE));
+    useCurrentKey(start(key("a"), NONE));
     kms.version = "v2";
     FileKeys keys = start(key("a"), NONE);
     kms.onCall = () -> rotateDataKey(keys);
@@ -162,24 +162,24 @@ class KmsMasterKeyTest {
   @Test
   void rewrapAfterCloseDoesNotOverwriteNewerKeyFile() throws Exception {
     FileKeys stopped = start(key("a"), NONE);
-    use(stopped);
+    useCurrentKey(stopped);
     stopped.followKmsRotation(timers).close();
     rotateDataKey(start(key("a"), NONE));
     byte[] before = Files.readAllBytes(keyFile());
     kms.version = "v2";
 
-    passRefreshPeriod();
+    advanceByRefreshPeriod();
 
     assertThat(keyFile()).hasBinaryContent(before);
   }
 
-  private void passRefreshPeriod() {
+  private void advanceByRefreshPeriod() {
     timers.advanceNanos(MasterKeySource.REFRESH_PERIOD.toNanos());
   }
 
   private void rotateDataKey(FileKeys keys) {
     clock.advanceMillis(PERIOD.toMillis());
-    use(keys);
+    useCurrentKey(keys);
   }
 
   private void assertUnavailable(MasterKeySettings master, MasterKeySettings previous) {
@@ -194,7 +194,7 @@ class KmsMasterKeyTest {
         .openKeys(directory, inUse, kms, clock);
   }
 
-  private void use(FileKeys keys) {
+  private void useCurrentKey(FileKeys keys) {
     inUse.put(EncryptionHeader.keyId(keys.newHeader()), directory.resolve("1.sst"));
   }
 

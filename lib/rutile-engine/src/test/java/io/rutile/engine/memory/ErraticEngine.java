@@ -25,26 +25,26 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ErraticEngine extends ForwardingEngine {
   private final Random random;
-  private final int percent;
+  private final int faultPercent;
 
   public ErraticEngine(KvEngine engine, long seed) {
     super(engine);
     random = new Random(new SplittableRandom(seed).nextLong());
-    percent = List.of(0, 2, 20).get(random.nextInt(3));
+    faultPercent = List.of(0, 2, 20).get(random.nextInt(3));
   }
 
   private boolean misbehaves() {
-    return random.nextInt(100) < percent;
+    return random.nextInt(100) < faultPercent;
   }
 
-  private void mayMiss() {
+  private void maybeMissCache() {
     if (CacheOnlyReads.isActive() && misbehaves() && random.nextInt(8) == 0) {
       throw CacheOnlyReads.abandon();
     }
   }
 
   private long distort(long estimate) {
-    return random.nextInt(100) < 2 * percent
+    return random.nextInt(100) < 2 * faultPercent
         ? estimate * List.of(0, 1000).get(random.nextInt(2))
         : estimate;
   }
@@ -65,33 +65,34 @@ public final class ErraticEngine extends ForwardingEngine {
   }
 
   private final class Snapshot extends ForwardingReader implements EngineSnapshot {
-    private final EngineSnapshot plain;
+    private final EngineSnapshot delegate;
 
-    Snapshot(EngineSnapshot plain) {
-      super(plain);
-      this.plain = plain;
+    Snapshot(EngineSnapshot delegate) {
+      super(delegate);
+      this.delegate = delegate;
     }
 
     @Override
     public byte @Nullable [] get(Cf cf, byte[] key) {
-      mayMiss();
+      maybeMissCache();
       return super.get(cf, key);
     }
 
     @Override
     public byte[] @Nullable [] multiGet(Cf cf, List<byte[]> keys) {
-      mayMiss();
-      boolean stops = keys.size() > 1 && misbehaves();
-      return super.multiGet(cf, stops ? keys.subList(0, random.nextInt(1, keys.size())) : keys);
+      maybeMissCache();
+      boolean returnsEarly = keys.size() > 1 && misbehaves();
+      return super.multiGet(
+          cf, returnsEarly ? keys.subList(0, random.nextInt(1, keys.size())) : keys);
     }
 
     @Override
     public InPlaceCursor inPlaceCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
-      mayMiss();
+      maybeMissCache();
       if (misbehaves()) {
         return new CopyingCursor(iterator(cf, lower, upper, options));
       }
-      return (misbehaves() ? PoisoningCursor.around(plain) : plain)
+      return (misbehaves() ? PoisoningCursor.wrap(delegate) : delegate)
           .inPlaceCursor(cf, lower, upper, options);
     }
 
@@ -107,28 +108,28 @@ public final class ErraticEngine extends ForwardingEngine {
 
     @Override
     public void stopPooling() {
-      plain.stopPooling();
+      delegate.stopPooling();
     }
 
     @Override
     public void offerToRowCache(Cf cf, byte[] key, CachedRow row) {
-      plain.offerToRowCache(cf, key, row);
+      delegate.offerToRowCache(cf, key, row);
     }
 
     @Override
     public void close() {
-      plain.close();
+      delegate.close();
     }
   }
 
   private final class Cursor extends ForwardingPrefixCursor {
-    Cursor(PrefixCursor plain) {
-      super(plain);
+    Cursor(PrefixCursor delegate) {
+      super(delegate);
     }
 
     @Override
     public boolean seek(byte[] key, int prefix) {
-      mayMiss();
+      maybeMissCache();
       return super.seek(key, prefix);
     }
 
@@ -138,7 +139,7 @@ public final class ErraticEngine extends ForwardingEngine {
      */
     @Override
     public int trySteps(byte[] key, int prefix, int maxSteps) {
-      mayMiss();
+      maybeMissCache();
       return misbehaves()
           ? super.trySteps(Bytes.EMPTY, 0, 0)
           : super.trySteps(key, prefix, maxSteps);
@@ -146,7 +147,7 @@ public final class ErraticEngine extends ForwardingEngine {
 
     @Override
     public boolean next() {
-      mayMiss();
+      maybeMissCache();
       return super.next();
     }
   }

@@ -24,7 +24,7 @@ final class MemoryFaults implements FileIntegrity {
 
   private final Map<String, Fault> faults = new ConcurrentSkipListMap<>();
   private final Map<byte[], byte[]> badBlobs = new ConcurrentSkipListMap<>(Bytes.ORDER);
-  private final Set<String> found = ConcurrentHashMap.newKeySet();
+  private final Set<String> detected = ConcurrentHashMap.newKeySet();
   private final Set<String> recovered = ConcurrentHashMap.newKeySet();
   private final Consumer<CorruptFile> deleteRange;
   private volatile Runnable listener = () -> {};
@@ -34,11 +34,11 @@ final class MemoryFaults implements FileIntegrity {
     this.deleteRange = deleteRange;
   }
 
-  void inherit(MemoryFaults before) {
-    faults.putAll(before.faults);
-    faults.keySet().removeAll(before.recovered);
-    badBlobs.putAll(before.badBlobs);
-    files = before.files;
+  void inherit(MemoryFaults previous) {
+    faults.putAll(previous.faults);
+    faults.keySet().removeAll(previous.recovered);
+    badBlobs.putAll(previous.badBlobs);
+    files = previous.files;
   }
 
   void addFile(Cf cf, KeyRange range, KeyRange badBlock) {
@@ -99,7 +99,7 @@ final class MemoryFaults implements FileIntegrity {
 
   @Override
   public void verify(String name) {
-    if (faults.containsKey(name) && found.add(name)) {
+    if (faults.containsKey(name) && detected.add(name)) {
       listener.run();
     }
   }
@@ -113,7 +113,7 @@ final class MemoryFaults implements FileIntegrity {
   public List<CorruptFile> verifySuspects() {
     return faults.values().stream()
         .map(Fault::file)
-        .filter(file -> found.contains(file.name()))
+        .filter(file -> detected.contains(file.name()))
         .toList();
   }
 

@@ -15,7 +15,7 @@ final class MemoryIterator implements EngineIterator {
   private final byte[] upper;
   private final BooleanSupplier ownerClosed;
   private final BiConsumer<byte[], byte[]> onEntry;
-  private SortedTree.@Nullable Node<byte[]> at;
+  private SortedTree.@Nullable Node<byte[]> position;
   private boolean closed;
 
   MemoryIterator(SortedTree<byte[]> tree, byte[] lower, byte[] upper, BooleanSupplier ownerClosed) {
@@ -41,7 +41,7 @@ final class MemoryIterator implements EngineIterator {
   @Override
   public boolean valid() {
     requireOpen();
-    return at != null;
+    return position != null;
   }
 
   @Override
@@ -94,24 +94,24 @@ final class MemoryIterator implements EngineIterator {
   @Override
   public void close() {
     closed = true;
-    at = null;
+    position = null;
   }
 
   private boolean moveTo(SortedTree.@Nullable Node<byte[]> node) {
-    at = node != null && Bytes.inRange(node.key, lower, upper) ? node : null;
-    if (at != null) {
-      onEntry.accept(at.key, at.value);
+    position = node != null && Bytes.inRange(node.key, lower, upper) ? node : null;
+    if (position != null) {
+      onEntry.accept(position.key, position.value);
     }
-    return at != null;
+    return position != null;
   }
 
   private SortedTree.Node<byte[]> current() {
     requireOpen();
-    if (at == null) {
+    if (position == null) {
       throw new EngineException(
           EngineException.Kind.INVALID_ARGUMENT, "the cursor is not on an entry");
     }
-    return at;
+    return position;
   }
 
   private void requireOpen() {

@@ -65,7 +65,7 @@ public final class MemoryKvEngine implements KvEngine {
    */
   public synchronized MemoryKvEngine crash(RandomGenerator random) {
     requireOpen();
-    end();
+    markClosed();
     int survivors = random.nextInt(unsynced.size() + 1);
     MemoryState survivor = durable;
     for (int i = 0; i < survivors; i++) {
@@ -77,7 +77,7 @@ public final class MemoryKvEngine implements KvEngine {
   /** Simulates a process restart: returns an engine with everything written so far. */
   public synchronized MemoryKvEngine restart() {
     requireOpen();
-    end();
+    markClosed();
     return successor(current);
   }
 
@@ -123,7 +123,7 @@ public final class MemoryKvEngine implements KvEngine {
   }
 
   /** Returns a copy of the current state, like a disk snapshot. This engine stays open. */
-  public synchronized MemoryKvEngine image() {
+  public synchronized MemoryKvEngine copy() {
     return new MemoryKvEngine(current);
   }
 
@@ -135,7 +135,7 @@ public final class MemoryKvEngine implements KvEngine {
 
   @Override
   public InPlaceCursor inPlaceCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
-    return PoisoningCursor.over(iterator(cf, lower, upper, options));
+    return PoisoningCursor.withLookAhead(iterator(cf, lower, upper, options));
   }
 
   @Override
@@ -224,10 +224,10 @@ public final class MemoryKvEngine implements KvEngine {
     requireOpen();
     SortedTree<byte[]> tree = current.tree(cf);
     long bytes = 0;
-    for (SortedTree.Node<byte[]> at = tree.ceilingEntry(start);
-        at != null && Bytes.inRange(at.key, start, end);
-        at = tree.higherEntry(at.key)) {
-      bytes += at.key.length + at.value.length;
+    for (SortedTree.Node<byte[]> node = tree.ceilingEntry(start);
+        node != null && Bytes.inRange(node.key, start, end);
+        node = tree.higherEntry(node.key)) {
+      bytes += node.key.length + node.value.length;
     }
     return bytes;
   }
@@ -237,9 +237,9 @@ public final class MemoryKvEngine implements KvEngine {
     requireOpen();
     SortedTree<byte[]> tree = current.tree(cf);
     long keys = 0;
-    for (SortedTree.Node<byte[]> at = tree.ceilingEntry(start);
-        at != null && Bytes.inRange(at.key, start, end);
-        at = tree.higherEntry(at.key)) {
+    for (SortedTree.Node<byte[]> node = tree.ceilingEntry(start);
+        node != null && Bytes.inRange(node.key, start, end);
+        node = tree.higherEntry(node.key)) {
       keys++;
     }
     return keys;
@@ -259,7 +259,7 @@ public final class MemoryKvEngine implements KvEngine {
 
   @Override
   public synchronized void close() {
-    end();
+    markClosed();
   }
 
   private synchronized void publish(MemoryState next, boolean sync) {
@@ -280,7 +280,7 @@ public final class MemoryKvEngine implements KvEngine {
     }
   }
 
-  private void end() {
+  private void markClosed() {
     closed = true;
   }
 
@@ -330,7 +330,7 @@ public final class MemoryKvEngine implements KvEngine {
 
     @Override
     public InPlaceCursor inPlaceCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
-      return PoisoningCursor.over(iterator(cf, lower, upper, options));
+      return PoisoningCursor.withLookAhead(iterator(cf, lower, upper, options));
     }
 
     @Override

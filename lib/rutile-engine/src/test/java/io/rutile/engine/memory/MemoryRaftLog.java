@@ -64,31 +64,31 @@ public final class MemoryRaftLog implements RaftLog {
   }
 
   /** Returns a copy of the current state, like a disk snapshot. This log stays open. */
-  public synchronized MemoryRaftLog image() {
+  public synchronized MemoryRaftLog copy() {
     return new MemoryRaftLog(current.copy());
   }
 
   @Override
   public synchronized long firstIndex(long groupId) {
-    Group group = found(groupId);
+    Group group = findGroup(groupId);
     return group == null ? 1 : group.range.first();
   }
 
   @Override
   public synchronized long lastIndex(long groupId) {
-    Group group = found(groupId);
+    Group group = findGroup(groupId);
     return group == null ? 0 : group.range.last();
   }
 
   @Override
   public synchronized byte @Nullable [] entry(long groupId, long index) {
-    Group group = found(groupId);
+    Group group = findGroup(groupId);
     return group == null || !group.range.contains(index) ? null : group.entry(index).clone();
   }
 
   @Override
   public synchronized List<byte[]> entries(long groupId, long low, long high, long maxBytes) {
-    Group group = found(groupId);
+    Group group = findGroup(groupId);
     List<byte[]> entries = new ArrayList<>();
     long bytes = 0;
     for (long index = low; index < high; index++) {
@@ -108,7 +108,7 @@ public final class MemoryRaftLog implements RaftLog {
 
   @Override
   public synchronized byte @Nullable [] state(long groupId) {
-    Group group = found(groupId);
+    Group group = findGroup(groupId);
     return group == null || group.state == null ? null : group.state.clone();
   }
 
@@ -138,12 +138,12 @@ public final class MemoryRaftLog implements RaftLog {
     }
     if (!changes.isEmpty()) {
       check.check(changes);
-      Changes kept = Changes.of(changes);
-      kept.accept(current);
-      unsynced.addLast(kept);
+      Changes copy = Changes.of(changes);
+      copy.accept(current);
+      unsynced.addLast(copy);
     }
     if (sync) {
-      unsynced.forEach(later -> later.accept(durable));
+      unsynced.forEach(pending -> pending.accept(durable));
       unsynced.clear();
     }
     changes.clear();
@@ -163,7 +163,7 @@ public final class MemoryRaftLog implements RaftLog {
 
   /** Entries that are compacted are gone at once, so there is nothing to reclaim. */
   @Override
-  public synchronized void purge(long maxBytes, LongConsumer laggard) {
+  public synchronized void purge(long maxBytes, LongConsumer onLaggingGroup) {
     requireOpen();
   }
 
@@ -179,7 +179,7 @@ public final class MemoryRaftLog implements RaftLog {
     }
   }
 
-  private @Nullable Group found(long groupId) {
+  private @Nullable Group findGroup(long groupId) {
     requireOpen();
     return current.byId.get(groupId);
   }
@@ -260,10 +260,10 @@ public final class MemoryRaftLog implements RaftLog {
       @Override
       public void append(long groupId, long firstIndex, int count, byte[] buffer, int offset) {
         List<byte[]> entries = new ArrayList<>(count);
-        int at = offset;
+        int position = offset;
         for (int i = 0; i < count; i++) {
-          entries.add(LogChange.entryBytes(buffer, at));
-          at = LogChange.nextEntry(buffer, at);
+          entries.add(LogChange.entryBytes(buffer, position));
+          position = LogChange.nextEntry(buffer, position);
         }
         steps.add(groups -> groups.group(groupId).append(groupId, firstIndex, entries));
       }

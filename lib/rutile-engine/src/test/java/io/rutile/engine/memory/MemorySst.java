@@ -53,7 +53,7 @@ final class MemorySst {
     } catch (IOException e) {
       throw new EngineException(EngineException.Kind.IO, file + ": " + e.getMessage(), e);
     }
-    if (bytes.length < 8 || crc(bytes, bytes.length - 4) != tail(bytes)) {
+    if (bytes.length < 8 || crc(bytes, bytes.length - 4) != storedCrc(bytes)) {
       throw corrupt(file);
     }
     ByteBuffer in = ByteBuffer.wrap(bytes, 0, bytes.length - 4);
@@ -64,8 +64,8 @@ final class MemorySst {
     while (in.hasRemaining()) {
       int keyBytes = in.getInt();
       int valueBytes = in.getInt();
-      byte[] key = take(in, keyBytes);
-      entries.add(new Entry(key, valueBytes == DELETION ? null : take(in, valueBytes)));
+      byte[] key = readBytes(in, keyBytes);
+      entries.add(new Entry(key, valueBytes == DELETION ? null : readBytes(in, valueBytes)));
     }
     return new MemorySst(entries);
   }
@@ -84,17 +84,17 @@ final class MemorySst {
     }
   }
 
-  private static int tail(byte[] bytes) {
+  private static int storedCrc(byte[] bytes) {
     return ByteBuffer.wrap(bytes).getInt(bytes.length - 4);
   }
 
-  private static byte[] take(ByteBuffer in, int length) {
+  private static byte[] readBytes(ByteBuffer in, int length) {
     if (length == 0) {
       return Bytes.EMPTY;
     }
-    byte[] taken = new byte[length];
-    in.get(taken);
-    return taken;
+    byte[] bytes = new byte[length];
+    in.get(bytes);
+    return bytes;
   }
 
   private static EngineException corrupt(Path file) {

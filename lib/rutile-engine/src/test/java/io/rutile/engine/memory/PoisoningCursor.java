@@ -25,15 +25,15 @@ import org.jspecify.annotations.Nullable;
 public final class PoisoningCursor extends InPlaceCursor {
   static final byte POISON = (byte) 0xDB;
 
-  private static final int EMULATED_AHEAD_MAX = 7;
+  private static final int MAX_EMULATED_LOOK_AHEAD = 7;
 
   private record Entry(byte[] key, byte[] value) {}
 
   private final InPlaceCursor cursor;
   private final boolean emulatesLookAhead;
-  private final Lender keys = new Lender();
-  private final Lender values = new Lender();
-  private final Lender batches = new Lender();
+  private final RotatingBuffer keys = new RotatingBuffer();
+  private final RotatingBuffer values = new RotatingBuffer();
+  private final RotatingBuffer batches = new RotatingBuffer();
   private final LookAheadBatch ahead = new LookAheadBatch();
   private boolean held;
 
@@ -43,7 +43,7 @@ public final class PoisoningCursor extends InPlaceCursor {
   }
 
   /** Wraps a real engine's reader, so that its in-place cursors poison old addresses. */
-  public static EngineReader around(EngineReader reader) {
+  public static EngineReader wrap(EngineReader reader) {
     return new ForwardingReader(reader) {
       @Override
       public InPlaceCursor inPlaceCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
@@ -56,7 +56,7 @@ public final class PoisoningCursor extends InPlaceCursor {
    * Returns a cursor that also emulates the block reader's look-ahead, so that tests cover batched
    * reads.
    */
-  static InPlaceCursor over(EngineIterator iterator) {
+  static InPlaceCursor withLookAhead(EngineIterator iterator) {
     return new PoisoningCursor(new CopyingCursor(iterator), true);
   }
 
@@ -74,47 +74,47 @@ public final class PoisoningCursor extends InPlaceCursor {
 
   @Override
   public boolean seek(byte[] key) {
-    return moved(cursor.seek(key));
+    return onMoved(cursor.seek(key));
   }
 
   @Override
   public boolean seekForPrev(byte[] key) {
-    return moved(cursor.seekForPrev(key));
+    return onMoved(cursor.seekForPrev(key));
   }
 
   @Override
   public boolean seekToFirst() {
-    return moved(cursor.seekToFirst());
+    return onMoved(cursor.seekToFirst());
   }
 
   @Override
   public boolean seekToLast() {
-    return moved(cursor.seekToLast());
+    return onMoved(cursor.seekToLast());
   }
 
   @Override
   public boolean next() {
-    return moved(cursor.next());
+    return onMoved(cursor.next());
   }
 
   @Override
   public boolean prev() {
-    return moved(cursor.prev());
+    return onMoved(cursor.prev());
   }
 
-  private boolean moved(boolean valid) {
+  private boolean onMoved(boolean valid) {
     batches.poison();
-    return show(valid);
+    return exposeEntry(valid);
   }
 
-  private boolean show(boolean valid) {
+  private boolean exposeEntry(boolean valid) {
     if (!held) {
       throw new IllegalStateException("the cursor is not held");
     }
     keys.poison();
     values.poison();
     if (valid) {
-      keyAddress = keys.lend(cursor.key());
+      keyAddress = keys.copyOf(cursor.key());
       keyLength = cursor.keyLength();
       valueAddress = NOT_FETCHED;
     }
@@ -123,52 +123,52 @@ public final class PoisoningCursor extends InPlaceCursor {
 
   @Override
   protected void fetchValue() {
-    valueAddress = values.lend(cursor.value());
+    valueAddress = values.copyOf(cursor.value());
     valueLength = cursor.valueLength();
   }
 
   @Override
-  public @Nullable LookAheadBatch lookAhead(int most) {
-    List<Entry> entries = emulatesLookAhead ? stepAhead(most) : copyAhead(most);
+  public @Nullable LookAheadBatch lookAhead(int maxEntries) {
+    List<Entry> entries = emulatesLookAhead ? stepAhead(maxEntries) : copyAhead(maxEntries);
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     for (Entry entry : entries) {
       bytes.writeBytes(entry.key);
       bytes.writeBytes(entry.value);
     }
-    long at = batches.lend(bytes.toByteArray());
+    long address = batches.copyOf(bytes.toByteArray());
     byte[] previous = cursor.key();
     for (int i = 0; i < entries.size(); i++) {
       Entry entry = entries.get(i);
-      ahead.keys()[i] = at;
+      ahead.keys()[i] = address;
       ahead.keyLengths()[i] = entry.key.length;
       ahead.sharedPrefixLengths()[i] = Arrays.mismatch(previous, entry.key);
-      ahead.values()[i] = at + entry.key.length;
+      ahead.values()[i] = address + entry.key.length;
       ahead.valueLengths()[i] = entry.value.length;
-      at += entry.key.length + entry.value.length;
+      address += entry.key.length + entry.value.length;
       previous = entry.key;
     }
     ahead.setSize(entries.size());
     return entries.isEmpty() ? null : ahead;
   }
 
-  private List<Entry> stepAhead(int most) {
-    byte[] here = cursor.key();
+  private List<Entry> stepAhead(int maxEntries) {
+    byte[] currentKey = cursor.key();
     List<Entry> entries = new ArrayList<>();
-    while (entries.size() < Math.min(most, EMULATED_AHEAD_MAX) && cursor.next()) {
+    while (entries.size() < Math.min(maxEntries, MAX_EMULATED_LOOK_AHEAD) && cursor.next()) {
       entries.add(new Entry(cursor.key(), cursor.value()));
     }
-    cursor.seek(here);
+    cursor.seek(currentKey);
     return entries;
   }
 
-  private List<Entry> copyAhead(int most) {
-    LookAheadBatch shown = cursor.lookAhead(most);
+  private List<Entry> copyAhead(int maxEntries) {
+    LookAheadBatch batch = cursor.lookAhead(maxEntries);
     List<Entry> entries = new ArrayList<>();
-    for (int i = 0; shown != null && i < shown.size(); i++) {
+    for (int i = 0; batch != null && i < batch.size(); i++) {
       entries.add(
           new Entry(
-              OffHeap.toArray(shown.keys()[i], shown.keyLengths()[i]),
-              OffHeap.toArray(shown.values()[i], shown.valueLengths()[i])));
+              OffHeap.toArray(batch.keys()[i], batch.keyLengths()[i]),
+              OffHeap.toArray(batch.values()[i], batch.valueLengths()[i])));
     }
     return entries;
   }
@@ -182,7 +182,7 @@ public final class PoisoningCursor extends InPlaceCursor {
     } else {
       cursor.skip(count);
     }
-    show(true);
+    exposeEntry(true);
   }
 
   @Override
@@ -195,14 +195,14 @@ public final class PoisoningCursor extends InPlaceCursor {
   }
 
   /** Copies bytes into rotating buffers, so that a stale address never points to the next entry. */
-  private static final class Lender {
+  private static final class RotatingBuffer {
     private final OffHeapBuffer[] buffers = {
       new OffHeapBuffer(), new OffHeapBuffer(), new OffHeapBuffer()
     };
     private int current;
     private int length;
 
-    long lend(byte[] bytes) {
+    long copyOf(byte[] bytes) {
       poison();
       current = (current + 1) % buffers.length;
       length = bytes.length;

@@ -22,11 +22,11 @@ class PowerLossTest {
     for (int i = 0; i < 10; i++) {
       put(engine, i, i == 4);
     }
-    MemoryKvEngine found = engine.crash(new SplittableRandom(seed));
+    MemoryKvEngine recovered = engine.crash(new SplittableRandom(seed));
     assertThatThrownBy(() -> engine.get(Cf.DEFAULT, key(0))).isInstanceOf(EngineException.class);
-    int survivors = survivors(found);
+    int survivors = countKeys(recovered);
     assertThat(survivors).isBetween(5, 10);
-    assertThat(survivors(found.crash(new SplittableRandom(seed + 1)))).isEqualTo(survivors);
+    assertThat(countKeys(recovered.crash(new SplittableRandom(seed + 1)))).isEqualTo(survivors);
   }
 
   @Test
@@ -39,7 +39,7 @@ class PowerLossTest {
         for (int i = 0; i < 5; i++) {
           put(engine, i, false);
         }
-        survivors[run] = survivors(engine.crash(new SplittableRandom(seed)));
+        survivors[run] = countKeys(engine.crash(new SplittableRandom(seed)));
       }
       assertThat(survivors[0]).isEqualTo(survivors[1]);
       seen.add(survivors[0]);
@@ -54,7 +54,7 @@ class PowerLossTest {
     engine.flush();
     put(engine, 1, false);
     MemoryKvEngine restarted = engine.restart();
-    assertThat(survivors(restarted)).isEqualTo(2);
+    assertThat(countKeys(restarted)).isEqualTo(2);
   }
 
   @Seeds(20)
@@ -65,17 +65,17 @@ class PowerLossTest {
       batch.append(1, index, List.of(new byte[] {(byte) index}));
       log.write(batch, index == 6);
     }
-    MemoryRaftLog found = log.crash(new SplittableRandom(seed));
+    MemoryRaftLog recovered = log.crash(new SplittableRandom(seed));
     assertThatThrownBy(() -> log.lastIndex(1)).isInstanceOf(EngineException.class);
-    long last = found.lastIndex(1);
+    long last = recovered.lastIndex(1);
     assertThat(last).isBetween(6L, 10L);
     for (int index = 1; index <= last; index++) {
-      assertThat(found.entry(1, index)).containsExactly(index);
+      assertThat(recovered.entry(1, index)).containsExactly(index);
     }
-    RaftLogBatch next = found.newBatch();
+    RaftLogBatch next = recovered.newBatch();
     next.append(1, last + 1, List.of(new byte[1]));
-    found.write(next, false);
-    assertThat(found.restart().lastIndex(1)).isEqualTo(last + 1);
+    recovered.write(next, false);
+    assertThat(recovered.restart().lastIndex(1)).isEqualTo(last + 1);
   }
 
   private static void put(MemoryKvEngine engine, int i, boolean sync) {
@@ -84,7 +84,7 @@ class PowerLossTest {
     engine.write(batch, sync);
   }
 
-  private static int survivors(MemoryKvEngine engine) {
+  private static int countKeys(MemoryKvEngine engine) {
     int count = 0;
     while (engine.get(Cf.DEFAULT, key(count)) != null) {
       count++;

@@ -44,33 +44,33 @@ final class LogWorkload {
   private void change(RaftLogBatch[] batches) {
     long group = 1L + random.nextInt(GROUPS);
     LogRange range = ranges.computeIfAbsent(group, id -> new LogRange());
-    int dice = random.nextInt(100);
-    if (dice < 60) {
+    int roll = random.nextInt(100);
+    if (roll < 60) {
       long first =
-          range.established()
-              ? range.last() + 1 - (random.nextInt(4) == 0 ? tail(range) : 0)
+          range.isEstablished()
+              ? range.last() + 1 - (random.nextInt(4) == 0 ? randomOverwriteCount(range) : 0)
               : 1 + random.nextInt(20);
       List<byte[]> entries = entries();
       range.append(group, first, entries.size());
-      each(batches, batch -> batch.append(group, first, entries));
-    } else if (dice < 75) {
+      applyToAll(batches, batch -> batch.append(group, first, entries));
+    } else if (roll < 75) {
       byte[] state = bytes(20);
-      each(batches, batch -> batch.putState(group, state));
-    } else if (dice < 95) {
-      long kept = range.first() + random.nextLong(range.last() - range.first() + 2);
-      range.compact(group, kept);
-      each(batches, batch -> batch.compact(group, kept));
-    } else if (dice < 98) {
+      applyToAll(batches, batch -> batch.putState(group, state));
+    } else if (roll < 95) {
+      long firstKept = range.first() + random.nextLong(range.last() - range.first() + 2);
+      range.compact(group, firstKept);
+      applyToAll(batches, batch -> batch.compact(group, firstKept));
+    } else if (roll < 98) {
       long first = 1L + random.nextInt(1000);
       range.reset(group, first);
-      each(batches, batch -> batch.reset(group, first));
+      applyToAll(batches, batch -> batch.reset(group, first));
     } else {
       range.remove();
-      each(batches, batch -> batch.remove(group));
+      applyToAll(batches, batch -> batch.remove(group));
     }
   }
 
-  private long tail(LogRange range) {
+  private long randomOverwriteCount(LogRange range) {
     return random.nextLong(Math.min(4, range.last() - range.first() + 1) + 1);
   }
 
@@ -83,8 +83,8 @@ final class LogWorkload {
     return entries;
   }
 
-  private byte[] bytes(int below) {
-    byte[] bytes = new byte[random.nextInt(below)];
+  private byte[] bytes(int sizeBound) {
+    byte[] bytes = new byte[random.nextInt(sizeBound)];
     random.nextBytes(bytes);
     if (random.nextBoolean()) {
       Arrays.fill(bytes, bytes.length / 2, bytes.length, (byte) 0); // Make it compressible.
@@ -93,12 +93,12 @@ final class LogWorkload {
   }
 
   private interface Step {
-    void on(RaftLogBatch batch);
+    void apply(RaftLogBatch batch);
   }
 
-  private static void each(RaftLogBatch[] batches, Step step) {
+  private static void applyToAll(RaftLogBatch[] batches, Step step) {
     for (RaftLogBatch batch : batches) {
-      step.on(batch);
+      step.apply(batch);
     }
   }
 

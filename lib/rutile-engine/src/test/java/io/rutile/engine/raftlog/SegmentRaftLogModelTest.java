@@ -34,13 +34,13 @@ class SegmentRaftLogModelTest {
   /** Segments so small that a few batches fill one. */
   private static final RaftLogConfig TINY = new RaftLogConfig(4096, 16 << 10, true, 64);
 
-  @TempDir Path temporary;
+  @TempDir Path tempDir;
 
   @Seeds(6)
-  void restartFindsWhatWasWritten(long seed) throws IOException {
+  void writesSurviveRestarts(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     LogWorkload workload = new LogWorkload(random);
-    Path directory = temporary.resolve("log");
+    Path directory = tempDir.resolve("log");
     FileKeys keys = seed % 2 == 0 ? null : keys();
     SegmentRaftLog log = SegmentRaftLog.open(directory, TINY, keys);
     MemoryRaftLog model = new MemoryRaftLog();
@@ -64,47 +64,47 @@ class SegmentRaftLogModelTest {
   void powerLossKeepsWhatWasSyncedAndAPrefixOfTheRest(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     LogWorkload workload = new LogWorkload(random);
-    Path directory = temporary.resolve("log");
+    Path directory = tempDir.resolve("log");
     SegmentRaftLog log = SegmentRaftLog.open(directory, TINY);
     MemoryRaftLog model = new MemoryRaftLog();
-    List<Map<Long, String>> possible = new ArrayList<>(List.of(LogWorkload.dump(model)));
+    List<Map<Long, String>> possibleStates = new ArrayList<>(List.of(LogWorkload.dump(model)));
     for (int round = 0; round < 6; round++) {
       for (int step = 0; step < 20; step++) {
         boolean sync = random.nextInt(3) == 0;
         Segment before = log.activeSegment();
         write(workload, log, model, sync);
         if (sync) {
-          possible.clear();
+          possibleStates.clear();
         } else if (log.activeSegment() != before) {
-          possible = new ArrayList<>(List.of(possible.getLast()));
+          possibleStates = new ArrayList<>(List.of(possibleStates.getLast()));
         }
-        possible.add(LogWorkload.dump(model));
+        possibleStates.add(LogWorkload.dump(model));
         if (random.nextInt(15) == 0 && purge(log, model)) {
-          possible.clear();
-          possible.add(LogWorkload.dump(model));
+          possibleStates.clear();
+          possibleStates.add(LogWorkload.dump(model));
         }
       }
-      Path crashed = temporary.resolve("crash-" + round);
+      Path crashed = tempDir.resolve("crash-" + round);
       copy(directory, crashed);
-      tear(crashed, log.activeSegment(), log.durablePosition(), random);
+      tearUnsyncedTail(crashed, log.activeSegment(), log.durablePosition(), random);
       log.close();
       directory = crashed;
       log = SegmentRaftLog.open(directory, TINY);
-      Map<Long, String> found = LogWorkload.dump(log);
-      assertThat(possible).as("round %s", round).contains(found);
-      model = rebuilt(log);
+      Map<Long, String> recovered = LogWorkload.dump(log);
+      assertThat(possibleStates).as("round %s", round).contains(recovered);
+      model = modelOf(log);
       workload.resumeFrom(log);
-      possible.clear();
-      possible.add(found);
+      possibleStates.clear();
+      possibleStates.add(recovered);
     }
     log.close();
   }
 
   @Seeds(15)
-  void corruptionOfSyncedFramesIsRefusedOrLosesNothing(long seed) throws IOException {
+  void corruptionOfSyncedFramesIsDetectedOrHarmless(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     LogWorkload workload = new LogWorkload(random);
-    Path directory = temporary.resolve("log");
+    Path directory = tempDir.resolve("log");
     SegmentRaftLog log = SegmentRaftLog.open(directory, TINY);
     MemoryRaftLog model = new MemoryRaftLog();
     for (int step = 0; step < 60; step++) {
@@ -114,24 +114,24 @@ class SegmentRaftLogModelTest {
     Path last = log.activeSegment().path;
     log.close();
     for (int attempt = 0; attempt < 10; attempt++) {
-      Path corrupted = temporary.resolve("corrupt-" + attempt);
+      Path corrupted = tempDir.resolve("corrupt-" + attempt);
       copy(directory, corrupted);
       corruptOneFile(corrupted, last.getFileName().toString(), end, random);
-      Map<Long, String> found;
+      Map<Long, String> recovered;
       try (SegmentRaftLog opened = SegmentRaftLog.open(corrupted, TINY)) {
-        found = LogWorkload.dump(opened);
+        recovered = LogWorkload.dump(opened);
       } catch (RutileException e) {
         assertThat(e.getMessage()).contains(corrupted.toString());
         continue;
       }
-      assertThat(found).isEqualTo(LogWorkload.dump(model));
+      assertThat(recovered).isEqualTo(LogWorkload.dump(model));
     }
   }
 
   @Seeds(10)
   void corruptEntryIsNeverReturned(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
-    Path directory = temporary.resolve("log");
+    Path directory = tempDir.resolve("log");
     try (SegmentRaftLog log = SegmentRaftLog.open(directory, TINY)) {
       RaftLogBatch batch = log.newBatch();
       byte[] entry = new byte[1000];
@@ -141,8 +141,8 @@ class SegmentRaftLogModelTest {
       Path file = log.activeSegment().path;
       byte[] content = Files.readAllBytes(file);
       int frame = Segment.HEADER_BYTES + LogBatch.FRAME_HEADER_BYTES;
-      int at = frame + 9 + 12 + random.nextInt(2 * (1000 + LogChange.ENTRY_HEADER_BYTES));
-      content[at] ^= (byte) (1 << random.nextInt(8));
+      int offset = frame + 9 + 12 + random.nextInt(2 * (1000 + LogChange.ENTRY_HEADER_BYTES));
+      content[offset] ^= (byte) (1 << random.nextInt(8));
       Files.write(file, content);
       assertThatThrownBy(() -> log.entries(7, 1, 3, Long.MAX_VALUE))
           .isInstanceOf(CorruptionException.class)
@@ -172,7 +172,7 @@ class SegmentRaftLogModelTest {
     return log.activeSegment() != active || log.activeSegment().position() != before;
   }
 
-  private static MemoryRaftLog rebuilt(SegmentRaftLog log) {
+  private static MemoryRaftLog modelOf(SegmentRaftLog log) {
     MemoryRaftLog model = new MemoryRaftLog();
     RaftLogBatch batch = model.newBatch();
     log.forEachGroup(group -> {
@@ -201,20 +201,20 @@ class SegmentRaftLogModelTest {
   }
 
   /** Zeroes unsynced sectors of the active segment, or truncates it. */
-  private static void tear(Path directory, Segment active, long durable, SplittableRandom random)
-      throws IOException {
+  private static void tearUnsyncedTail(
+      Path directory, Segment active, long durable, SplittableRandom random) throws IOException {
     Path file = directory.resolve(active.path.getFileName());
     byte[] content = Files.readAllBytes(file);
     int end = (int) active.position();
     if (random.nextInt(3) == 0) {
-      int cut = (int) durable + random.nextInt(end - (int) durable + 1);
-      Files.write(file, Arrays.copyOf(content, cut));
+      int truncatedLength = (int) durable + random.nextInt(end - (int) durable + 1);
+      Files.write(file, Arrays.copyOf(content, truncatedLength));
       return;
     }
     int sector = 1 << random.nextInt(3, 10);
-    for (int at = (int) durable; at < end; at += sector) {
+    for (int offset = (int) durable; offset < end; offset += sector) {
       if (random.nextBoolean()) {
-        Arrays.fill(content, at, Math.min(end, at + sector), (byte) 0);
+        Arrays.fill(content, offset, Math.min(end, offset + sector), (byte) 0);
       }
     }
     Files.write(file, content);
@@ -230,19 +230,19 @@ class SegmentRaftLogModelTest {
     Path file = sorted.get(random.nextInt(sorted.size()));
     byte[] content = Files.readAllBytes(file);
     int end = file.endsWith(lastName) ? (int) lastEnd : content.length;
-    int at = random.nextInt(end);
+    int offset = random.nextInt(end);
     switch (random.nextInt(3)) {
-      case 0 -> content[at] ^= (byte) (1 << random.nextInt(8));
-      case 1 -> content[at] = (byte) random.nextInt();
-      default -> content = Arrays.copyOf(content, at);
+      case 0 -> content[offset] ^= (byte) (1 << random.nextInt(8));
+      case 1 -> content[offset] = (byte) random.nextInt();
+      default -> content = Arrays.copyOf(content, offset);
     }
     Files.write(file, content);
   }
 
   private FileKeys keys() throws IOException {
-    Path master = Files.writeString(temporary.resolve("master"), "5a".repeat(32));
+    Path master = Files.writeString(tempDir.resolve("master"), "5a".repeat(32));
     return FileKeys.open(
-        temporary,
+        tempDir,
         MasterKey.read(master),
         Optional.empty(),
         DataCipher.AES128_CTR,

@@ -27,11 +27,11 @@ class SegmentRaftLogTest {
 
   private static final RaftLogConfig COMPRESSING = new RaftLogConfig(4096, 16 << 10, true, 1024);
 
-  @TempDir Path temporary;
+  @TempDir Path tempDir;
 
   @Test
   void deadSegmentsAreRecycledDespiteIdleGroups() throws IOException {
-    Path directory = temporary.resolve("log");
+    Path directory = tempDir.resolve("log");
     try (SegmentRaftLog log = open(directory)) {
       append(log, 2, 5, 100);
       RaftLogBatch state = log.newBatch();
@@ -60,8 +60,8 @@ class SegmentRaftLogTest {
   }
 
   @Test
-  void logShrinksBelowItsThresholdOnceWritesEnd() throws IOException {
-    Path directory = temporary.resolve("log");
+  void logShrinksBelowItsThresholdWhenIdle() throws IOException {
+    Path directory = tempDir.resolve("log");
     try (SegmentRaftLog log =
         SegmentRaftLog.open(directory, new RaftLogConfig(4096, 1 << 30, true, 0))) {
       append(log, 2, 5, 100);
@@ -81,7 +81,7 @@ class SegmentRaftLogTest {
 
   @Test
   void compressionStartsANewFormatAndOldSegmentsStayReadable() {
-    Path directory = temporary.resolve("log");
+    Path directory = tempDir.resolve("log");
     try (SegmentRaftLog log = open(directory)) {
       append(log, 1, 1, 2000);
     }
@@ -104,7 +104,7 @@ class SegmentRaftLogTest {
 
   @Test
   void mergedBatchesKeepTheirOrderAndTheNewestFormat() {
-    Path directory = temporary.resolve("log");
+    Path directory = tempDir.resolve("log");
     try (SegmentRaftLog log = SegmentRaftLog.open(directory, COMPRESSING)) {
       RaftLogBatch compressed = log.newBatch();
       compressed.append(1, 1, List.of(entry(1, 1, 100_000), entry(1, 2, 10)));
@@ -125,7 +125,7 @@ class SegmentRaftLogTest {
 
   @Test
   void readsAreBoundedByUncompressedSize() {
-    try (SegmentRaftLog log = SegmentRaftLog.open(temporary.resolve("log"), COMPRESSING)) {
+    try (SegmentRaftLog log = SegmentRaftLog.open(tempDir.resolve("log"), COMPRESSING)) {
       for (int index = 1; index <= 8; index++) {
         append(log, 1, index, 100_000);
       }
@@ -137,7 +137,7 @@ class SegmentRaftLogTest {
 
   @Test
   void groupThatPinsSegmentsIsReportedAboveTheThreshold() {
-    try (SegmentRaftLog log = open(temporary.resolve("log"))) {
+    try (SegmentRaftLog log = open(tempDir.resolve("log"))) {
       for (int index = 1; index <= 10; index++) {
         append(log, 7, index, 900);
       }
@@ -145,48 +145,48 @@ class SegmentRaftLogTest {
       for (int index = 11; index <= 20; index++) {
         append(log, 7, index, 900);
       }
-      List<Long> laggards = new ArrayList<>();
-      log.purge(laggards::add);
-      assertThat(laggards).containsExactly(7L);
+      List<Long> laggingGroups = new ArrayList<>();
+      log.purge(laggingGroups::add);
+      assertThat(laggingGroups).containsExactly(7L);
       compact(log, 7, 20);
-      laggards.clear();
-      log.purge(laggards::add);
-      assertThat(laggards).isEmpty();
+      laggingGroups.clear();
+      log.purge(laggingGroups::add);
+      assertThat(laggingGroups).isEmpty();
       assertThat(log.entry(7, 20)).isEqualTo(entry(7, 20, 900));
     }
   }
 
   @Test
   void lowSpaceLimitLowersPurgeThresholdAndFreesRecycledFiles() {
-    try (SegmentRaftLog log = open(temporary.resolve("log"))) {
+    try (SegmentRaftLog log = open(tempDir.resolve("log"))) {
       for (int index = 1; index <= 10; index++) {
         append(log, 7, index, 900);
       }
-      List<Long> laggards = new ArrayList<>();
-      log.purge(log.usedBytes() / 2, laggards::add);
-      assertThat(laggards).containsExactly(7L);
+      List<Long> laggingGroups = new ArrayList<>();
+      log.purge(log.usedBytes() / 2, laggingGroups::add);
+      assertThat(laggingGroups).containsExactly(7L);
       compact(log, 7, 11);
-      log.purge(laggards::add);
+      log.purge(laggingGroups::add);
       assertThat(log.stats().recycledFiles()).isPositive();
-      log.purge(0, laggards::add);
+      log.purge(0, laggingGroups::add);
       assertThat(log.stats().recycledFiles()).isZero();
-      assertThat(laggards).containsExactly(7L);
+      assertThat(laggingGroups).containsExactly(7L);
     }
   }
 
   @Test
   void theLongestLogsAreReportedWhenTheIndexTakesTooMuchHeap() {
-    try (SegmentRaftLog log = open(temporary.resolve("log"))) {
+    try (SegmentRaftLog log = open(tempDir.resolve("log"))) {
       LogPurger purger = new LogPurger(log, TINY, 500);
-      List<Long> laggards = new ArrayList<>();
+      List<Long> laggingGroups = new ArrayList<>();
       append(log, 1, 1, 10);
       for (int index = 1; index <= 20; index++) {
-        purger.purge(Long.MAX_VALUE, laggards::add);
+        purger.purge(Long.MAX_VALUE, laggingGroups::add);
         append(log, 7, index, 10);
       }
-      assertThat(laggards).isEmpty();
-      purger.purge(Long.MAX_VALUE, laggards::add);
-      assertThat(laggards).containsExactly(7L);
+      assertThat(laggingGroups).isEmpty();
+      purger.purge(Long.MAX_VALUE, laggingGroups::add);
+      assertThat(laggingGroups).containsExactly(7L);
       compact(log, 7, 10);
       purger.purge(Long.MAX_VALUE, group -> assertThat(group).isNull());
     }
@@ -195,7 +195,7 @@ class SegmentRaftLogTest {
   @Test
   @Timeout(60)
   void aPurgeTerminatesWhenLiveDataExceedsTheThreshold() {
-    try (SegmentRaftLog log = open(temporary.resolve("log"))) {
+    try (SegmentRaftLog log = open(tempDir.resolve("log"))) {
       append(log, 1, 1, 900);
       for (int index = 1; index <= 45; index++) {
         append(log, 7, index, 900);
@@ -203,9 +203,9 @@ class SegmentRaftLogTest {
       append(log, 8, 1, 100);
       long used = log.usedBytes();
       assertThat(used).isGreaterThan(2 * TINY.purgeThresholdBytes());
-      List<Long> laggards = new ArrayList<>();
-      log.purge(laggards::add);
-      assertThat(laggards).as("the groups with the oldest entries").containsExactly(1L, 7L);
+      List<Long> laggingGroups = new ArrayList<>();
+      log.purge(laggingGroups::add);
+      assertThat(laggingGroups).as("the groups with the oldest entries").containsExactly(1L, 7L);
       assertThat(log.usedBytes()).as("nothing is rewritten").isEqualTo(used);
     }
   }
@@ -213,7 +213,7 @@ class SegmentRaftLogTest {
   @Test
   @Timeout(60)
   void entriesThatPinAMostlyDeadLogAreRewritten() {
-    Path directory = temporary.resolve("log");
+    Path directory = tempDir.resolve("log");
     try (SegmentRaftLog log = open(directory)) {
       for (int index = 1; index <= 4; index++) {
         append(log, 7, index, 900);
@@ -234,7 +234,7 @@ class SegmentRaftLogTest {
 
   @Test
   void directoryIsLockedWhileOpen() {
-    Path directory = temporary.resolve("log");
+    Path directory = tempDir.resolve("log");
     try (SegmentRaftLog log = open(directory)) {
       assertThat(log.usedBytes()).isPositive();
       assertThatThrownBy(() -> open(directory))
@@ -251,8 +251,8 @@ class SegmentRaftLogTest {
   }
 
   @Test
-  void missingSegmentIsNamed() throws IOException {
-    Path directory = temporary.resolve("log");
+  void openNamesTheMissingSegment() throws IOException {
+    Path directory = tempDir.resolve("log");
     try (SegmentRaftLog log = open(directory)) {
       for (int index = 1; index <= 20; index++) {
         append(log, 1, index, 900);
@@ -272,8 +272,8 @@ class SegmentRaftLogTest {
   }
 
   @Test
-  void corruptFrameBeforeAnAcknowledgedOneIsRefused() throws IOException {
-    Path directory = temporary.resolve("log");
+  void corruptFrameBeforeAnAcknowledgedOneFailsOpen() throws IOException {
+    Path directory = tempDir.resolve("log");
     Path file;
     try (SegmentRaftLog log = open(directory)) {
       for (int index = 1; index <= 3; index++) {
@@ -290,8 +290,8 @@ class SegmentRaftLogTest {
   }
 
   @Test
-  void aCorruptLastFrameIsRefusedIfItWasSyncedAndCutOffOtherwise() throws IOException {
-    Path directory = temporary.resolve("log");
+  void corruptLastFrameFailsOpenIfSyncedAndIsTruncatedOtherwise() throws IOException {
+    Path directory = tempDir.resolve("log");
     Path mark = directory.resolve(MarkFile.NAME);
     Path file;
     long last;
@@ -319,8 +319,8 @@ class SegmentRaftLogTest {
   }
 
   @Test
-  void lostLastSegmentsAreNoticedAndACorruptMarkIsIgnored() throws IOException {
-    Path directory = temporary.resolve("log");
+  void missingLastSegmentsAreDetectedAndACorruptMarkIsIgnored() throws IOException {
+    Path directory = tempDir.resolve("log");
     try (SegmentRaftLog log = open(directory)) {
       for (int index = 1; index <= 6; index++) {
         append(log, 1, index, 900);
@@ -340,7 +340,7 @@ class SegmentRaftLogTest {
 
   @Test
   void newLogDoesNotReplayRecycledFilesOfOldLog() throws IOException {
-    Path directory = temporary.resolve("log");
+    Path directory = tempDir.resolve("log");
     try (SegmentRaftLog log = open(directory)) {
       for (int index = 1; index <= 20; index++) {
         append(log, 1, index, 900);
@@ -361,8 +361,8 @@ class SegmentRaftLogTest {
   }
 
   @Test
-  void otherVersionIsRefused() throws IOException {
-    Path directory = temporary.resolve("log");
+  void rejectsAnUnknownFormatVersion() throws IOException {
+    Path directory = tempDir.resolve("log");
     open(directory).close();
     Path file = files(directory, "*.raftlog").getFirst();
     byte[] content = Files.readAllBytes(file);
@@ -382,7 +382,7 @@ class SegmentRaftLogTest {
 
   @Test
   void failedWriteFailsTheLogPermanently() throws IOException {
-    SegmentRaftLog log = open(temporary.resolve("log"));
+    SegmentRaftLog log = open(tempDir.resolve("log"));
     append(log, 1, 1, 10);
     log.activeSegment().file().close();
     RaftLogBatch batch = log.newBatch();
@@ -394,14 +394,14 @@ class SegmentRaftLogTest {
         .isInstanceOf(EngineException.class)
         .hasMessageContaining("until the store restarts");
     log.close();
-    try (SegmentRaftLog reopened = open(temporary.resolve("log"))) {
+    try (SegmentRaftLog reopened = open(tempDir.resolve("log"))) {
       assertThat(reopened.lastIndex(1)).isEqualTo(1);
     }
   }
 
   @Test
   void readsAndWritesSurviveAnInterrupt() {
-    try (SegmentRaftLog log = open(temporary.resolve("log"))) {
+    try (SegmentRaftLog log = open(tempDir.resolve("log"))) {
       append(log, 1, 1, 500);
       Thread.currentThread().interrupt();
       assertThat(log.entry(1, 1)).isEqualTo(entry(1, 1, 500));
@@ -415,7 +415,7 @@ class SegmentRaftLogTest {
   @Test
   void readersSeeWholeEntriesWhileSegmentsAreRecycled() throws InterruptedException {
     AtomicReference<Throwable> failure = new AtomicReference<>();
-    try (SegmentRaftLog log = open(temporary.resolve("log"))) {
+    try (SegmentRaftLog log = open(tempDir.resolve("log"))) {
       append(log, 2, 1, 700);
       Thread reader =
           new Thread(() -> {
@@ -446,7 +446,7 @@ class SegmentRaftLogTest {
 
   @Test
   void batchLargerThanASegmentSurvivesReopen() {
-    Path directory = temporary.resolve("log");
+    Path directory = tempDir.resolve("log");
     try (SegmentRaftLog log = open(directory)) {
       append(log, 1, 1, 100);
       append(log, 1, 2, 1 << 20);
@@ -483,11 +483,11 @@ class SegmentRaftLogTest {
   }
 
   private static List<Path> files(Path directory, String glob) throws IOException {
-    List<Path> found = new ArrayList<>();
+    List<Path> matches = new ArrayList<>();
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, glob)) {
-      files.forEach(found::add);
+      files.forEach(matches::add);
     }
-    found.sort(null);
-    return found;
+    matches.sort(null);
+    return matches;
   }
 }

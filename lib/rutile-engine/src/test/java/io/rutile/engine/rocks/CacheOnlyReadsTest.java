@@ -33,7 +33,7 @@ class CacheOnlyReadsTest {
   private static final int ROWS = 4_000;
   private static final int FILES = 40;
   private static final int SCAN_ROWS = 60;
-  private static final int KINDS = 7;
+  private static final int READ_KINDS = 7;
   private static final int FORWARD_SCAN = 5;
 
   @TempDir Path directory;
@@ -60,9 +60,9 @@ class CacheOnlyReadsTest {
                     "rocksdb.writecf.disable-auto-compactions",
                     true));
     load(config, random);
-    int[] abandoned = new int[KINDS];
+    int[] abandoned = new int[READ_KINDS];
     int completed = 0;
-    for (int kind = 0; kind < KINDS; kind++) {
+    for (int kind = 0; kind < READ_KINDS; kind++) {
       try (RocksKvEngine engine = RocksKvEngine.open(directory, config);
           EngineSnapshot snapshot = engine.snapshot()) {
         for (int step = 0; step < 100; step++) {
@@ -88,12 +88,12 @@ class CacheOnlyReadsTest {
     }
     assertThat(abandoned).as("seed %d", seed).doesNotContain(0);
     if (!blobs && maxOpenFiles > FILES) {
-      assertThat(completed).as("seed %d", seed).isEqualTo(KINDS * 100);
+      assertThat(completed).as("seed %d", seed).isEqualTo(READ_KINDS * 100);
     }
   }
 
   @Test
-  void aLongRunOfTombstonesIsNotTheEndOfTheRange() {
+  void longTombstoneRunIsNotMistakenForEndOfRange() {
     try (RocksKvEngine engine = RocksKvEngine.open(directory, RocksConfig.small())) {
       try (WriteBatch batch = engine.newWriteBatch()) {
         for (int row = 0; row < ROWS; row++) {

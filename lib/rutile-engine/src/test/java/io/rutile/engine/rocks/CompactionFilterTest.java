@@ -29,29 +29,29 @@ class CompactionFilterTest {
   private static final String UNDER_LOAD = "under load";
 
   /** The exit status after SIGTERM: 128 + 15. */
-  private static final int ENDED_BY_SIGNAL = 143;
+  private static final int SIGTERM_EXIT_STATUS = 143;
 
   @TempDir private Path directory;
 
   /** Drops the records whose key and value both end in '0'. */
-  private static final class EveryHundredth implements CompactionFilter {
-    final AtomicInteger runs = new AtomicInteger();
-    final AtomicInteger ends = new AtomicInteger();
-    final AtomicInteger seen = new AtomicInteger();
-    volatile boolean on = true;
-    volatile boolean broken;
+  private static final class DropEveryHundredth implements CompactionFilter {
+    final AtomicInteger startedRuns = new AtomicInteger();
+    final AtomicInteger finishedRuns = new AtomicInteger();
+    final AtomicInteger keysSeen = new AtomicInteger();
+    volatile boolean enabled = true;
+    volatile boolean failing;
 
     @Override
     public @Nullable Run begin() {
-      runs.incrementAndGet();
-      return on ? new Pass() : null;
+      startedRuns.incrementAndGet();
+      return enabled ? new FilterRun() : null;
     }
 
-    private final class Pass implements Run {
+    private final class FilterRun implements Run {
       @Override
       public boolean needsValue(byte[] key) {
-        seen.incrementAndGet();
-        if (broken) {
+        keysSeen.incrementAndGet();
+        if (failing) {
           throw new IllegalStateException("injected filter failure");
         }
         return key[key.length - 1] == '0';
@@ -64,12 +64,12 @@ class CompactionFilterTest {
 
       @Override
       public void end() {
-        ends.incrementAndGet();
+        finishedRuns.incrementAndGet();
       }
     }
   }
 
-  private final EveryHundredth filter = new EveryHundredth();
+  private final DropEveryHundredth filter = new DropEveryHundredth();
 
   private static byte[] key(int number) {
     return String.format("key%09d", number).getBytes(StandardCharsets.US_ASCII);
@@ -84,7 +84,7 @@ class CompactionFilterTest {
     engine.flush();
   }
 
-  private static long records(RocksKvEngine engine, Cf cf) {
+  private static long countRecords(RocksKvEngine engine, Cf cf) {
     long count = 0;
     try (var records =
         engine.iterator(cf, Bytes.EMPTY, Bytes.EMPTY, io.rutile.engine.api.ReadOptions.DEFAULT)) {
@@ -104,43 +104,43 @@ class CompactionFilterTest {
     try (RocksKvEngine engine = RocksKvEngine.open(directory, RocksConfig.small(), filter)) {
       fill(engine, Cf.WRITE);
       fill(engine, Cf.DEFAULT);
-      long began = System.nanoTime();
+      long startNanos = System.nanoTime();
       compact(engine, Cf.WRITE);
-      long took = System.nanoTime() - began;
+      long elapsedNanos = System.nanoTime() - startNanos;
       compact(engine, Cf.DEFAULT);
-      assertThat(records(engine, Cf.WRITE)).isEqualTo(RECORDS - RECORDS / 100);
-      assertThat(records(engine, Cf.DEFAULT)).isEqualTo(RECORDS);
+      assertThat(countRecords(engine, Cf.WRITE)).isEqualTo(RECORDS - RECORDS / 100);
+      assertThat(countRecords(engine, Cf.DEFAULT)).isEqualTo(RECORDS);
       assertThat(engine.get(Cf.WRITE, key(0))).isNull();
       assertThat(engine.get(Cf.WRITE, key(10))).isNotNull();
-      assertThat(filter.seen.get()).isGreaterThanOrEqualTo(RECORDS);
-      while (filter.ends.get() < filter.runs.get()) {
+      assertThat(filter.keysSeen.get()).isGreaterThanOrEqualTo(RECORDS);
+      while (filter.finishedRuns.get() < filter.startedRuns.get()) {
         Thread.onSpinWait();
       }
       System.out.printf(
           "RESULT CompactionFilter records=%d millis=%d%n",
-          filter.seen.get(), TimeUnit.NANOSECONDS.toMillis(took));
+          filter.keysSeen.get(), TimeUnit.NANOSECONDS.toMillis(elapsedNanos));
     }
   }
 
   @Test
   void disabledOrFailingFilterKeepsAllRecords() {
     try (RocksKvEngine engine = RocksKvEngine.open(directory, RocksConfig.small(), filter)) {
-      filter.on = false;
+      filter.enabled = false;
       fill(engine, Cf.WRITE);
       compact(engine, Cf.WRITE);
-      assertThat(filter.seen).hasValue(0);
-      filter.on = true;
-      filter.broken = true;
+      assertThat(filter.keysSeen).hasValue(0);
+      filter.enabled = true;
+      filter.failing = true;
       compact(engine, Cf.WRITE);
-      assertThat(filter.seen.get()).isPositive();
-      assertThat(records(engine, Cf.WRITE)).isEqualTo(RECORDS);
+      assertThat(filter.keysSeen.get()).isPositive();
+      assertThat(countRecords(engine, Cf.WRITE)).isEqualTo(RECORDS);
     }
   }
 
   @Test
   void severalEnginesHaveTheirOwnFilters() {
-    EveryHundredth other = new EveryHundredth();
-    other.on = false;
+    DropEveryHundredth other = new DropEveryHundredth();
+    other.enabled = false;
     try (RocksKvEngine first =
             RocksKvEngine.open(directory.resolve("first"), RocksConfig.small(), filter);
         RocksKvEngine second =
@@ -149,18 +149,18 @@ class CompactionFilterTest {
       fill(second, Cf.WRITE);
       compact(first, Cf.WRITE);
       compact(second, Cf.WRITE);
-      assertThat(records(first, Cf.WRITE)).isLessThan(RECORDS);
-      assertThat(records(second, Cf.WRITE)).isEqualTo(RECORDS);
+      assertThat(countRecords(first, Cf.WRITE)).isLessThan(RECORDS);
+      assertThat(countRecords(second, Cf.WRITE)).isEqualTo(RECORDS);
     }
   }
 
   /** A child process that compacts with a filter, and exits with the engine open or closed. */
-  static final class Compacting {
-    private Compacting() {}
+  static final class ChildProcess {
+    private ChildProcess() {}
 
     public static void main(String[] arguments) {
       CompactionFilterTest test = new CompactionFilterTest();
-      test.filter.on = !arguments[1].equals("off");
+      test.filter.enabled = !arguments[1].equals("off");
       RocksKvEngine engine =
           RocksKvEngine.open(Path.of(arguments[0]), RocksConfig.small(), test.filter);
       fill(engine, Cf.WRITE);
@@ -168,13 +168,13 @@ class CompactionFilterTest {
       switch (arguments[2]) {
         case "close" -> engine.close();
         case "halt" -> Runtime.getRuntime().halt(0);
-        case "signal" -> untilStopped(test, engine);
+        case "signal" -> runUntilStopped(test, engine);
         default -> System.exit(0);
       }
     }
 
     /** Writes and compacts until it is signaled, like a server under load. */
-    private static void untilStopped(CompactionFilterTest test, RocksKvEngine engine) {
+    private static void runUntilStopped(CompactionFilterTest test, RocksKvEngine engine) {
       Runtime.getRuntime().addShutdownHook(new Thread(engine::close));
       for (int i = 0; i < 2; i++) {
         Thread.ofPlatform().daemon().start(() -> repeat(() -> fill(engine, Cf.WRITE)));
@@ -198,8 +198,9 @@ class CompactionFilterTest {
   /** RocksDB joins its threads at exit, which hangs if one is still attached to the JVM. */
   @ParameterizedTest
   @CsvSource({"on, close", "on, exit", "on, halt", "off, close", "off, exit"})
-  void theProcessExitsAfterFilteredCompactions(String filtered, String end) throws Exception {
-    Process process = start(filtered, end);
+  void theProcessExitsAfterFilteredCompactions(String filterMode, String exitMode)
+      throws Exception {
+    Process process = start(filterMode, exitMode);
     try {
       assertThat(process.waitFor(40, TimeUnit.SECONDS)).as("the process exits").isTrue();
       assertThat(process.exitValue()).isZero();
@@ -212,17 +213,17 @@ class CompactionFilterTest {
   @ParameterizedTest
   @ValueSource(ints = {0, 40, 90, 150})
   @Tag("night")
-  void aProcessExitsOnSigtermDuringACompaction(int laterMillis) throws Exception {
+  void aProcessExitsOnSigtermDuringACompaction(int delayMillis) throws Exception {
     Process process = start("on", "signal");
     try {
       while (!Files.readString(output()).contains(UNDER_LOAD)) {
         assertThat(process.isAlive()).as("is still running").isTrue();
         Thread.onSpinWait();
       }
-      process.waitFor(laterMillis, TimeUnit.MILLISECONDS);
+      process.waitFor(delayMillis, TimeUnit.MILLISECONDS);
       process.destroy();
       assertThat(process.waitFor(40, TimeUnit.SECONDS)).as("the process exits").isTrue();
-      assertThat(process.exitValue()).isEqualTo(ENDED_BY_SIGNAL);
+      assertThat(process.exitValue()).isEqualTo(SIGTERM_EXIT_STATUS);
     } finally {
       process.destroyForcibly();
     }
@@ -232,16 +233,16 @@ class CompactionFilterTest {
     return directory.resolve("output");
   }
 
-  private Process start(String filtered, String end) throws IOException {
+  private Process start(String filterMode, String exitMode) throws IOException {
     return new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "--enable-native-access=ALL-UNNAMED",
             "-cp",
             System.getProperty("java.class.path"),
-            Compacting.class.getName(),
+            ChildProcess.class.getName(),
             directory.toString(),
-            filtered,
-            end)
+            filterMode,
+            exitMode)
         .redirectErrorStream(true)
         .redirectOutput(output().toFile())
         .start();

@@ -64,10 +64,10 @@ class CorruptFilesTest {
       writeCompacted(engine, "a");
       Path file = writeCompacted(engine, "b");
       writeCompacted(engine, "c");
-      flipMiddle(file);
+      flipMiddleByte(file);
 
       EngineException failure =
-          catchThrowableOfType(EngineException.class, () -> readAll(engine, "b"));
+          catchThrowableOfType(EngineException.class, () -> countKeys(engine, "b"));
       assertThat(failure).matches(EngineException::isCorruption);
       assertThat(suspicions).hasPositiveValue();
       CorruptFile corrupt = onlyCorruptFile(engine);
@@ -84,8 +84,8 @@ class CorruptFilesTest {
       await().until(() -> engine.integrity().drop(corrupt) == DropResult.DONE);
 
       assertThat(engine.integrity().verifySuspects()).isEmpty();
-      assertThat(readAll(engine, "a") + readAll(engine, "c")).isEqualTo(2 * KEYS);
-      assertThat(readAll(engine, "b")).isZero();
+      assertThat(countKeys(engine, "a") + countKeys(engine, "c")).isEqualTo(2 * KEYS);
+      assertThat(countKeys(engine, "b")).isZero();
       engine.compactRange(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, true);
     }
   }
@@ -94,13 +94,13 @@ class CorruptFilesTest {
   void compactionReportsCorruptFileAndWritesContinue() throws IOException {
     config = config.with(Map.of("rocksdb.defaultcf.level0-file-num-compaction-trigger", 1));
     try (RocksKvEngine engine = open()) {
-      flipMiddle(writeCompacted(engine, "b"));
+      flipMiddleByte(writeCompacted(engine, "b"));
 
       writeFlushed(engine, "b");
 
       await().until(() -> !engine.integrity().verifySuspects().isEmpty());
       writeFlushed(engine, "c");
-      assertThat(readAll(engine, "c")).isEqualTo(KEYS);
+      assertThat(countKeys(engine, "c")).isEqualTo(KEYS);
       CorruptFile corrupt = onlyCorruptFile(engine);
       await().until(() -> engine.integrity().drop(corrupt) == DropResult.DONE);
     }
@@ -116,7 +116,7 @@ class CorruptFilesTest {
                 "rocksdb.defaultcf.level0-slowdown-writes-trigger", 3,
                 "rocksdb.defaultcf.level0-stop-writes-trigger", 3));
     try (RocksKvEngine engine = open()) {
-      flipMiddle(writeFlushed(engine, "b"));
+      flipMiddleByte(writeFlushed(engine, "b"));
     }
     // On the second start, L0 is already above the stop trigger.
     for (int start = 0; start < 2; start++) {
@@ -138,7 +138,7 @@ class CorruptFilesTest {
       writeFlushed(engine, "a");
       file = writeFlushed(engine, "b");
       writeFlushed(engine, "c");
-      flipMiddle(file);
+      flipMiddleByte(file);
       engine.integrity().verify(file.getFileName().toString());
       deleteAll(engine, "b");
 
@@ -147,8 +147,8 @@ class CorruptFilesTest {
     try (RocksKvEngine engine = open()) {
       await().until(() -> Files.notExists(file));
       engine.compactRange(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, true);
-      assertThat(readAll(engine, "a") + readAll(engine, "c")).isEqualTo(2 * KEYS);
-      assertThat(readAll(engine, "b")).isZero();
+      assertThat(countKeys(engine, "a") + countKeys(engine, "c")).isEqualTo(2 * KEYS);
+      assertThat(countKeys(engine, "b")).isZero();
     }
   }
 
@@ -158,7 +158,7 @@ class CorruptFilesTest {
     Path file;
     try (RocksKvEngine engine = open()) {
       file = writeWithSharedKey(engine);
-      flipMiddle(file);
+      flipMiddleByte(file);
       engine.integrity().verify(file.getFileName().toString());
       deleteAll(engine, "b");
 
@@ -167,8 +167,8 @@ class CorruptFilesTest {
     }
     try (RocksKvEngine engine = open()) {
       await().until(() -> Files.notExists(file));
-      assertThat(readAll(engine, "a")).isEqualTo(KEYS);
-      assertThat(readAll(engine, "b")).isZero();
+      assertThat(countKeys(engine, "a")).isEqualTo(KEYS);
+      assertThat(countKeys(engine, "b")).isZero();
     }
   }
 
@@ -185,7 +185,7 @@ class CorruptFilesTest {
     try (RocksKvEngine engine = RocksKvEngine.open(db(), config, Map.of(Cf.DEFAULT, gated), null)) {
       FileIntegrity integrity = engine.integrity();
       for (Path file : List.of(writeWithSharedKey(engine), writeCompacted(engine, "c"))) {
-        flipMiddle(file);
+        flipMiddleByte(file);
         integrity.verify(file.getFileName().toString());
       }
       List<CorruptFile> corrupt = integrity.verifySuspects();
@@ -216,7 +216,7 @@ class CorruptFilesTest {
     Path file;
     try (RocksKvEngine engine = open()) {
       file = writeFlushed(engine, "b");
-      flipMiddle(file);
+      flipMiddleByte(file);
       engine.integrity().verify(file.getFileName().toString());
       onlyCorruptFile(engine);
     }
@@ -229,16 +229,16 @@ class CorruptFilesTest {
   void onlyLiveFilesAreReportedMissing() throws IOException {
     try (RocksKvEngine engine = open()) {
       Path replaced = writeFlushed(engine, "a");
-      Path lost = writeCompacted(engine, "a");
+      Path missing = writeCompacted(engine, "a");
       FileIntegrity integrity = engine.integrity();
       integrity.verify(replaced.getFileName().toString());
-      integrity.verify(lost.getFileName().toString());
+      integrity.verify(missing.getFileName().toString());
       assertThat(integrity.verifySuspects()).isEmpty();
 
-      Files.delete(lost);
+      Files.delete(missing);
       integrity.files().forEach(file -> integrity.verify(file.name()));
 
-      assertThat(onlyCorruptFile(engine).reason()).isEqualTo(lost + " is missing");
+      assertThat(onlyCorruptFile(engine).reason()).isEqualTo(missing + " is missing");
     }
   }
 
@@ -247,17 +247,17 @@ class CorruptFilesTest {
     try (RocksKvEngine engine = open()) {
       FileIntegrity integrity = engine.integrity();
       Path file = writeFlushed(engine, "a");
-      Path away = Files.move(file, directory.resolve("away"));
+      Path moved = Files.move(file, directory.resolve("away"));
       integrity.verify(file.getFileName().toString());
       assertThat(integrity.recheck(onlyCorruptFile(engine))).isFalse();
-      Files.move(away, file);
+      Files.move(moved, file);
       assertThat(integrity.recheck(onlyCorruptFile(engine))).isTrue();
       assertThat(integrity.verifySuspects()).isEmpty();
 
-      Files.move(file, away);
+      Files.move(file, moved);
       integrity.verify(file.getFileName().toString());
       assertThat(integrity.drop(onlyCorruptFile(engine))).isEqualTo(DropResult.AT_CLOSE);
-      Files.move(away, file);
+      Files.move(moved, file);
       assertThat(integrity.recheck(onlyCorruptFile(engine))).isFalse();
     }
   }
@@ -266,9 +266,9 @@ class CorruptFilesTest {
   void aFileThatReturnedWrongDataStaysCorrupt() throws IOException {
     try (RocksKvEngine engine = open()) {
       Path file = writeFlushed(engine, "a");
-      flipMiddle(file);
+      flipMiddleByte(file);
       engine.integrity().verify(file.getFileName().toString());
-      flipMiddle(file);
+      flipMiddleByte(file);
 
       assertThat(engine.integrity().recheck(onlyCorruptFile(engine))).isFalse();
       onlyCorruptFile(engine);
@@ -285,7 +285,7 @@ class CorruptFilesTest {
         writeFlushed(engine, prefix);
       }
       for (Path blobs : files(".blob")) {
-        flipMiddle(blobs);
+        flipMiddleByte(blobs);
       }
 
       assertThatThrownBy(() -> engine.compactRange(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, true))
@@ -293,7 +293,7 @@ class CorruptFilesTest {
 
       assertThat(engine.integrity().takeBlobCorruptionFlag()).isTrue();
       writeFlushed(engine, "f");
-      assertThat(readAll(engine, "f")).isEqualTo(KEYS);
+      assertThat(countKeys(engine, "f")).isEqualTo(KEYS);
     }
   }
 
@@ -301,22 +301,22 @@ class CorruptFilesTest {
   @ValueSource(booleans = {false, true})
   void theOfflineCheckComparesWithTheManifest(boolean encrypted) throws IOException {
     keys = encrypted ? newKeys() : null;
-    Path lost;
+    Path missing;
     Path flipped;
     try (RocksKvEngine engine = open()) {
       writeFlushed(engine, "a");
-      lost = writeFlushed(engine, "b");
+      missing = writeFlushed(engine, "b");
       flipped = writeFlushed(engine, "c");
     }
     Files.writeString(db().resolve("999999.sst"), "left by an interrupted compaction");
     assertThat(FileCheck.corruptFiles(db(), keys)).isEmpty();
 
-    Files.delete(lost);
-    flipMiddle(flipped);
+    Files.delete(missing);
+    flipMiddleByte(flipped);
 
     assertThat(FileCheck.corruptFiles(db(), keys))
-        .containsOnlyKeys(lost, flipped)
-        .containsEntry(lost, lost + " is missing");
+        .containsOnlyKeys(missing, flipped)
+        .containsEntry(missing, missing + " is missing");
   }
 
   @Test
@@ -348,7 +348,7 @@ class CorruptFilesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void manifestMissingAFlushIsRefusedWithoutDeletingTheSst(boolean encrypted) throws IOException {
+  void manifestMissingAFlushFailsOpenWithoutDeletingTheSst(boolean encrypted) throws IOException {
     keys = encrypted ? newKeys() : null;
     Path manifest;
     long length;
@@ -358,20 +358,20 @@ class CorruptFilesTest {
       length = Files.size(manifest);
       flushed = writeFlushed(engine, "a");
     }
-    byte[] whole = Files.readAllBytes(manifest);
-    byte[] longRecord = whole.clone();
+    byte[] original = Files.readAllBytes(manifest);
+    byte[] longRecord = original.clone();
     longRecord[(int) length + 5] ^= 0x10;
 
-    for (byte[] corrupt : List.of(Arrays.copyOf(whole, (int) length), longRecord)) {
+    for (byte[] corrupt : List.of(Arrays.copyOf(original, (int) length), longRecord)) {
       Files.write(manifest, corrupt);
       assertThatThrownBy(() -> open().close())
           .matches(EngineException::isCorruption)
           .hasMessageContaining(manifest.toString());
       assertThat(flushed).exists();
     }
-    Files.write(manifest, whole);
+    Files.write(manifest, original);
     try (RocksKvEngine engine = open()) {
-      assertThat(readAll(engine, "a")).isEqualTo(KEYS);
+      assertThat(countKeys(engine, "a")).isEqualTo(KEYS);
     }
   }
 
@@ -453,7 +453,7 @@ class CorruptFilesTest {
   }
 
   /** Returns how many of the keys have a value. */
-  private static int readAll(RocksKvEngine engine, String prefix) {
+  private static int countKeys(RocksKvEngine engine, String prefix) {
     int found = 0;
     for (int i = 0; i < KEYS; i++) {
       found += engine.get(Cf.DEFAULT, key(prefix, i)) == null ? 0 : 1;
@@ -475,7 +475,7 @@ class CorruptFilesTest {
     }
   }
 
-  private static void flipMiddle(Path path) throws IOException {
+  private static void flipMiddleByte(Path path) throws IOException {
     try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
       file.seek(file.length() / 2);
       int old = file.read();

@@ -68,12 +68,12 @@ class CrashRecoveryTest {
     SplittableRandom random = new SplittableRandom(seed);
     for (int step = 0; step < 12; step++) {
       switch (random.nextInt(4)) {
-        case 0 -> engine.compactRange(anyCf(random), Bytes.EMPTY, Bytes.EMPTY, false);
-        case 1 -> engine.flush(anyCf(random));
-        case 2 -> ingest(anyCf(random), value(random, 8));
+        case 0 -> engine.compactRange(randomCf(random), Bytes.EMPTY, Bytes.EMPTY, false);
+        case 1 -> engine.flush(randomCf(random));
+        case 2 -> ingest(randomCf(random), value(random, 8));
         default -> engine.sync();
       }
-      write(anyCf(random), value(random, 8));
+      write(randomCf(random), value(random, 8));
       engine.maintain();
       assertRecovers();
     }
@@ -129,7 +129,7 @@ class CrashRecoveryTest {
         .containsExactly(Thread.currentThread().threadId());
   }
 
-  private static Cf anyCf(SplittableRandom random) {
+  private static Cf randomCf(SplittableRandom random) {
     return Cf.values()[random.nextInt(Cf.values().length)];
   }
 

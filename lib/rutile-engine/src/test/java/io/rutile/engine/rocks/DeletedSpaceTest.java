@@ -38,9 +38,9 @@ class DeletedSpaceTest {
     SplittableRandom random = new SplittableRandom(1);
     try (WriteBatch batch = engine.newWriteBatch()) {
       for (int key = 0; key < KEYS; key++) {
-        byte[] half = new byte[VALUE_BYTES / 2];
-        random.nextBytes(half);
-        batch.put(Cf.DEFAULT, Numbers.longBytes(key), Arrays.copyOf(half, VALUE_BYTES));
+        byte[] randomHalf = new byte[VALUE_BYTES / 2];
+        random.nextBytes(randomHalf);
+        batch.put(Cf.DEFAULT, Numbers.longBytes(key), Arrays.copyOf(randomHalf, VALUE_BYTES));
       }
       engine.write(batch, false);
     }
@@ -130,10 +130,10 @@ class DeletedSpaceTest {
   }
 
   private boolean reclaimSpace() {
-    Optional<SparseRange> found = engine.findDeletedSpace();
-    found.ifPresent(sparse ->
+    Optional<SparseRange> sparseRange = engine.findDeletedSpace();
+    sparseRange.ifPresent(sparse ->
         engine.compactRange(sparse.cf(), sparse.range().start(), sparse.range().end(), false));
-    return found.isPresent();
+    return sparseRange.isPresent();
   }
 
   @Test

@@ -53,13 +53,13 @@ class DiskFullTest {
   private static final int VALUE_BYTES = 16 << 10;
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-  @TempDir Path temporary;
+  @TempDir Path tempDir;
   private Path disk;
   private boolean mounted;
 
   @BeforeEach
   void mount() throws IOException, InterruptedException {
-    disk = Files.createDirectory(temporary.resolve("disk"));
+    disk = Files.createDirectory(tempDir.resolve("disk"));
     String limits = "size=" + DISK_BYTES + ",nr_inodes=" + INODES;
     mounted = run("mount", "-t", "tmpfs", "-o", limits, "none", disk.toString());
     assumeTrue(mounted, "no permission to mount a file system");
@@ -74,21 +74,21 @@ class DiskFullTest {
   }
 
   @Test
-  void engineRefusesWritesServesReadsAndResumes() throws Exception {
+  void engineRejectsWritesServesReadsAndResumes() throws Exception {
     RocksConfig config = RocksConfig.small();
     int acknowledged = 0;
     try (KvEngine engine = RocksKvEngine.open(disk.resolve("db"), config)) {
-      EngineException full = null;
-      while (full == null && acknowledged < DISK_BYTES / VALUE_BYTES * 2) {
+      EngineException noSpace = null;
+      while (noSpace == null && acknowledged < DISK_BYTES / VALUE_BYTES * 2) {
         try {
           put(engine, acknowledged);
           acknowledged++;
         } catch (EngineException e) {
-          full = e;
+          noSpace = e;
         }
       }
-      assertThat(full).isNotNull();
-      assertThat(full.kind()).isEqualTo(EngineException.Kind.NO_SPACE);
+      assertThat(noSpace).isNotNull();
+      assertThat(noSpace.kind()).isEqualTo(EngineException.Kind.NO_SPACE);
       for (int i = 0; i < acknowledged; i++) {
         assertThat(engine.get(Cf.DEFAULT, key(i))).isEqualTo(value(i));
       }
@@ -104,9 +104,9 @@ class DiskFullTest {
 
   /** RocksDB would treat the sync of a WAL whose last append failed as a fatal error. */
   @Test
-  void aSyncAfterARefusedWriteReportsTheFullDiskAndTheEngineResumes() throws Exception {
+  void syncAfterAFailedWriteReportsNoSpaceAndTheEngineResumes() throws Exception {
     try (KvEngine engine = RocksKvEngine.open(disk.resolve("db"), RocksConfig.small())) {
-      Path filler = fill();
+      Path filler = fillDisk();
       List<Runnable> operations = List.of(() -> put(engine, 0), engine::sync, engine::sync);
       for (Runnable operation : operations) {
         assertThatThrownBy(operation::run)
@@ -129,7 +129,7 @@ class DiskFullTest {
       for (int i = 0; i < (17 << 20) / VALUE_BYTES; i++) {
         put(engine, i);
       }
-      Path filler = fill();
+      Path filler = fillDisk();
       for (int second = 0; second < 30; second++) {
         engine.maintain(); // Maintenance flushes idle memtables.
       }
@@ -155,7 +155,7 @@ class DiskFullTest {
       WriteBatch batch = engine.newWriteBatch();
       batch.put(Cf.RAFT, key(0), new byte[6 << 20]);
       engine.write(batch, true); // The next write switches the WAL.
-      Path filler = fill();
+      Path filler = fillDisk();
       assertThatThrownBy(() -> put(engine, 1))
           .hasFieldOrPropertyWithValue("kind", EngineException.Kind.NO_SPACE);
 
@@ -188,7 +188,7 @@ class DiskFullTest {
       await()
           .atMost(TIMEOUT)
           .until(() -> Files.readString(disk.resolve("db/LOG")).contains("Stopping writes"));
-      Path filler = fill();
+      Path filler = fillDisk();
       await().atMost(TIMEOUT).until(writer::isDone);
       assertThat(writer.exceptionNow())
           .hasFieldOrPropertyWithValue("kind", EngineException.Kind.NO_SPACE);
@@ -207,7 +207,7 @@ class DiskFullTest {
   void unencryptedEngineDoesNotStartFlushOnFullDisk() throws IOException {
     try (KvEngine engine = RocksKvEngine.open(disk.resolve("db"), tinyMemtables())) {
       put(engine, 0);
-      Path files = useUpInodes();
+      Path files = exhaustInodes();
       Path filler = disk.resolve("ballast");
       Files.write(
           filler, new byte[BALLAST_BYTES + (int) Files.getFileStore(disk).getUsableSpace()]);
@@ -227,10 +227,10 @@ class DiskFullTest {
     Path db = disk.resolve("db");
     try (KvEngine engine = RocksKvEngine.open(db, tinyMemtables(), Map.of(), null, clock)) {
       put(engine, 0);
-      Path files = useUpInodes();
+      Path files = exhaustInodes();
       assertThatThrownBy(engine::flush).as("no new WAL").isInstanceOf(EngineException.class);
       Directories.delete(files);
-      Path filler = fill();
+      Path filler = fillDisk();
       for (int i = 0; i < 2; i++) {
         clock.advanceNanos(WriteGuard.RESUME_TIMEOUT.toNanos());
         assertThatThrownBy(() -> put(engine, 1))
@@ -260,7 +260,7 @@ class DiskFullTest {
   void aDataKeyThatExpiresOnAFullDiskStaysInUse() throws IOException {
     FileKeys keys = keys(Duration.ZERO);
     keys.newHeader();
-    Path filler = fill();
+    Path filler = fillDisk();
     byte[] prefix = keys.newHeader();
 
     assertThat(keys(Duration.ZERO).cipher(prefix)).as("after a restart").isNotNull();
@@ -291,11 +291,11 @@ class DiskFullTest {
     Files.write(
         disk.resolve("more"),
         new byte[(int) Files.getFileStore(disk).getUsableSpace() - (2 << 20)]);
-    ReadOptions many = ReadOptions.DEFAULT.withEntries(count);
+    ReadOptions longScan = ReadOptions.DEFAULT.withEntries(count);
     try (KvEngine engine = RocksKvEngine.open(disk.resolve("db"), config);
         EngineSnapshot snapshot = engine.snapshot();
         InPlaceCursor cursor =
-            snapshot.inPlaceCursor(Cf.WRITE, Numbers.longBytes(100), new byte[0], many)) {
+            snapshot.inPlaceCursor(Cf.WRITE, Numbers.longBytes(100), new byte[0], longScan)) {
       cursor.hold();
       assertThat(cursor.seekToFirst()).isTrue();
       assertThat(cursor.key()).isEqualTo(Numbers.longBytes(count - 1));
@@ -312,8 +312,8 @@ class DiskFullTest {
         put(engine, i);
       }
     }
-    Path more = disk.resolve("more");
-    Files.write(more, new byte[(int) Files.getFileStore(disk).getUsableSpace() - (2 << 20)]);
+    Path filler = disk.resolve("more");
+    Files.write(filler, new byte[(int) Files.getFileStore(disk).getUsableSpace() - (2 << 20)]);
     for (int start = 0; start < 2; start++) {
       try (KvEngine engine = RocksKvEngine.open(disk.resolve("db"), config)) {
         for (int i = 0; i < count; i++) {
@@ -324,7 +324,7 @@ class DiskFullTest {
         engine.write(batch, true);
       }
     }
-    Files.delete(more);
+    Files.delete(filler);
     try (KvEngine engine = RocksKvEngine.open(disk.resolve("db"), config)) {
       assertThat(engine.get(Cf.DEFAULT, key(0))).isEqualTo(value(0));
       assertThat(engine.get(Cf.DEFAULT, key(count))).isNull();
@@ -343,7 +343,7 @@ class DiskFullTest {
     Files.write(
         disk.resolve("more"),
         new byte[(int) Files.getFileStore(disk).getUsableSpace() - (2 << 20)]);
-    Path events = temporary.resolve("syncs.jfr");
+    Path events = tempDir.resolve("syncs.jfr");
     try (Recording syncs = new Recording()) {
       syncs.enable("jdk.FileForce").withoutThreshold();
       syncs.start();
@@ -364,7 +364,7 @@ class DiskFullTest {
     RaftLogConfig config = new RaftLogConfig(4 << 20, 1 << 30, false, 0);
     try (RaftLog log = SegmentRaftLog.open(disk.resolve("log"), config)) {
       append(log, 1, new byte[(4 << 20) - 200_000]);
-      Path filler = fill();
+      Path filler = fillDisk();
       append(log, 2, new byte[100]);
       Files.delete(filler);
       append(log, 3, new byte[250_000]);
@@ -376,20 +376,20 @@ class DiskFullTest {
   }
 
   @Test
-  void raftLogRefusesBatchesServesReadsAndResumes() throws IOException {
+  void raftLogRejectsBatchesServesReadsAndResumes() throws IOException {
     RaftLogConfig config = new RaftLogConfig(4 << 20, 1 << 30, false, 0);
     long last = 0;
     try (RaftLog log = SegmentRaftLog.open(disk.resolve("log"), config)) {
-      EngineException full = null;
-      while (full == null) {
+      EngineException noSpace = null;
+      while (noSpace == null) {
         try {
           append(log, last + 1);
           last++;
         } catch (EngineException e) {
-          full = e;
+          noSpace = e;
         }
       }
-      assertThat(full.kind()).isEqualTo(EngineException.Kind.NO_SPACE);
+      assertThat(noSpace.kind()).isEqualTo(EngineException.Kind.NO_SPACE);
       assertThat(log.lastIndex(1)).isEqualTo(last);
       long next = last + 1;
       assertThatThrownBy(() -> append(log, next)).isInstanceOf(EngineException.class);
@@ -408,14 +408,14 @@ class DiskFullTest {
   }
 
   /** Uses up all free space, even while the engine is writing. Returns the filler file. */
-  private Path fill() throws IOException {
+  private Path fillDisk() throws IOException {
     Path filler = disk.resolve("filler");
     assertThatThrownBy(() -> Files.write(filler, new byte[DISK_BYTES]))
         .isInstanceOf(IOException.class);
     return filler;
   }
 
-  private Path useUpInodes() throws IOException {
+  private Path exhaustInodes() throws IOException {
     Path files = Files.createDirectory(disk.resolve("files"));
     assertThatThrownBy(
             () -> {
@@ -437,7 +437,7 @@ class DiskFullTest {
 
   private FileKeys keys(Duration rotation) throws IOException {
     MasterKey master =
-        MasterKey.read(Files.writeString(temporary.resolve("master"), "ab".repeat(32) + "\n"));
+        MasterKey.read(Files.writeString(tempDir.resolve("master"), "ab".repeat(32) + "\n"));
     return FileKeys.open(
         disk, master, Optional.empty(), DataCipher.AES256_CTR, rotation, Clock.system());
   }

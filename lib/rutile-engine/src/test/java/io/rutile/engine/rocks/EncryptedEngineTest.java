@@ -46,7 +46,7 @@ class EncryptedEngineTest {
   @TempDir Path directory;
 
   @Test
-  void nothingReadableIsOnDisk() throws IOException {
+  void noPlaintextIsOnDisk() throws IOException {
     Path db = directory.resolve("db");
     try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small(), Map.of(), keys("ab"))) {
       for (int round = 0; round < 3; round++) {
@@ -62,7 +62,7 @@ class EncryptedEngineTest {
       engine.compactRange(Cf.DEFAULT, new byte[0], new byte[0], true);
       assertThat(engine.get(Cf.DEFAULT, bytes(SECRET + " 7"))).isEqualTo(bytes(SECRET + 2));
     }
-    assertThat(readableFiles(db)).isEmpty();
+    assertThat(filesWithPlaintext(db)).isEmpty();
     try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small(), Map.of(), keys("ab"))) {
       assertThat(engine.get(Cf.DEFAULT, bytes(SECRET + " 1999"))).isEqualTo(bytes(SECRET + 2));
     }
@@ -142,7 +142,7 @@ class EncryptedEngineTest {
         assertThat(engine.get(Cf.DEFAULT, bytes("flushed"))).isEqualTo(bytes(SECRET));
         assertThat(engine.get(Cf.DEFAULT, bytes("logged"))).isEqualTo(bytes(SECRET));
       }
-      assertThat(readableFiles(db).isEmpty()).isEqualTo(encrypted);
+      assertThat(filesWithPlaintext(db).isEmpty()).isEqualTo(encrypted);
     }
   }
 
@@ -179,7 +179,7 @@ class EncryptedEngineTest {
   }
 
   @Test
-  void refusesAnotherMasterKey() throws IOException {
+  void rejectsAWrongMasterKey() throws IOException {
     RocksKvEngine.open(directory.resolve("db"), RocksConfig.small(), Map.of(), keys("ab")).close();
     assertThatThrownBy(() -> keys("cd"))
         .isInstanceOf(EngineException.class)
@@ -187,10 +187,10 @@ class EncryptedEngineTest {
   }
 
   /** The states in which a power loss can leave unsynced data. */
-  enum Tear {
+  enum TornWrite {
     WAL_OF_ZEROS,
     WAL_WITHOUT_ITS_FIRST_PAGE,
-    WAL_CUT_IN_ITS_FIRST_PAGE,
+    WAL_TRUNCATED_IN_ITS_FIRST_PAGE,
     EMPTY_WAL,
     ZEROS_AFTER_THE_WAL,
     ZEROS_AFTER_THE_MANIFEST,
@@ -199,7 +199,7 @@ class EncryptedEngineTest {
 
   @ParameterizedTest
   @EnumSource
-  void plainAndEncryptedEnginesRecoverFromTornWrites(Tear tear) throws IOException {
+  void plainAndEncryptedEnginesRecoverFromTornWrites(TornWrite tear) throws IOException {
     for (FileKeys keys : new FileKeys[] {null, keys("ab")}) {
       Path db = directory.resolve(keys == null ? "plain" : "encrypted");
       try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small(), Map.of(), keys)) {
@@ -208,9 +208,9 @@ class EncryptedEngineTest {
         put(engine, "logged");
       }
       tear(db, tear);
-      for (String later : List.of("first", "second")) {
+      for (String newKey : List.of("first", "second")) {
         try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small(), Map.of(), keys)) {
-          put(engine, later);
+          put(engine, newKey);
           for (String key : List.of("flushed", "logged", "first")) {
             assertThat(engine.get(Cf.DEFAULT, bytes(key)))
                 .as("%s in %s", key, db)
@@ -221,7 +221,7 @@ class EncryptedEngineTest {
     }
   }
 
-  private static void tear(Path db, Tear tear) throws IOException {
+  private static void tear(Path db, TornWrite tear) throws IOException {
     Path wal = newest(db, ".log");
     Path nextWal = db.resolve("000900.log");
     byte[] start = Arrays.copyOf(Files.readAllBytes(wal), 10);
@@ -229,7 +229,7 @@ class EncryptedEngineTest {
       case WAL_OF_ZEROS -> Files.write(nextWal, new byte[50_000]);
       case WAL_WITHOUT_ITS_FIRST_PAGE ->
           Files.write(nextWal, Bytes.concat(new byte[4096], bytes(SECRET)));
-      case WAL_CUT_IN_ITS_FIRST_PAGE -> Files.write(nextWal, start);
+      case WAL_TRUNCATED_IN_ITS_FIRST_PAGE -> Files.write(nextWal, start);
       case EMPTY_WAL -> Files.createFile(nextWal);
       case ZEROS_AFTER_THE_WAL -> Files.write(wal, new byte[5000], APPEND);
       case ZEROS_AFTER_THE_MANIFEST ->
@@ -248,7 +248,7 @@ class EncryptedEngineTest {
    * the torn tail.
    */
   @Test
-  void zerosAreCutFromAManifestOnlyAfterItsLastRecord() throws IOException {
+  void zerosAreTruncatedFromAManifestOnlyAfterItsLastRecord() throws IOException {
     FileKeys keys = keys("ab");
     Path manifest = directory.resolve("MANIFEST-000001");
     byte[] prefix = keys.newHeader();
@@ -264,10 +264,10 @@ class EncryptedEngineTest {
     assertThat(manifest).hasBinaryContent(synced);
   }
 
-  private static Path newest(Path db, String named) throws IOException {
+  private static Path newest(Path db, String nameFragment) throws IOException {
     try (Stream<Path> files = Files.list(db)) {
       return files
-          .filter(file -> file.getFileName().toString().contains(named))
+          .filter(file -> file.getFileName().toString().contains(nameFragment))
           .max(Path::compareTo)
           .orElseThrow();
     }
@@ -286,7 +286,7 @@ class EncryptedEngineTest {
     }
   }
 
-  private static List<Path> readableFiles(Path directory) throws IOException {
+  private static List<Path> filesWithPlaintext(Path directory) throws IOException {
     List<Path> readable = new ArrayList<>();
     try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
@@ -298,18 +298,19 @@ class EncryptedEngineTest {
     return readable;
   }
 
-  private FileKeys keys(String digits) throws IOException {
-    return keys(digits, Optional.empty(), Clock.system());
+  private FileKeys keys(String hexByte) throws IOException {
+    return keys(hexByte, Optional.empty(), Clock.system());
   }
 
-  private FileKeys keys(String digits, Optional<MasterKey> previous, Clock clock)
+  private FileKeys keys(String hexByte, Optional<MasterKey> previous, Clock clock)
       throws IOException {
     return FileKeys.open(
-        directory, master(digits), previous, DataCipher.AES256_CTR, Duration.ofDays(7), clock);
+        directory, master(hexByte), previous, DataCipher.AES256_CTR, Duration.ofDays(7), clock);
   }
 
-  private MasterKey master(String digits) throws IOException {
-    return MasterKey.read(Files.writeString(directory.resolve("master"), digits.repeat(32) + "\n"));
+  private MasterKey master(String hexByte) throws IOException {
+    return MasterKey.read(
+        Files.writeString(directory.resolve("master"), hexByte.repeat(32) + "\n"));
   }
 
   private static byte[] bytes(String text) {

@@ -20,7 +20,7 @@ class IdleMemtablesTest {
   @TempDir Path directory;
 
   @Test
-  void aLargeMemtableIsFlushedOnceItsWritesHaveEnded() {
+  void aLargeMemtableIsFlushedWhenIdle() {
     try (RocksKvEngine engine = RocksKvEngine.open(directory, RocksConfig.defaults(8 << 20))) {
       long writes = IdleMemtables.MIN_FLUSH_BYTES / VALUE_BYTES + 3 * IdleMemtables.IDLE_CHECKS;
       for (int i = 0; i < writes; i++) {

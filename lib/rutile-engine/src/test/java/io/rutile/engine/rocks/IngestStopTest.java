@@ -48,7 +48,7 @@ class IngestStopTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void writesContinueWhileAnOverlappingMemtableIsFlushed(boolean intoTheRange) throws Exception {
+  void writesContinueWhileAnOverlappingMemtableIsFlushed(boolean writeOverlaps) throws Exception {
     RocksLibrary.load();
     try (WriteDuringFlush listener = new WriteDuringFlush();
         Options options = new Options().setCreateIfMissing(true).setListeners(List.of(listener));
@@ -66,7 +66,7 @@ class IngestStopTest {
         listener.flushing.get(1, TimeUnit.MINUTES);
         threads
             .submit(() -> {
-              database.put(intoTheRange ? KEY : OTHER, OTHER);
+              database.put(writeOverlaps ? KEY : OTHER, OTHER);
               return null;
             })
             .get(1, TimeUnit.MINUTES);
@@ -75,7 +75,7 @@ class IngestStopTest {
       }
       ingesting.get();
       assertThat(database.get(KEY)).isEqualTo(INGESTED);
-      assertThat(database.get(OTHER)).isEqualTo(intoTheRange ? null : OTHER);
+      assertThat(database.get(OTHER)).isEqualTo(writeOverlaps ? null : OTHER);
     }
   }
 

@@ -18,13 +18,13 @@ class Level0BacklogTest {
   void lastsUntilCompactionCatchesUp(@TempDir Path directory) {
     RocksConfig normal = RocksConfig.small();
     RocksConfig manual = normal.with(Map.of("rocksdb.writecf.disable-auto-compactions", "true"));
-    CompletableFuture<Void> compactions = new CompletableFuture<>();
-    CompactionFilter held =
+    CompletableFuture<Void> compactionsReleased = new CompletableFuture<>();
+    CompactionFilter blockingFilter =
         () -> {
-          compactions.join();
+          compactionsReleased.join();
           return null;
         };
-    try (RocksKvEngine engine = RocksKvEngine.open(directory, manual, held)) {
+    try (RocksKvEngine engine = RocksKvEngine.open(directory, manual, blockingFilter)) {
       for (int file = 0; file < 12; file++) {
         try (WriteBatch batch = engine.newWriteBatch()) {
           batch.put(Cf.WRITE, new byte[16], new byte[1]);
@@ -40,10 +40,10 @@ class Level0BacklogTest {
 
       engine.configure(normal);
       engine.maintain();
-      boolean whileHeld = engine.isLevel0Backlogged();
-      compactions.complete(null);
+      boolean backloggedWhileBlocked = engine.isLevel0Backlogged();
+      compactionsReleased.complete(null);
 
-      assertThat(whileHeld).isTrue();
+      assertThat(backloggedWhileBlocked).isTrue();
       await()
           .atMost(Duration.ofMinutes(1))
           .until(() -> {

@@ -58,7 +58,7 @@ class PooledIteratorTest {
         // This snapshot keeps tombstones alive in the bottom level.
         EngineSnapshot _ = engine.snapshot()) {
       for (int round = 0; round < 8; round++) {
-        change(engine, model, random, round >= 2);
+        writeRandomChanges(engine, model, random, round >= 2);
         if (round % 4 == 3) {
           engine.compactRange(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, true);
         } else if (random.nextBoolean()) {
@@ -74,9 +74,9 @@ class PooledIteratorTest {
                     from + random.nextInt(1 << random.nextInt(11)),
                     random.nextBoolean(),
                     1 << random.nextInt(11));
-            List<Integer> expected = scan.of(model);
-            assertThat(scan.of(snapshot)).as("seed %d: %s", seed, scan).isEqualTo(expected);
-            List<Integer> inline = cacheOnly(() -> scan.of(snapshot));
+            List<Integer> expected = scan.read(model);
+            assertThat(scan.read(snapshot)).as("seed %d: %s", seed, scan).isEqualTo(expected);
+            List<Integer> inline = cacheOnly(() -> scan.read(snapshot));
             assertThat(inline).as("seed %d: %s", seed, scan).isIn(null, expected);
             completedInline += inline == null ? 0 : 1;
           }
@@ -124,12 +124,12 @@ class PooledIteratorTest {
   }
 
   private record Scan(int from, int to, boolean forward, int limit) {
-    List<Integer> of(NavigableSet<Integer> model) {
+    List<Integer> read(NavigableSet<Integer> model) {
       NavigableSet<Integer> rows = model.subSet(from, true, to, false);
       return (forward ? rows : rows.reversed()).stream().limit(limit).toList();
     }
 
-    List<Integer> of(EngineSnapshot snapshot) {
+    List<Integer> read(EngineSnapshot snapshot) {
       List<Integer> rows = new ArrayList<>();
       ReadOptions options = ReadOptions.DEFAULT.withEntries(limit);
       try (InPlaceCursor cursor = snapshot.inPlaceCursor(Cf.WRITE, key(from), key(to), options)) {
@@ -144,7 +144,7 @@ class PooledIteratorTest {
     }
   }
 
-  private static void change(
+  private static void writeRandomChanges(
       RocksKvEngine engine, NavigableSet<Integer> model, SplittableRandom random, boolean deletes) {
     try (WriteBatch batch = engine.newWriteBatch()) {
       for (int i = 0; i < ROWS / 2; i++) {

@@ -33,7 +33,7 @@ class PrefixCursorTest {
   @TempDir private Path directory;
 
   @Test
-  void keepsItsPlaceAcrossTombstonesWhenACompactionDropsAnEarlierKey() {
+  void keepsItsPositionAcrossTombstonesWhenACompactionDropsAnEarlierKey() {
     try (RocksKvEngine engine = RocksKvEngine.open(directory, RocksConfig.small(), DropOne::new)) {
       try (WriteBatch batch = engine.newWriteBatch()) {
         for (int i = 1; i < 1000; i++) {
@@ -58,7 +58,7 @@ class PrefixCursorTest {
   /** Applies random cursor moves to rows among runs of tombstones, with staged changes on top. */
   @Seeds(6)
   @DrawsThresholds
-  void showsExactlyTheEntriesOfItsPrefix(long seed, @TempDir Path path) {
+  void returnsExactlyTheEntriesOfItsPrefix(long seed, @TempDir Path path) {
     Thresholds.draw(seed);
     SplittableRandom random = new SplittableRandom(seed);
     TreeSet<byte[]> model = new TreeSet<>(Bytes.ORDER);
@@ -80,10 +80,10 @@ class PrefixCursorTest {
           engine.write(batch, false);
         }
         try (EngineSnapshot snapshot = engine.snapshot()) {
-          for (int user = 0; user < 10; user++) {
+          for (int lookup = 0; lookup < 10; lookup++) {
             try (PrefixCursor cursor =
                 random.nextBoolean() ? snapshot.versionCursor() : snapshot.prefixCursor(Cf.WRITE)) {
-              move(cursor, model, random);
+              checkRandomMoves(cursor, model, random);
             }
           }
         }
@@ -91,7 +91,8 @@ class PrefixCursorTest {
     }
   }
 
-  private static void move(PrefixCursor cursor, TreeSet<byte[]> model, SplittableRandom random) {
+  private static void checkRandomMoves(
+      PrefixCursor cursor, TreeSet<byte[]> model, SplittableRandom random) {
     for (int row = random.nextInt(ROWS); row < ROWS; row += random.nextInt(3)) {
       byte[] target = version(random, row);
       int prefix = target.length - KeyCodec.TIMESTAMP_LENGTH;

@@ -40,7 +40,7 @@ class ProcessExitTest {
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
                 System.getProperty("java.class.path"),
-                Flushing.class.getName(),
+                ChildProcess.class.getName(),
                 directory.toString())
             .redirectErrorStream(true)
             .redirectOutput(directory.resolve("output").toFile())
@@ -55,8 +55,8 @@ class ProcessExitTest {
     }
   }
 
-  static final class Flushing {
-    private Flushing() {}
+  static final class ChildProcess {
+    private ChildProcess() {}
 
     public static void main(String[] arguments) throws IOException {
       Path directory = Path.of(arguments[0]);

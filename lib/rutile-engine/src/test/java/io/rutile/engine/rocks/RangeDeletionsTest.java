@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RangeDeletionsTest {
-  @TempDir Path temporary;
+  @TempDir Path tempDir;
 
   @BeforeAll
   static void loadLibrary() {
@@ -27,7 +27,7 @@ class RangeDeletionsTest {
 
   @Test
   void longKeysAreDeletedByRangeOnceTheyFillTheBatch() {
-    try (RocksKvEngine engine = RocksKvEngine.open(temporary.resolve("db"), RocksConfig.small());
+    try (RocksKvEngine engine = RocksKvEngine.open(tempDir.resolve("db"), RocksConfig.small());
         EncodedBatch puts = new EncodedBatch();
         EncodedBatch deletes = new EncodedBatch()) {
       for (byte range = 1; range <= 2; range++) {
@@ -41,9 +41,9 @@ class RangeDeletionsTest {
           .isBetween(3_000_000L, 4L << 20);
 
       engine.write(deletes, false);
-      try (EngineIterator left =
+      try (EngineIterator remaining =
           engine.iterator(Cf.DEFAULT, new byte[] {1}, new byte[] {3}, ReadOptions.DEFAULT)) {
-        assertThat(left.seekToFirst()).isFalse();
+        assertThat(remaining.seekToFirst()).isFalse();
       }
     }
   }
@@ -52,8 +52,8 @@ class RangeDeletionsTest {
   void repeatedPrefixDeletionSkipsBoundedTombstones() {
     RocksConfig config = RocksConfig.small().with(Map.of("rocksdb.point-deletes-max", "200"));
     byte[] first = Numbers.longBytes(0);
-    long worst = 0;
-    try (RocksKvEngine engine = RocksKvEngine.open(temporary.resolve("db"), config)) {
+    long maxSkipped = 0;
+    try (RocksKvEngine engine = RocksKvEngine.open(tempDir.resolve("db"), config)) {
       for (int head = 0; head < 10_000; head += 100) {
         ReadCounters before = engine.readCounters();
         try (EncodedBatch batch = new EncodedBatch()) {
@@ -68,9 +68,9 @@ class RangeDeletionsTest {
           assertThat(log.seekToFirst()).isTrue();
           assertThat(log.key()).isEqualTo(Numbers.longBytes(head));
         }
-        worst = Math.max(worst, engine.readCounters().since(before).deletesSkipped());
+        maxSkipped = Math.max(maxSkipped, engine.readCounters().since(before).deletesSkipped());
       }
     }
-    assertThat(worst).isBetween(1L, 1500L);
+    assertThat(maxSkipped).isBetween(1L, 1500L);
   }
 }

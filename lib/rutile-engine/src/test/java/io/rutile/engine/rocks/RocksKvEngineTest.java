@@ -49,7 +49,7 @@ class RocksKvEngineTest {
   private static final int LARGE_VALUES = 40;
   private static final long LARGE_BYTES = LARGE_VALUES * (64L << 10);
 
-  @TempDir Path temporary;
+  @TempDir Path tempDir;
 
   @BeforeAll
   static void loadLibrary() {
@@ -58,7 +58,7 @@ class RocksKvEngineTest {
 
   @Test
   void readCountersFollowTheCallingThreadsReads() {
-    try (RocksKvEngine engine = open(temporary.resolve("db"))) {
+    try (RocksKvEngine engine = open(tempDir.resolve("db"))) {
       fill(engine, 0, 10);
       engine.flush();
       ReadCounters before = engine.readCounters();
@@ -88,7 +88,7 @@ class RocksKvEngineTest {
 
   @Test
   void optionsCanBeChangedOnline() throws IOException, RocksDBException {
-    Path path = temporary.resolve("db");
+    Path path = tempDir.resolve("db");
     RocksConfig small = RocksConfig.small();
     try (RocksKvEngine engine = open(path)) {
       engine.configure(
@@ -145,7 +145,7 @@ class RocksKvEngineTest {
 
   @Test
   void unsyncedWritesSurviveACleanRestart() {
-    Path path = temporary.resolve("db");
+    Path path = tempDir.resolve("db");
     try (RocksKvEngine engine = open(path)) {
       fill(engine, 0, 1000);
     }
@@ -156,14 +156,14 @@ class RocksKvEngineTest {
 
   @Test
   void largeValuesCountTowardsTheSizeOfTheirRange() {
-    try (RocksKvEngine engine = open(temporary.resolve("db"))) {
+    try (RocksKvEngine engine = open(tempDir.resolve("db"))) {
       assertThat(sizeOfFlushedValues(engine)).isBetween(LARGE_BYTES, LARGE_BYTES * 5 / 4);
     }
   }
 
   @Test
   void blobsCountTowardsTheSizeOfTheirCf() {
-    try (RocksKvEngine engine = openWithBlobs(temporary.resolve("db"))) {
+    try (RocksKvEngine engine = openWithBlobs(tempDir.resolve("db"))) {
       assertThat(sizeOfFlushedValues(engine)).isBetween(LARGE_BYTES, LARGE_BYTES * 5 / 4);
       assertThat(engine.approximateSize(Cf.DEFAULT, key(LARGE_VALUES), Bytes.EMPTY)).isZero();
     }
@@ -173,7 +173,7 @@ class RocksKvEngineTest {
   void lookupCostIsIndependentOfTheSizeOfADeletedRange() throws Exception {
     int pointDeletes = RocksConfig.small().pointDeletesMax();
     for (int keys : new int[] {100, pointDeletes / 2, 3 * pointDeletes}) {
-      Path path = temporary.resolve("db" + keys);
+      Path path = tempDir.resolve("db" + keys);
       try (RocksKvEngine engine = open(path)) {
         fill(engine, 0, keys);
         try (WriteBatch batch = engine.newWriteBatch()) {
@@ -182,7 +182,9 @@ class RocksKvEngineTest {
           batch.put(Cf.DEFAULT, key(2), value(7));
           engine.write(batch, false);
         }
-        assertThat(steps(engine, keys)).as("steps over %s deleted keys", keys).isLessThan(200);
+        assertThat(memtableStepsForLookups(engine, keys))
+            .as("steps over %s deleted keys", keys)
+            .isLessThan(200);
         assertThat(engine.get(Cf.DEFAULT, key(1))).isNull();
         assertThat(engine.get(Cf.DEFAULT, key(2))).isEqualTo(value(7));
       }
@@ -190,14 +192,14 @@ class RocksKvEngineTest {
   }
 
   /** Returns the number of memtable entries that RocksDB skips in three lookups of deleted keys. */
-  private long steps(RocksKvEngine engine, int keys) throws RocksDBException {
+  private long memtableStepsForLookups(RocksKvEngine engine, int keys) throws RocksDBException {
     byte[] key = key(keys / 2);
     try (Options options = new Options().setCreateIfMissing(true);
-        RocksDB counting = RocksDB.open(options, temporary.resolve("counts" + keys).toString());
+        RocksDB counterDb = RocksDB.open(options, tempDir.resolve("counts" + keys).toString());
         EngineSnapshot snapshot = engine.snapshot()) {
       // This is the default level, which scans rely on.
-      counting.setPerfLevel(PerfLevel.ENABLE_COUNT);
-      PerfContext counts = counting.getPerfContext();
+      counterDb.setPerfLevel(PerfLevel.ENABLE_COUNT);
+      PerfContext counts = counterDb.getPerfContext();
       counts.reset();
       try (PrefixCursor cursor = snapshot.prefixCursor(Cf.DEFAULT)) {
         cursor.seek(key, key.length);
@@ -213,7 +215,7 @@ class RocksKvEngineTest {
 
   @Test
   void aLookupFindsEntriesAfterManyTombstones() {
-    try (RocksKvEngine engine = open(temporary.resolve("db"))) {
+    try (RocksKvEngine engine = open(tempDir.resolve("db"))) {
       fill(engine, 0, 1000);
       try (WriteBatch batch = engine.newWriteBatch()) {
         for (int i = 0; i < 1000; i++) {
@@ -254,7 +256,7 @@ class RocksKvEngineTest {
 
   @Test
   void directoryIsLockedWhileOpen() {
-    Path path = temporary.resolve("db");
+    Path path = tempDir.resolve("db");
     try (RocksKvEngine engine = open(path)) {
       assertThat(engine.openHandles()).isZero();
       assertThatThrownBy(() -> open(path))
@@ -267,7 +269,7 @@ class RocksKvEngineTest {
 
   @Test
   void anInterruptedCreationIsCompleted() throws RocksDBException, IOException {
-    Path path = temporary.resolve("db");
+    Path path = tempDir.resolve("db");
     try (Options options = new Options().setCreateIfMissing(true)) {
       RocksDB.open(options, path.toString()).close();
     }
@@ -284,8 +286,8 @@ class RocksKvEngineTest {
   }
 
   @Test
-  void directoryOfAnotherProgramOrVersionIsRefused() throws RocksDBException, IOException {
-    Path other = temporary.resolve("other");
+  void rejectsADirectoryOfAnotherProgramOrVersion() throws RocksDBException, IOException {
+    Path other = tempDir.resolve("other");
     try (Options options = new Options().setCreateIfMissing(true);
         RocksDB database = RocksDB.open(options, other.toString())) {
       database.put(key(1), value(1));
@@ -297,13 +299,13 @@ class RocksKvEngineTest {
     Files.writeString(other.resolve("RUTILE"), "rutile-engine 1\n");
     assertThatThrownBy(() -> open(other)).hasMessageContaining("column families [default]");
 
-    Path cut = temporary.resolve("cut");
-    open(cut).close();
-    Files.writeString(cut.resolve("RUTILE"), "");
-    open(cut).close();
-    assertThat(cut.resolve("RUTILE")).as("after a power cut").hasContent("rutile-engine 1");
+    Path truncated = tempDir.resolve("cut");
+    open(truncated).close();
+    Files.writeString(truncated.resolve("RUTILE"), "");
+    open(truncated).close();
+    assertThat(truncated.resolve("RUTILE")).as("after a power cut").hasContent("rutile-engine 1");
 
-    Path newer = temporary.resolve("newer");
+    Path newer = tempDir.resolve("newer");
     open(newer).close();
     Files.writeString(newer.resolve("RUTILE"), "rutile-engine 2\n");
     assertThatThrownBy(() -> open(newer))
@@ -315,15 +317,15 @@ class RocksKvEngineTest {
 
   @Test
   void readingACorruptSstFailsWithItsFileName() throws IOException {
-    Path path = temporary.resolve("db");
+    Path path = tempDir.resolve("db");
     try (RocksKvEngine engine = open(path)) {
       fill(engine, 0, 2000);
       engine.flush();
     }
     Path file = sstFiles(path).getFirst();
     byte[] content = Files.readAllBytes(file);
-    for (int at = 100; at < content.length - 2000; at += 500) {
-      content[at] ^= 0x55;
+    for (int offset = 100; offset < content.length - 2000; offset += 500) {
+      content[offset] ^= 0x55;
     }
     Files.write(file, content);
     assertThatThrownBy(
@@ -342,7 +344,7 @@ class RocksKvEngineTest {
 
   @Test
   void missingSstFailsTheOpen() throws IOException {
-    Path path = temporary.resolve("db");
+    Path path = tempDir.resolve("db");
     try (RocksKvEngine engine = open(path)) {
       fill(engine, 0, 100);
       engine.flush();
@@ -356,7 +358,7 @@ class RocksKvEngineTest {
 
   @Test
   void theOnlyBlobFileIsRewrittenOnceMostOfItIsGarbage() {
-    Path path = temporary.resolve("db");
+    Path path = tempDir.resolve("db");
     try (RocksKvEngine engine = openWithBlobs(path)) {
       byte[] large = new byte[64 << 10];
       new SplittableRandom(FirstSeed.get()).nextBytes(large);
@@ -386,7 +388,7 @@ class RocksKvEngineTest {
 
   @Test
   void largeValuesGoToBlobFiles() throws IOException {
-    Path path = temporary.resolve("db");
+    Path path = tempDir.resolve("db");
     try (RocksKvEngine engine = openWithBlobs(path)) {
       WriteBatch batch = engine.newWriteBatch();
       batch.put(Cf.DEFAULT, key(1), new byte[64 << 10]);
@@ -401,14 +403,14 @@ class RocksKvEngineTest {
 
   @Test
   void nativeObjectsAreCountedAndFreedInAnyOrder() {
-    RocksKvEngine engine = open(temporary.resolve("db"));
+    RocksKvEngine engine = open(tempDir.resolve("db"));
     fill(engine, 0, 10);
-    Path file = temporary.resolve("x.sst");
+    Path file = tempDir.resolve("x.sst");
     SstWriter writer = engine.newSstWriter(Cf.DEFAULT, file);
     writer.put(key(1), value(1));
     writer.finish();
     SstReader reader = engine.openSst(file);
-    EngineIterator inFile = reader.iterator();
+    EngineIterator sstIterator = reader.iterator();
     EngineSnapshot snapshot = engine.snapshot();
     EngineIterator cursor =
         snapshot.iterator(Cf.DEFAULT, key(0), key(9), ReadOptions.DEFAULT.withReadaheadBytes(4096));
@@ -416,8 +418,8 @@ class RocksKvEngineTest {
     snapshot.close();
     assertThat(cursor.seekToFirst()).isTrue();
     reader.close();
-    assertThatThrownBy(inFile::seekToFirst).isInstanceOf(EngineException.class);
-    inFile.close();
+    assertThatThrownBy(sstIterator::seekToFirst).isInstanceOf(EngineException.class);
+    sstIterator.close();
     writer.close();
     assertThat(engine.openHandles()).isEqualTo(1);
     engine.close();
@@ -428,12 +430,11 @@ class RocksKvEngineTest {
 
   @Test
   void failedOpenOfAnSstLeaksNothing() {
-    try (RocksKvEngine engine = open(temporary.resolve("db"))) {
-      assertThatThrownBy(() -> engine.openSst(temporary.resolve("none.sst")))
+    try (RocksKvEngine engine = open(tempDir.resolve("db"))) {
+      assertThatThrownBy(() -> engine.openSst(tempDir.resolve("none.sst")))
           .isInstanceOf(EngineException.class)
           .hasMessageContaining("none.sst");
-      assertThatThrownBy(
-              () -> engine.newSstWriter(Cf.DEFAULT, temporary.resolve("no/such/dir.sst")))
+      assertThatThrownBy(() -> engine.newSstWriter(Cf.DEFAULT, tempDir.resolve("no/such/dir.sst")))
           .isInstanceOf(EngineException.class);
       assertThat(engine.openHandles()).isZero();
     }
@@ -441,20 +442,20 @@ class RocksKvEngineTest {
 
   @Test
   void concurrentCallsFailWithClosedDuringClose() throws InterruptedException {
-    RocksKvEngine engine = open(temporary.resolve("db"));
+    RocksKvEngine engine = open(tempDir.resolve("db"));
     fill(engine, 0, 1000);
     AtomicReference<Throwable> unexpected = new AtomicReference<>();
-    CountDownLatch busy = new CountDownLatch(4);
-    List<Thread> users = new ArrayList<>();
-    for (int user = 0; user < 4; user++) {
-      int first = user;
-      Thread thread = new Thread(() -> useUntilClosed(engine, first, busy, unexpected));
+    CountDownLatch started = new CountDownLatch(4);
+    List<Thread> threads = new ArrayList<>();
+    for (int i = 0; i < 4; i++) {
+      int first = i;
+      Thread thread = new Thread(() -> useUntilClosed(engine, first, started, unexpected));
       thread.start();
-      users.add(thread);
+      threads.add(thread);
     }
-    busy.await();
+    started.await();
     engine.close();
-    for (Thread thread : users) {
+    for (Thread thread : threads) {
       thread.join();
     }
     assertThat(unexpected.get()).isNull();
@@ -463,7 +464,7 @@ class RocksKvEngineTest {
 
   @Test
   void metricsUseTikvsNames() {
-    try (RocksKvEngine engine = open(temporary.resolve("db"))) {
+    try (RocksKvEngine engine = open(tempDir.resolve("db"))) {
       fill(engine, 0, 100);
       engine.get(Cf.DEFAULT, key(1));
       List<EngineMetric> metrics = engine.statistics().metrics();
@@ -484,7 +485,10 @@ class RocksKvEngineTest {
   }
 
   private static void useUntilClosed(
-      RocksKvEngine engine, int first, CountDownLatch busy, AtomicReference<Throwable> unexpected) {
+      RocksKvEngine engine,
+      int first,
+      CountDownLatch started,
+      AtomicReference<Throwable> unexpected) {
     try {
       for (int i = first; ; i++) {
         try (EngineSnapshot snapshot = engine.snapshot();
@@ -498,7 +502,7 @@ class RocksKvEngineTest {
         }
         fill(engine, i % 1000, i % 1000 + 1);
         if (i == first + 2) {
-          busy.countDown();
+          started.countDown();
         }
       }
     } catch (EngineException e) {
@@ -531,7 +535,7 @@ class RocksKvEngineTest {
 
   @Test
   void inPlaceCursorIsUsableOnlyWhileHeld() {
-    try (RocksKvEngine engine = open(temporary.resolve("db"))) {
+    try (RocksKvEngine engine = open(tempDir.resolve("db"))) {
       fill(engine, 0, 3);
       InPlaceCursor cursor =
           engine.inPlaceCursor(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT);
@@ -579,10 +583,10 @@ class RocksKvEngineTest {
   }
 
   private static List<Path> sstFiles(Path path) throws IOException {
-    List<Path> found = new ArrayList<>();
+    List<Path> sstFiles = new ArrayList<>();
     try (DirectoryStream<Path> files = Files.newDirectoryStream(path, "*.sst")) {
-      files.forEach(found::add);
+      files.forEach(sstFiles::add);
     }
-    return found;
+    return sstFiles;
   }
 }

@@ -114,21 +114,22 @@ class RowFilterTest {
           UNCOMPACTED.with(Map.of("rocksdb.writecf.bloom-filter-bits-per-key", round % 2 * 10));
       try (RocksKvEngine engine = RocksKvEngine.open(directory, config)) {
         for (int step = 0; step < 3; step++) {
-          change(engine, model, random);
+          writeRandomChanges(engine, model, random);
           if (random.nextBoolean()) {
             engine.flush();
           }
-          compare(engine, model);
+          assertMatchesModel(engine, model);
         }
         if (round == 1) {
           engine.compactRange(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, true);
-          compare(engine, model);
+          assertMatchesModel(engine, model);
         }
       }
     }
   }
 
-  private static void change(RocksKvEngine engine, TreeSet<byte[]> model, SplittableRandom random) {
+  private static void writeRandomChanges(
+      RocksKvEngine engine, TreeSet<byte[]> model, SplittableRandom random) {
     try (WriteBatch batch = engine.newWriteBatch()) {
       // RawKV may put keys shorter than a timestamp into this column family.
       byte[] shortKey = {(byte) random.nextInt(3)};
@@ -148,7 +149,7 @@ class RowFilterTest {
     }
   }
 
-  private static void compare(RocksKvEngine engine, TreeSet<byte[]> model) {
+  private static void assertMatchesModel(RocksKvEngine engine, TreeSet<byte[]> model) {
     try (EngineSnapshot snapshot = engine.snapshot();
         PrefixCursor versions = snapshot.versionCursor();
         EngineIterator scan =

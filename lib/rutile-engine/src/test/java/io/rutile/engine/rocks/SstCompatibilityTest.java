@@ -34,7 +34,7 @@ class SstCompatibilityTest {
     }
     byte[] bytes = Files.readAllBytes(file);
     String text = new String(bytes, StandardCharsets.ISO_8859_1);
-    int at = text.indexOf(UNIFORM_BLOCKS);
-    assertThat(at < 0 ? 0 : bytes[at + UNIFORM_BLOCKS.length()]).isZero();
+    int offset = text.indexOf(UNIFORM_BLOCKS);
+    assertThat(offset < 0 ? 0 : bytes[offset + UNIFORM_BLOCKS.length()]).isZero();
   }
 }

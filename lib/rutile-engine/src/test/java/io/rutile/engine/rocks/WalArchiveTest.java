@@ -40,10 +40,10 @@ class WalArchiveTest {
   @Test
   void aWalLeftInTheArchiveIsDeletedWithoutBeingReplayed() throws IOException {
     Path data = directory.resolve("db");
-    Path left;
+    Path leftoverWal;
     try (RocksKvEngine engine = open(data)) {
       Path wal = write(engine, data);
-      left = Files.copy(wal, directory.resolve(wal.getFileName()));
+      leftoverWal = Files.copy(wal, directory.resolve(wal.getFileName()));
       try (WriteBatch batch = engine.newWriteBatch()) {
         batch.delete(Cf.DEFAULT, KEY);
         engine.write(batch, true);
@@ -51,7 +51,7 @@ class WalArchiveTest {
       engine.flush();
     }
     Path archive = Files.createDirectory(data.resolve("archive"));
-    Files.move(left, archive.resolve(left.getFileName()));
+    Files.move(leftoverWal, archive.resolve(leftoverWal.getFileName()));
 
     try (RocksKvEngine engine = open(data)) {
       engine.maintain();

@@ -49,7 +49,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ValueSource(booleans = {false, true})
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // RocksDB may loop forever.
 class WalRecoveryTest {
-  private static final List<Cf> FAMILIES = List.of(Cf.DEFAULT, Cf.LOCK, Cf.WRITE);
+  private static final List<Cf> CFS = List.of(Cf.DEFAULT, Cf.LOCK, Cf.WRITE);
   private static final int SECTOR_BYTES = 512;
   private static final int LARGE_BYTES = 100_000;
 
@@ -109,7 +109,7 @@ class WalRecoveryTest {
     }
     try (RocksKvEngine engine = open()) {
       int recovered = recovered(engine, Cf.LOCK, written).size();
-      for (Cf cf : FAMILIES) {
+      for (Cf cf : CFS) {
         assertThat(recovered(engine, cf, written))
             .as(cf.wireName())
             .isEqualTo(IntStream.range(0, recovered).boxed().toList());
@@ -129,30 +129,30 @@ class WalRecoveryTest {
       return;
     }
     int header = headers.get(random.nextInt(headers.size()));
-    int at = random.nextBoolean() ? header : random.nextInt(headers.getFirst(), bytes.length);
+    int offset = random.nextBoolean() ? header : random.nextInt(headers.getFirst(), bytes.length);
     switch (random.nextInt(5)) {
-      case 0 -> Arrays.fill(bytes, at, Math.min(bytes.length, at + SECTOR_BYTES), (byte) 0);
-      case 1 -> Arrays.fill(bytes, at, bytes.length, (byte) 0);
+      case 0 -> Arrays.fill(bytes, offset, Math.min(bytes.length, offset + SECTOR_BYTES), (byte) 0);
+      case 1 -> Arrays.fill(bytes, offset, bytes.length, (byte) 0);
       case 2 -> bytes[header + random.nextInt(7)] ^= (byte) (1 << random.nextInt(8));
-      case 3 -> bytes[at] ^= (byte) (1 << random.nextInt(8));
-      default -> bytes = Arrays.copyOf(bytes, at);
+      case 3 -> bytes[offset] ^= (byte) (1 << random.nextInt(8));
+      default -> bytes = Arrays.copyOf(bytes, offset);
     }
     Files.write(wal, bytes);
   }
 
   @Test
-  void aZeroedSectorInAPartlyFlushedWalIsRefused() throws IOException {
+  void zeroedSectorInAPartlyFlushedWalFailsOpen() throws IOException {
     Path wal = writePartlyFlushed();
     byte[] bytes = Files.readAllBytes(wal);
     Arrays.fill(bytes, headers(wal).getLast(), bytes.length, (byte) 0);
     Files.write(wal, bytes);
 
-    assertRefused();
+    assertOpenReportsCorruption();
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void theLossOfASyncedWriteIsRefusedUntilTheMarkIsDeleted(boolean syncedWithTheWrite)
+  void lostSyncedWriteFailsOpenUntilTheMarkIsDeleted(boolean syncedWithTheWrite)
       throws IOException {
     try (RocksKvEngine engine = open();
         WriteBatch last = engine.newWriteBatch()) {
@@ -166,7 +166,7 @@ class WalRecoveryTest {
     Path wal = wals().getLast();
     flip(wal, headers(wal).getLast(), 1);
 
-    assertRefused();
+    assertOpenReportsCorruption();
     assertThatThrownBy(() -> open().close()).hasMessageContaining(EngineDirectory.WAL_MARK);
     Files.delete(db.resolve(EngineDirectory.WAL_MARK));
     try (RocksKvEngine engine = open()) {
@@ -184,13 +184,13 @@ class WalRecoveryTest {
       try (RocksKvEngine engine = open();
           WriteBatch deletion = engine.newWriteBatch()) {
         IntStream.range(0, keyCount).forEach(i -> write(engine, i, 1));
-        for (Cf cf : FAMILIES) {
+        for (Cf cf : CFS) {
           deletion.deleteRange(cf, key(0), key(keyCount));
           deletion.deleteRange(cf, key(0), key(0));
         }
         engine.write(deletion, true);
         engine.flush();
-        FAMILIES.forEach(cf -> engine.compactRange(cf, Bytes.EMPTY, Bytes.EMPTY, true));
+        CFS.forEach(cf -> engine.compactRange(cf, Bytes.EMPTY, Bytes.EMPTY, true));
         engine.sync();
       }
       try (RocksKvEngine engine = open()) {
@@ -215,39 +215,39 @@ class WalRecoveryTest {
   }
 
   @Test
-  void aManifestHeaderThatLooksRecycledIsRefused() throws IOException {
+  void manifestHeaderThatLooksRecycledFailsOpen() throws IOException {
     writePartlyFlushed();
     Path manifest = ManifestEdits.currentManifest(db, files());
     flip(manifest, headers(manifest).getLast() + LogFormat.TYPE_OFFSET, 4);
     Files.delete(db.resolve("SYNCED"));
 
-    assertRefused();
+    assertOpenReportsCorruption();
   }
 
   @Test
-  void aMissingManifestIsRefusedWithoutAMark() throws IOException {
+  void missingManifestFailsOpenEvenWithoutAMark() throws IOException {
     writePartlyFlushed();
     Files.delete(ManifestEdits.currentManifest(db, files()));
     Files.delete(db.resolve("SYNCED"));
 
-    assertRefused();
+    assertOpenReportsCorruption();
   }
 
   @Test
-  void aMissingWalBeforeTheNewestIsRefused() throws IOException {
+  void missingOlderWalFailsOpen() throws IOException {
     Path wal = writePartlyFlushed();
     assertThat(FileCheck.corruptFiles(db, keys)).as("the offline check").isEmpty();
     Files.delete(wal);
 
-    assertRefused();
+    assertOpenReportsCorruption();
   }
 
   @Test
-  void aPartlyFlushedWalThatLostSyncedBytesIsRefused() throws IOException {
+  void partlyFlushedWalThatLostSyncedBytesFailsOpen() throws IOException {
     Path wal = writePartlyFlushed();
     Files.write(wal, Arrays.copyOf(Files.readAllBytes(wal), headers(wal).getLast()));
 
-    assertRefused();
+    assertOpenReportsCorruption();
   }
 
   /** The record is truncated in its first, a middle or its last fragment. */
@@ -256,7 +256,7 @@ class WalRecoveryTest {
     for (int kilobytes : new int[] {8, 60, 97}) {
       db = directory.resolve("db" + kilobytes);
       Path wal = writePartlyFlushed();
-      Files.write(wal, Arrays.copyOf(walOf(100, 100, 33_000), kilobytes << 10));
+      Files.write(wal, Arrays.copyOf(buildWal(100, 100, 33_000), kilobytes << 10));
       try (RocksKvEngine engine = open()) {
         assertThat(recovered(engine, Cf.LOCK, 3)).containsExactly(0, 1);
       }
@@ -274,19 +274,19 @@ class WalRecoveryTest {
     assertThat(files().size(wal)).as("a size that a full disk can leave").isEqualTo(3 << 10);
     flip(wal, headers(wal).getFirst() + LogFormat.LENGTH_OFFSET + 1, 0x10);
 
-    assertRefused();
+    assertOpenReportsCorruption();
   }
 
   @Test
   void aTornFirstRecordDoesNotHideTheCorruptionOfAnOlderWal() throws IOException {
     Path older = writePartlyFlushed();
     flip(older, headers(older).getFirst() + LogFormat.LENGTH_OFFSET + 1, 0x10);
-    Files.write(wals().getLast(), Arrays.copyOf(walOf(LARGE_BYTES), 80 << 10));
+    Files.write(wals().getLast(), Arrays.copyOf(buildWal(LARGE_BYTES), 80 << 10));
 
-    assertRefused();
+    assertOpenReportsCorruption();
   }
 
-  private void assertRefused() {
+  private void assertOpenReportsCorruption() {
     assertThatThrownBy(() -> open().close()).matches(EngineException::isCorruption);
   }
 
@@ -304,14 +304,14 @@ class WalRecoveryTest {
   }
 
   /** Returns the WAL of a separate engine after one write of each size. */
-  private byte[] walOf(int... valueBytes) throws IOException {
-    Path twin = Files.createTempDirectory(directory, "twin");
-    try (RocksKvEngine engine = RocksKvEngine.open(twin, RocksConfig.small(), Map.of(), keys)) {
+  private byte[] buildWal(int... valueBytes) throws IOException {
+    Path otherDb = Files.createTempDirectory(directory, "twin");
+    try (RocksKvEngine engine = RocksKvEngine.open(otherDb, RocksConfig.small(), Map.of(), keys)) {
       for (int i = 0; i < valueBytes.length; i++) {
         write(engine, i, valueBytes[i]);
       }
     }
-    return Files.readAllBytes(EngineDirectory.walFiles(twin).getFirst());
+    return Files.readAllBytes(EngineDirectory.walFiles(otherDb).getFirst());
   }
 
   /** Returns the on-disk offsets of the fragment headers in an intact log file. */
@@ -323,13 +323,13 @@ class WalRecoveryTest {
     int prefix = (int) Files.size(log) - bytes.length;
     ByteBuffer contents = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     List<Integer> headers = new ArrayList<>();
-    int at = 0;
-    while (at < bytes.length) {
-      if (LogFormat.BLOCK_BYTES - at % LogFormat.BLOCK_BYTES < LogFormat.HEADER_BYTES) {
-        at++;
+    int offset = 0;
+    while (offset < bytes.length) {
+      if (LogFormat.BLOCK_BYTES - offset % LogFormat.BLOCK_BYTES < LogFormat.HEADER_BYTES) {
+        offset++;
       } else {
-        headers.add(prefix + at);
-        at += LogFormat.HEADER_BYTES + contents.getShort(at + LogFormat.LENGTH_OFFSET);
+        headers.add(prefix + offset);
+        offset += LogFormat.HEADER_BYTES + contents.getShort(offset + LogFormat.LENGTH_OFFSET);
       }
     }
     return headers;
@@ -343,7 +343,7 @@ class WalRecoveryTest {
 
   private static void write(RocksKvEngine engine, int number, int valueBytes) {
     try (WriteBatch batch = engine.newWriteBatch()) {
-      FAMILIES.forEach(cf -> batch.put(cf, key(number), new byte[valueBytes]));
+      CFS.forEach(cf -> batch.put(cf, key(number), new byte[valueBytes]));
       engine.write(batch, false);
     }
   }

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RowCacheTest {
   private Runnable duringWrites = () -> {};
   private final KvEngine engine =
-      IndexedEngine.over(
+      IndexedEngine.wrap(
           withWriteHook(new MemoryKvEngine()),
           IndexOptions.defaults(1 << 20).withEnabled(true, true, true, false));
   private final RowCache rows = (RowCache) engine.cachedRows();
@@ -79,18 +79,18 @@ class RowCacheTest {
   }
 
   /** Offers the row twice, because the cache may not admit it the first time. */
-  private static void keep(EngineSnapshot snapshot, Cf cf, String key, CachedRow row) {
+  private static void offerTwice(EngineSnapshot snapshot, Cf cf, String key, CachedRow row) {
     snapshot.offerToRowCache(cf, bytes(key), row);
     snapshot.offerToRowCache(cf, bytes(key), row);
   }
 
-  private void keepNow(Cf cf, String key, String value) {
+  private void cacheRow(Cf cf, String key, String value) {
     try (EngineSnapshot snapshot = engine.snapshot()) {
-      keep(snapshot, cf, key, new CachedRow(0, bytes(value)));
+      offerTwice(snapshot, cf, key, new CachedRow(0, bytes(value)));
     }
   }
 
-  private @Nullable String found(Cf cf, String key) {
+  private @Nullable String cachedValue(Cf cf, String key) {
     CachedRow row = rows.find(cf, bytes(key));
     return row == null ? null : new String(row.value(), StandardCharsets.US_ASCII);
   }
@@ -98,22 +98,22 @@ class RowCacheTest {
   @Test
   void putUpdatesOnlyARowThatIsCached() {
     put(Cf.DEFAULT, bytes("k"), "1");
-    keepNow(Cf.DEFAULT, "k", "1");
-    assertThat(found(Cf.DEFAULT, "k")).isEqualTo("1");
-    assertThat(found(Cf.WRITE, "k")).isNull();
+    cacheRow(Cf.DEFAULT, "k", "1");
+    assertThat(cachedValue(Cf.DEFAULT, "k")).isEqualTo("1");
+    assertThat(cachedValue(Cf.WRITE, "k")).isNull();
     put(Cf.DEFAULT, bytes("other"), "x");
-    assertThat(found(Cf.DEFAULT, "other")).isNull();
-    assertThat(found(Cf.DEFAULT, "k")).isEqualTo("1");
+    assertThat(cachedValue(Cf.DEFAULT, "other")).isNull();
+    assertThat(cachedValue(Cf.DEFAULT, "k")).isEqualTo("1");
     put(Cf.DEFAULT, bytes("k"), "2");
-    assertThat(found(Cf.DEFAULT, "k")).isEqualTo("2");
+    assertThat(cachedValue(Cf.DEFAULT, "k")).isEqualTo("2");
     try (WriteBatch batch = engine.newWriteBatch()) {
       batch.delete(Cf.DEFAULT, KeyCodec.dataKey(bytes("k")));
       engine.write(batch, true);
     }
-    assertThat(found(Cf.DEFAULT, "k")).isNull();
+    assertThat(cachedValue(Cf.DEFAULT, "k")).isNull();
   }
 
-  private static EncodedBatch putOf(String key, String value) {
+  private static EncodedBatch putBatch(String key, String value) {
     EncodedBatch batch = new EncodedBatch();
     batch.put(Cf.DEFAULT, KeyCodec.dataKey(bytes(key)), bytes(value));
     return batch;
@@ -121,45 +121,47 @@ class RowCacheTest {
 
   @Test
   void putIsNotCachedIfItFailsOrIsLargeOrItsBatchOverwritesIt() {
-    keepNow(Cf.DEFAULT, "k", "1");
-    rows.beginWrite(putOf("k", "2")).end(false);
-    assertThat(found(Cf.DEFAULT, "k")).isNull();
+    cacheRow(Cf.DEFAULT, "k", "1");
+    rows.beginWrite(putBatch("k", "2")).end(false);
+    assertThat(cachedValue(Cf.DEFAULT, "k")).isNull();
 
-    keepNow(Cf.DEFAULT, "k", "1");
+    cacheRow(Cf.DEFAULT, "k", "1");
     put(Cf.DEFAULT, bytes("k"), "v".repeat(8 << 10));
-    assertThat(found(Cf.DEFAULT, "k")).isNull();
+    assertThat(cachedValue(Cf.DEFAULT, "k")).isNull();
 
-    keepNow(Cf.DEFAULT, "k", "1");
-    EncodedBatch twice = putOf("k", "2");
-    twice.delete(Cf.DEFAULT, KeyCodec.dataKey(bytes("k")));
-    engine.write(twice, false);
-    assertThat(found(Cf.DEFAULT, "k")).isNull();
+    cacheRow(Cf.DEFAULT, "k", "1");
+    EncodedBatch putThenDelete = putBatch("k", "2");
+    putThenDelete.delete(Cf.DEFAULT, KeyCodec.dataKey(bytes("k")));
+    engine.write(putThenDelete, false);
+    assertThat(cachedValue(Cf.DEFAULT, "k")).isNull();
   }
 
   @ParameterizedTest
   @CsvSource({"false, false", "false, true", "true, false", "true, true"})
   void putIsNotCachedIfAnotherChangeOverlapsIt(boolean ingest, boolean putEndsFirst) {
-    keepNow(Cf.DEFAULT, "k", "1");
-    WriteTracker.Pending put = rows.beginWrite(putOf("k", "2"));
+    cacheRow(Cf.DEFAULT, "k", "1");
+    WriteTracker.Pending put = rows.beginWrite(putBatch("k", "2"));
     WriteTracker.Pending other =
-        ingest ? rows.beginFileChange(Cf.DEFAULT, KeyRange.ALL) : rows.beginWrite(putOf("k", "3"));
+        ingest
+            ? rows.beginFileChange(Cf.DEFAULT, KeyRange.ALL)
+            : rows.beginWrite(putBatch("k", "3"));
 
     for (WriteTracker.Pending change : putEndsFirst ? List.of(put, other) : List.of(other, put)) {
       change.end(true);
-      assertThat(found(Cf.DEFAULT, "k")).isNull();
+      assertThat(cachedValue(Cf.DEFAULT, "k")).isNull();
     }
   }
 
   @Test
   void putsAllocateNoPages() {
     for (int i = 0; i < 100; i++) {
-      keepNow(Cf.DEFAULT, "key" + i, "1");
+      cacheRow(Cf.DEFAULT, "key" + i, "1");
     }
     for (int i = 0; i < 100; i++) {
       put(Cf.DEFAULT, bytes("key" + i), "v".repeat(1000));
     }
     assertThat(rows.sizeBytes()).isEqualTo(RowPage.BYTES);
-    assertThat(found(Cf.DEFAULT, "key99")).isNull();
+    assertThat(cachedValue(Cf.DEFAULT, "key99")).isNull();
   }
 
   @ParameterizedTest
@@ -189,94 +191,94 @@ class RowCacheTest {
 
   @Test
   void aLockOrANewVersionInvalidatesATransactionalRow() {
-    keepNow(Cf.WRITE, "k", "1");
+    cacheRow(Cf.WRITE, "k", "1");
     put(Cf.LOCK, bytes("k"), "lock");
-    assertThat(found(Cf.WRITE, "k")).isNull();
-    keepNow(Cf.WRITE, "k", "1");
+    assertThat(cachedValue(Cf.WRITE, "k")).isNull();
+    cacheRow(Cf.WRITE, "k", "1");
     put(Cf.WRITE, version("k", 7), "record");
-    assertThat(found(Cf.WRITE, "k")).isNull();
-    keepNow(Cf.WRITE, "k", "1");
+    assertThat(cachedValue(Cf.WRITE, "k")).isNull();
+    cacheRow(Cf.WRITE, "k", "1");
     put(Cf.WRITE, version("l", 7), "record");
     put(Cf.RAFT, bytes("k"), "state");
-    assertThat(found(Cf.WRITE, "k")).isEqualTo("1");
+    assertThat(cachedValue(Cf.WRITE, "k")).isEqualTo("1");
   }
 
   @Test
   void rangeDeletionInvalidatesCachedRows() {
-    keepNow(Cf.DEFAULT, "a", "1");
-    keepNow(Cf.DEFAULT, "z", "1");
+    cacheRow(Cf.DEFAULT, "a", "1");
+    cacheRow(Cf.DEFAULT, "z", "1");
     try (WriteBatch batch = engine.newWriteBatch()) {
       batch.deleteRange(Cf.DEFAULT, KeyCodec.dataKey(bytes("a")), KeyCodec.dataKey(bytes("b")));
       engine.write(batch, false);
     }
-    assertThat(found(Cf.DEFAULT, "a")).isNull();
-    assertThat(found(Cf.DEFAULT, "z")).isEqualTo("1");
+    assertThat(cachedValue(Cf.DEFAULT, "a")).isNull();
+    assertThat(cachedValue(Cf.DEFAULT, "z")).isEqualTo("1");
     engine.deleteFilesInRange(Cf.DEFAULT, KeyCodec.dataKey(bytes("z")), new byte[0]);
-    assertThat(found(Cf.DEFAULT, "z")).isNull();
+    assertThat(cachedValue(Cf.DEFAULT, "z")).isNull();
   }
 
   @Test
   void aStaleRowFromAnOlderSnapshotIsNotCached() {
     try (EngineSnapshot old = engine.snapshot()) {
       put(Cf.DEFAULT, bytes("k"), "2");
-      keep(old, Cf.DEFAULT, "k", new CachedRow(0, bytes("1")));
-      assertThat(found(Cf.DEFAULT, "k")).isNull();
-      keep(old, Cf.DEFAULT, "untouched", new CachedRow(0, bytes("1")));
-      assertThat(found(Cf.DEFAULT, "untouched")).isEqualTo("1");
+      offerTwice(old, Cf.DEFAULT, "k", new CachedRow(0, bytes("1")));
+      assertThat(cachedValue(Cf.DEFAULT, "k")).isNull();
+      offerTwice(old, Cf.DEFAULT, "untouched", new CachedRow(0, bytes("1")));
+      assertThat(cachedValue(Cf.DEFAULT, "untouched")).isEqualTo("1");
     }
   }
 
   @Test
   void aRowWithAWriteInFlightIsNeitherReturnedNorCached() {
-    keepNow(Cf.DEFAULT, "k", "1");
+    cacheRow(Cf.DEFAULT, "k", "1");
     WriteMarks marks = rows.marks();
     byte[] key = bytes("k");
     long hash = BytesHash.of(key, 0, key.length);
     rows.beginRow(hash);
-    assertThat(found(Cf.DEFAULT, "k")).isNull();
-    keepNow(Cf.DEFAULT, "k", "1");
-    assertThat(found(Cf.DEFAULT, "k")).isNull();
+    assertThat(cachedValue(Cf.DEFAULT, "k")).isNull();
+    cacheRow(Cf.DEFAULT, "k", "1");
+    assertThat(cachedValue(Cf.DEFAULT, "k")).isNull();
     marks.end(hash, marks.tick());
-    keepNow(Cf.DEFAULT, "k", "1");
-    assertThat(found(Cf.DEFAULT, "k")).isEqualTo("1");
+    cacheRow(Cf.DEFAULT, "k", "1");
+    assertThat(cachedValue(Cf.DEFAULT, "k")).isEqualTo("1");
   }
 
   @Test
   void rowReadDuringAWriteIsNotCached() {
     put(Cf.DEFAULT, bytes("k"), "1");
-    keepNow(Cf.DEFAULT, "k", "1");
-    List<EngineSnapshot> taken = new ArrayList<>();
+    cacheRow(Cf.DEFAULT, "k", "1");
+    List<EngineSnapshot> snapshots = new ArrayList<>();
     duringWrites =
         () -> {
-          assertThat(found(Cf.DEFAULT, "k")).isNull();
+          assertThat(cachedValue(Cf.DEFAULT, "k")).isNull();
           EngineSnapshot snapshot = engine.snapshot();
-          taken.add(snapshot);
-          keep(snapshot, Cf.DEFAULT, "k", new CachedRow(0, bytes("during")));
-          assertThat(found(Cf.DEFAULT, "k")).isNull();
+          snapshots.add(snapshot);
+          offerTwice(snapshot, Cf.DEFAULT, "k", new CachedRow(0, bytes("during")));
+          assertThat(cachedValue(Cf.DEFAULT, "k")).isNull();
         };
     put(Cf.DEFAULT, bytes("k"), "2");
     duringWrites = () -> {};
-    assertThat(taken).hasSize(2);
-    for (EngineSnapshot snapshot : taken) {
+    assertThat(snapshots).hasSize(2);
+    for (EngineSnapshot snapshot : snapshots) {
       // A snapshot taken while the write was in flight may miss it.
-      keep(snapshot, Cf.DEFAULT, "k", new CachedRow(0, bytes("late")));
-      assertThat(found(Cf.DEFAULT, "k")).isEqualTo("2");
+      offerTwice(snapshot, Cf.DEFAULT, "k", new CachedRow(0, bytes("late")));
+      assertThat(cachedValue(Cf.DEFAULT, "k")).isEqualTo("2");
       snapshot.close();
     }
   }
 
   @Test
   void invalidatedRowsAreReclaimedWithoutEvictingOthers() {
-    keepNow(Cf.DEFAULT, "still", "1");
+    cacheRow(Cf.DEFAULT, "still", "1");
     for (int i = 0; i < 20_000; i++) {
-      keepNow(Cf.DEFAULT, "key" + i, "v".repeat(100));
+      cacheRow(Cf.DEFAULT, "key" + i, "v".repeat(100));
       put(Cf.DEFAULT, bytes("key" + i), "w");
       EncodedBatch deletion = new EncodedBatch();
       deletion.delete(Cf.DEFAULT, KeyCodec.dataKey(bytes("key" + i)));
       engine.write(deletion, false);
     }
     assertThat(rows.sizeBytes()).isEqualTo(RowPage.BYTES);
-    assertThat(found(Cf.DEFAULT, "still")).isEqualTo("1");
+    assertThat(cachedValue(Cf.DEFAULT, "still")).isEqualTo("1");
   }
 
   @Test
@@ -286,15 +288,15 @@ class RowCacheTest {
     int hits = 0;
     for (int i = 0; i < 30_000; i++) {
       int key = random.nextInt(values.length);
-      String kept = found(Cf.DEFAULT, "key" + key);
-      if (kept != null) {
-        assertThat(kept).isEqualTo(values[key]);
+      String cached = cachedValue(Cf.DEFAULT, "key" + key);
+      if (cached != null) {
+        assertThat(cached).isEqualTo(values[key]);
         hits++;
       }
-      if (kept == null || random.nextInt(4) == 0) {
+      if (cached == null || random.nextInt(4) == 0) {
         values[key] = (i + ",").repeat(random.nextInt(600));
         put(Cf.DEFAULT, bytes("key" + key), values[key]);
-        keepNow(Cf.DEFAULT, "key" + key, values[key]);
+        cacheRow(Cf.DEFAULT, "key" + key, values[key]);
       }
     }
     assertThat(hits).isGreaterThan(10_000);
@@ -304,11 +306,11 @@ class RowCacheTest {
   void memoryIsBounded() {
     String value = "v".repeat(1000);
     for (int i = 0; i < 20_000; i++) {
-      keepNow(Cf.DEFAULT, "key" + i, value);
+      cacheRow(Cf.DEFAULT, "key" + i, value);
     }
     assertThat(rows.sizeBytes()).isBetween(1L << 18, (1L << 20) + (1 << 14));
-    keepNow(Cf.DEFAULT, "large", "v".repeat(8 << 10));
-    assertThat(found(Cf.DEFAULT, "large")).isNull();
+    cacheRow(Cf.DEFAULT, "large", "v".repeat(8 << 10));
+    assertThat(cachedValue(Cf.DEFAULT, "large")).isNull();
   }
 
   @Test
@@ -329,10 +331,10 @@ class RowCacheTest {
 
   @Test
   void evictionSparesRecentlyReadRows() {
-    keepNow(Cf.DEFAULT, "hot", "1");
+    cacheRow(Cf.DEFAULT, "hot", "1");
     for (int i = 0; i < 20_000; i++) {
-      keepNow(Cf.DEFAULT, "cold" + i, "v".repeat(200));
-      assertThat(found(Cf.DEFAULT, "hot")).isEqualTo("1");
+      cacheRow(Cf.DEFAULT, "cold" + i, "v".repeat(200));
+      assertThat(cachedValue(Cf.DEFAULT, "hot")).isEqualTo("1");
     }
   }
 
@@ -352,13 +354,17 @@ class RowCacheTest {
       int writer = w;
       threads.add(
           Thread.ofPlatform()
-              .start(() -> guarded(failure, () -> count(writer, acknowledged[writer], done))));
+              .start(() ->
+                  runRecordingFailure(
+                      failure, () -> runWriter(writer, acknowledged[writer], done))));
     }
     for (int r = 0; r < 2; r++) {
       int seed = r;
       threads.add(
           Thread.ofPlatform()
-              .start(() -> guarded(failure, () -> check(seed, acknowledged, failure, done))));
+              .start(() ->
+                  runRecordingFailure(
+                      failure, () -> runReader(seed, acknowledged, failure, done))));
     }
     for (Thread thread : threads) {
       thread.join();
@@ -366,7 +372,8 @@ class RowCacheTest {
     assertThat(failure.get()).isNull();
   }
 
-  private static void guarded(AtomicReference<@Nullable Throwable> failure, Runnable body) {
+  private static void runRecordingFailure(
+      AtomicReference<@Nullable Throwable> failure, Runnable body) {
     try {
       body.run();
     } catch (RuntimeException | AssertionError e) {
@@ -374,7 +381,7 @@ class RowCacheTest {
     }
   }
 
-  private void count(int writer, long[] acknowledged, AtomicBoolean done) {
+  private void runWriter(int writer, long[] acknowledged, AtomicBoolean done) {
     for (long value = 1; value <= 20_000; value++) {
       int key = (int) (value % acknowledged.length);
       put(Cf.DEFAULT, bytes("w" + writer + "-" + key), Long.toString(value));
@@ -385,7 +392,7 @@ class RowCacheTest {
     done.set(true);
   }
 
-  private void check(
+  private void runReader(
       int seed,
       long[][] acknowledged,
       AtomicReference<@Nullable Throwable> failure,
@@ -395,12 +402,12 @@ class RowCacheTest {
       int writer = random.nextInt(acknowledged.length);
       int key = random.nextInt(acknowledged[writer].length);
       String name = "w" + writer + "-" + key;
-      long least;
+      long minValue;
       synchronized (acknowledged[writer]) {
-        least = acknowledged[writer][key];
+        minValue = acknowledged[writer][key];
       }
       long seen = read(name);
-      assertThat(seen).as("%s, seed %s", name, seed).isGreaterThanOrEqualTo(least);
+      assertThat(seen).as("%s, seed %s", name, seed).isGreaterThanOrEqualTo(minValue);
       synchronized (acknowledged[writer]) {
         // Later reads must see at least this value.
         acknowledged[writer][key] = Math.max(acknowledged[writer][key], seen);
@@ -409,16 +416,16 @@ class RowCacheTest {
   }
 
   private long read(String name) {
-    String kept = found(Cf.DEFAULT, name);
-    if (kept != null) {
-      return Long.parseLong(kept);
+    String cached = cachedValue(Cf.DEFAULT, name);
+    if (cached != null) {
+      return Long.parseLong(cached);
     }
     try (EngineSnapshot snapshot = engine.snapshot()) {
       byte[] value = snapshot.get(Cf.DEFAULT, KeyCodec.dataKey(bytes(name)));
       if (value == null) {
         return 0;
       }
-      keep(snapshot, Cf.DEFAULT, name, new CachedRow(0, value));
+      offerTwice(snapshot, Cf.DEFAULT, name, new CachedRow(0, value));
       return Long.parseLong(new String(value, StandardCharsets.US_ASCII));
     }
   }
@@ -428,8 +435,8 @@ class RowCacheTest {
     SplittableRandom random = new SplittableRandom(seed);
     List<String> keys = List.of("a", "b", "c", "d", "e", "f", "g", "h", "i");
     for (int round = 0; round < 10; round++) {
-      keys.forEach(key -> keepNow(Cf.WRITE, key, "old"));
-      List<String> left = new ArrayList<>(keys);
+      keys.forEach(key -> cacheRow(Cf.WRITE, key, "old"));
+      List<String> remaining = new ArrayList<>(keys);
       for (int change = 0; change < 3; change++) {
         int from = random.nextInt(keys.size() - 3);
         int to = from + 1 + random.nextInt(3);
@@ -443,10 +450,12 @@ class RowCacheTest {
           if (random.nextBoolean()) {
             engine.maintain();
           }
-          keep(before, Cf.WRITE, first, new CachedRow(0, bytes("old")));
+          offerTwice(before, Cf.WRITE, first, new CachedRow(0, bytes("old")));
         }
-        left.removeAll(keys.subList(from, to));
-        assertThat(keys).filteredOn(key -> rows.find(Cf.WRITE, bytes(key)) != null).isEqualTo(left);
+        remaining.removeAll(keys.subList(from, to));
+        assertThat(keys)
+            .filteredOn(key -> rows.find(Cf.WRITE, bytes(key)) != null)
+            .isEqualTo(remaining);
       }
       engine.maintain();
     }

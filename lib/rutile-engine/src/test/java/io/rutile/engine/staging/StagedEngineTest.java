@@ -42,34 +42,35 @@ class StagedEngineTest {
   private static final int STORED_LOCKS = 12;
   private static final int KEYS = 60;
   private static final int LANES = 3;
-  private static final List<Cf> FAMILIES = List.of(Cf.LOCK, Cf.LOCK, Cf.DEFAULT);
+  private static final List<Cf> CFS = List.of(Cf.LOCK, Cf.LOCK, Cf.DEFAULT);
 
-  private final MemoryKvEngine stored = new MemoryKvEngine();
+  private final MemoryKvEngine base = new MemoryKvEngine();
   private final MemoryKvEngine model = new MemoryKvEngine();
   private final AtomicInteger reads = new AtomicInteger();
   private final AtomicInteger snapshots = new AtomicInteger();
   private boolean diskFull;
-  private int firstOwner;
+  private int laneOffset;
 
   /** Runs before and after each write to the underlying engine. */
   private Runnable aroundWrite = () -> {};
 
   /** The number of changes made by a compaction filter, which the engine does not count. */
-  private int filtered;
+  private int filterChanges;
 
   /** The changes that the next ingest applies. */
   private EncodedBatch ingested = new EncodedBatch();
 
-  private final StagedEngine engine = new StagedEngine(new Watched(), STAGED_KEYS, STORED_LOCKS);
+  private final StagedEngine engine =
+      new StagedEngine(new InstrumentedEngine(), STAGED_KEYS, STORED_LOCKS);
 
-  private final class Watched extends ForwardingEngine {
-    Watched() {
-      super(stored);
+  private final class InstrumentedEngine extends ForwardingEngine {
+    InstrumentedEngine() {
+      super(base);
     }
 
     @Override
     public long changeCount() {
-      return super.changeCount() - filtered;
+      return super.changeCount() - filterChanges;
     }
 
     @Override
@@ -120,35 +121,35 @@ class StagedEngineTest {
     }
   }
 
-  private record Held(EngineSnapshot actual, EngineSnapshot expected) {}
+  private record SnapshotPair(EngineSnapshot actual, EngineSnapshot expected) {}
 
   @Seeds(40)
   void readsAgreeWithTheModel(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
-    List<Held> held = new ArrayList<>();
+    List<SnapshotPair> openSnapshots = new ArrayList<>();
     for (int step = 0; step < 300; step++) {
-      String at = "seed " + seed + " step " + step;
+      String context = "seed " + seed + " step " + step;
       switch (random.nextInt(12)) {
         case 0 -> engine.maintain();
-        case 1 -> held.add(new Held(engine.snapshot(), model.snapshot()));
+        case 1 -> openSnapshots.add(new SnapshotPair(engine.snapshot(), model.snapshot()));
         case 2 -> {
-          if (!held.isEmpty()) {
-            Held oldest = held.removeFirst();
-            compare(at, random, oldest.actual, oldest.expected);
+          if (!openSnapshots.isEmpty()) {
+            SnapshotPair oldest = openSnapshots.removeFirst();
+            compare(context, random, oldest.actual, oldest.expected);
             oldest.actual.close();
           }
         }
         case 3 -> writeToFullDisk(batch(random));
         default -> write(random);
       }
-      try (EngineSnapshot now = engine.snapshot()) {
-        compare(at, random, now, model);
+      try (EngineSnapshot snapshot = engine.snapshot()) {
+        compare(context, random, snapshot, model);
       }
-      compare(at, random, engine, model);
+      compare(context, random, engine, model);
     }
     write(random);
     engine.sync();
-    assertThat(contents(stored)).isEqualTo(contents(model));
+    assertThat(contents(base)).isEqualTo(contents(model));
     assertThat(engine.storedLocks()).isLessThanOrEqualTo(STORED_LOCKS);
   }
 
@@ -160,9 +161,9 @@ class StagedEngineTest {
       write(random);
       engine.maintain();
       states.add(contents(model));
-      int reached = states.indexOf(contents(stored));
-      assertThat(reached).as("seed %d step %d", seed, step).isNotNegative();
-      states.subList(0, reached).clear();
+      int storedState = states.indexOf(contents(base));
+      assertThat(storedState).as("seed %d step %d", seed, step).isNotNegative();
+      states.subList(0, storedState).clear();
     }
   }
 
@@ -170,12 +171,12 @@ class StagedEngineTest {
   void otherLanesWriteAndDrainDuringADrainWhetherOrNotItFails(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     for (int step = 0; step < 100; step++) {
-      String at = "seed " + seed + " step " + step;
+      String context = "seed " + seed + " step " + step;
       engine.maintain();
-      Thread first = Thread.currentThread();
+      Thread testThread = Thread.currentThread();
       aroundWrite =
           () -> {
-            if (Thread.currentThread().equals(first)) {
+            if (Thread.currentThread().equals(testThread)) {
               assertThat(CompletableFuture.runAsync(() -> tryWrite(laneBatch(random, 2))))
                   .succeedsWithin(Duration.ofMinutes(1));
             }
@@ -184,10 +185,10 @@ class StagedEngineTest {
       tryWrite(laneBatch(random, 1));
       diskFull = false;
       aroundWrite = () -> {};
-      assertSameAsModel(at);
+      assertSameAsModel(context);
     }
     engine.sync();
-    assertThat(contents(stored)).isEqualTo(contents(model));
+    assertThat(contents(base)).isEqualTo(contents(model));
   }
 
   @Seeds(40)
@@ -196,17 +197,17 @@ class StagedEngineTest {
     for (int step = 0; step < 300; step++) {
       if (random.nextInt(8) == 0) {
         write(random);
-        firstOwner = random.nextInt(LANES);
+        laneOffset = random.nextInt(LANES);
       } else {
         tryWrite(laneBatch(random, 1 + random.nextInt(LANES)));
       }
       engine.maintain();
-      try (EngineSnapshot now = engine.snapshot()) {
-        compare("seed " + seed + " step " + step, random, now, model);
+      try (EngineSnapshot snapshot = engine.snapshot()) {
+        compare("seed " + seed + " step " + step, random, snapshot, model);
       }
     }
     engine.sync();
-    assertThat(contents(stored)).isEqualTo(contents(model));
+    assertThat(contents(base)).isEqualTo(contents(model));
   }
 
   /** Returns a random batch that changes only keys owned by the lane. */
@@ -215,8 +216,8 @@ class StagedEngineTest {
     batch.setLane(lane);
     for (int count = 1 + random.nextInt(8); batch.count() < count; ) {
       byte[] key = key(random);
-      Cf cf = FAMILIES.get(random.nextInt(FAMILIES.size()));
-      if (1 + (key[0] + firstOwner) % LANES != lane) {
+      Cf cf = CFS.get(random.nextInt(CFS.size()));
+      if (1 + (key[0] + laneOffset) % LANES != lane) {
         continue;
       }
       if (random.nextBoolean()) {
@@ -228,9 +229,9 @@ class StagedEngineTest {
     return batch;
   }
 
-  private void assertSameAsModel(String at) {
-    try (EngineSnapshot now = engine.snapshot()) {
-      assertThat(contents(now)).as(at).isEqualTo(contents(model));
+  private void assertSameAsModel(String context) {
+    try (EngineSnapshot snapshot = engine.snapshot()) {
+      assertThat(contents(snapshot)).as(context).isEqualTo(contents(model));
     }
   }
 
@@ -264,7 +265,7 @@ class StagedEngineTest {
   private static EncodedBatch batch(SplittableRandom random) {
     EncodedBatch batch = new EncodedBatch();
     for (int i = random.nextInt(random.nextInt(10) == 0 ? 20 : 5); i >= 0; i--) {
-      Cf cf = FAMILIES.get(random.nextInt(FAMILIES.size()));
+      Cf cf = CFS.get(random.nextInt(CFS.size()));
       byte[] key = key(random);
       if (random.nextInt(60) == 0) {
         batch.deleteRange(cf, key, new byte[] {(byte) (key[0] + 1 + random.nextInt(20))});
@@ -283,28 +284,37 @@ class StagedEngineTest {
   }
 
   private static void compare(
-      String at, SplittableRandom random, EngineReader actual, EngineReader expected) {
-    Cf cf = FAMILIES.get(random.nextInt(FAMILIES.size()));
+      String context, SplittableRandom random, EngineReader actual, EngineReader expected) {
+    Cf cf = CFS.get(random.nextInt(CFS.size()));
     List<byte[]> keys = List.of(key(random), key(random));
-    assertThat(actual.get(cf, keys.getFirst())).as(at).isEqualTo(expected.get(cf, keys.getFirst()));
-    assertThat(actual.multiGet(cf, keys)).as(at).isDeepEqualTo(expected.multiGet(cf, keys));
+    assertThat(actual.get(cf, keys.getFirst()))
+        .as(context)
+        .isEqualTo(expected.get(cf, keys.getFirst()));
+    assertThat(actual.multiGet(cf, keys)).as(context).isDeepEqualTo(expected.multiGet(cf, keys));
     byte[] lower = random.nextInt(3) == 0 ? Bytes.EMPTY : key(random);
     byte[] upper = random.nextInt(3) == 0 ? Bytes.EMPTY : key(random);
     try (EngineIterator iterator = actual.iterator(cf, lower, upper, ReadOptions.DEFAULT);
         InPlaceCursor cursor = actual.inPlaceCursor(cf, lower, upper, ReadOptions.DEFAULT);
-        EngineIterator wanted = expected.iterator(cf, lower, upper, ReadOptions.DEFAULT)) {
+        EngineIterator expectedIterator =
+            expected.iterator(cf, lower, upper, ReadOptions.DEFAULT)) {
       cursor.hold();
       for (int move = 0; move < 12; move++) {
-        int kind = random.nextInt(wanted.valid() ? 10 : 4);
+        int kind = random.nextInt(expectedIterator.valid() ? 10 : 4);
         byte[] target = key(random);
-        boolean valid = move(wanted, kind, target);
+        boolean valid = move(expectedIterator, kind, target);
         assertThat(
                 List.of(move(iterator, kind, target), iterator.valid(), move(cursor, kind, target)))
-            .as(at)
+            .as(context)
             .containsOnly(valid);
         if (valid) {
-          assertThat(iterator.key()).as(at).isEqualTo(cursor.key()).isEqualTo(wanted.key());
-          assertThat(iterator.value()).as(at).isEqualTo(cursor.value()).isEqualTo(wanted.value());
+          assertThat(iterator.key())
+              .as(context)
+              .isEqualTo(cursor.key())
+              .isEqualTo(expectedIterator.key());
+          assertThat(iterator.value())
+              .as(context)
+              .isEqualTo(cursor.value())
+              .isEqualTo(expectedIterator.value());
         }
       }
       cursor.release();
@@ -334,9 +344,10 @@ class StagedEngineTest {
   private static List<String> contents(EngineReader reader) {
     List<String> entries = new ArrayList<>();
     for (Cf cf : Cf.values()) {
-      try (EngineIterator at = reader.iterator(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT)) {
-        for (boolean valid = at.seekToFirst(); valid; valid = at.next()) {
-          entries.add(cf + " " + Bytes.hex(at.key()) + " " + Bytes.hex(at.value()));
+      try (EngineIterator iterator =
+          reader.iterator(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT)) {
+        for (boolean valid = iterator.seekToFirst(); valid; valid = iterator.next()) {
+          entries.add(cf + " " + Bytes.hex(iterator.key()) + " " + Bytes.hex(iterator.value()));
         }
       }
     }
@@ -352,7 +363,7 @@ class StagedEngineTest {
     }
     engine.sync();
 
-    assertThat(stored.changeCount()).isZero();
+    assertThat(base.changeCount()).isZero();
   }
 
   @Test
@@ -413,7 +424,7 @@ class StagedEngineTest {
       write(batch -> batch.put(Cf.DEFAULT, key, key));
     }
 
-    assertThat(stored.get(Cf.DEFAULT, new byte[] {0})).isNotNull();
+    assertThat(base.get(Cf.DEFAULT, new byte[] {0})).isNotNull();
   }
 
   @Test
@@ -439,8 +450,8 @@ class StagedEngineTest {
     engine.snapshot().close();
     EncodedBatch compaction = new EncodedBatch();
     compaction.delete(Cf.WRITE, put);
-    stored.write(compaction, false);
-    filtered++;
+    base.write(compaction, false);
+    filterChanges++;
 
     write(batch -> batch.delete(Cf.WRITE, delete));
 

@@ -23,13 +23,13 @@ public final class ConfChanger {
   private final Majority outgoing;
 
   private ConfChanger(Configuration from, Majority outgoing) {
-    this.incoming = mutable(from.voters().incoming());
-    this.learners = mutable(from.learners());
-    this.learnersNext = mutable(from.learnersNext());
+    this.incoming = toMutableSet(from.voters().incoming());
+    this.learners = toMutableSet(from.learners());
+    this.learnersNext = toMutableSet(from.learnersNext());
     this.outgoing = outgoing;
   }
 
-  private static TreeSet<Long> mutable(Majority ids) {
+  private static TreeSet<Long> toMutableSet(Majority ids) {
     TreeSet<Long> set = new TreeSet<>();
     for (long id : ids.toArray()) {
       set.add(id);
@@ -64,8 +64,8 @@ public final class ConfChanger {
     if (!from.isJoint()) {
       throw new ConfChangeException("cannot leave a configuration that is not joint: " + from);
     }
-    TreeSet<Long> learners = mutable(from.learners());
-    learners.addAll(mutable(from.learnersNext()));
+    TreeSet<Long> learners = toMutableSet(from.learners());
+    learners.addAll(toMutableSet(from.learnersNext()));
     return new Configuration(
         JointQuorum.simple(from.voters().incoming()),
         Configuration.setOf(learners),
@@ -87,13 +87,13 @@ public final class ConfChanger {
     ConfChanger changer = new ConfChanger(from, Majority.EMPTY);
     changer.applyAll(changes);
     Configuration to = changer.result(false);
-    if (votersChanged(from, to) > 1) {
+    if (countChangedVoters(from, to) > 1) {
       throw new ConfChangeException("more than one voter changed without a joint configuration");
     }
     return to;
   }
 
-  private static int votersChanged(Configuration from, Configuration to) {
+  private static int countChangedVoters(Configuration from, Configuration to) {
     int changed = 0;
     for (long id : from.voters().incoming().toArray()) {
       changed += to.voters().incoming().contains(id) ? 0 : 1;

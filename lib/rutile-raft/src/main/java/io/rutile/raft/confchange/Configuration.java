@@ -36,9 +36,9 @@ public record Configuration(
     }
   }
 
-  private static void require(boolean condition, long id, String what) {
+  private static void require(boolean condition, long id, String problem) {
     if (!condition) {
-      throw new ConfChangeException("peer " + id + " " + what);
+      throw new ConfChangeException("peer " + id + " " + problem);
     }
   }
 
@@ -92,8 +92,8 @@ public record Configuration(
   /** The IDs of all members, in ascending order. */
   public long[] members() {
     TreeSet<Long> all = new TreeSet<>();
-    for (Majority part : new Majority[] {voters.incoming(), voters.outgoing(), learners}) {
-      for (long id : part.toArray()) {
+    for (Majority group : new Majority[] {voters.incoming(), voters.outgoing(), learners}) {
+      for (long id : group.toArray()) {
         all.add(id);
       }
     }

@@ -17,9 +17,12 @@ final class ApplyAhead {
   private long firstBarrier;
   private long lastBarrier;
 
-  /** Creates the state for a new leader, whose last index at its election was {@code inherited}. */
-  ApplyAhead(long inherited) {
-    this.lastBarrier = inherited;
+  /**
+   * Creates the state for a new leader, whose last index at its election was {@code
+   * lastIndexAtElection}.
+   */
+  ApplyAhead(long lastIndexAtElection) {
+    this.lastBarrier = lastIndexAtElection;
   }
 
   void setLimit(long entries) {

@@ -27,7 +27,7 @@ import java.util.function.LongPredicate;
  */
 public final class Elections {
   /** The context of a campaign for a leader transfer. TiKV uses the same bytes. */
-  static final ByteString TRANSFER = ByteString.copyFromUtf8("CampaignTransfer");
+  static final ByteString CAMPAIGN_TRANSFER = ByteString.copyFromUtf8("CampaignTransfer");
 
   /**
    * The gap between two voters' campaigns after they lose the leader. It is longer than an election
@@ -39,7 +39,7 @@ public final class Elections {
   private static final int YIELD_TICKS = STAGGER_TICKS + 1;
 
   /** How long before the embargo ends pre-votes are requested, if the leader is unreachable. */
-  private static final int EARLY_TICKS = 2;
+  private static final int EARLY_PRE_VOTE_TICKS = 2;
 
   /**
    * Unsafe recovery advances the term by this much, to skip any terms that the lost voters may have
@@ -65,8 +65,8 @@ public final class Elections {
   }
 
   /** Suspends or resumes campaigning. A suspended peer still votes. */
-  public void holdCampaigns(boolean held) {
-    peer.campaignsHeld = held;
+  public void suspendCampaigns(boolean suspended) {
+    peer.campaignsSuspended = suspended;
   }
 
   /**
@@ -107,7 +107,7 @@ public final class Elections {
    */
   public void excludeLostVoters(Collection<Long> voters) {
     peer.wake();
-    peer.lost = Majority.of(voters.stream().mapToLong(Long::longValue).toArray());
+    peer.lostVoters = Majority.of(voters.stream().mapToLong(Long::longValue).toArray());
     if (!voters.isEmpty()) {
       becomeFollower(peer.term() + RECOVERY_TERM_GAP, 0);
     } else if (peer.role.kind() != RaftRole.FOLLOWER) {
@@ -117,7 +117,7 @@ public final class Elections {
 
   /** Whether {@link #excludeLostVoters} has excluded voters from the quorum. */
   public boolean hasLostVoters() {
-    return !peer.lost.isEmpty();
+    return !peer.lostVoters.isEmpty();
   }
 
   void tick() {
@@ -125,8 +125,8 @@ public final class Elections {
     if (peer.embargoTicks > 0 && --peer.embargoTicks == 0) {
       onEmbargoEnded();
     }
-    boolean over = peer.electionElapsed >= peer.electionTimeout;
-    if (over && peer.promotable() && !mustDelayCampaign()) {
+    boolean timedOut = peer.electionElapsed >= peer.electionTimeout;
+    if (timedOut && peer.promotable() && !mustDelayCampaign()) {
       peer.electionElapsed = 0;
       campaign();
     }
@@ -144,7 +144,7 @@ public final class Elections {
 
   /**
    * Lifts the vote embargo. Safe only if the driver knows that no lease relies on this peer any
-   * more; see {@link LeaderLease#restOn}.
+   * more; see {@link LeaderLease#resetBounds}.
    */
   public void forgetLeader() {
     peer.wake();
@@ -158,12 +158,12 @@ public final class Elections {
   }
 
   private void onEmbargoEnded() {
-    Message waiting = peer.deferredRequest;
+    Message deferred = peer.deferredRequest;
     peer.deferredRequest = null;
-    if (waiting != null) {
-      boolean pre = waiting.getMsgType() == MessageType.MsgRequestPreVote;
-      if (pre ? waiting.getTerm() > peer.term() : waiting.getTerm() == peer.term()) {
-        onVoteRequest(waiting);
+    if (deferred != null) {
+      boolean isPreVote = deferred.getMsgType() == MessageType.MsgRequestPreVote;
+      if (isPreVote ? deferred.getTerm() > peer.term() : deferred.getTerm() == peer.term()) {
+        onVoteRequest(deferred);
       }
     }
     if (peer.role instanceof Role.PreCandidate preCandidate) {
@@ -185,11 +185,11 @@ public final class Elections {
   /** Whether a lease may rely on this peer, and it has no reason to request pre-votes early. */
   private boolean mustDelayCampaign() {
     boolean leaderGone = peer.unreachableLeader != 0 && peer.config.preVote();
-    return owesLease() && !leaderGone;
+    return isBoundByLease() && !leaderGone;
   }
 
   /** Whether a lease may rely on this peer not to campaign. */
-  private boolean owesLease() {
+  private boolean isBoundByLease() {
     return withholdsVote() && !peer.isOnlyVoter();
   }
 
@@ -198,8 +198,8 @@ public final class Elections {
    * grown since it was sent, because the leader has then aborted that transfer and may rely on its
    * lease again. A TiKV leader sends no index, but appends nothing until its successor takes over.
    */
-  void onTimeoutNow(Message order) {
-    boolean isCurrent = order.getIndex() == 0 || order.getIndex() == peer.log.lastIndex();
+  void onTimeoutNow(Message message) {
+    boolean isCurrent = message.getIndex() == 0 || message.getIndex() == peer.log.lastIndex();
     if (isCurrent && mayCampaign()) {
       becomeCandidate(true);
     }
@@ -210,7 +210,7 @@ public final class Elections {
    * count votes against the wrong configuration.
    */
   private boolean mayCampaign() {
-    return peer.promotable() && !peer.campaignsHeld && !hasUnappliedConfChange();
+    return peer.promotable() && !peer.campaignsSuspended && !hasUnappliedConfChange();
   }
 
   private boolean hasUnappliedConfChange() {
@@ -277,9 +277,10 @@ public final class Elections {
     for (long voter : peer.configuration.members()) {
       position += voter < peer.id && voter != leaderId && peer.configuration.isVoter(voter) ? 1 : 0;
     }
-    int first = peer.config.minElectionTicks() + (peer.config.preVote() ? -EARLY_TICKS : 1);
+    int earliestTimeout =
+        peer.config.minElectionTicks() + (peer.config.preVote() ? -EARLY_PRE_VOTE_TICKS : 1);
     peer.electionTimeout =
-        Math.min(first + STAGGER_TICKS * position, peer.config.maxElectionTicks() - 1);
+        Math.min(earliestTimeout + STAGGER_TICKS * position, peer.config.maxElectionTicks() - 1);
   }
 
   private void requestVotes(MessageType type, long term, boolean transfer) {
@@ -299,7 +300,7 @@ public final class Elections {
               .setPriority(peer.config.priority())
               .setDeprecatedPriority(Math.max(0, peer.config.priority()));
       if (transfer) {
-        request.setContext(TRANSFER);
+        request.setContext(CAMPAIGN_TRANSFER);
       }
       if (type == MessageType.MsgRequestVote) {
         peer.outbox.sendAfterWrite(request.build());
@@ -328,17 +329,17 @@ public final class Elections {
    * qualify.
    */
   boolean isForced(Message request) {
-    return request.getContext().equals(TRANSFER)
+    return request.getContext().equals(CAMPAIGN_TRANSFER)
         && peer.log.isUpToDate(request.getIndex(), request.getLogTerm());
   }
 
   /** Grants or rejects a vote or pre-vote. The request's term is at least ours. */
   void onVoteRequest(Message request) {
-    boolean pre = request.getMsgType() == MessageType.MsgRequestPreVote;
-    if (mayVoteFor(request, pre) && isEligible(request)) {
+    boolean isPreVote = request.getMsgType() == MessageType.MsgRequestPreVote;
+    if (mayVoteFor(request, isPreVote) && isEligible(request)) {
       Message.Builder grant =
-          peer.message(responseType(pre), request.getFrom()).setTerm(request.getTerm());
-      if (pre) {
+          peer.message(responseType(isPreVote), request.getFrom()).setTerm(request.getTerm());
+      if (isPreVote) {
         yieldTo(request.getFrom());
         peer.outbox.send(grant.build());
       } else {
@@ -347,7 +348,7 @@ public final class Elections {
         peer.outbox.sendAfterWrite(grant.build());
       }
     } else {
-      refuse(request, pre);
+      rejectVote(request, isPreVote);
     }
   }
 
@@ -367,10 +368,10 @@ public final class Elections {
     peer.electionTimeout = Math.max(peer.electionTimeout, peer.electionElapsed + YIELD_TICKS);
   }
 
-  private boolean mayVoteFor(Message request, boolean pre) {
+  private boolean mayVoteFor(Message request, boolean isPreVote) {
     return peer.vote() == request.getFrom()
         || (peer.vote() == 0 && peer.leaderId() == 0)
-        || (pre && request.getTerm() > peer.term());
+        || (isPreVote && request.getTerm() > peer.term());
   }
 
   /**
@@ -378,19 +379,19 @@ public final class Elections {
    * priority qualifies only if its log is longer, or in a leader transfer.
    */
   private boolean isEligible(Message request) {
-    long theirs =
+    long candidatePriority =
         request.getPriority() != 0 ? request.getPriority() : request.getDeprecatedPriority();
     return peer.log.isUpToDate(request.getIndex(), request.getLogTerm())
         && (request.getIndex() > peer.log.lastIndex()
-            || peer.config.priority() <= theirs
+            || peer.config.priority() <= candidatePriority
             || isForced(request));
   }
 
   /** Sends a vote rejection, which carries the commit index; see {@link #learnCommit}. */
-  void refuse(Message request, boolean pre) {
+  void rejectVote(Message request, boolean isPreVote) {
     long committed = peer.log.committed();
     peer.outbox.send(
-        peer.message(responseType(pre), request.getFrom())
+        peer.message(responseType(isPreVote), request.getFrom())
             .setReject(true)
             .setCommit(committed)
             .setLogTerm(Math.max(0, peer.log.termAt(committed)))
@@ -403,11 +404,11 @@ public final class Elections {
    * of a removed peer with a longer log, and neither can lead.
    */
   private void learnCommit(Message response) {
-    boolean known =
+    boolean canAdvance =
         response.getCommit() > peer.log.committed()
             && response.getLogTerm() > 0
             && peer.log.matches(response.getCommit(), response.getLogTerm());
-    if (!known || peer.role.kind() == RaftRole.LEADER) {
+    if (!canAdvance || peer.role.kind() == RaftRole.LEADER) {
       return;
     }
     peer.log.commitTo(response.getCommit());
@@ -416,17 +417,17 @@ public final class Elections {
     }
   }
 
-  private static MessageType responseType(boolean pre) {
-    return pre ? MessageType.MsgRequestPreVoteResponse : MessageType.MsgRequestVoteResponse;
+  private static MessageType responseType(boolean isPreVote) {
+    return isPreVote ? MessageType.MsgRequestPreVoteResponse : MessageType.MsgRequestVoteResponse;
   }
 
   /** Counts a vote or pre-vote response, unless it is for an earlier role. */
   void onVoteResponse(Message response) {
-    boolean pre = response.getMsgType() == MessageType.MsgRequestPreVoteResponse;
-    if (pre && peer.role instanceof Role.PreCandidate preCandidate) {
+    boolean isPreVote = response.getMsgType() == MessageType.MsgRequestPreVoteResponse;
+    if (isPreVote && peer.role instanceof Role.PreCandidate preCandidate) {
       preCandidate.votes.record(response.getFrom(), !response.getReject());
       countPreVotes(preCandidate);
-    } else if (!pre && peer.role instanceof Role.Candidate candidate) {
+    } else if (!isPreVote && peer.role instanceof Role.Candidate candidate) {
       candidate.votes.record(response.getFrom(), !response.getReject());
       countVotes(candidate);
     }
@@ -438,7 +439,7 @@ public final class Elections {
   private void countPreVotes(Role.PreCandidate preCandidate) {
     switch (peer.quorum().vote(preCandidate.votes)) {
       case WON -> {
-        if (!owesLease()) {
+        if (!isBoundByLease()) {
           becomeCandidate(false);
         }
       }
@@ -472,11 +473,11 @@ public final class Elections {
     }
     restartElectionTimeout();
     peer.embargoTicks = 0;
-    replication.lead();
+    replication.becomeLeader();
   }
 
   /** Restarts the election timeout and the vote embargo. */
-  void onLeaderHeard(Role.Follower follower, long leaderId) {
+  void onLeaderContact(Role.Follower follower, long leaderId) {
     if (follower.leaderId != 0 && follower.leaderId != leaderId) {
       throw new RaftInvariantException(
           "two leaders in term " + peer.term() + ": " + follower.leaderId + " and " + leaderId);

@@ -12,7 +12,7 @@ import io.rutile.raft.tracker.Progress;
 final class Inbox {
   private final PeerState peer;
   private final Elections elections;
-  private final Following following;
+  private final FollowerReplication followerReplication;
   private final Replication replication;
   private final Reads reads;
   private final Transfers transfers;
@@ -20,13 +20,13 @@ final class Inbox {
   Inbox(
       PeerState peer,
       Elections elections,
-      Following following,
+      FollowerReplication followerReplication,
       Replication replication,
       Reads reads,
       Transfers transfers) {
     this.peer = peer;
     this.elections = elections;
-    this.following = following;
+    this.followerReplication = followerReplication;
     this.replication = replication;
     this.reads = reads;
     this.transfers = transfers;
@@ -57,7 +57,7 @@ final class Inbox {
           enterTermOf(message);
           dispatch(message);
         } else {
-          answerOldTerm(message);
+          respondToStaleTerm(message);
         }
       }
     }
@@ -86,7 +86,7 @@ final class Inbox {
    * Tells a stale leader of the new term, which it would not otherwise learn from a peer under a
    * vote embargo.
    */
-  private void answerOldTerm(Message message) {
+  private void respondToStaleTerm(Message message) {
     MessageType type = message.getMsgType();
     if (type == MessageType.MsgAppend || type == MessageType.MsgHeartbeat) {
       peer.outbox.send(peer.message(MessageType.MsgAppendResponse, message.getFrom()).build());
@@ -94,23 +94,24 @@ final class Inbox {
   }
 
   private void onVoteRequest(Message request) {
-    boolean pre = request.getMsgType() == MessageType.MsgRequestPreVote;
+    boolean isPreVote = request.getMsgType() == MessageType.MsgRequestPreVote;
     if (request.getTerm() < peer.term()) {
-      if (pre) {
-        elections.refuse(request, true);
+      if (isPreVote) {
+        elections.rejectVote(request, true);
       }
       return;
     }
-    if (elections.withholdsVote() && couldElectSuccessor(request, pre)) {
+    if (elections.withholdsVote() && couldElectSuccessor(request, isPreVote)) {
       if (!elections.isForced(request)) {
-        if (peer.role.kind() != RaftRole.LEADER && (pre || request.getTerm() == peer.term())) {
+        if (peer.role.kind() != RaftRole.LEADER
+            && (isPreVote || request.getTerm() == peer.term())) {
           elections.deferRequest(request);
         }
         return;
       }
       peer.embargoTicks = 0;
     }
-    if (request.getTerm() > peer.term() && !pre) {
+    if (request.getTerm() > peer.term() && !isPreVote) {
       elections.becomeFollower(request.getTerm(), 0);
     }
     elections.onVoteRequest(request);
@@ -120,8 +121,9 @@ final class Inbox {
    * Whether granting the request could help elect a successor to the last known leader. The
    * request's term may equal ours, if another message has announced that term in the meantime.
    */
-  private boolean couldElectSuccessor(Message request, boolean pre) {
-    return request.getTerm() > peer.term() || (!pre && peer.vote() == 0 && peer.leaderId() == 0);
+  private boolean couldElectSuccessor(Message request, boolean isPreVote) {
+    return request.getTerm() > peer.term()
+        || (!isPreVote && peer.vote() == 0 && peer.leaderId() == 0);
   }
 
   private void onReadIndex(Message message) {
@@ -135,7 +137,7 @@ final class Inbox {
 
   private void dispatch(Message message) {
     switch (message.getMsgType()) {
-      case MsgAppend, MsgHeartbeat, MsgSnapshot -> following.onLeaderMessage(message);
+      case MsgAppend, MsgHeartbeat, MsgSnapshot -> followerReplication.onLeaderMessage(message);
       case MsgRequestVoteResponse, MsgRequestPreVoteResponse -> elections.onVoteResponse(message);
       case MsgTimeoutNow -> {
         if (peer.role.kind() == RaftRole.FOLLOWER) {
@@ -144,7 +146,7 @@ final class Inbox {
       }
       case MsgReadIndexResp -> {
         if (peer.role.kind() == RaftRole.FOLLOWER) {
-          following.onReadIndexResponse(message);
+          followerReplication.onReadIndexResponse(message);
         }
       }
       default -> {

@@ -2,7 +2,7 @@ package io.rutile.raft.core;
 
 import io.rutile.raft.readonly.ReadIndexQueue;
 import io.rutile.raft.tracker.Progress;
-import io.rutile.raft.tracker.Progress.Owed;
+import io.rutile.raft.tracker.Progress.SendKind;
 import io.rutile.raft.tracker.ProgressTable;
 
 /** The state of one term of leadership. */
@@ -41,10 +41,10 @@ final class Leader implements Role {
   long confirmedRound;
 
   /** A heartbeat round is to be sent with the next Ready. */
-  boolean heartbeatOwed;
+  boolean heartbeatDue;
 
   /** Whether an append may be due to some follower. */
-  boolean appendsOwed;
+  boolean appendsDue;
 
   Leader(long termStartIndex) {
     this.termStartIndex = termStartIndex;
@@ -56,15 +56,15 @@ final class Leader implements Role {
     return RaftRole.LEADER;
   }
 
-  void owe(Progress to, Owed what) {
-    to.owe(what);
-    appendsOwed = true;
+  void scheduleSend(Progress to, SendKind kind) {
+    to.scheduleSend(kind);
+    appendsDue = true;
   }
 
-  void oweAll(Owed what) {
+  void scheduleSendToAll(SendKind kind) {
     for (int i = 0; i < progress.size(); i++) {
-      progress.at(i).owe(what);
+      progress.at(i).scheduleSend(kind);
     }
-    appendsOwed = true;
+    appendsDue = true;
   }
 }

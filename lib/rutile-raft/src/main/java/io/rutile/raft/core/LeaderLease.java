@@ -15,9 +15,9 @@ import java.util.List;
  * <p>The lease is extended when a quorum answers a heartbeat round, or when one of this leader's
  * own proposals commits. A sole voter needs no renewals.
  *
- * <p>If voters may end their embargo early, the lease is {@linkplain #restOn limited by} bounds
- * that expire before any voter can do so. Such a lease also stays valid beyond its nominal length,
- * for as long as all bounds report that the embargoes hold.
+ * <p>If voters may end their embargo early, the lease is {@linkplain #resetBounds limited by}
+ * bounds that expire before any voter can do so. Such a lease also stays valid beyond its nominal
+ * length, for as long as all bounds report that the embargoes hold.
  *
  * <p>Threads: any thread may call {@link #validAt}; the rest is for the node's owner.
  */
@@ -38,10 +38,10 @@ public final class LeaderLease {
   private volatile long confirmedNanos;
 
   private volatile LeaseBound[] bounds = {};
-  private List<Long> uncounted = List.of();
+  private List<Long> ignoredPeers = List.of();
   private long validFromNanos = NONE;
   private boolean revoked;
-  private boolean alone;
+  private boolean soleVoter;
 
   /** Creates a lease that is not valid yet. */
   public LeaderLease(long term, long lengthNanos) {
@@ -71,16 +71,16 @@ public final class LeaderLease {
    * older or newer bounds.
    */
   public boolean validAt(long nowNanos) {
-    LeaseBound[] limits = bounds;
-    long held = expiryNanos;
-    boolean expired = nowNanos - held >= 0;
-    boolean valid = held != NONE && (!expired || limits.length > 0);
-    for (LeaseBound limit : limits) {
+    LeaseBound[] currentBounds = bounds;
+    long expiry = expiryNanos;
+    boolean expired = nowNanos - expiry >= 0;
+    boolean valid = expiry != NONE && (!expired || currentBounds.length > 0);
+    for (LeaseBound bound : currentBounds) {
       valid &=
-          limit.validAt(nowNanos)
-              && (!expired || limit.prolongs(confirmedNanos, lengthNanos, nowNanos));
+          bound.validAt(nowNanos)
+              && (!expired || bound.prolongs(confirmedNanos, lengthNanos, nowNanos));
     }
-    return valid && limits == bounds;
+    return valid && currentBounds == bounds;
   }
 
   /**
@@ -90,10 +90,10 @@ public final class LeaderLease {
    * @param ignored the peers whose responses do not extend the lease
    * @param fromNanos the earliest send time of a message that can extend the lease
    */
-  public void restOn(List<LeaseBound> limits, List<Long> ignored, long fromNanos) {
+  public void resetBounds(List<LeaseBound> limits, List<Long> ignored, long fromNanos) {
     expiryNanos = NONE;
     bounds = limits.toArray(LeaseBound[]::new);
-    uncounted = ignored;
+    ignoredPeers = ignored;
     ignoreBefore(fromNanos);
   }
 
@@ -126,20 +126,20 @@ public final class LeaderLease {
       ignoreBefore(nowNanos);
     }
     if (node.elections().isOnlyVoter()) {
-      alone = true;
+      soleVoter = true;
       expiryNanos = nowNanos + UNLIMITED;
-    } else if (alone) {
-      alone = false;
+    } else if (soleVoter) {
+      soleVoter = false;
       expiryNanos = NONE;
     }
     if (!rounds.isEmpty()) {
-      takeRounds(
-          uncounted.isEmpty() ? node.confirmedRound() : node.confirmedRoundWithout(uncounted),
+      processConfirmedRounds(
+          ignoredPeers.isEmpty() ? node.confirmedRound() : node.confirmedRoundWithout(ignoredPeers),
           nowNanos);
     }
   }
 
-  private void takeRounds(long confirmed, long nowNanos) {
+  private void processConfirmedRounds(long confirmed, long nowNanos) {
     while (!rounds.isEmpty() && rounds.getFirst().number() <= confirmed) {
       extend(rounds.removeFirst().sentNanos());
     }
@@ -153,7 +153,7 @@ public final class LeaderLease {
    * are ignored, since they may have been part of the quorum.
    */
   public void onCommitted(RaftNode node, long proposedNanos) {
-    if (!node.leaseRevoked() && uncounted.isEmpty()) {
+    if (!node.leaseRevoked() && ignoredPeers.isEmpty()) {
       extend(proposedNanos);
     }
   }
@@ -163,8 +163,8 @@ public final class LeaderLease {
       return;
     }
     long until = sentNanos + lengthNanos;
-    long held = expiryNanos;
-    if (held == NONE || until - held > 0) {
+    long expiry = expiryNanos;
+    if (expiry == NONE || until - expiry > 0) {
       confirmedNanos = sentNanos;
       expiryNanos = until;
     }

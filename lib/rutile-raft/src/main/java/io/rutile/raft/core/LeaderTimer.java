@@ -21,7 +21,7 @@ final class LeaderTimer {
 
   void tick(Leader leader) {
     if (++leader.ticksSinceHeartbeat >= peer.config.heartbeatTicks()) {
-      leader.heartbeatOwed = true;
+      leader.heartbeatDue = true;
     }
     transfers.tick(leader);
     if (++leader.ticksSinceQuorumCheck >= peer.config.electionTicks()) {
@@ -32,7 +32,7 @@ final class LeaderTimer {
     }
   }
 
-  void resignIfUnheard(Leader leader) {
+  void stepDownIfQuorumInactive(Leader leader) {
     int timeout = peer.config.electionTicks();
     if (isQuorum(leader, progress -> progress.silentTicks(peer.now) < timeout)) {
       return;
@@ -57,11 +57,11 @@ final class LeaderTimer {
     return isQuorum(leader, peer::isActive);
   }
 
-  private boolean isQuorum(Leader leader, Predicate<Progress> heard) {
+  private boolean isQuorum(Leader leader, Predicate<Progress> isActive) {
     VoteLookup activity =
         id -> {
           Progress progress = leader.progress.get(id);
-          boolean active = id == peer.id || (progress != null && heard.test(progress));
+          boolean active = id == peer.id || (progress != null && isActive.test(progress));
           return active ? Vote.YES : Vote.NO;
         };
     return peer.quorum().vote(activity) == VoteResult.WON;

@@ -42,9 +42,10 @@ public final class LeaseBound {
 
   /** Whether acknowledgments of a message that was sent at {@code sentNanos} still hold. */
   boolean prolongs(long sentNanos, long leaseNanos, long nowNanos) {
-    Embargo known = embargo;
-    return known != null
-        && sentNanos - known.sinceNanos() > 0
-        && Math.max(0, nowNanos - known.checkedNanos()) < Math.min(known.lengthNanos(), leaseNanos);
+    Embargo current = embargo;
+    return current != null
+        && sentNanos - current.sinceNanos() > 0
+        && Math.max(0, nowNanos - current.checkedNanos())
+            < Math.min(current.lengthNanos(), leaseNanos);
   }
 }

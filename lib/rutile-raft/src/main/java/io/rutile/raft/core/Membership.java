@@ -10,7 +10,7 @@ import io.rutile.raft.confchange.ConfChanger;
 import io.rutile.raft.confchange.Configuration;
 import io.rutile.raft.core.ProposalDroppedException.Reason;
 import io.rutile.raft.tracker.Progress;
-import io.rutile.raft.tracker.Progress.Owed;
+import io.rutile.raft.tracker.Progress.SendKind;
 
 /**
  * Conf changes, which are proposed one at a time and take effect when applied (thesis, chapter 4).
@@ -40,7 +40,7 @@ final class Membership {
     }
     try {
       ConfChanger.apply(peer.configuration, change);
-    } catch (ConfChangeException impossible) {
+    } catch (ConfChangeException e) {
       throw new ProposalDroppedException(Reason.INVALID_CONF_CHANGE);
     }
     long index =
@@ -73,7 +73,7 @@ final class Membership {
     }
     removeOldMembers(leader, configuration);
     replication.advanceCommit(leader);
-    leader.oweAll(Owed.ENTRIES);
+    leader.scheduleSendToAll(SendKind.ENTRIES);
     reads.confirmRounds(leader);
     if (leader.transferee != 0 && !configuration.isVoter(leader.transferee)) {
       leader.transferee = 0;
@@ -89,9 +89,9 @@ final class Membership {
       if (leader.progress.get(id) == null) {
         long changeIndex = peer.log.applied() + 1;
         Progress added = replication.newProgress(id, changeIndex, peer.log.lastIndex() + 1);
-        added.onHeard(peer.now);
+        added.markActive(peer.now);
         leader.progress.add(added);
-        leader.owe(added, Owed.APPEND);
+        leader.scheduleSend(added, SendKind.APPEND);
       }
     }
   }
@@ -110,8 +110,8 @@ final class Membership {
    * index, so that the others can apply the change without waiting for the next leader.
    */
   private void stepDown(Leader leader, Configuration configuration) {
-    leader.oweAll(Owed.APPEND);
-    replication.sendOwed(leader);
+    leader.scheduleSendToAll(SendKind.APPEND);
+    replication.sendDueAppends(leader);
     removeOldMembers(leader, configuration);
     elections.becomeFollower(peer.term(), 0);
   }

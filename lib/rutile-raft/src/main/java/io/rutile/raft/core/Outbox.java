@@ -10,14 +10,14 @@ import java.util.List;
  * vouch for durable state, so they wait for the Ready's write. All others may be sent at once.
  */
 final class Outbox {
-  private List<Message> now = List.of();
+  private List<Message> immediate = List.of();
   private List<Message> afterWrite = List.of();
 
   void send(Message message) {
-    if (now.isEmpty()) {
-      now = new ArrayList<>();
+    if (immediate.isEmpty()) {
+      immediate = new ArrayList<>();
     }
-    now.add(message);
+    immediate.add(message);
   }
 
   /**
@@ -45,12 +45,12 @@ final class Outbox {
   }
 
   boolean isEmpty() {
-    return now.isEmpty() && afterWrite.isEmpty();
+    return immediate.isEmpty() && afterWrite.isEmpty();
   }
 
   List<Message> take() {
-    List<Message> taken = now;
-    now = List.of();
+    List<Message> taken = immediate;
+    immediate = List.of();
     return taken;
   }
 

@@ -37,13 +37,13 @@ final class PeerState {
   long maxInflightBytes;
 
   /** The driver does not want this peer to become leader. */
-  boolean campaignsHeld;
+  boolean campaignsSuspended;
 
   /** The voters that unsafe recovery has excluded from the quorum. Normally empty. */
-  Majority lost = Majority.EMPTY;
+  Majority lostVoters = Majority.EMPTY;
 
   /** An entry must reach two of these groups to commit. Empty if a majority is enough. */
-  CommitGroups groups = CommitGroups.NONE;
+  CommitGroups commitGroups = CommitGroups.NONE;
 
   /** The logical clock, in ticks. */
   long now;
@@ -80,7 +80,7 @@ final class PeerState {
     this.vote = initial.hardState().getVote();
     this.log = new RaftLogView(storage, initial.hardState().getCommit(), config.applied());
     this.configuration = Configuration.from(initial.confState());
-    this.embargoTicks = config.mayOweLease() ? config.electionTicks() : 0;
+    this.embargoTicks = config.mayBeBoundByLease() ? config.electionTicks() : 0;
     if (term < log.lastTerm()) {
       throw new RaftInvariantException(
           "stored term " + term + " is behind the log, which ends in term " + log.lastTerm());
@@ -125,7 +125,7 @@ final class PeerState {
   /** Ends quiescence. A leader also sends heartbeats, which wake its followers. */
   void wake() {
     if (quiesced && role instanceof Leader leader) {
-      leader.heartbeatOwed = true;
+      leader.heartbeatDue = true;
     }
     resume();
   }
@@ -153,14 +153,14 @@ final class PeerState {
   /** Returns the effective quorum: all voters except the lost ones. */
   JointQuorum quorum() {
     JointQuorum voters = configuration.voters();
-    if (lost.isEmpty()) {
+    if (lostVoters.isEmpty()) {
       return voters;
     }
-    JointQuorum left = voters.without(lost);
+    JointQuorum remaining = voters.without(lostVoters);
     // If all voters are lost, this learner forms a quorum by itself.
-    return left.incoming().isEmpty() && left.outgoing().isEmpty()
+    return remaining.incoming().isEmpty() && remaining.outgoing().isEmpty()
         ? JointQuorum.simple(Majority.of(id))
-        : left;
+        : remaining;
   }
 
   /**
@@ -168,12 +168,14 @@ final class PeerState {
    * have the most complete surviving log.
    */
   boolean mayLead() {
-    return lost.isEmpty() ? configuration.isVoter(id) : configuration.isMember(id);
+    return lostVoters.isEmpty() ? configuration.isVoter(id) : configuration.isMember(id);
   }
 
   /** The highest index that these acknowledgments commit. */
-  long committedBy(IndexLookup acked) {
-    return groups.isEmpty() ? quorum().committed(acked) : quorum().committed(acked, groups);
+  long committedIndex(IndexLookup acked) {
+    return commitGroups.isEmpty()
+        ? quorum().committed(acked)
+        : quorum().committed(acked, commitGroups);
   }
 
   boolean promotable() {

@@ -24,9 +24,9 @@ import java.util.random.RandomGenerator;
  * @param checkQuorum whether a leader steps down if no quorum responds for an election timeout, and
  *     followers with a live leader ignore vote requests (thesis 6.2)
  * @param skipBroadcastCommit whether to skip appends that only announce a new commit index
- * @param mayOweLease whether this peer may have acknowledged a leader before its process stopped.
- *     It then grants no vote for the first election timeout, since the leader may still hold a
- *     lease that relies on it. False for a peer that never ran
+ * @param mayBeBoundByLease whether this peer may have acknowledged a leader before its process
+ *     stopped. It then grants no vote for the first election timeout, since the leader may still
+ *     hold a lease that relies on it. False for a peer that never ran
  * @param priority the election priority. Peers vote for a lower-priority candidate only if its log
  *     is longer or it is the target of a leader transfer
  * @param random the source of election jitter, owned by the node's thread
@@ -46,7 +46,7 @@ public record RaftConfig(
     boolean preVote,
     boolean checkQuorum,
     boolean skipBroadcastCommit,
-    boolean mayOweLease,
+    boolean mayBeBoundByLease,
     long priority,
     RandomGenerator random) {
 
@@ -94,7 +94,7 @@ public record RaftConfig(
     private boolean preVote = true;
     private boolean checkQuorum = true;
     private boolean skipBroadcastCommit;
-    private boolean mayOweLease;
+    private boolean mayBeBoundByLease;
     private long priority;
 
     private Builder(long id, RandomGenerator random) {
@@ -169,8 +169,8 @@ public record RaftConfig(
       return this;
     }
 
-    public Builder mayOweLease(boolean owes) {
-      this.mayOweLease = owes;
+    public Builder mayBeBoundByLease(boolean bound) {
+      this.mayBeBoundByLease = bound;
       return this;
     }
 
@@ -197,7 +197,7 @@ public record RaftConfig(
           preVote,
           checkQuorum,
           skipBroadcastCommit,
-          mayOweLease,
+          mayBeBoundByLease,
           priority,
           random);
     }

@@ -13,14 +13,14 @@ public final class RaftException extends RutileException {
     super(code, category, message);
   }
 
-  static RaftException requestSnapshotDropped(String why) {
+  static RaftException requestSnapshotDropped(String reason) {
     return new RaftException(
         ErrorCodes.RAFT_REQUEST_SNAPSHOT_DROPPED,
         ErrorCategory.RETRY_LATER,
-        "snapshot request dropped: " + why);
+        "snapshot request dropped: " + reason);
   }
 
-  static RaftException config(String why) {
-    return new RaftException(ErrorCodes.RAFT_CONFIG_INVALID, ErrorCategory.CALLER, why);
+  static RaftException config(String reason) {
+    return new RaftException(ErrorCodes.RAFT_CONFIG_INVALID, ErrorCategory.CALLER, reason);
   }
 }

@@ -29,7 +29,7 @@ public final class RaftNode {
 
   private final PeerState peer;
   private final Elections elections;
-  private final Following following;
+  private final FollowerReplication followerReplication;
   private final Replication replication;
   private final Reads reads;
   private final Transfers transfers;
@@ -50,11 +50,11 @@ public final class RaftNode {
     this.reads = new Reads(peer);
     this.replication = new Replication(peer, reads);
     this.elections = new Elections(peer, replication);
-    this.following = new Following(peer, elections);
+    this.followerReplication = new FollowerReplication(peer, elections);
     this.transfers = new Transfers(peer, replication);
     this.membership = new Membership(peer, elections, replication, reads);
     this.leaderTimer = new LeaderTimer(peer, elections, transfers);
-    this.inbox = new Inbox(peer, elections, following, replication, reads, transfers);
+    this.inbox = new Inbox(peer, elections, followerReplication, replication, reads, transfers);
     this.assembler = new ReadyAssembler(peer, elections, replication, reads);
     this.applyControl = new ApplyControl(peer);
   }
@@ -116,7 +116,7 @@ public final class RaftNode {
   public long propose(ByteString context, ByteString data) {
     peer.resume(); // The append wakes the followers.
 
-    return replication.propose(proposalLeader(), EntryType.EntryNormal, context, data);
+    return replication.propose(requireLeaderForProposal(), EntryType.EntryNormal, context, data);
   }
 
   /**
@@ -128,7 +128,7 @@ public final class RaftNode {
    */
   public long proposeConfChange(ByteString context, ConfChangeV2 change) {
     wake();
-    return membership.propose(proposalLeader(), context, change);
+    return membership.propose(requireLeaderForProposal(), context, change);
   }
 
   /**
@@ -152,7 +152,7 @@ public final class RaftNode {
     if (peer.role instanceof Leader leader) {
       reads.onRequest(leader, new ReadRequest(peer.id, context));
     } else {
-      following.forwardReadIndex(context);
+      followerReplication.forwardReadIndex(context);
     }
   }
 
@@ -165,7 +165,7 @@ public final class RaftNode {
     if (peer.role instanceof Leader leader) {
       transfers.begin(leader, transferee);
     } else {
-      following.forwardTransfer(transferee);
+      followerReplication.forwardTransfer(transferee);
     }
   }
 
@@ -182,9 +182,9 @@ public final class RaftNode {
    * campaigning, and they would otherwise wait another timeout. The driver must end its lease
    * before it sends the {@code MsgTimeoutNow}.
    */
-  public void resignIfUnheard() {
+  public void stepDownIfQuorumInactive() {
     if (peer.role instanceof Leader leader) {
-      leaderTimer.resignIfUnheard(leader);
+      leaderTimer.stepDownIfQuorumInactive(leader);
     }
   }
 
@@ -192,7 +192,7 @@ public final class RaftNode {
   public void ping() {
     wake();
     if (peer.role instanceof Leader leader) {
-      leader.heartbeatOwed = true;
+      leader.heartbeatDue = true;
     }
   }
 
@@ -223,7 +223,7 @@ public final class RaftNode {
    * @throws RaftException if a snapshot cannot be requested now
    */
   public void requestSnapshot() {
-    following.requestSnapshot();
+    followerReplication.requestSnapshot();
   }
 
   /**
@@ -236,7 +236,7 @@ public final class RaftNode {
    */
   public boolean catchUp(List<Entry> entries, long commit) {
     wake();
-    return following.catchUp(entries, commit);
+    return followerReplication.catchUp(entries, commit);
   }
 
   public boolean hasReady() {
@@ -348,8 +348,8 @@ public final class RaftNode {
       return 0;
     }
     IndexLookup rounds = leader.progress.rounds();
-    long answered = peer.quorum().committed(id -> ignored.contains(id) ? 0 : rounds.indexOf(id));
-    return Math.min(answered, leader.confirmedRound);
+    long acked = peer.quorum().committed(id -> ignored.contains(id) ? 0 : rounds.indexOf(id));
+    return Math.min(acked, leader.confirmedRound);
   }
 
   /**
@@ -358,10 +358,10 @@ public final class RaftNode {
    */
   public boolean leaseRevoked() {
     return peer.role instanceof Leader leader
-        && (leader.timeoutNowOutstanding || !peer.lost.isEmpty());
+        && (leader.timeoutNowOutstanding || !peer.lostVoters.isEmpty());
   }
 
-  private Leader proposalLeader() {
+  private Leader requireLeaderForProposal() {
     if (!(peer.role instanceof Leader leader)) {
       throw new ProposalDroppedException(Reason.NOT_LEADER);
     }

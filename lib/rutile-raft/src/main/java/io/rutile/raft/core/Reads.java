@@ -29,7 +29,7 @@ final class Reads {
       return;
     }
     leader.reads.add(request, peer.log.committed(), leader.lastRound + 1);
-    leader.heartbeatOwed = true;
+    leader.heartbeatDue = true;
   }
 
   /** Queues the reads that were waiting for the term's first commit. */
@@ -42,18 +42,18 @@ final class Reads {
   }
 
   /** Starts a round if one is due, and returns its number, or 0. */
-  long sendOwed(Leader leader) {
-    if (!leader.heartbeatOwed) {
+  long sendHeartbeatsIfDue(Leader leader) {
+    if (!leader.heartbeatDue) {
       return 0;
     }
-    leader.heartbeatOwed = false;
+    leader.heartbeatDue = false;
     leader.ticksSinceHeartbeat = 0;
     long round = ++leader.lastRound;
     ByteString context = ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(0, round));
     for (int i = 0; i < leader.progress.size(); i++) {
       Progress to = leader.progress.at(i);
       if (to.id() == peer.id) {
-        to.learnRound(round);
+        to.updateAckedRound(round);
       } else {
         sendHeartbeat(to, context);
       }
@@ -73,7 +73,7 @@ final class Reads {
 
   void onHeartbeatResponse(Leader leader, Progress from, Message response) {
     if (response.getContext().size() == Long.BYTES) {
-      from.learnRound(response.getContext().asReadOnlyByteBuffer().getLong());
+      from.updateAckedRound(response.getContext().asReadOnlyByteBuffer().getLong());
       confirmRounds(leader);
     }
   }
@@ -87,12 +87,12 @@ final class Reads {
     leader.confirmedRound = confirmed;
     ReadIndexQueue.Confirmed read = leader.reads.poll(confirmed);
     while (read != null) {
-      answer(read.request(), read.index());
+      respond(read.request(), read.index());
       read = leader.reads.poll(confirmed);
     }
   }
 
-  private void answer(ReadRequest request, long index) {
+  private void respond(ReadRequest request, long index) {
     if (request.from() == peer.id) {
       peer.addReadState(new ReadState(index, request.context()));
     } else {

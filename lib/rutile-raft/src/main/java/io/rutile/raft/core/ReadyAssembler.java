@@ -27,7 +27,7 @@ final class ReadyAssembler {
    * The number of the Ready that carries {@link #vote}, or 0 once it is durable. Older votes no
    * longer matter.
    */
-  private long voteNumber;
+  private long voteReadyNumber;
 
   ReadyAssembler(PeerState peer, Elections elections, Replication replication, Reads reads) {
     this.peer = peer;
@@ -40,7 +40,7 @@ final class ReadyAssembler {
   }
 
   boolean hasReady() {
-    if (peer.role instanceof Leader leader && (leader.appendsOwed || leader.heartbeatOwed)) {
+    if (peer.role instanceof Leader leader && (leader.appendsDue || leader.heartbeatDue)) {
       return true;
     }
     return !peer.outbox.isEmpty()
@@ -73,8 +73,8 @@ final class ReadyAssembler {
   Ready ready() {
     long heartbeatRound = 0;
     if (peer.role instanceof Leader leader) {
-      replication.sendOwed(leader);
-      heartbeatRound = reads.sendOwed(leader);
+      replication.sendDueAppends(leader);
+      heartbeatRound = reads.sendHeartbeatsIfDue(leader);
     }
     long number = ++lastNumber;
     boolean voteChanged = voteChanged();
@@ -82,10 +82,10 @@ final class ReadyAssembler {
     SoftState newSoftState = softStateChanged() ? takeSoftState() : null;
     Snapshot snapshot = peer.log.snapshotToWrite();
     List<Entry> entries = peer.log.entriesToWrite();
-    peer.log.handedOver(number);
+    peer.log.markHandedOver(number);
     List<Entry> committed =
         peer.log.entriesToApply(lastApplicable(), peer.config.maxCommittedSizePerReady());
-    replication.entriesCommitted(committed);
+    replication.reduceUncommittedSize(committed);
     List<Message> messages = peer.outbox.take();
     return new Ready(
         number,
@@ -106,7 +106,7 @@ final class ReadyAssembler {
     vote = peer.vote();
     commit = peer.log.committed();
     if (voteChanged) {
-      voteNumber = number;
+      voteReadyNumber = number;
     }
     return HardState.newBuilder().setTerm(term).setVote(vote).setCommit(commit).build();
   }
@@ -129,8 +129,8 @@ final class ReadyAssembler {
     if (peer.log.onPersisted(number) && peer.role instanceof Leader leader) {
       replication.onPersisted(leader);
     }
-    if (voteNumber != 0 && voteNumber <= number) {
-      voteNumber = 0;
+    if (voteReadyNumber != 0 && voteReadyNumber <= number) {
+      voteReadyNumber = 0;
       elections.onVoteDurable(term, vote);
     }
   }

@@ -11,7 +11,7 @@ import io.rutile.raft.log.RaftInvariantException;
 import io.rutile.raft.log.SnapshotTemporarilyUnavailableException;
 import io.rutile.raft.quorum.CommitGroups;
 import io.rutile.raft.tracker.Progress;
-import io.rutile.raft.tracker.Progress.Owed;
+import io.rutile.raft.tracker.Progress.SendKind;
 import io.rutile.raft.tracker.ProgressState;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +48,7 @@ public final class Replication {
   /** Reports that the entries requested by {@link RaftStorage#prefetch} are readable. */
   public void onEntriesFetched() {
     if (peer.role instanceof Leader leader) {
-      leader.oweAll(Owed.ENTRIES);
+      leader.scheduleSendToAll(SendKind.ENTRIES);
     }
   }
 
@@ -104,7 +104,7 @@ public final class Replication {
   }
 
   /** Whether the quorum is a single voter, so that a leader can commit on its own write alone. */
-  public boolean decidesAlone() {
+  public boolean isSingleVoterQuorum() {
     return peer.quorum().isSingleVoter();
   }
 
@@ -114,7 +114,7 @@ public final class Replication {
    * next.
    */
   public void setCommitGroups(CommitGroups groups) {
-    peer.groups = groups;
+    peer.commitGroups = groups;
     if (peer.role instanceof Leader leader) {
       advanceCommit(leader);
     }
@@ -140,7 +140,7 @@ public final class Replication {
   }
 
   /** Becomes the leader of the current term, and appends its empty entry. */
-  void lead() {
+  void becomeLeader() {
     long last = peer.log.lastIndex();
     Leader leader = new Leader(last + 1);
     for (long id : peer.configuration.members()) {
@@ -149,10 +149,10 @@ public final class Replication {
     peer.role = leader;
     // Assume that the log holds a conf change, since scanning it is too expensive.
     leader.pendingConfIndex = last;
-    Progress self = self(leader);
+    Progress self = selfProgress(leader);
     if (self != null) {
       self.acknowledge(peer.log.persisted());
-      self.learnCommitted(peer.log.committed());
+      self.updateCommitted(peer.log.committed());
       self.becomeReplicate();
     }
     append(leader, Entry.newBuilder());
@@ -163,7 +163,7 @@ public final class Replication {
         id, peer.now, memberSince, next, peer.maxInflightMessages, peer.maxInflightBytes);
   }
 
-  private @Nullable Progress self(Leader leader) {
+  private @Nullable Progress selfProgress(Leader leader) {
     return leader.progress.get(peer.id);
   }
 
@@ -174,7 +174,7 @@ public final class Replication {
     if (entry.getEntryType() != EntryType.EntryNormal) {
       leader.applyAhead.addBarrier(index, peer.log.persisted());
     }
-    leader.oweAll(Owed.ENTRIES);
+    leader.scheduleSendToAll(SendKind.ENTRIES);
     return index;
   }
 
@@ -197,7 +197,7 @@ public final class Replication {
   }
 
   /** Stops counting entries as uncommitted once a Ready delivers them. */
-  void entriesCommitted(List<Entry> entries) {
+  void reduceUncommittedSize(List<Entry> entries) {
     if (peer.role instanceof Leader leader) {
       for (Entry entry : entries) {
         if (entry.getIndex() > leader.termStartIndex) {
@@ -209,7 +209,7 @@ public final class Replication {
 
   /** Counts the leader's own durable entries towards the commit index. */
   void onPersisted(Leader leader) {
-    Progress self = self(leader);
+    Progress self = selfProgress(leader);
     if (self != null && self.acknowledge(peer.log.persisted())) {
       advanceCommit(leader);
     }
@@ -217,20 +217,20 @@ public final class Replication {
 
   /** Commits what a quorum holds, if it is of this term (paper 5.4.2). */
   void advanceCommit(Leader leader) {
-    long reached = peer.committedBy(leader.progress.matches());
-    if (reached < leader.termStartIndex || reached <= peer.log.committed()) {
+    long quorumIndex = peer.committedIndex(leader.progress.matches());
+    if (quorumIndex < leader.termStartIndex || quorumIndex <= peer.log.committed()) {
       return;
     }
-    boolean first = peer.log.committed() < leader.termStartIndex;
-    peer.log.commitTo(reached);
-    Progress self = self(leader);
+    boolean isFirstInTerm = peer.log.committed() < leader.termStartIndex;
+    peer.log.commitTo(quorumIndex);
+    Progress self = selfProgress(leader);
     if (self != null) {
-      self.learnCommitted(reached);
+      self.updateCommitted(quorumIndex);
     }
     if (!peer.config.skipBroadcastCommit() || hasPendingConf(leader)) {
-      leader.oweAll(Owed.APPEND);
+      leader.scheduleSendToAll(SendKind.APPEND);
     }
-    if (first) {
+    if (isFirstInTerm) {
       reads.onTermCommitted(leader);
     }
   }
@@ -240,8 +240,8 @@ public final class Replication {
   }
 
   void onAppendResponse(Leader leader, Progress from, Message response) {
-    from.onHeard(peer.now);
-    from.learnCommitted(response.getCommit());
+    from.markActive(peer.now);
+    from.updateCommitted(response.getCommit());
     if (response.getReject()) {
       onReject(leader, from, response);
       return;
@@ -266,14 +266,14 @@ public final class Replication {
     }
     advanceCommit(leader);
     if (from.next() <= peer.log.lastIndex()) {
-      leader.owe(from, Owed.ENTRIES);
+      leader.scheduleSend(from, SendKind.ENTRIES);
     }
   }
 
   private void onReject(Leader leader, Progress from, Message response) {
     if (response.getRequestSnapshot() != 0) {
       from.requestSnapshot(response.getRequestSnapshot());
-      leader.owe(from, Owed.APPEND);
+      leader.scheduleSend(from, SendKind.APPEND);
       return;
     }
     long hint = response.getRejectHint();
@@ -283,17 +283,17 @@ public final class Replication {
               Math.min(hint, peer.log.lastIndex()), response.getLogTerm());
     }
     if (from.reject(response.getIndex(), hint)) {
-      leader.owe(from, Owed.APPEND);
+      leader.scheduleSend(from, SendKind.APPEND);
     }
   }
 
   /** Resends whatever the follower may have missed. */
   void onHeartbeatResponse(Leader leader, Progress from, Message response) {
-    from.onHeard(peer.now);
-    from.learnCommitted(response.getCommit());
+    from.markActive(peer.now);
+    from.updateCommitted(response.getCommit());
     from.resumeProbe();
     if (from.match() < peer.log.lastIndex() || from.requestedSnapshot() != 0) {
-      leader.owe(from, Owed.APPEND);
+      leader.scheduleSend(from, SendKind.APPEND);
     } else if (from.state() == ProgressState.PROBE) {
       from.becomeReplicate(); // The follower has the whole log, so no probe is needed.
     }
@@ -308,41 +308,41 @@ public final class Replication {
 
   void onSnapshotReported(Progress to, boolean ok) {
     if (to.state() == ProgressState.SNAPSHOT) {
-      to.snapshotReported(ok);
+      to.onSnapshotReported(ok);
     }
   }
 
   /** Sends the appends that are due, as far as flow control allows. */
-  void sendOwed(Leader leader) {
-    if (!leader.appendsOwed) {
+  void sendDueAppends(Leader leader) {
+    if (!leader.appendsDue) {
       return;
     }
-    leader.appendsOwed = false;
+    leader.appendsDue = false;
     for (int i = 0; i < leader.progress.size(); i++) {
       Progress to = leader.progress.at(i);
-      Owed owed = to.takeOwed();
-      if (to.id() != peer.id && owed != Owed.NOTHING) {
-        sendTo(to, owed == Owed.APPEND);
+      SendKind due = to.takeScheduledSend();
+      if (to.id() != peer.id && due != SendKind.NOTHING) {
+        sendTo(to, due == SendKind.APPEND);
       }
     }
   }
 
-  private void sendTo(Progress to, boolean evenEmpty) {
-    boolean empty = evenEmpty;
-    while (trySend(to, empty)) {
-      empty = false;
+  private void sendTo(Progress to, boolean sendIfEmpty) {
+    boolean allowEmpty = sendIfEmpty;
+    while (trySend(to, allowEmpty)) {
+      allowEmpty = false;
     }
   }
 
-  private boolean trySend(Progress to, boolean evenEmpty) {
-    if (to.isPaused() && !(evenEmpty && to.state() == ProgressState.REPLICATE)) {
+  private boolean trySend(Progress to, boolean sendIfEmpty) {
+    if (to.isPaused() && !(sendIfEmpty && to.state() == ProgressState.REPLICATE)) {
       return false;
     }
     if (to.requestedSnapshot() != 0) {
       return sendSnapshot(to);
     }
     boolean full = to.isPaused();
-    if (!evenEmpty && to.next() > peer.log.lastIndex()) {
+    if (!sendIfEmpty && to.next() > peer.log.lastIndex()) {
       return false;
     }
     if (!full && !peer.log.prefetch(to.next(), peer.maxSizePerMessage)) {
@@ -355,7 +355,7 @@ public final class Replication {
     List<Entry> entries;
     try {
       entries = full ? List.of() : peer.log.entries(to.next(), peer.maxSizePerMessage);
-    } catch (CompactedException compacted) {
+    } catch (CompactedException e) {
       return sendSnapshot(to);
     }
     sendAppend(to, prevTerm, entries);
@@ -375,7 +375,7 @@ public final class Replication {
     for (int i = 0; i < entries.size(); i++) {
       size += entries.get(i).getSerializedSize();
     }
-    to.sent(prev + entries.size(), size);
+    to.onAppendSent(prev + entries.size(), size);
     peer.outbox.send(append);
   }
 
@@ -385,8 +385,8 @@ public final class Replication {
     }
     Snapshot snapshot;
     try {
-      snapshot = peer.log.snapshotFor(to.snapshotFloor(), to.id());
-    } catch (SnapshotTemporarilyUnavailableException generating) {
+      snapshot = peer.log.snapshotFor(to.minSnapshotIndex(), to.id());
+    } catch (SnapshotTemporarilyUnavailableException e) {
       return false;
     }
     long index = snapshot.getMetadata().getIndex();

@@ -3,7 +3,7 @@ package io.rutile.raft.core;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.eraftpb.MessageType;
 import io.rutile.raft.tracker.Progress;
-import io.rutile.raft.tracker.Progress.Owed;
+import io.rutile.raft.tracker.Progress.SendKind;
 
 /**
  * Leader transfer (thesis 3.10): brings the target's log up to date, then sends it {@code
@@ -34,7 +34,7 @@ final class Transfers {
     leader.transferee = target;
     leader.ticksSinceTransfer = 0;
     if (!maybeSendTimeoutNow(leader, progress)) {
-      leader.owe(progress, Owed.APPEND);
+      leader.scheduleSend(progress, SendKind.APPEND);
     }
   }
 

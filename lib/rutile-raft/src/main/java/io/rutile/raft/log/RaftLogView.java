@@ -179,14 +179,14 @@ public final class RaftLogView {
     if (!matches(prevIndex, prevTerm)) {
       return false;
     }
-    int known = 0;
-    while (known < entries.size()
-        && matches(entries.get(known).getIndex(), entries.get(known).getTerm())) {
-      known++;
+    int matched = 0;
+    while (matched < entries.size()
+        && matches(entries.get(matched).getIndex(), entries.get(matched).getTerm())) {
+      matched++;
     }
-    if (known < entries.size()) {
-      truncateFrom(entries.get(known).getIndex());
-      for (int i = known; i < entries.size(); i++) {
+    if (matched < entries.size()) {
+      truncateFrom(entries.get(matched).getIndex());
+      for (int i = matched; i < entries.size(); i++) {
         append(entries.get(i));
       }
     }
@@ -217,8 +217,8 @@ public final class RaftLogView {
   public long lastIndexWithTermUpTo(long index, long term) {
     long candidate = index;
     while (candidate > 0) {
-      long own = termAt(candidate);
-      if (own == -1 || own <= term) {
+      long localTerm = termAt(candidate);
+      if (localTerm == -1 || localTerm <= term) {
         return candidate;
       }
       candidate--;
@@ -279,11 +279,11 @@ public final class RaftLogView {
   }
 
   /** Records that this Ready carries everything unwritten. */
-  public void handedOver(long number) {
+  public void markHandedOver(long number) {
     Snapshot snapshot = snapshotToWrite();
-    boolean entries = nextToHandOver <= lastIndex();
-    if (snapshot != null || entries) {
-      PendingWrite write = new PendingWrite(number, entries ? lastIndex() : 0, snapshot);
+    boolean hasEntries = nextToHandOver <= lastIndex();
+    if (snapshot != null || hasEntries) {
+      PendingWrite write = new PendingWrite(number, hasEntries ? lastIndex() : 0, snapshot);
       if (lastWrite == null) {
         firstWrite = write;
       } else {
@@ -320,7 +320,7 @@ public final class RaftLogView {
     }
   }
 
-  private long readyToApply(long last) {
+  private long applicableIndex(long last) {
     return pendingSnapshot != null || applyPaused ? handedToApply : Math.min(committed, last);
   }
 
@@ -330,7 +330,7 @@ public final class RaftLogView {
   }
 
   public boolean hasEntriesToApply(long last) {
-    return readyToApply(last) > handedToApply;
+    return applicableIndex(last) > handedToApply;
   }
 
   /**
@@ -338,7 +338,7 @@ public final class RaftLogView {
    * handed over.
    */
   public List<Entry> entriesToApply(long last, long maxBytes) {
-    List<Entry> entries = slice(handedToApply + 1, readyToApply(last) + 1, maxBytes);
+    List<Entry> entries = slice(handedToApply + 1, applicableIndex(last) + 1, maxBytes);
     handedToApply += entries.size();
     return entries;
   }

@@ -40,8 +40,8 @@ public final class Majority {
   }
 
   public boolean contains(long id) {
-    for (long each : ids) {
-      if (each == id) {
+    for (long member : ids) {
+      if (member == id) {
         return true;
       }
     }
@@ -69,7 +69,7 @@ public final class Majority {
     long best = 0;
     for (long candidateId : ids) {
       long candidate = acked.indexOf(candidateId);
-      if (candidate > best && reached(acked, candidate) >= quorum) {
+      if (candidate > best && countAtOrAbove(acked, candidate) >= quorum) {
         best = candidate;
       }
     }
@@ -82,29 +82,29 @@ public final class Majority {
    * index must have reached all members.
    */
   public long committed(IndexLookup acked, CommitGroups groups) {
-    long byQuorum = committed(acked);
+    long quorumIndex = committed(acked);
     if (ids.length == 0) {
-      return byQuorum;
+      return quorumIndex;
     }
-    long inTwoGroups = -1;
-    long onAll = byQuorum;
+    long twoGroupIndex = -1;
+    long minIndex = quorumIndex;
     boolean allKnown = true;
     for (int i = 0; i < ids.length; i++) {
       long group = groups.groupOf(ids[i]);
       long index = acked.indexOf(ids[i]);
-      onAll = Math.min(onAll, index);
+      minIndex = Math.min(minIndex, index);
       allKnown &= group != CommitGroups.UNKNOWN;
       for (int j = 0; j < i; j++) {
         long other = groups.groupOf(ids[j]);
         if (group != other && group != CommitGroups.UNKNOWN && other != CommitGroups.UNKNOWN) {
-          inTwoGroups = Math.max(inTwoGroups, Math.min(index, acked.indexOf(ids[j])));
+          twoGroupIndex = Math.max(twoGroupIndex, Math.min(index, acked.indexOf(ids[j])));
         }
       }
     }
-    if (inTwoGroups >= 0) {
-      return Math.min(byQuorum, inTwoGroups);
+    if (twoGroupIndex >= 0) {
+      return Math.min(quorumIndex, twoGroupIndex);
     }
-    return allKnown ? byQuorum : onAll;
+    return allKnown ? quorumIndex : minIndex;
   }
 
   /** Whether the members span two groups. True for the empty set, which agrees to everything. */
@@ -120,7 +120,7 @@ public final class Majority {
     return ids.length == 0;
   }
 
-  private int reached(IndexLookup acked, long index) {
+  private int countAtOrAbove(IndexLookup acked, long index) {
     int count = 0;
     for (long id : ids) {
       if (acked.indexOf(id) >= index) {

@@ -8,12 +8,12 @@ package io.rutile.raft.tracker;
  * advances {@code next} without waiting. In SNAPSHOT it sends nothing until the snapshot is
  * reported, or an acknowledgment makes it unnecessary.
  *
- * <p>Events only {@linkplain #owe schedule} a send. The messages are built with the next Ready, so
- * one append serves many proposals and acknowledgments.
+ * <p>Events only {@linkplain #scheduleSend schedule} a send. The messages are built with the next
+ * Ready, so one append serves many proposals and acknowledgments.
  */
 public final class Progress {
   /** What the leader should send when it can. */
-  public enum Owed {
+  public enum SendKind {
     NOTHING,
     /** Entries, if there are any. */
     ENTRIES,
@@ -32,9 +32,9 @@ public final class Progress {
   private long pendingSnapshot;
   private long requestedSnapshot;
   private boolean probeSent;
-  private long heardTick;
-  private boolean heard;
-  private Owed owed = Owed.NOTHING;
+  private long lastResponseTick;
+  private boolean hasResponded;
+  private SendKind scheduledSend = SendKind.NOTHING;
 
   /**
    * Creates the progress in the PROBE state.
@@ -50,7 +50,7 @@ public final class Progress {
       int maxInflightMessages,
       long maxInflightBytes) {
     this.id = id;
-    this.heardTick = nowTick;
+    this.lastResponseTick = nowTick;
     this.memberSince = memberSince;
     this.next = next;
     this.inflights = new Inflights(maxInflightMessages, maxInflightBytes);
@@ -85,7 +85,7 @@ public final class Progress {
   }
 
   /** The index that a snapshot for this peer must have reached. */
-  public long snapshotFloor() {
+  public long minSnapshotIndex() {
     return Math.max(memberSince, requestedSnapshot);
   }
 
@@ -95,28 +95,28 @@ public final class Progress {
   }
 
   /** Marks the peer as active. */
-  public void onHeard(long nowTick) {
-    heardTick = nowTick;
-    heard = true;
+  public void markActive(long nowTick) {
+    lastResponseTick = nowTick;
+    hasResponded = true;
   }
 
   /** Ticks since the peer's last response, or since the leader began to track it. */
   public long silentTicks(long nowTick) {
-    return nowTick - heardTick;
+    return nowTick - lastResponseTick;
   }
 
   /** Whether the peer has responded within that many ticks. */
   public boolean isActive(long nowTick, int withinTicks) {
-    return heard && silentTicks(nowTick) <= withinTicks;
+    return hasResponded && silentTicks(nowTick) <= withinTicks;
   }
 
   public Inflights inflights() {
     return inflights;
   }
 
-  public void owe(Owed what) {
-    if (what.compareTo(owed) > 0) {
-      owed = what;
+  public void scheduleSend(SendKind kind) {
+    if (kind.compareTo(scheduledSend) > 0) {
+      scheduledSend = kind;
     }
   }
 
@@ -124,10 +124,10 @@ public final class Progress {
    * Returns and clears the scheduled send. If the caller cannot send now, a later event schedules
    * it again.
    */
-  public Owed takeOwed() {
-    Owed what = owed;
-    owed = Owed.NOTHING;
-    return what;
+  public SendKind takeScheduledSend() {
+    SendKind kind = scheduledSend;
+    scheduledSend = SendKind.NOTHING;
+    return kind;
   }
 
   public boolean isCaughtUp(long lastIndex) {
@@ -169,7 +169,7 @@ public final class Progress {
    * Returns to probing, which resumes when the peer acknowledges the snapshot or answers a
    * heartbeat.
    */
-  public void snapshotReported(boolean ok) {
+  public void onSnapshotReported(boolean ok) {
     long from = ok ? Math.max(match, pendingSnapshot) : match;
     become(ProgressState.PROBE, from + 1);
     probeSent = true;
@@ -193,11 +193,11 @@ public final class Progress {
     return true;
   }
 
-  public void learnCommitted(long index) {
+  public void updateCommitted(long index) {
     committed = Math.max(committed, index);
   }
 
-  public void learnRound(long round) {
+  public void updateAckedRound(long round) {
     ackedRound = Math.max(ackedRound, round);
   }
 
@@ -237,7 +237,7 @@ public final class Progress {
   }
 
   /** Records a sent append that ends at {@code lastIndex}. An empty one has size 0. */
-  public void sent(long lastIndex, long size) {
+  public void onAppendSent(long lastIndex, long size) {
     switch (state) {
       case PROBE -> probeSent = true;
       case REPLICATE -> {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ProgressTable {
   private long[] ids = new long[0];
-  private Progress[] all = new Progress[0];
+  private Progress[] entries = new Progress[0];
 
   /** The match indexes, for computing the commit index. */
   private final IndexLookup matches =
@@ -27,17 +27,17 @@ public final class ProgressTable {
       };
 
   public int size() {
-    return all.length;
+    return entries.length;
   }
 
   public Progress at(int position) {
-    return all[position];
+    return entries[position];
   }
 
   public @Nullable Progress get(long id) {
     for (int i = 0; i < ids.length; i++) {
       if (ids[i] == id) {
-        return all[i];
+        return entries[i];
       }
     }
     return null;
@@ -46,20 +46,21 @@ public final class ProgressTable {
   public void add(Progress progress) {
     int position = -Arrays.binarySearch(ids, progress.id()) - 1;
     long[] newIds = new long[ids.length + 1];
-    Progress[] newAll = new Progress[all.length + 1];
+    Progress[] newEntries = new Progress[entries.length + 1];
     System.arraycopy(ids, 0, newIds, 0, position);
-    System.arraycopy(all, 0, newAll, 0, position);
+    System.arraycopy(entries, 0, newEntries, 0, position);
     newIds[position] = progress.id();
-    newAll[position] = progress;
+    newEntries[position] = progress;
     System.arraycopy(ids, position, newIds, position + 1, ids.length - position);
-    System.arraycopy(all, position, newAll, position + 1, all.length - position);
+    System.arraycopy(entries, position, newEntries, position + 1, entries.length - position);
     ids = newIds;
-    all = newAll;
+    entries = newEntries;
   }
 
   public void remove(long id) {
-    all = Arrays.stream(all).filter(progress -> progress.id() != id).toArray(Progress[]::new);
-    ids = Arrays.stream(ids).filter(each -> each != id).toArray();
+    entries =
+        Arrays.stream(entries).filter(progress -> progress.id() != id).toArray(Progress[]::new);
+    ids = Arrays.stream(ids).filter(other -> other != id).toArray();
   }
 
   public IndexLookup matches() {

@@ -14,28 +14,28 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class ConfChangerTest {
-  private static final Configuration THREE =
+  private static final Configuration THREE_VOTERS =
       Configuration.from(ConfState.newBuilder().addVoters(1).addVoters(2).addVoters(3).build());
 
   @Test
   void oneMemberChangesInOneStep() {
-    assertThat(apply(THREE, "v4")).hasToString("voters=(1 2 3 4)");
-    assertThat(apply(THREE, "r1")).hasToString("voters=(2 3)");
-    assertThat(apply(THREE, "l4")).hasToString("voters=(1 2 3) learners=(4)");
-    assertThat(apply(THREE, "l3")).hasToString("voters=(1 2) learners=(3)");
-    assertThat(apply(apply(THREE, "l4"), "v4")).hasToString("voters=(1 2 3 4)");
-    assertThat(apply(apply(THREE, "l4"), "r4")).isEqualTo(THREE);
+    assertThat(apply(THREE_VOTERS, "v4")).hasToString("voters=(1 2 3 4)");
+    assertThat(apply(THREE_VOTERS, "r1")).hasToString("voters=(2 3)");
+    assertThat(apply(THREE_VOTERS, "l4")).hasToString("voters=(1 2 3) learners=(4)");
+    assertThat(apply(THREE_VOTERS, "l3")).hasToString("voters=(1 2) learners=(3)");
+    assertThat(apply(apply(THREE_VOTERS, "l4"), "v4")).hasToString("voters=(1 2 3 4)");
+    assertThat(apply(apply(THREE_VOTERS, "l4"), "r4")).isEqualTo(THREE_VOTERS);
   }
 
   @Test
   void repeatedChangeIsANoOp() {
-    assertThat(apply(THREE, "v3")).isEqualTo(THREE);
-    assertThat(apply(THREE, "r9")).isEqualTo(THREE);
+    assertThat(apply(THREE_VOTERS, "v3")).isEqualTo(THREE_VOTERS);
+    assertThat(apply(THREE_VOTERS, "r9")).isEqualTo(THREE_VOTERS);
   }
 
   @Test
   void severalMembersChangeThroughAJointConfiguration() {
-    Configuration joint = apply(THREE, "v4", "v5", "r1", "l2");
+    Configuration joint = apply(THREE_VOTERS, "v4", "v5", "r1", "l2");
     assertThat(joint).hasToString("voters=(3 4 5)&&(1 2 3) learners_next=(2) autoleave");
     assertThat(ConfChanger.apply(joint, ConfChangeV2.getDefaultInstance()))
         .hasToString("voters=(3 4 5) learners=(2)");
@@ -43,20 +43,20 @@ class ConfChangerTest {
 
   @Test
   void demotedVoterCanBeRemovedOrRestored() {
-    assertThat(apply(THREE, "l3", "v3")).hasToString("voters=(1 2 3)&&(1 2 3) autoleave");
-    assertThat(apply(THREE, "l3", "r3")).hasToString("voters=(1 2)&&(1 2 3) autoleave");
+    assertThat(apply(THREE_VOTERS, "l3", "v3")).hasToString("voters=(1 2 3)&&(1 2 3) autoleave");
+    assertThat(apply(THREE_VOTERS, "l3", "r3")).hasToString("voters=(1 2)&&(1 2 3) autoleave");
   }
 
   @Test
   void rejectsInvalidChanges() {
-    Configuration joint = apply(THREE, "v4", "r1");
-    assertRefused(joint, change(ConfChangeTransition.Auto, "v5"), "already joint");
-    assertRefused(THREE, ConfChangeV2.getDefaultInstance(), "not joint");
-    assertRefused(
+    Configuration joint = apply(THREE_VOTERS, "v4", "r1");
+    assertRejected(joint, change(ConfChangeTransition.Auto, "v5"), "already joint");
+    assertRejected(THREE_VOTERS, ConfChangeV2.getDefaultInstance(), "not joint");
+    assertRejected(
         Configuration.from(ConfState.newBuilder().addVoters(1).build()),
         change(ConfChangeTransition.Auto, "r1"),
         "removes all voters");
-    assertRefused(
+    assertRejected(
         Configuration.EMPTY, change(ConfChangeTransition.Implicit, "v1"), "without voters");
   }
 
@@ -79,7 +79,7 @@ class ConfChangerTest {
   void quorumsOfSuccessiveConfigurationsOverlap() {
     long seed = FirstSeed.get();
     Random random = new Random(seed);
-    Configuration current = THREE;
+    Configuration current = THREE_VOTERS;
     for (int round = 0; round < 3_000; round++) {
       Configuration next = randomStep(random, current);
       assertThat(Configuration.from(next.toConfState())).isEqualTo(next);
@@ -90,18 +90,18 @@ class ConfChangerTest {
     }
   }
 
-  private static Configuration randomStep(Random random, Configuration from) {
-    if (from.isJoint()) {
-      return ConfChanger.apply(from, ConfChangeV2.getDefaultInstance());
+  private static Configuration randomStep(Random random, Configuration current) {
+    if (current.isJoint()) {
+      return ConfChanger.apply(current, ConfChangeV2.getDefaultInstance());
     }
     String[] changes = new String[1 + random.nextInt(3)];
     for (int i = 0; i < changes.length; i++) {
       changes[i] = "vlr".charAt(random.nextInt(3)) + Integer.toString(1 + random.nextInt(6));
     }
     try {
-      return apply(from, changes);
-    } catch (ConfChangeException refused) {
-      return from;
+      return apply(current, changes);
+    } catch (ConfChangeException e) {
+      return current;
     }
   }
 
@@ -127,21 +127,22 @@ class ConfChangerTest {
     return half.isEmpty() || 2 * count > half.size();
   }
 
-  private static void assertRefused(Configuration from, ConfChangeV2 change, String why) {
-    assertThatThrownBy(() -> ConfChanger.apply(from, change))
+  private static void assertRejected(
+      Configuration current, ConfChangeV2 change, String expectedMessage) {
+    assertThatThrownBy(() -> ConfChanger.apply(current, change))
         .isInstanceOf(ConfChangeException.class)
-        .hasMessageContaining(why);
+        .hasMessageContaining(expectedMessage);
   }
 
-  private static Configuration apply(Configuration from, String... changes) {
-    return ConfChanger.apply(from, change(ConfChangeTransition.Auto, changes));
+  private static Configuration apply(Configuration current, String... changes) {
+    return ConfChanger.apply(current, change(ConfChangeTransition.Auto, changes));
   }
 
   private static ConfChangeV2 change(ConfChangeTransition transition, String... changes) {
     ConfChangeV2.Builder change = ConfChangeV2.newBuilder().setTransition(transition);
-    for (String each : changes) {
+    for (String spec : changes) {
       ConfChangeType type =
-          switch (each.charAt(0)) {
+          switch (spec.charAt(0)) {
             case 'v' -> ConfChangeType.AddNode;
             case 'l' -> ConfChangeType.AddLearnerNode;
             default -> ConfChangeType.RemoveNode;
@@ -149,7 +150,7 @@ class ConfChangerTest {
       change.addChanges(
           ConfChangeSingle.newBuilder()
               .setChangeType(type)
-              .setNodeId(Long.parseLong(each.substring(1))));
+              .setNodeId(Long.parseLong(spec.substring(1))));
     }
     return change.build();
   }

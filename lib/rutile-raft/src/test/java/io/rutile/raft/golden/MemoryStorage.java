@@ -58,13 +58,13 @@ public final class MemoryStorage implements RaftStorage {
     }
   }
 
-  public void append(List<Entry> added) {
-    int keep = (int) (added.getFirst().getIndex() - firstIndex());
+  public void append(List<Entry> newEntries) {
+    int keep = (int) (newEntries.getFirst().getIndex() - firstIndex());
     if (keep > entries.size()) {
-      throw new IllegalStateException("hole in the log before " + added.getFirst().getIndex());
+      throw new IllegalStateException("hole in the log before " + newEntries.getFirst().getIndex());
     }
     entries.subList(keep, entries.size()).clear();
-    entries.addAll(added);
+    entries.addAll(newEntries);
   }
 
   public void setHardState(HardState state) {
@@ -109,17 +109,17 @@ public final class MemoryStorage implements RaftStorage {
     if (high > lastIndex() + 1) {
       throw new UnavailableException("entry " + (high - 1) + " is not there");
     }
-    List<Entry> found = new ArrayList<>();
+    List<Entry> result = new ArrayList<>();
     long bytes = 0;
     for (long index = low; index < high; index++) {
       Entry entry = entries.get((int) (index - firstIndex()));
       bytes += entry.getSerializedSize();
-      if (bytes > maxBytes && !found.isEmpty()) {
+      if (bytes > maxBytes && !result.isEmpty()) {
         break;
       }
-      found.add(entry);
+      result.add(entry);
     }
-    return found;
+    return result;
   }
 
   @Override

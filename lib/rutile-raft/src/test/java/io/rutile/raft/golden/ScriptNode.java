@@ -20,7 +20,7 @@ final class ScriptNode {
   final long id;
   final MemoryStorage storage;
   final RaftConfig.Builder config;
-  final ArrayDeque<Ready> writing = new ArrayDeque<>();
+  final ArrayDeque<Ready> pendingWrites = new ArrayDeque<>();
   final ArrayDeque<Entry> toApply = new ArrayDeque<>();
   RaftNode raft;
   private LeaderLease lease = new LeaderLease(0, 0);
@@ -40,13 +40,13 @@ final class ScriptNode {
 
   /** Whether this leader's lease is valid, on a clock that advances only with its ticks. */
   boolean inLease() {
-    keepLease();
+    updateLease();
     return raft.isLeader()
         && raft.replication().commitToCurrentTerm()
         && lease.validAt(ticks * TICK);
   }
 
-  private void keepLease() {
+  private void updateLease() {
     if (!raft.isLeader()) {
       lease.revoke();
       return;
@@ -63,26 +63,26 @@ final class ScriptNode {
 
   /** Discards all state that is not durable, and restarts the node. */
   void restart() {
-    writing.clear();
+    pendingWrites.clear();
     toApply.clear();
-    config.mayOweLease(true);
+    config.mayBeBoundByLease(true);
     raft = start();
   }
 
   Ready takeReady() {
-    keepLease();
+    updateLease();
     Ready ready = raft.ready();
     if (ready.heartbeatRound() != 0) {
       lease.onRoundSent(ready.heartbeatRound(), ticks * TICK);
     }
-    writing.add(ready);
+    pendingWrites.add(ready);
     toApply.addAll(ready.committedEntries());
     return ready;
   }
 
   /** Makes the oldest write durable, and returns the messages that waited for it. */
   List<Message> persistOldest() {
-    List<Message> released = new ArrayList<>(persist(writing.remove()));
+    List<Message> released = new ArrayList<>(persist(pendingWrites.remove()));
     released.addAll(releaseWithoutWrites());
     return released;
   }
@@ -93,8 +93,8 @@ final class ScriptNode {
    */
   List<Message> releaseWithoutWrites() {
     List<Message> released = new ArrayList<>();
-    while (!writing.isEmpty() && !writing.getFirst().hasWrites()) {
-      released.addAll(persist(writing.remove()));
+    while (!pendingWrites.isEmpty() && !pendingWrites.getFirst().hasWrites()) {
+      released.addAll(persist(pendingWrites.remove()));
     }
     return released;
   }
@@ -115,7 +115,7 @@ final class ScriptNode {
       Entry entry = toApply.remove();
       ConfState state = raft.status().confState();
       if (entry.getEntryType() != EntryType.EntryNormal) {
-        state = raft.applyConfChange(Trace.changeOf(entry));
+        state = raft.applyConfChange(Trace.parseConfChange(entry));
         lines.add("members " + Trace.describe(state));
       }
       storage.recordApplied(entry.getIndex(), state);

@@ -26,7 +26,7 @@ import java.util.TreeMap;
  * golden/README.md} for the commands.
  */
 final class ScriptWorld {
-  private static final int STABILIZE_ROUNDS_MAX = 100;
+  private static final int MAX_STABILIZE_ROUNDS = 100;
 
   private final TreeMap<Long, ScriptNode> nodes = new TreeMap<>();
   private final List<Message> network = new ArrayList<>();
@@ -47,8 +47,8 @@ final class ScriptWorld {
     return quiet ? List.of() : List.copyOf(trace);
   }
 
-  private void dispatch(String verb, List<String> args) {
-    switch (verb) {
+  private void dispatch(String command, List<String> args) {
+    switch (command) {
       case "nodes" -> addNodes(args);
       case "quiet" -> quiet = args.getFirst().equals("on");
       case "campaign" -> node(args).raft.campaign();
@@ -58,7 +58,7 @@ final class ScriptWorld {
       case "transfer" -> node(args).raft.transferLeader(number(args, 1));
       case "read" -> node(args).raft.readIndex(ByteString.copyFromUtf8(args.get(1)));
       case "ping" -> node(args).raft.ping();
-      case "resign-if-unheard" -> node(args).raft.resignIfUnheard();
+      case "resign-if-unheard" -> node(args).raft.stepDownIfQuorumInactive();
       case "forget-leader" -> node(args).raft.elections().forgetLeader();
       case "quiesce" -> node(args).raft.quiesce();
       case "wake" -> node(args).raft.wake();
@@ -78,12 +78,12 @@ final class ScriptWorld {
       case "status" -> trace.addAll(Trace.describe(node(args).raft.status()));
       case "lease" -> trace.add("in lease: " + node(args).inLease());
       case "log" -> showLog(node(args));
-      default -> dispatchFlow(verb, args);
+      default -> dispatchFlow(command, args);
     }
   }
 
-  private void dispatchFlow(String verb, List<String> args) {
-    switch (verb) {
+  private void dispatchFlow(String command, List<String> args) {
+    switch (command) {
       case "ready" -> takeReady(node(args));
       case "persist" -> persist(node(args));
       case "apply" -> trace.addAll(node(args).applyAll());
@@ -93,7 +93,7 @@ final class ScriptWorld {
       case "heal" -> cutLinks.clear();
       case "stabilize" -> stabilize(args);
       case "show-network" -> network.forEach(message -> trace.add(Trace.describe(message)));
-      default -> throw new IllegalArgumentException("unknown command: " + verb);
+      default -> throw new IllegalArgumentException("unknown command: " + command);
     }
   }
 
@@ -116,9 +116,9 @@ final class ScriptWorld {
     List<String> options = new ArrayList<>();
     for (String arg : args) {
       if (arg.startsWith("voters=")) {
-        list(arg).forEach(members::addVoters);
+        parseIds(arg).forEach(members::addVoters);
       } else if (arg.startsWith("learners=")) {
-        list(arg).forEach(members::addLearners);
+        parseIds(arg).forEach(members::addLearners);
       } else if (arg.startsWith("index=")) {
         index = Long.parseLong(arg.substring("index=".length()));
       } else if (arg.contains("=")) {
@@ -137,7 +137,7 @@ final class ScriptWorld {
     }
   }
 
-  private static List<Long> list(String arg) {
+  private static List<Long> parseIds(String arg) {
     List<Long> ids = new ArrayList<>();
     for (String id : arg.substring(arg.indexOf('=') + 1).split(",")) {
       ids.add(Long.parseLong(id));
@@ -190,13 +190,13 @@ final class ScriptWorld {
         case "implicit" -> change.setTransition(ConfChangeTransition.Implicit);
         case "explicit" -> change.setTransition(ConfChangeTransition.Explicit);
         case "leave" -> {}
-        default -> change.addChanges(single(arg));
+        default -> change.addChanges(parseChange(arg));
       }
     }
     node(args).raft.proposeConfChange(ByteString.EMPTY, change.build());
   }
 
-  private static ConfChangeSingle single(String arg) {
+  private static ConfChangeSingle parseChange(String arg) {
     ConfChangeType type =
         switch (arg.charAt(0)) {
           case 'v' -> ConfChangeType.AddNode;
@@ -213,11 +213,12 @@ final class ScriptWorld {
   private void catchUp(ScriptNode node, long from) {
     ScriptNode source = nodes.get(from);
     long commit = source.raft.commitIndex();
-    boolean taken =
+    boolean accepted =
         node.raft.catchUp(
             source.storage.entries(source.storage.firstIndex(), commit + 1, Long.MAX_VALUE),
             commit);
-    trace.add(node.id + (taken ? " took what " : " cannot take what ") + from + " has committed");
+    trace.add(
+        node.id + (accepted ? " took what " : " cannot take what ") + from + " has committed");
   }
 
   private void takeReady(ScriptNode node) {
@@ -233,11 +234,11 @@ final class ScriptWorld {
   }
 
   private void persist(ScriptNode node) {
-    if (node.writing.isEmpty()) {
+    if (node.pendingWrites.isEmpty()) {
       trace.add(node.id + " has nothing to persist");
       return;
     }
-    trace.add(node.id + " persisted " + node.writing.getFirst().number());
+    trace.add(node.id + " persisted " + node.pendingWrites.getFirst().number());
     send(node.persistOldest());
   }
 
@@ -258,12 +259,12 @@ final class ScriptWorld {
 
   private List<Message> take(long to, long from) {
     List<Message> taken = new ArrayList<>();
-    Iterator<Message> each = network.iterator();
-    while (each.hasNext()) {
-      Message message = each.next();
+    Iterator<Message> iterator = network.iterator();
+    while (iterator.hasNext()) {
+      Message message = iterator.next();
       if ((to == 0 || message.getTo() == to) && (from == 0 || message.getFrom() == from)) {
         taken.add(message);
-        each.remove();
+        iterator.remove();
       }
     }
     return taken;
@@ -293,41 +294,41 @@ final class ScriptWorld {
 
   /** Runs the given nodes, or all, until they are idle. */
   private void stabilize(List<String> args) {
-    List<ScriptNode> working = new ArrayList<>();
+    List<ScriptNode> selectedNodes = new ArrayList<>();
     for (ScriptNode node : nodes.values()) {
       if (args.isEmpty() || args.contains(Long.toString(node.id))) {
-        working.add(node);
+        selectedNodes.add(node);
       }
     }
-    for (int round = 0; round < STABILIZE_ROUNDS_MAX; round++) {
-      boolean quietRound = true;
-      for (ScriptNode node : working) {
-        quietRound &= !work(node);
+    for (int round = 0; round < MAX_STABILIZE_ROUNDS; round++) {
+      boolean idle = true;
+      for (ScriptNode node : selectedNodes) {
+        idle &= !processPending(node);
       }
-      if (quietRound) {
+      if (idle) {
         return;
       }
     }
     throw new IllegalStateException("the nodes did not stabilize");
   }
 
-  private boolean work(ScriptNode node) {
-    boolean worked = false;
+  private boolean processPending(ScriptNode node) {
+    boolean progressed = false;
     if (network.stream().anyMatch(message -> message.getTo() == node.id)) {
       deliver(node, 0);
-      worked = true;
+      progressed = true;
     }
-    while (node.raft.hasReady() || !node.writing.isEmpty() || !node.toApply.isEmpty()) {
+    while (node.raft.hasReady() || !node.pendingWrites.isEmpty() || !node.toApply.isEmpty()) {
       if (node.raft.hasReady()) {
         takeReady(node);
       }
-      while (!node.writing.isEmpty()) {
+      while (!node.pendingWrites.isEmpty()) {
         send(node.persistOldest());
       }
       trace.addAll(node.applyAll().stream().map(line -> node.id + " " + line).toList());
-      worked = true;
+      progressed = true;
     }
-    return worked;
+    return progressed;
   }
 
   private void showLog(ScriptNode node) {

@@ -49,9 +49,9 @@ final class Trace {
     return lines;
   }
 
-  private static void add(List<String> lines, String what, List<Entry> entries) {
+  private static void add(List<String> lines, String label, List<Entry> entries) {
     if (!entries.isEmpty()) {
-      lines.add(what + " " + describe(entries));
+      lines.add(label + " " + describe(entries));
     }
   }
 
@@ -68,10 +68,10 @@ final class Trace {
     if (entry.getEntryType() == EntryType.EntryNormal) {
       return position + " \"" + entry.getData().toStringUtf8() + "\"";
     }
-    return position + " " + describe(changeOf(entry));
+    return position + " " + describe(parseConfChange(entry));
   }
 
-  static ConfChangeV2 changeOf(Entry entry) {
+  static ConfChangeV2 parseConfChange(Entry entry) {
     try {
       return ConfChangeV2.parseFrom(entry.getData());
     } catch (com.google.protobuf.InvalidProtocolBufferException e) {

@@ -63,9 +63,9 @@ class RaftLogViewTest {
   void persistedIndexIgnoresTruncatedEntries() {
     RaftLogView log = empty();
     log.tryAppend(0, 0, List.of(entry(1, 1), entry(1, 2), entry(1, 3)));
-    log.handedOver(1);
+    log.markHandedOver(1);
     log.tryAppend(1, 1, List.of(entry(2, 2), entry(2, 3)));
-    log.handedOver(2);
+    log.markHandedOver(2);
     assertThat(log.onPersisted(1)).isTrue();
     assertThat(log.persisted()).isEqualTo(1);
     assertThat(log.onPersisted(2)).isTrue();
@@ -76,12 +76,12 @@ class RaftLogViewTest {
   void persistedIndexIgnoresWritesFromBeforeASnapshot() {
     RaftLogView log = empty();
     log.tryAppend(0, 0, List.of(entry(1, 1), entry(1, 2), entry(1, 3)));
-    log.handedOver(1);
+    log.markHandedOver(1);
     log.restore(snapshot(1, 2));
     log.tryAppend(2, 1, List.of(entry(1, 3)));
     log.onPersisted(1);
     assertThat(log.hasPendingSnapshot()).isTrue();
-    log.handedOver(2);
+    log.markHandedOver(2);
     log.onPersisted(2);
     assertThat(log.hasPendingSnapshot()).isFalse();
     assertThat(log.persisted()).isEqualTo(3);
@@ -91,11 +91,11 @@ class RaftLogViewTest {
   void onlyTheLatestOfTwoSnapshotsAtOneIndexCounts() {
     RaftLogView log = empty();
     log.restore(snapshot(1, 5));
-    log.handedOver(1);
+    log.markHandedOver(1);
     log.restore(snapshot(1, 5));
     log.onPersisted(1);
     assertThat(log.hasPendingSnapshot()).isTrue();
-    log.handedOver(2);
+    log.markHandedOver(2);
     log.onPersisted(2);
     assertThat(log.hasPendingSnapshot()).isFalse();
   }
@@ -136,18 +136,18 @@ class RaftLogViewTest {
         case 0 -> {
           int keep = (int) committed + random.nextInt(model.size() - (int) committed + 1);
           term++;
-          List<Entry> added = new ArrayList<>();
+          List<Entry> newEntries = new ArrayList<>();
           for (int i = 0; i < 1 + random.nextInt(4); i++) {
-            added.add(entry(term, keep + 1 + i));
+            newEntries.add(entry(term, keep + 1 + i));
           }
           long prevTerm = keep == 0 ? 0 : model.get(keep - 1).getTerm();
-          assertThat(log.tryAppend(keep, prevTerm, added)).as("seed %d", seed).isTrue();
+          assertThat(log.tryAppend(keep, prevTerm, newEntries)).as("seed %d", seed).isTrue();
           model.subList(keep, model.size()).clear();
-          model.addAll(added);
+          model.addAll(newEntries);
         }
         case 1 -> {
           List<Entry> unwritten = log.entriesToWrite();
-          log.handedOver(++number);
+          log.markHandedOver(++number);
           writes.add(new Write(number, unwritten));
         }
         case 2 -> {

@@ -59,12 +59,12 @@ class QuorumTest {
           groups.put(id, 1L + random.nextInt(3));
         }
       }
-      CommitGroups known = CommitGroups.of(groups);
-      assertThat(voters.committed(id -> acked.getOrDefault(id, 0L), known))
-          .as("seed %d: %s, %s, %s", seed, voters, acked, known)
+      CommitGroups commitGroups = CommitGroups.of(groups);
+      assertThat(voters.committed(id -> acked.getOrDefault(id, 0L), commitGroups))
+          .as("seed %d: %s, %s, %s", seed, voters, acked, commitGroups)
           .isEqualTo(slowCommitted(voters, acked, groups));
-      assertThat(voters.spans(known))
-          .as("seed %d: %s, %s", seed, voters, known)
+      assertThat(voters.spans(commitGroups))
+          .as("seed %d: %s, %s", seed, voters, commitGroups)
           .isEqualTo(voters.isEmpty() || groups.values().stream().distinct().count() > 1);
     }
   }
@@ -73,16 +73,19 @@ class QuorumTest {
       Majority voters, Map<Long, Long> acked, Map<Long, Long> groups) {
     long best = 0;
     for (long index : acked.values()) {
-      List<Long> have =
+      List<Long> ackedVoters =
           Arrays.stream(voters.toArray())
               .filter(id -> acked.getOrDefault(id, 0L) >= index)
               .boxed()
               .toList();
-      boolean one = groups.values().stream().distinct().count() < 2;
-      long reached = have.stream().map(groups::get).filter(Objects::nonNull).distinct().count();
-      boolean spread =
-          one ? groups.size() == voters.size() || have.size() == voters.size() : reached > 1;
-      if (spread && index <= slowCommitted(voters, acked)) {
+      boolean singleGroup = groups.values().stream().distinct().count() < 2;
+      long ackedGroups =
+          ackedVoters.stream().map(groups::get).filter(Objects::nonNull).distinct().count();
+      boolean groupsSatisfied =
+          singleGroup
+              ? groups.size() == voters.size() || ackedVoters.size() == voters.size()
+              : ackedGroups > 1;
+      if (groupsSatisfied && index <= slowCommitted(voters, acked)) {
         best = Math.max(best, index);
       }
     }
@@ -190,10 +193,11 @@ class QuorumTest {
   @Test
   void lostVotersAreNotCounted() {
     JointQuorum voters = new JointQuorum(Majority.of(1, 2, 3, 4, 5), Majority.of(4, 5));
-    JointQuorum left = voters.without(Majority.of(3, 4, 5));
-    assertThat(left.incoming()).isEqualTo(Majority.of(1, 2));
-    assertThat(left.committed(id -> id == 1 ? 7 : id == 2 ? 5 : 100)).isEqualTo(5);
-    assertThat(left.vote(id -> id == 1 ? Vote.YES : Vote.MISSING)).isEqualTo(VoteResult.PENDING);
-    assertThat(left.vote(id -> id <= 2 ? Vote.YES : Vote.NO)).isEqualTo(VoteResult.WON);
+    JointQuorum remaining = voters.without(Majority.of(3, 4, 5));
+    assertThat(remaining.incoming()).isEqualTo(Majority.of(1, 2));
+    assertThat(remaining.committed(id -> id == 1 ? 7 : id == 2 ? 5 : 100)).isEqualTo(5);
+    assertThat(remaining.vote(id -> id == 1 ? Vote.YES : Vote.MISSING))
+        .isEqualTo(VoteResult.PENDING);
+    assertThat(remaining.vote(id -> id <= 2 ? Vote.YES : Vote.NO)).isEqualTo(VoteResult.WON);
   }
 }

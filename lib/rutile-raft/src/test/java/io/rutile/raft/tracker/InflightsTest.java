@@ -30,7 +30,7 @@ class InflightsTest {
     ArrayDeque<long[]> model = new ArrayDeque<>();
     long index = 0;
     for (int step = 0; step < 50_000; step++) {
-      long modelBytes = model.stream().mapToLong(each -> each[1]).sum();
+      long modelBytes = model.stream().mapToLong(entry -> entry[1]).sum();
       assertThat(inflights.count()).as("seed %d", seed).isEqualTo(model.size());
       assertThat(inflights.bytes()).as("seed %d", seed).isEqualTo(modelBytes);
       boolean full = model.size() >= 50 || modelBytes >= 1_000;
@@ -46,7 +46,7 @@ class InflightsTest {
       } else {
         long acknowledged = index - random.nextInt(40);
         inflights.freeTo(acknowledged);
-        model.removeIf(each -> each[0] <= acknowledged);
+        model.removeIf(entry -> entry[0] <= acknowledged);
       }
     }
   }

@@ -93,7 +93,7 @@ public final class AccessControl implements ServerInterceptor {
     streams.add(guarded);
     Context context =
         Context.current()
-            .withValues(Caller.CURRENT_STREAM, caller, BYPASS, guarded::passesUnchanged);
+            .withValues(Caller.CURRENT_STREAM, caller, BYPASS, guarded::allowsAllMessages);
     Context outer = context.attach();
     try {
       return guarded.start(headers, next);
@@ -140,7 +140,7 @@ public final class AccessControl implements ServerInterceptor {
     return filter;
   }
 
-  AccessDeniedException denied(String name, String action) {
+  AccessDeniedException recordDenial(String name, String action) {
     long count = denials.record();
     if (count > 0) {
       LOG.atWarn()

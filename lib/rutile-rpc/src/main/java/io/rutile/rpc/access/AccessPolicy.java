@@ -31,7 +31,7 @@ public final class AccessPolicy {
 
   public AccessPolicy(Policy source) {
     this.source = source;
-    List<KeySet> writers =
+    List<KeySet> writableKeySets =
         source.getRulesList().stream().map(rule -> keys(rule, Grant::getWrite)).toList();
     for (Rule rule : source.getRulesList()) {
       byName.put(
@@ -39,7 +39,7 @@ public final class AccessPolicy {
           switch (rule.getRole()) {
             case CLUSTER -> Privileges.CLUSTER;
             case ADMIN -> Privileges.ADMIN;
-            case TENANT -> tenant(rule, writers);
+            case TENANT -> tenantPrivileges(rule, writableKeySets);
             case UNRECOGNIZED -> Privileges.NONE;
           });
     }
@@ -60,12 +60,12 @@ public final class AccessPolicy {
     }
   }
 
-  private static Privileges tenant(Rule rule, Collection<KeySet> writers) {
+  private static Privileges tenantPrivileges(Rule rule, Collection<KeySet> writableKeySets) {
     KeySet readable = keys(rule, grant -> true);
     List<KeyRange> related = new ArrayList<>(readable.ranges());
-    for (KeySet written : writers) {
-      if (written.overlaps(readable)) {
-        related.addAll(written.ranges());
+    for (KeySet writable : writableKeySets) {
+      if (writable.overlaps(readable)) {
+        related.addAll(writable.ranges());
       }
     }
     Map<String, Integer> keyspaces = new HashMap<>();

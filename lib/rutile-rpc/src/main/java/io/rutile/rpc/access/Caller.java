@@ -102,6 +102,6 @@ public final class Caller {
     Resolved current = current();
     return current.policy == AccessPolicy.PENDING
         ? AccessDeniedException.retry("this server has not loaded the access policy from PD yet")
-        : control.denied(current.name, action);
+        : control.recordDenial(current.name, action);
   }
 }

@@ -47,7 +47,7 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   }
 
   /** Whether every message would be allowed unchanged. */
-  boolean passesUnchanged() {
+  boolean allowsAllMessages() {
     return !denied && right != Right.KEYS && caller.privileges().has(right);
   }
 

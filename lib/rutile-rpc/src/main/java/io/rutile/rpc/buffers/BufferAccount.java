@@ -111,7 +111,7 @@ public final class BufferAccount extends CountingAllocator {
    * now if its client is not reading. Evicting it only at the limit would free its buffers too late
    * for a large response that needs them immediately.
    */
-  public boolean holdsScarceBuffers() {
+  public boolean isUsingScarceMemory() {
     return !peer && bytes > 0 && networkBuffers.isHalfFull();
   }
 

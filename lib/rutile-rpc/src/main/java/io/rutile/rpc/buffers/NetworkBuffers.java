@@ -161,13 +161,14 @@ public final class NetworkBuffers {
     long connectionBytes = accounts.stream().mapToLong(BufferAccount::bytes).sum();
     long freedBytes = 0;
     for (BufferAccount account : accounts) {
-      boolean call = account.streamId > 0;
-      long idle = account.stalledNanos();
-      boolean stalled = idle >= (call && account.isLarge() ? STALL_NANOS : LONG_STALL_NANOS);
+      boolean isCall = account.streamId > 0;
+      long idleNanos = account.stalledNanos();
+      boolean stalled = idleNanos >= (isCall && account.isLarge() ? STALL_NANOS : LONG_STALL_NANOS);
       if (account.isEvicted() || connection.isEvicted()) {
         freedBytes += account.bytes();
-      } else if (!account.isPeer() && (stalled || (call && account.bytes() > 0))) {
-        holders.add(new Holder(account, stalled ? idle : 0, connectionBytes, account.isLarge()));
+      } else if (!account.isPeer() && (stalled || (isCall && account.bytes() > 0))) {
+        holders.add(
+            new Holder(account, stalled ? idleNanos : 0, connectionBytes, account.isLarge()));
       }
     }
     return freedBytes;

@@ -51,7 +51,7 @@ public final class LogPage implements HttpHandler {
             .orElseThrow(() ->
                 new HttpException(
                     404, "this process does not log to a file: set log.file.filename"));
-    LogSearch search = new LogSearch(search(request));
+    LogSearch search = new LogSearch(toSearchRequest(request));
     Deque<LogMessage> newest = new ArrayDeque<>();
     for (Path path : LogSearch.files(file)) {
       if (search.mayMatch(path)) {
@@ -69,7 +69,7 @@ public final class LogPage implements HttpHandler {
     return HttpResponse.json(newest.reversed().stream().map(LogPage::json).toList());
   }
 
-  private static SearchLogRequest search(HttpRequest request) {
+  private static SearchLogRequest toSearchRequest(HttpRequest request) {
     SearchLogRequest.Builder search =
         SearchLogRequest.newBuilder()
             .setStartTime(request.longQueryParameter("from", 0))

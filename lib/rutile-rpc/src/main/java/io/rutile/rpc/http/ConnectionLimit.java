@@ -38,7 +38,7 @@ public final class ConnectionLimit {
    * A connection that has sent nothing yet is treated as if it had already been idle for this long
    * when it opened.
    */
-  private static final long SILENT_NANOS = Duration.ofSeconds(10).toNanos();
+  private static final long INITIAL_IDLE_NANOS = Duration.ofSeconds(10).toNanos();
 
   private final int max;
   private final Clock clock = Clock.system();
@@ -134,7 +134,7 @@ public final class ConnectionLimit {
   private final class Connection extends ChannelInboundHandlerAdapter {
     private final Channel channel;
     private final BooleanSupplier hasCalls;
-    private volatile long lastReadNanos = clock.monotonicNanos() - SILENT_NANOS;
+    private volatile long lastReadNanos = clock.monotonicNanos() - INITIAL_IDLE_NANOS;
 
     /** Its index in {@link #open}; negative once removed. */
     private int index;

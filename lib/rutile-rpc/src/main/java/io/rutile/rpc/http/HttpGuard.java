@@ -41,7 +41,7 @@ record HttpGuard(
 
   /** Returns the error response for a request that may not be served, or else null. */
   @Nullable HttpResponse check(Router router, HttpRequest request) {
-    if (!certificateAllowed && !router.isOpen(request)) {
+    if (!certificateAllowed && !router.allowsAnyCertificate(request)) {
       return CERTIFICATE_NOT_ALLOWED;
     }
     String chain = request.header(CallerChain.HEADER);

@@ -24,7 +24,7 @@ public final class Router {
   private static final Logger LOG = LoggerFactory.getLogger(Router.class);
 
   private final Node root = new Node();
-  private final Set<String> openPaths = new HashSet<>();
+  private final Set<String> anyCertificatePaths = new HashSet<>();
   private final Map<Node, Right> readRights = new HashMap<>();
   private final Middleware middleware;
 
@@ -47,15 +47,15 @@ public final class Router {
   }
 
   /** Adds a GET route that is exempt from the check of allowed certificate names. */
-  public Router getOpen(String path, HttpHandler handler) {
+  public Router getAllowingAnyCertificate(String path, HttpHandler handler) {
     get(path, handler);
-    openPaths.add(path);
+    anyCertificatePaths.add(path);
     return this;
   }
 
   /** Whether this request is exempt from the check of allowed certificate names. */
-  boolean isOpen(HttpRequest request) {
-    return request.method().equals("GET") && openPaths.contains(request.path());
+  boolean allowsAnyCertificate(HttpRequest request) {
+    return request.method().equals("GET") && anyCertificatePaths.contains(request.path());
   }
 
   /**
@@ -74,8 +74,8 @@ public final class Router {
   }
 
   Right rightOf(HttpRequest request) {
-    boolean reads = request.method().equals("GET") || request.method().equals("HEAD");
-    Node node = reads ? find(root, segments(request.path()), 0, new ArrayList<>()) : null;
+    boolean isRead = request.method().equals("GET") || request.method().equals("HEAD");
+    Node node = isRead ? find(root, segments(request.path()), 0, new ArrayList<>()) : null;
     return readRights.getOrDefault(node, Right.ADMIN);
   }
 
@@ -147,7 +147,7 @@ public final class Router {
       }
       return route.handler.handle(request.withPathParameters(parameters));
     } catch (HttpException e) {
-      return HttpResponse.text(e.status(), text(e));
+      return HttpResponse.text(e.status(), errorMessage(e));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return HttpResponse.text(503, "the server is shutting down");
@@ -157,7 +157,7 @@ public final class Router {
           .addKeyValue("path", request.path())
           .setCause(e)
           .log("HTTP request failed");
-      return HttpResponse.text(500, text(e));
+      return HttpResponse.text(500, errorMessage(e));
     }
   }
 
@@ -174,10 +174,10 @@ public final class Router {
         return found;
       }
     }
-    Node named = node.named;
-    if (named != null) {
+    Node parameter = node.parameter;
+    if (parameter != null) {
       values.add(segment);
-      Node found = find(named, segments, index + 1, values);
+      Node found = find(parameter, segments, index + 1, values);
       if (found != null) {
         return found;
       }
@@ -193,8 +193,8 @@ public final class Router {
   private static void describe(Node node, String path, TreeSet<String> routes) {
     node.routes.keySet().forEach(m -> routes.add(m + " " + (path.isEmpty() ? "/" : path)));
     node.literal.forEach((segment, child) -> describe(child, path + "/" + segment, routes));
-    if (node.named != null) {
-      describe(node.named, path + "/{}", routes);
+    if (node.parameter != null) {
+      describe(node.parameter, path + "/{}", routes);
     }
     if (node.rest != null) {
       describe(node.rest, path + "/{...}", routes);
@@ -215,7 +215,7 @@ public final class Router {
     return segments;
   }
 
-  private static String text(Exception e) {
+  private static String errorMessage(Exception e) {
     String message = e.getMessage();
     return message == null ? e.toString() : message;
   }
@@ -225,12 +225,12 @@ public final class Router {
   private static final class Node {
     final Map<String, Node> literal = new TreeMap<>();
     final Map<String, Route> routes = new HashMap<>();
-    @Nullable Node named;
+    @Nullable Node parameter;
     @Nullable Node rest;
 
     Node parameterNode() {
-      Node node = named == null ? new Node() : named;
-      named = node;
+      Node node = parameter == null ? new Node() : parameter;
+      parameter = node;
       return node;
     }
 

@@ -53,7 +53,7 @@ public record LeaderHistory(long horizonMillis, List<PastLeader> past, long curr
   }
 
   /** Returns the history after a new leader has taken over and read the stored TSO bound. */
-  public LeaderHistory succeededBy(long id, long inheritedBoundMillis) {
+  public LeaderHistory withNewLeader(long id, long inheritedBoundMillis) {
     List<PastLeader> newPast = new ArrayList<>(past);
     if (current != 0) {
       newPast.add(new PastLeader(current, inheritedBoundMillis));

@@ -62,7 +62,7 @@ final class CallMemory extends ServerStreamTracer {
    * Whether this call holds request memory while over a quarter of the quota is in use, so that
    * other calls may need it.
    */
-  boolean holdsScarceMemory() {
+  boolean isUsingScarceMemory() {
     return unsent.bytes() + request.bytes() > 0 && quota.usedBytes() > quota.limitBytes() / 4;
   }
 
@@ -83,8 +83,8 @@ final class CallMemory extends ServerStreamTracer {
     if (decodedBytes > quota.messageLimitBytes()) {
       return rejectPermanently(decodedBytes);
     }
-    long held = request.bytes() + streamedBytes;
-    return reserve(Math.max(0, quota.messageBytes(held, decodedBytes) - held));
+    long reservedBytes = request.bytes() + streamedBytes;
+    return reserve(Math.max(0, quota.messageBytes(reservedBytes, decodedBytes) - reservedBytes));
   }
 
   /**

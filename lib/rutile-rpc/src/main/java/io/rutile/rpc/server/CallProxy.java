@@ -96,15 +96,15 @@ public final class CallProxy {
 
     @Override
     public void onCancel() {
-      abandon();
+      cancelOutgoing();
     }
 
     @Override
     public void onComplete() {
-      abandon(); // An interceptor may have closed the call.
+      cancelOutgoing(); // An interceptor may have closed the call.
     }
 
-    private void abandon() {
+    private void cancelOutgoing() {
       if (!relay.ended) {
         relay.ended = true;
         outgoing.cancel("the caller cancelled", null);
@@ -214,20 +214,20 @@ public final class CallProxy {
   }
 
   /** The bytes that the outgoing connection buffers for the call. Thread-safe. */
-  private record BufferedBytes(BufferAccount account, AtomicLong held) {
+  private record BufferedBytes(BufferAccount account, AtomicLong reservedBytes) {
     BufferedBytes(BufferAccount account) {
       this(account, new AtomicLong());
     }
 
     /** Returns false if the incoming call is evicted, which also cancels the outgoing call. */
     boolean reserve(long bytes) {
-      held.addAndGet(bytes);
+      reservedBytes.addAndGet(bytes);
       account.addExternal(bytes);
       return account.admit();
     }
 
     void release() {
-      account.addExternal(-held.getAndSet(0));
+      account.addExternal(-reservedBytes.getAndSet(0));
     }
   }
 

@@ -39,7 +39,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
 
   /** Consumes the chunks of one stream. */
   public interface Sink<Q, R> extends AutoCloseable {
-    void take(Q chunk);
+    void consume(Q chunk);
 
     /**
      * Returns the size that the sink's native buffers will have after this chunk. They are kept
@@ -52,7 +52,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     /**
      * Whether a stream with only one small chunk is cheap enough to bypass the {@link StreamLimit}.
      */
-    default boolean allowsProbes() {
+    default boolean isSingleChunkExempt() {
       return false;
     }
 
@@ -70,7 +70,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
   private final Executor executor;
   private final MemoryQuota memory;
   private final StreamLimit streams;
-  private final StreamLimit.Holder holder = this::evictIfIdle;
+  private final StreamLimit.EvictableStream evictable = this::evictIfIdle;
   private final AtomicBoolean closed = new AtomicBoolean();
   private final AtomicBoolean admitted = new AtomicBoolean();
   private CompletableFuture<Void> work = CompletableFuture.completedFuture(null);
@@ -145,7 +145,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     // gRPC runs exactly one of these two handlers, however the call ends.
     call.setOnCancelHandler(this::onCallEnded);
     call.setOnCloseHandler(this::onCallEnded);
-    if (sink.allowsProbes() || admit()) {
+    if (sink.isSingleChunkExempt() || admit()) {
       onQueueChanged(0, 0);
     }
     return this;
@@ -156,7 +156,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     if (admitted.get()) {
       return true;
     }
-    if (!streams.tryAcquire(holder)) {
+    if (!streams.tryAcquire(evictable)) {
       // Fail immediately, without waiting for the queued chunk, because the client is filling the
       // flow-control window.
       reportFailure(streams.limitExceededStatus().asRuntimeException());
@@ -199,9 +199,9 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     receivedChunk = true;
     // Reserve the encoded size first: while a large message is being measured, other event loops
     // may inflate more messages.
-    long held = memory.messageBytes(length, 0);
-    if (memory.tryAcquire(held)) {
-      enqueue(encoded, held);
+    long reservedBytes = memory.messageBytes(length, 0);
+    if (memory.tryAcquire(reservedBytes)) {
+      enqueue(encoded, reservedBytes);
     } else {
       failAfterQueued(Status.RESOURCE_EXHAUSTED.withDescription(memory.quotaExceededMessage()));
     }
@@ -218,13 +218,13 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
    * Raises the reservation to the chunk's decoded size, and queues the chunk. If the chunk does not
    * fit, releases the bytes already reserved and fails the stream.
    */
-  private void enqueue(byte[] encoded, long held) {
+  private void enqueue(byte[] encoded, long reservedBytes) {
     int length = encoded.length;
     long decoded = DecodedSize.of(prototype().getDescriptorForType(), encoded, 0, length);
-    long bytes = Math.max(held, memory.messageBytes(length, decoded));
+    long bytes = Math.max(reservedBytes, memory.messageBytes(length, decoded));
     boolean tooLarge = decoded > memory.messageLimitBytes();
-    if (tooLarge || !memory.tryAcquire(bytes - held)) {
-      memory.release(held);
+    if (tooLarge || !memory.tryAcquire(bytes - reservedBytes)) {
+      memory.release(reservedBytes);
       failAfterQueued(
           tooLarge
               ? Status.INVALID_ARGUMENT.withDescription(memory.tooLargeMessage(decoded))
@@ -233,12 +233,12 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     }
     onQueueChanged(1, length);
     work =
-        work.thenRunAsync(() -> take(decode(encoded)), executor)
+        work.thenRunAsync(() -> consume(decode(encoded)), executor)
             .whenComplete((done, failure) -> memory.release(bytes))
             .thenRun(() -> onQueueChanged(-1, -length));
   }
 
-  private void take(Q chunk) {
+  private void consume(Q chunk) {
     long bytes = sink.retainedBytes(chunk);
     if (bytes > Math.max(retainedBytes, MAX_UNCHARGED_RETAINED_BYTES)) {
       if (!streams.tryRetain(retainedBytes, bytes - retainedBytes)) {
@@ -250,7 +250,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
       }
       retainedBytes = bytes;
     }
-    sink.take(chunk);
+    sink.consume(chunk);
   }
 
   /** Fails the stream once the chunks already queued have been consumed. */
@@ -301,7 +301,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
   private synchronized void reportFailure(Throwable failure) {
     if (!failed) {
       failed = true;
-      call.onError(status(failure));
+      call.onError(toStatus(failure));
     }
   }
 
@@ -317,7 +317,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
 
   private void releaseAdmission() {
     if (admitted.getAndSet(false)) {
-      streams.release(holder, retainedBytes);
+      streams.release(evictable, retainedBytes);
     }
   }
 
@@ -359,7 +359,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
    * Maps a failure to a gRPC status. The default is UNKNOWN, as in TiKV: clients inspect the
    * message and retry.
    */
-  public static StatusRuntimeException status(Throwable failure) {
+  public static StatusRuntimeException toStatus(Throwable failure) {
     Throwable cause = failure;
     while (cause instanceof CompletionException && cause.getCause() != null) {
       cause = cause.getCause();

@@ -108,7 +108,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
     /** Consecutive checks that found responses queued, with no bytes sent in between. */
     private int unreadChecks;
 
-    private long mergedBytes;
+    private long onHeapBytes;
 
     private Call(ChannelHandlerContext ctx, Http2Stream stream) {
       this.ctx = ctx;
@@ -166,28 +166,29 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
      * Accounts for received bytes that are no longer in network buffers. gRPC moves a paused call's
      * small frames to the heap, but flow control still counts them.
      */
-    private void countUnread() {
+    private void accountUnreadRequests() {
       int unreadBytes = http2.local().flowController().unconsumedBytes(stream);
-      long merged = Math.max(0, unreadBytes - (buffers.bytes() - mergedBytes));
-      if (merged != mergedBytes) {
-        buffers.addExternal(merged - mergedBytes);
-        mergedBytes = merged;
+      long newOnHeapBytes = Math.max(0, unreadBytes - (buffers.bytes() - onHeapBytes));
+      if (newOnHeapBytes != onHeapBytes) {
+        buffers.addExternal(newOnHeapBytes - onHeapBytes);
+        onHeapBytes = newOnHeapBytes;
       }
     }
 
     private boolean cancelIfUnread() {
-      countUnread();
+      accountUnreadRequests();
       int window = http2.remote().flowController().windowSize(stream);
       if (window != sendWindow) {
         sendWindow = window;
-        onRead(); // Count any progress: on a slow link, sending one buffer may take longer than the
-                  // timeout.
+        onClientRead(); // Count any progress: on a slow link, sending one buffer may take longer
+                        // than the
+        // timeout.
       }
       boolean queued = http2.remote().flowController().hasFlowControlled(stream);
       unreadChecks = queued ? unreadChecks + 1 : 0;
       buffers.setUnreadNanos(Math.max(0, unreadChecks - 1) * checkNanos);
       if (unreadChecks > CHECKS_PER_TIMEOUT
-          && (memory.holdsScarceMemory() || buffers.holdsScarceBuffers())) {
+          && (memory.isUsingScarceMemory() || buffers.isUsingScarceMemory())) {
         scheduleEnd(UNREAD);
         return true;
       }
@@ -195,7 +196,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
     }
 
     /** Called when the client has read some of the responses. */
-    private void onRead() {
+    private void onClientRead() {
       unreadChecks = 0;
       buffers.setUnreadNanos(0);
       buffers.onProgress();
@@ -340,7 +341,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
           copy.isReadable() || length == 0 || endOfStream
               ? super.onDataRead(ctx, streamId, copy, padding, endOfStream)
               : padding;
-      call.countUnread();
+      call.accountUnreadRequests();
       return processed + discarded;
     } catch (InvalidProtocolBufferException e) {
       call.end(Status.RESOURCE_EXHAUSTED.withDescription(e.getMessage()));
@@ -355,7 +356,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
       throws Http2Exception {
     Call call = calls.get(streamId);
     if (call != null) {
-      call.onRead();
+      call.onClientRead();
     }
     super.onWindowUpdateRead(ctx, streamId, increment);
   }

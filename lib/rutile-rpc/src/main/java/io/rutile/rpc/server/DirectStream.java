@@ -51,7 +51,7 @@ public final class DirectStream {
 
   private volatile long framedBytes;
   private final AtomicInteger undelivered = new AtomicInteger();
-  private volatile boolean compresses;
+  private volatile boolean isCompressed;
 
   /** Bytes that were received directly and have not yet been acknowledged with a window update. */
   private int unackedBytes;
@@ -89,7 +89,7 @@ public final class DirectStream {
    */
   public boolean trySend(int size, Supplier<byte[]> message) {
     if (!connection.isEventLoop()
-        || compresses
+        || isCompressed
         || !allowed.getAsBoolean()
         || framedBytes == 0 // gRPC sends the headers with the first message
         || framedBytes != bytesFromGrpc
@@ -146,7 +146,7 @@ public final class DirectStream {
 
       @Override
       public void outboundMessageSent(int number, long wireSize, long uncompressedSize) {
-        compresses |= wireSize != uncompressedSize;
+        isCompressed |= wireSize != uncompressedSize;
         framedBytes += PREFIX_BYTES + wireSize;
       }
     };

@@ -65,7 +65,7 @@ public final class OversizedBatches {
   private @Nullable Substitute substitute;
 
   /** Discarded bytes that are not yet returned to the window or covered by a substitute. */
-  private int heldBytes;
+  private int withheldBytes;
 
   OversizedBatches(int limitBytes) {
     this.limitBytes = limitBytes;
@@ -76,7 +76,7 @@ public final class OversizedBatches {
    * input.
    */
   int pendingBytes() {
-    return substitute == null ? prefixBytes : PREFIX_BYTES + heldBytes;
+    return substitute == null ? prefixBytes : PREFIX_BYTES + withheldBytes;
   }
 
   /**
@@ -100,17 +100,17 @@ public final class OversizedBatches {
         continue;
       }
       substitute.parse(in.readSlice(length));
-      heldBytes += length;
-      int kept = Math.min(heldBytes, MAX_SUBSTITUTE_BYTES);
+      withheldBytes += length;
+      int stillWithheld = Math.min(withheldBytes, MAX_SUBSTITUTE_BYTES);
       if (remainingBytes == 0) {
-        byte[] message = substitute.finish(kept);
+        byte[] message = substitute.finish(stillWithheld);
         out.writeByte(0).writeInt(message.length).writeBytes(message);
         substitute = null;
-        returned += heldBytes - message.length;
-        heldBytes = 0;
+        returned += withheldBytes - message.length;
+        withheldBytes = 0;
       } else {
-        returned += heldBytes - kept;
-        heldBytes = kept;
+        returned += withheldBytes - stillWithheld;
+        withheldBytes = stillWithheld;
       }
     }
     return returned;
@@ -158,7 +158,7 @@ public final class OversizedBatches {
       while (in.isReadable()) {
         if (remainingFieldBytes == 0) {
           readVarintByte(in.readByte());
-        } else if (isIds()) {
+        } else if (isRequestIdsField()) {
           kept.write(in.readByte());
           remainingFieldBytes--;
         } else {
@@ -179,7 +179,7 @@ public final class OversizedBatches {
       return kept.toByteArray();
     }
 
-    private boolean isIds() {
+    private boolean isRequestIdsField() {
       return WireFormat.getTagFieldNumber(tag) == BatchCommandsRequest.REQUEST_IDS_FIELD_NUMBER;
     }
 
@@ -231,7 +231,7 @@ public final class OversizedBatches {
     }
 
     private void keepIfIds(long value) {
-      if (isIds()) {
+      if (isRequestIdsField()) {
         writeVarint(kept, tag);
         writeVarint(kept, value);
       }

@@ -13,12 +13,12 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class RequestReservation {
   static final Context.Key<RequestReservation> KEY = Context.key("rutile-request-reservation");
-  private static final long HOLDER = 1L << 40;
+  private static final long ONE_REFERENCE = 1L << 40;
 
   private final MemoryQuota quota;
 
-  /** The reference count times {@link #HOLDER}, plus the reserved bytes. */
-  private final AtomicLong state = new AtomicLong(HOLDER);
+  /** The reference count times {@link #ONE_REFERENCE}, plus the reserved bytes. */
+  private final AtomicLong state = new AtomicLong(ONE_REFERENCE);
 
   RequestReservation(MemoryQuota quota) {
     this.quota = quota;
@@ -67,27 +67,27 @@ public final class RequestReservation {
    * Adds a reference, which the caller must {@link #release} once. The call may have ended already.
    */
   public void retain() {
-    long before = state.getAndAdd(HOLDER);
-    if (before < HOLDER) {
+    long before = state.getAndAdd(ONE_REFERENCE);
+    if (before < ONE_REFERENCE) {
       quota.charge(before);
     }
   }
 
   public void release() {
-    long after = state.addAndGet(-HOLDER);
-    if (after < HOLDER && after > 0) {
+    long after = state.addAndGet(-ONE_REFERENCE);
+    if (after < ONE_REFERENCE && after > 0) {
       quota.release(after);
     }
   }
 
   /** Takes over bytes that the caller has acquired from the quota. */
   void add(long bytes) {
-    if (state.getAndAdd(bytes) < HOLDER) {
+    if (state.getAndAdd(bytes) < ONE_REFERENCE) {
       quota.release(bytes);
     }
   }
 
   long bytes() {
-    return state.get() & (HOLDER - 1);
+    return state.get() & (ONE_REFERENCE - 1);
   }
 }

@@ -67,13 +67,13 @@ public final class ResponseQueue<R extends MessageLite> {
   private void release() {
     synchronized (this) {
       closed = true;
-      abandon();
+      discardQueued();
       releaseUnsent();
     }
     onClosed.run();
   }
 
-  private void abandon() {
+  private void discardQueued() {
     endStatus = overflowStatus;
     queue.clear();
     QUEUED.release(bytes);
@@ -119,7 +119,7 @@ public final class ResponseQueue<R extends MessageLite> {
       }
       long weight = weight(response);
       if (weight > RESERVED_BYTES && UNSENT.isExhausted()) {
-        abandon();
+        discardQueued();
         break;
       }
       bytes -= weight;

@@ -28,7 +28,7 @@ public final class StreamLimit {
 
   static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
 
-  interface Holder {
+  interface EvictableStream {
     /**
      * Ends the stream and releases its slot if it has waited at least {@code idleNanos} for its
      * client.
@@ -36,7 +36,7 @@ public final class StreamLimit {
     void evictIfIdle(long idleNanos);
   }
 
-  private final Set<Holder> holders = ConcurrentHashMap.newKeySet();
+  private final Set<EvictableStream> openStreams = ConcurrentHashMap.newKeySet();
   private final Clock clock;
   private final int maxStreams;
   private final Semaphore slots;
@@ -60,11 +60,11 @@ public final class StreamLimit {
     return clock.monotonicNanos();
   }
 
-  boolean tryAcquire(Holder stream) {
+  boolean tryAcquire(EvictableStream stream) {
     if (!evictUntil(slots::tryAcquire)) {
       return false;
     }
-    holders.add(stream);
+    openStreams.add(stream);
     return true;
   }
 
@@ -72,12 +72,12 @@ public final class StreamLimit {
    * Reserves more native memory for a stream's consumer. Always succeeds if no other stream has
    * reserved any.
    */
-  boolean tryRetain(long heldBytes, long moreBytes) {
-    return evictUntil(() -> retained.tryGrow(heldBytes, moreBytes));
+  boolean tryRetain(long reservedBytes, long moreBytes) {
+    return evictUntil(() -> retained.tryGrow(reservedBytes, moreBytes));
   }
 
   private boolean evictUntil(BooleanSupplier acquired) {
-    Iterator<Holder> others = holders.iterator();
+    Iterator<EvictableStream> others = openStreams.iterator();
     while (!acquired.getAsBoolean()) {
       if (!others.hasNext()) {
         return false;
@@ -87,8 +87,8 @@ public final class StreamLimit {
     return true;
   }
 
-  void release(Holder stream, long retainedBytes) {
-    holders.remove(stream);
+  void release(EvictableStream stream, long retainedBytes) {
+    openStreams.remove(stream);
     retained.release(retainedBytes);
     slots.release();
   }

@@ -95,7 +95,7 @@ class NetworkBuffersTest {
     EmbeddedChannel peer = new EmbeddedChannel();
     EmbeddedChannel busy = new EmbeddedChannel();
     call(buffers.open(peer), "raft", 0).markPeer();
-    ByteBuf peers = peer.alloc().buffer(MB);
+    ByteBuf peerBuffer = peer.alloc().buffer(MB);
     ByteBuf queued = buffers.open(frozen).buffer(MB);
     clock.advanceMillis(10_000);
     ByteBuf large = buffers.open(busy).buffer(13 * MB);
@@ -103,7 +103,7 @@ class NetworkBuffersTest {
     List.of(frozen, peer, busy).forEach(EmbeddedChannel::runPendingTasks);
     assertThat(List.of(frozen.isOpen(), peer.isOpen(), busy.isOpen()))
         .containsExactly(false, true, true);
-    List.of(peers, queued, large).forEach(ByteBuf::release);
+    List.of(peerBuffer, queued, large).forEach(ByteBuf::release);
     assertThat(buffers.usedBytes()).isZero();
   }
 

@@ -29,7 +29,7 @@ class HttpBuffersTest {
           .get("/stream", _ -> HttpResponse.streamedJson(json -> json.writeString(LARGE)));
 
   @Test
-  void unfinishedBodiesHoldTheQuotaUntilTheirClientsLeave() {
+  void unfinishedBodiesHoldTheQuotaUntilTheirClientsTimeOut() {
     var stalled = List.of(send(POST, true), send(POST, true));
     assertThat(status(POST + "x")).isEqualTo(503);
     assertThat(status("POST /small HTTP/1.1\r\nContent-Length: 2\r\n\r\n{}")).isEqualTo(200);
@@ -100,12 +100,12 @@ class HttpBuffersTest {
     return Integer.parseInt(code);
   }
 
-  private EmbeddedChannel send(String request, boolean reads) {
+  private EmbeddedChannel send(String request, boolean clientReads) {
     var socket =
         new ChannelOutboundHandlerAdapter() {
           @Override
           public void flush(ChannelHandlerContext ctx) {
-            if (reads) {
+            if (clientReads) {
               ctx.flush();
             }
           }

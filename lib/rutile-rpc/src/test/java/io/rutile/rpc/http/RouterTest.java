@@ -28,7 +28,7 @@ class RouterTest {
               });
 
   @Test
-  void refusesATargetThatIsNotAnAbsolutePath() {
+  void rejectsATargetThatIsNotAnAbsolutePath() {
     Map<String, String> headers = Map.of(HttpRequest.TARGET, "files%2Fa");
     HttpRequest request =
         new HttpRequest("GET", "files/a", Map.of(), Map.of(), headers, new byte[0]);
@@ -57,7 +57,7 @@ class RouterTest {
   }
 
   @Test
-  void refusesTwoHandlersForOneRoute() {
+  void rejectsTwoHandlersForOneRoute() {
     assertThatThrownBy(() -> router.get("/store/{other}", r -> text("")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("/store/{other}");

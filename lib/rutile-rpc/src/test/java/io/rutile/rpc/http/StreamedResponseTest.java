@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class StreamedResponseTest {
-  private static final int MANY = 30_000;
+  private static final int LARGE_COUNT = 30_000;
 
   private final OnePortServer server =
       OnePortServer.builder()
@@ -66,7 +66,7 @@ class StreamedResponseTest {
     }
   }
 
-  private String overHttp10(String path) throws IOException {
+  private String getWithHttp10(String path) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       socket
           .getOutputStream()
@@ -81,26 +81,28 @@ class StreamedResponseTest {
     assertThat(small.getContentLength()).isEqualTo(expected(2).length());
     assertThat(text(small.getInputStream())).isEqualTo(expected(2));
 
-    HttpURLConnection large = open("/list/" + MANY);
+    HttpURLConnection large = open("/list/" + LARGE_COUNT);
     assertThat(large.getHeaderField("transfer-encoding")).isEqualTo("chunked");
-    assertThat(text(large.getInputStream())).isEqualTo(expected(MANY));
+    assertThat(text(large.getInputStream())).isEqualTo(expected(LARGE_COUNT));
 
-    HttpURLConnection compressed = open("/list/" + MANY);
+    HttpURLConnection compressed = open("/list/" + LARGE_COUNT);
     compressed.setRequestProperty("accept-encoding", "gzip");
-    assertThat(text(new GZIPInputStream(compressed.getInputStream()))).isEqualTo(expected(MANY));
+    assertThat(text(new GZIPInputStream(compressed.getInputStream())))
+        .isEqualTo(expected(LARGE_COUNT));
 
-    assertThat(overHttp10("/list/" + MANY)).endsWith("\r\n\r\n" + expected(MANY));
+    assertThat(getWithHttp10("/list/" + LARGE_COUNT)).endsWith("\r\n\r\n" + expected(LARGE_COUNT));
   }
 
   @Test
   void failedStreamIsNotDeliveredAsCompleteBody() throws IOException {
     assertThat(open("/failing/2").getResponseCode()).isEqualTo(500);
-    assertThatIOException().isThrownBy(() -> text(open("/failing/" + MANY).getInputStream()));
-    assertThatIOException().isThrownBy(() -> overHttp10("/failing/" + MANY));
+    assertThatIOException()
+        .isThrownBy(() -> text(open("/failing/" + LARGE_COUNT).getInputStream()));
+    assertThatIOException().isThrownBy(() -> getWithHttp10("/failing/" + LARGE_COUNT));
   }
 
   @Test
-  void aBodyTooLargeToParseIsRefused() throws IOException {
+  void rejectsABodyTooLargeToParse() throws IOException {
     assertThat(post(1024)).isEqualTo(200);
     assertThat(post(1025)).isEqualTo(413);
     assertThat(post(1024)).as("the quota was released").isEqualTo(200);

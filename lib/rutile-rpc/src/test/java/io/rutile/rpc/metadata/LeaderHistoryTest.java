@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class LeaderHistoryTest {
-  private final LeaderHistory first = LeaderHistory.EMPTY.succeededBy(-11, 0);
+  private final LeaderHistory first = LeaderHistory.EMPTY.withNewLeader(-11, 0);
 
   @Test
   void aRestoredCopyIncludesNeitherLaterTimestampsNorLaterLeaders() {
-    LeaderHistory restored = LeaderHistory.parse(first.succeededBy(33, 1_000).text());
+    LeaderHistory restored = LeaderHistory.parse(first.withNewLeader(33, 1_000).text());
 
     assertThat(restored.includes(-11, 999)).isTrue();
     assertThat(restored.includes(-11, 1_001)).isFalse();
@@ -21,7 +21,7 @@ class LeaderHistoryTest {
   void missingManyLeadersIsNotMistakenForDataLoss() {
     LeaderHistory history = first;
     for (int leader = 1; leader <= 100; leader++) {
-      history = LeaderHistory.parse(history.succeededBy(leader, leader * 1_000L).text());
+      history = LeaderHistory.parse(history.withNewLeader(leader, leader * 1_000L).text());
     }
 
     assertThat(history.past()).hasSizeLessThan(50);

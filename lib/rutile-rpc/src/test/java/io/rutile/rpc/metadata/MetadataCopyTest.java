@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class MetadataCopyTest {
   @Test
-  void aFlippedBitIsRefusedOrHarmless() throws IOException {
+  void aFlippedBitIsDetectedOrHarmless() throws IOException {
     MetadataCopy copy =
         new MetadataCopy(
             7,
@@ -22,16 +22,16 @@ class MetadataCopyTest {
     byte[] bytes = copy.toBytes();
     assertThat(MetadataCopy.parse(bytes)).isEqualTo(copy);
 
-    int refused = 0;
+    int rejected = 0;
     for (int bit = 0; bit < 8 * bytes.length; bit++) {
       byte[] flipped = bytes.clone();
       flipped[bit / 8] ^= (byte) (1 << (bit % 8));
       try {
         assertThat(MetadataCopy.parse(flipped)).isEqualTo(copy);
       } catch (IOException e) {
-        refused++;
+        rejected++;
       }
     }
-    assertThat(refused).isGreaterThan(6 * bytes.length);
+    assertThat(rejected).isGreaterThan(6 * bytes.length);
   }
 }

@@ -62,16 +62,16 @@ class CallProxyTest {
   void smallFramesDoNotPinTheReadBuffersOfOtherCalls() throws Exception {
     long before = allocatedBytes();
     try (FrameClient unread = new FrameClient(proxy)) {
-      fill(unread, 1_000);
+      sendUnreadResponses(unread, 1_000);
       assertThat(allocatedBytes() - before).isLessThan(8 * MB);
     }
   }
 
   @Test
-  void framesAreFreedAfterTheTargetHasGone() throws Exception {
+  void framesAreFreedAfterTheTargetDisconnects() throws Exception {
     long before = allocatedBytes();
     try (FrameClient unread = new FrameClient(proxy)) {
-      fill(unread, 40_000);
+      sendUnreadResponses(unread, 40_000);
       assertThat(allocatedBytes() - before).isGreaterThan(12 * MB);
       ManagedChannel outgoing = outgoing();
       target.close();
@@ -84,8 +84,8 @@ class CallProxyTest {
    * Sends 500 responses to the client that does not read. They are interleaved with large responses
    * to another call on the proxy's outgoing connection.
    */
-  private void fill(FrameClient unread, int responseBytes) throws Exception {
-    unread.open();
+  private void sendUnreadResponses(FrameClient unread, int responseBytes) throws Exception {
+    unread.openStream();
     ServerCall<byte[], byte[]> paused = calls.take();
     ClientCall<byte[], byte[]> other = outgoing().newCall(STREAM, CallOptions.DEFAULT);
     other.start(

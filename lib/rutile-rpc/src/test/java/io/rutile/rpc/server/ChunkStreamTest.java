@@ -34,7 +34,7 @@ class ChunkStreamTest {
   private final ManualClock clock = new ManualClock(0);
   private final StreamLimit oneStream = new StreamLimit(0, 2 * MB, clock);
   private final AtomicInteger openSinks = new AtomicInteger();
-  private volatile boolean probes;
+  private volatile boolean allowProbes;
   private OnePortServer server;
   private ManagedChannel channel;
 
@@ -73,8 +73,8 @@ class ChunkStreamTest {
   }
 
   @Test
-  void refusesAStreamOverTheLimitWhenItOpens() throws Exception {
-    Client first = admitted();
+  void rejectsAStreamOverTheLimitWhenItOpens() throws Exception {
+    Client first = openAdmittedStream();
     assertThat(new Client().status.get()).isEqualTo(Code.RESOURCE_EXHAUSTED);
     assertThat(first.finish()).isEqualTo(Code.OK);
     assertThat(new Client().send(1).finish()).isEqualTo(Code.OK);
@@ -83,7 +83,7 @@ class ChunkStreamTest {
 
   @Test
   void abandonedStreamIsEvictedForANewOne() throws Exception {
-    Client abandoned = admitted();
+    Client abandoned = openAdmittedStream();
     // Retry, because the abandoned stream's chunks may still be queued at first, and an active
     // stream is not evicted.
     await()
@@ -97,18 +97,18 @@ class ChunkStreamTest {
 
   @Test
   void everyWayToEndAStreamFreesItsSlot() throws Exception {
-    admitted().call.cancel("gone", null);
+    openAdmittedStream().call.cancel("gone", null);
     awaitIdle();
-    assertThat(admitted().send(0).status.get()).isEqualTo(Code.UNKNOWN);
+    assertThat(openAdmittedStream().send(0).status.get()).isEqualTo(Code.UNKNOWN);
     awaitIdle();
-    assertThat(admitted().send(2 * MB).status.get()).isNotEqualTo(Code.OK);
+    assertThat(openAdmittedStream().send(2 * MB).status.get()).isNotEqualTo(Code.OK);
     awaitIdle();
   }
 
   @Test
   void aProbeNeedsNoAdmission() throws Exception {
-    probes = true;
-    Client first = admitted();
+    allowProbes = true;
+    Client first = openAdmittedStream();
     assertThat(new Client().send(1).finish()).isEqualTo(Code.OK);
     assertThat(new Client().send(1).send(1).finish()).isEqualTo(Code.RESOURCE_EXHAUSTED);
     assertThat(first.finish()).isEqualTo(Code.OK);
@@ -124,7 +124,7 @@ class ChunkStreamTest {
     awaitIdle();
   }
 
-  private Client admitted() {
+  private Client openAdmittedStream() {
     Client client = new Client().send(1).send(1);
     await().until(() -> oneStream.available() == 0);
     return client;
@@ -140,8 +140,8 @@ class ChunkStreamTest {
     }
 
     @Override
-    public boolean allowsProbes() {
-      return probes;
+    public boolean isSingleChunkExempt() {
+      return allowProbes;
     }
 
     @Override
@@ -150,7 +150,7 @@ class ChunkStreamTest {
     }
 
     @Override
-    public void take(UploadRequest chunk) {
+    public void consume(UploadRequest chunk) {
       if (chunk.getData().isEmpty()) {
         throw new IllegalArgumentException("empty chunk");
       }
@@ -189,8 +189,8 @@ class ChunkStreamTest {
     }
 
     @Override
-    public void onClose(Status closed, Metadata trailers) {
-      status.complete(closed.getCode());
+    public void onClose(Status closeStatus, Metadata trailers) {
+      status.complete(closeStatus.getCode());
     }
   }
 }

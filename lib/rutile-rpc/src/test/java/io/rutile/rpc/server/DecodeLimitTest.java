@@ -34,7 +34,7 @@ class DecodeLimitTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 16 << 10, (512 << 10) - 1, 512 << 10, (512 << 10) + 1, 3 << 20})
-  void messagesArriveWhole(int length) throws IOException {
+  void messagesArriveIntact(int length) throws IOException {
     byte[] message = new byte[length];
     new SplittableRandom(length).nextBytes(message);
     assertThat(read(stream(message, false))).isEqualTo(message);

@@ -89,7 +89,7 @@ class DirectSenderTest {
                 .toList();
         sent.addAll(burst);
         CompletableFuture.runAsync(
-                () -> burst.forEach(each -> send(call, direct, each)), direct.eventLoop())
+                () -> burst.forEach(message -> send(call, direct, message)), direct.eventLoop())
             .join();
         if (random.nextInt(20) == 0) {
           awaitReceived(sent.size());
@@ -108,7 +108,7 @@ class DirectSenderTest {
 
   private void send(
       ClientCall<BytesValue, BytesValue> call, DirectSender direct, BytesValue message) {
-    if (direct.reserve(message.getSerializedSize())) {
+    if (direct.tryReserve(message.getSerializedSize())) {
       direct.send(message.toByteArray());
       sentDirectly.incrementAndGet();
     } else {

@@ -38,9 +38,9 @@ class DirectStreamTest {
   private static final int WINDOW_BYTES = 64 << 10;
 
   // These use real RPC names, because a method's name determines the right that it requires.
-  static final MethodDescriptor<BytesValue, BytesValue> FOR_CLIENTS = method("BatchCommands");
-  static final MethodDescriptor<BytesValue, BytesValue> FOR_SERVERS = method("BatchRaft");
-  static final MethodDescriptor<BytesValue, BytesValue> FILTERED = method("KvGet");
+  static final MethodDescriptor<BytesValue, BytesValue> CLIENT_METHOD = method("BatchCommands");
+  static final MethodDescriptor<BytesValue, BytesValue> PEER_METHOD = method("BatchRaft");
+  static final MethodDescriptor<BytesValue, BytesValue> FILTERED_METHOD = method("KvGet");
 
   final AtomicInteger receivedDirectly = new AtomicInteger();
   final AtomicInteger sentDirectly = new AtomicInteger();
@@ -69,7 +69,7 @@ class DirectStreamTest {
   void start() {
     OnePortServer.Builder builder = server();
     ServerServiceDefinition.Builder service = ServerServiceDefinition.builder("tikvpb.Tikv");
-    for (var method : List.of(FOR_CLIENTS, FOR_SERVERS, FILTERED)) {
+    for (var method : List.of(CLIENT_METHOD, PEER_METHOD, FILTERED_METHOD)) {
       builder.direct(method);
       service.addMethod(method, ServerCalls.asyncBidiStreamingCall(Echo::new));
     }
@@ -95,7 +95,7 @@ class DirectStreamTest {
       try {
         BytesValue parsed = BytesValue.parseFrom(message);
         receivedDirectly.incrementAndGet();
-        answer(parsed);
+        respond(parsed);
       } catch (InvalidProtocolBufferException e) {
         return false;
       }
@@ -104,11 +104,11 @@ class DirectStreamTest {
 
     @Override
     public void onNext(BytesValue message) {
-      answer(message);
+      respond(message);
       direct.onDelivered();
     }
 
-    private void answer(BytesValue message) {
+    private void respond(BytesValue message) {
       beforeResponse.run();
       if (direct.trySend(message.getSerializedSize(), message::toByteArray)) {
         sentDirectly.incrementAndGet();
@@ -162,10 +162,10 @@ class DirectStreamTest {
 
   @Seeds(4)
   void streamsOfMixedSizesShareAConnectionInOrder(long seed) throws Exception {
-    shareAConnection(seed, 40);
+    runConcurrentStreams(seed, 40);
   }
 
-  void shareAConnection(long seed, int bursts) throws Exception {
+  void runConcurrentStreams(long seed, int bursts) throws Exception {
     channel = client().flowControlWindow(WINDOW_BYTES).build();
     SplittableRandom seeds = new SplittableRandom(seed);
     try (ExecutorService threads = Executors.newCachedThreadPool()) {
@@ -194,7 +194,7 @@ class DirectStreamTest {
       CallOptions options, SplittableRandom random, int bursts, int maxBurst, int maxBytes)
       throws Exception {
     BlockingClientCall<BytesValue, BytesValue> call =
-        ClientCalls.blockingBidiStreamingCall(channel, FOR_CLIENTS, options);
+        ClientCalls.blockingBidiStreamingCall(channel, CLIENT_METHOD, options);
     for (int burst = 0; burst < bursts; burst++) {
       List<BytesValue> sent = new ArrayList<>();
       for (int i = random.nextInt(maxBurst); i >= 0; i--) {

@@ -84,7 +84,7 @@ class DisconnectLogFilterTest {
   private static final class TcpProxy implements AutoCloseable {
     private final ServerSocket listener;
     private final CountDownLatch responseStarted = new CountDownLatch(1);
-    private final Queue<Socket> ends = new ConcurrentLinkedQueue<>();
+    private final Queue<Socket> sockets = new ConcurrentLinkedQueue<>();
 
     TcpProxy(int serverPort) throws IOException {
       listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
@@ -92,8 +92,8 @@ class DisconnectLogFilterTest {
         try {
           Socket client = listener.accept();
           Socket server = new Socket(InetAddress.getLoopbackAddress(), serverPort);
-          ends.add(client);
-          ends.add(server);
+          sockets.add(client);
+          sockets.add(server);
           Thread.startVirtualThread(() -> copy(client, server, Integer.MAX_VALUE));
           copy(server, client, RESPONSE_BYTES / 256);
           responseStarted.countDown();
@@ -112,13 +112,13 @@ class DisconnectLogFilterTest {
         InputStream in = from.getInputStream();
         OutputStream out = to.getOutputStream();
         byte[] buffer = new byte[4096];
-        for (int left = bytes; left > 0; ) {
-          int count = in.read(buffer, 0, Math.min(left, buffer.length));
+        for (int remaining = bytes; remaining > 0; ) {
+          int count = in.read(buffer, 0, Math.min(remaining, buffer.length));
           if (count < 0) {
             return;
           }
           out.write(buffer, 0, count);
-          left -= count;
+          remaining -= count;
         }
       } catch (IOException e) {
         // The connection was reset.
@@ -134,11 +134,11 @@ class DisconnectLogFilterTest {
     @Override
     public void close() throws IOException {
       listener.close();
-      for (Socket end : ends) {
-        end.setSoLinger(true, 0);
-        end.close();
+      for (Socket socket : sockets) {
+        socket.setSoLinger(true, 0);
+        socket.close();
       }
-      ends.clear();
+      sockets.clear();
     }
   }
 }

@@ -32,7 +32,7 @@ final class FrameClient implements AutoCloseable {
     send(Http2FrameTypes.SETTINGS, 0, 0, new byte[0]);
   }
 
-  void open() throws Exception {
+  void openStream() throws Exception {
     lastStream += 2;
     Http2Headers headers =
         new DefaultHttp2Headers()
@@ -53,8 +53,8 @@ final class FrameClient implements AutoCloseable {
   }
 
   /** Starts a call and sends only its length prefix, split over two frames. */
-  int announce(int length) throws Exception {
-    open();
+  int startMessage(int length) throws Exception {
+    openStream();
     send(Http2FrameTypes.DATA, 0, lastStream, new byte[1]);
     send(Http2FrameTypes.DATA, 0, lastStream, ByteBuffer.allocate(4).putInt(length).array());
     return lastStream;
@@ -93,13 +93,13 @@ final class FrameClient implements AutoCloseable {
     } while ((byte) lengthAndType != Http2FrameTypes.PING);
   }
 
-  void repeat(int frames, int flags, int stream, byte[] payload) throws IOException {
+  void sendDataFrames(int frames, int flags, int stream, byte[] payload) throws IOException {
     for (int i = 0; i < frames; i++) {
       send(Http2FrameTypes.DATA, flags, stream, payload);
     }
   }
 
-  void widenWindow(int stream, int bytes) throws IOException {
+  void sendWindowUpdate(int stream, int bytes) throws IOException {
     byte[] increment = ByteBuffer.allocate(4).putInt(bytes).array();
     send(Http2FrameTypes.WINDOW_UPDATE, 0, 0, increment);
     send(Http2FrameTypes.WINDOW_UPDATE, 0, stream, increment);

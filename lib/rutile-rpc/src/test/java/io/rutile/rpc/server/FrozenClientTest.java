@@ -43,7 +43,7 @@ class FrozenClientTest {
 
   @Test
   void anExpiredCallFreesItsResponse() throws Exception {
-    try (OnePortServer server = sending(32 * MB, NEVER).start();
+    try (OnePortServer server = serverBuilder(32 * MB, NEVER).start();
         FrameClient client = new FrameClient(server)) {
       client.timeout = "2S";
       call(client);
@@ -54,7 +54,7 @@ class FrozenClientTest {
 
   @Test
   void keepaliveClosesAConnectionWhoseSocketIsFull() throws Exception {
-    try (OnePortServer server = sending(32 * MB, Duration.ofSeconds(1)).start();
+    try (OnePortServer server = serverBuilder(32 * MB, Duration.ofSeconds(1)).start();
         FrameClient client = new FrameClient(server)) {
       call(client);
       cancelled.acquire();
@@ -63,10 +63,10 @@ class FrozenClientTest {
   }
 
   @Test
-  void aQuietCallOutlivesANewerConnectionWithoutCalls() throws Exception {
-    try (OnePortServer server = sending(0, NEVER).maxConnections(2).start();
-        FrameClient quiet = new FrameClient(server)) {
-      call(quiet);
+  void anIdleCallOutlivesANewerConnectionWithoutCalls() throws Exception {
+    try (OnePortServer server = serverBuilder(0, NEVER).maxConnections(2).start();
+        FrameClient idle = new FrameClient(server)) {
+      call(idle);
       try (FrameClient leaked = new FrameClient(server)) {
         assertThat(leaked.socket.getInputStream().read()).isNotNegative();
 
@@ -84,7 +84,7 @@ class FrozenClientTest {
 
   @Test
   void leakedStreamsAreEvictedBeforeAnIdleClient() throws Exception {
-    try (OnePortServer server = sending(0, NEVER).maxConnections(3).start();
+    try (OnePortServer server = serverBuilder(0, NEVER).maxConnections(3).start();
         FrameClient healthy = new FrameClient(server);
         FrameClient first = new FrameClient(server);
         FrameClient second = new FrameClient(server)) {
@@ -102,10 +102,10 @@ class FrozenClientTest {
   @Test
   void aCancelledCallToAFrozenServerFreesItsRequest() throws Exception {
     DirectMemory.markServerProcess();
-    var patient = new ChannelOptions(NEVER.toMillis(), NEVER.toMillis(), MB, MB, null, null);
+    var longKeepalive = new ChannelOptions(NEVER.toMillis(), NEVER.toMillis(), MB, MB, null, null);
     try (ServerSocket frozen = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         EventLoops loops = EventLoops.create("test", 1);
-        ChannelPool pool = new ChannelPool(patient, loops)) {
+        ChannelPool pool = new ChannelPool(longKeepalive, loops)) {
       var call =
           pool.channel("127.0.0.1:" + frozen.getLocalPort())
               .newCall(EchoService.ECHO, CallOptions.DEFAULT);
@@ -128,7 +128,7 @@ class FrozenClientTest {
   @Test
   void existingStreamsSurviveAConnectionLeak() throws Exception {
     List<FrameClient> clients = new ArrayList<>();
-    try (OnePortServer server = sending(0, NEVER).maxConnections(400).start()) {
+    try (OnePortServer server = serverBuilder(0, NEVER).maxConnections(400).start()) {
       for (int i = 0; i < 420; i++) {
         clients.add(new FrameClient(server));
         assertThat(clients.getLast().socket.getInputStream().read()).isNotNegative();
@@ -146,7 +146,7 @@ class FrozenClientTest {
   }
 
   private void call(FrameClient client) throws Exception {
-    client.widenWindow(client.announce(0), 64 * MB);
+    client.sendWindowUpdate(client.startMessage(0), 64 * MB);
     started.acquire();
   }
 
@@ -155,7 +155,7 @@ class FrozenClientTest {
     return UnpooledByteBufAllocator.DEFAULT.metric().usedDirectMemory();
   }
 
-  private OnePortServer.Builder sending(int bytes, Duration keepalive) {
+  private OnePortServer.Builder serverBuilder(int bytes, Duration keepalive) {
     return OnePortServer.builder()
         .config(new GrpcServerConfig(16, MB, 256 * MB, keepalive, keepalive, "none", 0))
         .transportLimits(buffers, 1000)

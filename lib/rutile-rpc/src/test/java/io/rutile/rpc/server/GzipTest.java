@@ -35,45 +35,45 @@ class GzipTest {
           .build();
 
   /** Message bytes on the wire, as the client sees them. */
-  private final AtomicLong sent = new AtomicLong();
+  private final AtomicLong sentBytes = new AtomicLong();
 
-  private final AtomicLong received = new AtomicLong();
+  private final AtomicLong receivedBytes = new AtomicLong();
 
   @Test
   void bothSidesCompressLargeMessages() {
     assertThat(echo(GZIP, GZIP, 100_000)).isEqualTo(100_000);
-    assertThat(sent.get()).isBetween(1L, 10_000L);
-    assertThat(received.get()).isBetween(1L, 10_000L);
+    assertThat(sentBytes.get()).isBetween(1L, 10_000L);
+    assertThat(receivedBytes.get()).isBetween(1L, 10_000L);
   }
 
   @Test
   void smallMessagesAreNotCompressed() {
     assertThat(echo(GZIP, GZIP, 4000)).isEqualTo(4000);
-    assertThat(sent.get()).isGreaterThanOrEqualTo(4000);
-    assertThat(received.get()).isGreaterThanOrEqualTo(4000);
+    assertThat(sentBytes.get()).isGreaterThanOrEqualTo(4000);
+    assertThat(receivedBytes.get()).isGreaterThanOrEqualTo(4000);
   }
 
   @Test
   void aSideWithoutCompressionStillDecompresses() {
     assertThat(echo(null, GZIP, 100_000)).isEqualTo(100_000);
-    assertThat(sent.get()).isGreaterThanOrEqualTo(100_000);
-    assertThat(received.get()).isLessThan(10_000);
+    assertThat(sentBytes.get()).isGreaterThanOrEqualTo(100_000);
+    assertThat(receivedBytes.get()).isLessThan(10_000);
     assertThat(echo(GZIP, null, 100_000)).isEqualTo(100_000);
-    assertThat(sent.get()).isLessThan(10_000);
-    assertThat(received.get()).isGreaterThanOrEqualTo(100_000);
+    assertThat(sentBytes.get()).isLessThan(10_000);
+    assertThat(receivedBytes.get()).isGreaterThanOrEqualTo(100_000);
   }
 
   /** Echoes a compressible message of this size, and returns the size of the response. */
   private int echo(@Nullable Gzip requests, @Nullable Gzip responses, int size) {
-    sent.set(0);
-    received.set(0);
+    sentBytes.set(0);
+    receivedBytes.set(0);
     ServerServiceDefinition service =
         ServerServiceDefinition.builder("rutile.test.Echo")
             .addMethod(
                 ECHO,
-                ServerCalls.asyncUnaryCall((request, answer) -> {
-                  answer.onNext(request);
-                  answer.onCompleted();
+                ServerCalls.asyncUnaryCall((request, response) -> {
+                  response.onNext(request);
+                  response.onCompleted();
                 }))
             .build();
     ChannelOptions options =
@@ -90,25 +90,25 @@ class GzipTest {
     try (OnePortServer server = OnePortServer.builder().config(config).service(service).start();
         ChannelPool channels = new ChannelPool(options)) {
       ManagedChannel channel = channels.channel("127.0.0.1:" + server.port());
-      CallOptions counted = CallOptions.DEFAULT.withStreamTracerFactory(new Wire());
+      CallOptions tracedOptions = CallOptions.DEFAULT.withStreamTracerFactory(new WireSizeTracer());
       BytesValue message = BytesValue.of(ByteString.copyFrom(new byte[size]));
-      return ClientCalls.blockingUnaryCall(channel, ECHO, counted, message).getValue().size();
+      return ClientCalls.blockingUnaryCall(channel, ECHO, tracedOptions, message).getValue().size();
     }
   }
 
-  private final class Wire extends ClientStreamTracer.Factory {
+  private final class WireSizeTracer extends ClientStreamTracer.Factory {
     @Override
     public ClientStreamTracer newClientStreamTracer(
         ClientStreamTracer.StreamInfo info, Metadata headers) {
       return new ClientStreamTracer() {
         @Override
         public void outboundWireSize(long bytes) {
-          sent.addAndGet(bytes);
+          sentBytes.addAndGet(bytes);
         }
 
         @Override
         public void inboundWireSize(long bytes) {
-          received.addAndGet(bytes);
+          receivedBytes.addAndGet(bytes);
         }
       };
     }

@@ -25,7 +25,7 @@ class IdentityCheckTest {
 
   @ParameterizedTest
   @CsvSource({"7, 2, store", "8, 1, cluster"})
-  void wrongServerRefusesAndTheChannelFollowsDns(long clusterId, long storeId, String kind) {
+  void wrongServerRejectsTheCallAndTheChannelFollowsDns(long clusterId, long storeId, String kind) {
     try (OnePortServer wrong = serve("127.0.0.1", 0, clusterId, storeId);
         OnePortServer right = serve("127.0.0.2", wrong.port(), 7, 1);
         ChannelPool pool =

@@ -104,14 +104,14 @@ class OnePortServerTest {
   void compressesHttpResponsesIfTheClientAcceptsGzip() throws Exception {
     Router router = new Router().get("/long", r -> HttpResponse.text(200, "x".repeat(10_000)));
     try (OnePortServer server = start(OnePortServer.builder().routes(router))) {
-      var answer =
+      var result =
           http.send(
               HttpRequest.newBuilder(uri(server, "/long"))
                   .header("Accept-Encoding", "gzip")
                   .build(),
               BodyHandlers.ofByteArray());
-      assertThat(answer.headers().firstValue("content-encoding")).contains("gzip");
-      assertThat(answer.body().length).isLessThan(1_000);
+      assertThat(result.headers().firstValue("content-encoding")).contains("gzip");
+      assertThat(result.body().length).isLessThan(1_000);
     }
   }
 
@@ -132,10 +132,10 @@ class OnePortServerTest {
       }
       socket.getOutputStream().write(requests.toString().getBytes(StandardCharsets.US_ASCII));
       String all = new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-      int at = 0;
+      int offset = 0;
       for (int i = 0; i < 20; i++) {
-        at = all.indexOf("answer-" + i, at);
-        assertThat(at).as("answer %d in order", i).isNotNegative();
+        offset = all.indexOf("answer-" + i, offset);
+        assertThat(offset).as("answer %d in order", i).isNotNegative();
       }
     }
   }
@@ -167,20 +167,21 @@ class OnePortServerTest {
   }
 
   @Test
-  void refusesRequestsAboveTheMemoryQuotaAndRecovers() throws Exception {
+  void rejectsRequestsAboveTheMemoryQuotaAndRecovers() throws Exception {
     int size = 100_000;
-    LinkedBlockingQueue<StreamObserver<byte[]>> held = new LinkedBlockingQueue<>();
+    LinkedBlockingQueue<StreamObserver<byte[]>> pendingResponses = new LinkedBlockingQueue<>();
     GrpcServerConfig config = quota(size * 5L / 2);
     try (OnePortServer server =
         start(
             OnePortServer.builder()
                 .config(config)
-                .service(EchoService.with((request, response) -> held.add(response))))) {
+                .service(
+                    EchoService.with((request, response) -> pendingResponses.add(response))))) {
       ManagedChannel channel = channel(server);
       CompletableFuture<byte[]> one = call(channel, size);
       CompletableFuture<byte[]> two = call(channel, size);
-      StreamObserver<byte[]> first = held.poll(10, TimeUnit.SECONDS);
-      StreamObserver<byte[]> second = held.poll(10, TimeUnit.SECONDS);
+      StreamObserver<byte[]> first = pendingResponses.poll(10, TimeUnit.SECONDS);
+      StreamObserver<byte[]> second = pendingResponses.poll(10, TimeUnit.SECONDS);
       assertThat(server.memoryQuota().usedBytes()).isEqualTo(2L * size);
 
       assertThatThrownBy(() -> call(channel, size).get(10, TimeUnit.SECONDS))
@@ -194,22 +195,22 @@ class OnePortServerTest {
       one.get(10, TimeUnit.SECONDS);
       two.get(10, TimeUnit.SECONDS);
       await(() -> server.memoryQuota().usedBytes() == 0);
-      CompletableFuture<byte[]> again = call(channel, size);
-      StreamObserver<byte[]> third = held.poll(10, TimeUnit.SECONDS);
+      CompletableFuture<byte[]> thirdCall = call(channel, size);
+      StreamObserver<byte[]> third = pendingResponses.poll(10, TimeUnit.SECONDS);
       third.onNext(new byte[1]);
       third.onCompleted();
-      again.get(10, TimeUnit.SECONDS);
+      thirdCall.get(10, TimeUnit.SECONDS);
     }
   }
 
   @Test
   void chargesTheDecodedPlanOfAQueryOfAnySize() throws Exception {
-    LinkedBlockingQueue<StreamObserver<Response>> held = new LinkedBlockingQueue<>();
+    LinkedBlockingQueue<StreamObserver<Response>> pendingResponses = new LinkedBlockingQueue<>();
     TikvGrpc.TikvImplBase store =
         new TikvGrpc.TikvImplBase() {
           @Override
           public void coprocessor(Request request, StreamObserver<Response> response) {
-            held.add(response);
+            pendingResponses.add(response);
           }
         };
     try (OnePortServer server = start(OnePortServer.builder().service(store))) {
@@ -220,20 +221,20 @@ class OnePortServerTest {
           in.addChildrenBuilder().setVal(ByteString.copyFrom(new byte[8]));
         }
         Request request = Request.newBuilder().setData(plan.build().toByteString()).build();
-        var answer = TikvGrpc.newFutureStub(channel(server)).coprocessor(request);
-        StreamObserver<Response> response = held.take();
+        var result = TikvGrpc.newFutureStub(channel(server)).coprocessor(request);
+        StreamObserver<Response> response = pendingResponses.take();
         assertThat(server.memoryQuota().usedBytes())
             .isGreaterThan(10L * request.getSerializedSize());
         response.onNext(Response.getDefaultInstance());
         response.onCompleted();
-        answer.get();
+        result.get();
         await(() -> server.memoryQuota().usedBytes() == 0);
       }
     }
   }
 
   @Test
-  void refusesOneMessageAboveTheWholeQuotaBeforeReadingIt() {
+  void rejectsAMessageAboveTheWholeQuotaBeforeReadingIt() {
     GrpcServerConfig config = quota(10_000);
     try (OnePortServer server =
         start(OnePortServer.builder().config(config).service(EchoService.echo()))) {
@@ -244,8 +245,8 @@ class OnePortServerTest {
 
   @Test
   void namesThePortThatIsInUse() throws Exception {
-    try (ServerSocket taken = new ServerSocket(0)) {
-      int port = taken.getLocalPort();
+    try (ServerSocket occupied = new ServerSocket(0)) {
+      int port = occupied.getLocalPort();
       assertThatThrownBy(() -> OnePortServer.builder().address("0.0.0.0", port).start())
           .isInstanceOf(ServerStartException.class)
           .hasMessage(
@@ -255,13 +256,13 @@ class OnePortServerTest {
 
   @Test
   void shutdownWaitsForCallsInFlight() throws Exception {
-    LinkedBlockingQueue<StreamObserver<byte[]>> held = new LinkedBlockingQueue<>();
+    LinkedBlockingQueue<StreamObserver<byte[]>> pendingResponses = new LinkedBlockingQueue<>();
     OnePortServer server =
         start(
             OnePortServer.builder()
-                .service(EchoService.with((request, response) -> held.add(response))));
+                .service(EchoService.with((request, response) -> pendingResponses.add(response))));
     CompletableFuture<byte[]> call = call(channel(server), 10);
-    StreamObserver<byte[]> response = held.poll(10, TimeUnit.SECONDS);
+    StreamObserver<byte[]> response = pendingResponses.poll(10, TimeUnit.SECONDS);
     Thread stopper = Thread.ofPlatform().start(() -> server.shutdown(20_000));
     response.onNext(ByteString.copyFromUtf8("done").toByteArray());
     response.onCompleted();
@@ -311,25 +312,25 @@ class OnePortServerTest {
   }
 
   private static CompletableFuture<byte[]> call(ManagedChannel channel, int bytes) {
-    CompletableFuture<byte[]> answer = new CompletableFuture<>();
+    CompletableFuture<byte[]> result = new CompletableFuture<>();
     ClientCalls.asyncUnaryCall(
         channel.newCall(EchoService.ECHO, CallOptions.DEFAULT),
         new byte[bytes],
         new StreamObserver<>() {
           @Override
           public void onNext(byte[] value) {
-            answer.complete(value);
+            result.complete(value);
           }
 
           @Override
           public void onError(Throwable failure) {
-            answer.completeExceptionally(failure);
+            result.completeExceptionally(failure);
           }
 
           @Override
           public void onCompleted() {}
         });
-    return answer;
+    return result;
   }
 
   private static void await(java.util.function.BooleanSupplier condition) throws Exception {

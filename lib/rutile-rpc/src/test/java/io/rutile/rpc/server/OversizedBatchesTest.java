@@ -63,16 +63,17 @@ class OversizedBatchesTest {
     ByteBuf in = framed(sent);
     ByteBuf out = Unpooled.buffer();
     OversizedBatches filter = new OversizedBatches(LIMIT);
-    long returned = 0;
+    long returnedWindowBytes = 0;
     while (in.isReadable()) {
       int length = Math.min(in.readableBytes(), 1 + random.nextInt(1 << random.nextInt(15)));
       int capacity = length + filter.pendingBytes();
-      ByteBuf piece = Unpooled.buffer(capacity, capacity);
-      returned += filter.filter(in.readSlice(length), piece);
-      out.writeBytes(piece);
-      assertThat(in.readerIndex() - returned - out.writerIndex()).isBetween(0L, 17L << 10);
+      ByteBuf fragment = Unpooled.buffer(capacity, capacity);
+      returnedWindowBytes += filter.filter(in.readSlice(length), fragment);
+      out.writeBytes(fragment);
+      assertThat(in.readerIndex() - returnedWindowBytes - out.writerIndex())
+          .isBetween(0L, 17L << 10);
     }
-    assertThat(returned + out.writerIndex())
+    assertThat(returnedWindowBytes + out.writerIndex())
         .as("the window is fully restored")
         .isEqualTo(in.writerIndex());
 
@@ -148,7 +149,7 @@ class OversizedBatchesTest {
     }
   }
 
-  private record Recorder<T>(BlockingQueue<Object> events, boolean failures)
+  private record Recorder<T>(BlockingQueue<Object> events, boolean recordFailures)
       implements StreamObserver<T> {
     @Override
     public void onNext(T message) {
@@ -157,7 +158,7 @@ class OversizedBatchesTest {
 
     @Override
     public void onError(Throwable failure) {
-      if (failures) {
+      if (recordFailures) {
         events.add(Status.fromThrowable(failure).getCode());
       }
     }

@@ -48,17 +48,17 @@ class ReservingMarshallerTest {
 
   @Test
   void aCancelledCallsMessageStillCountsWhileItInflates() throws Exception {
-    MemoryQuota small = new MemoryQuota(1 << 20);
+    MemoryQuota smallQuota = new MemoryQuota(1 << 20);
     var plain =
         (PrototypeMarshaller<BytesValue>) ProtoUtils.marshaller(BytesValue.getDefaultInstance());
-    ServerStreamTracer tracer = newCall(small, MethodType.UNARY);
+    ServerStreamTracer tracer = newCall(smallQuota, MethodType.UNARY);
     List<Long> used = new ArrayList<>();
     InputStream message =
         new InputStream() {
           @Override
           public int read() {
             CallMemory.current().reserveDecoded(1000);
-            used.add(small.usedBytes());
+            used.add(smallQuota.usedBytes());
             return -1;
           }
         };
@@ -67,20 +67,20 @@ class ReservingMarshallerTest {
         .filterContext(Context.ROOT)
         .call(() -> new ReservingMarshaller<>(plain, false).parse(message));
     assertThat(used).containsOnly(1000L);
-    assertThat(small.usedBytes()).isZero();
+    assertThat(smallQuota.usedBytes()).isZero();
   }
 
   @Test
   void anInflatedMessageCountsWhileItIsMeasured() throws Exception {
-    MemoryQuota roomy = new MemoryQuota(64 << 20);
+    MemoryQuota largeQuota = new MemoryQuota(64 << 20);
     var plain =
         (PrototypeMarshaller<BytesValue>) ProtoUtils.marshaller(BytesValue.getDefaultInstance());
     List<Long> used = new ArrayList<>();
-    PrototypeMarshaller<BytesValue> watched =
+    PrototypeMarshaller<BytesValue> recordingMarshaller =
         new PrototypeMarshaller<>() {
           @Override
           public BytesValue getMessagePrototype() {
-            used.add(roomy.usedBytes());
+            used.add(largeQuota.usedBytes());
             return plain.getMessagePrototype();
           }
 
@@ -100,27 +100,28 @@ class ReservingMarshallerTest {
           }
         };
     byte[] message = BytesValue.of(ByteString.copyFrom(new byte[1 << 20])).toByteArray();
-    newCall(roomy, MethodType.BIDI_STREAMING)
+    newCall(largeQuota, MethodType.BIDI_STREAMING)
         .filterContext(Context.ROOT)
         .run(() -> {
-          new ReservingMarshaller<>(watched, true).parse(new ByteArrayInputStream(message));
+          new ReservingMarshaller<>(recordingMarshaller, true)
+              .parse(new ByteArrayInputStream(message));
           CallMemory.current().releaseStreamed();
         });
     assertThat(used).containsExactly(1L << 20);
-    assertThat(roomy.usedBytes()).isZero();
+    assertThat(largeQuota.usedBytes()).isZero();
   }
 
   @Test
   void stopsInflatingAMessageThatDoesNotFit() throws Exception {
-    MemoryQuota small = new MemoryQuota(1 << 20);
+    MemoryQuota smallQuota = new MemoryQuota(1 << 20);
     var plain =
         (PrototypeMarshaller<BytesValue>) ProtoUtils.marshaller(BytesValue.getDefaultInstance());
     var unknownLength = new ByteArrayInputStream(new byte[8 << 20]);
-    newCall(small, MethodType.BIDI_STREAMING)
+    newCall(smallQuota, MethodType.BIDI_STREAMING)
         .filterContext(Context.ROOT)
         .call(() -> new ReservingMarshaller<>(plain, true).parse(unknownLength));
     assertThat(unknownLength.available()).isGreaterThan(6 << 20);
-    assertThat(small.usedBytes()).isZero();
+    assertThat(smallQuota.usedBytes()).isZero();
   }
 
   @Test

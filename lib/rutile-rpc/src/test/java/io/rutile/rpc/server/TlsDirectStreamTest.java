@@ -59,12 +59,12 @@ class TlsDirectStreamTest extends DirectStreamTest {
   @Override
   @Seeds(1)
   void streamsOfMixedSizesShareAConnectionInOrder(long seed) throws Exception {
-    shareAConnection(seed, 3);
+    runConcurrentStreams(seed, 3);
   }
 
   @Test
   void unauthorizedCallerDoesNotReachDirectReceiver() throws Exception {
-    var call = open(Role.ADMIN, FOR_SERVERS);
+    var call = open(Role.ADMIN, PEER_METHOD);
 
     assertThatThrownBy(() -> exchange(call, REQUEST)).hasMessageContaining("PERMISSION_DENIED");
     assertThat(receivedDirectly).hasValue(0);
@@ -72,21 +72,21 @@ class TlsDirectStreamTest extends DirectStreamTest {
 
   @Test
   void aTenantTakesTheFastPathIfTheServiceChecksItsKeys() throws Exception {
-    exchange(open(Role.TENANT, FOR_CLIENTS), REQUEST);
+    exchange(open(Role.TENANT, CLIENT_METHOD), REQUEST);
 
     assertThat(receivedDirectly).hasValueGreaterThan(MESSAGES / 2);
   }
 
   @Test
   void noMessageBypassesTheRequestFilter() throws Exception {
-    exchange(open(Role.TENANT, FILTERED), NARROWED);
+    exchange(open(Role.TENANT, FILTERED_METHOD), NARROWED);
 
     assertThat(receivedDirectly).hasValue(0);
   }
 
   @Test
   void aRevokedCallerGetsNoFurtherResponse() throws Exception {
-    var call = open(Role.CLUSTER, FOR_SERVERS);
+    var call = open(Role.CLUSTER, PEER_METHOD);
     exchange(call, REQUEST);
     assertThat(sentDirectly).hasValueGreaterThan(MESSAGES / 2);
 

@@ -51,12 +51,13 @@ class TransportMemoryTest {
   private final NetworkBuffers buffers = new NetworkBuffers(16 * MB, clock);
   private final Semaphore cancelled = new Semaphore(0);
   private final List<ManagedChannel> channels = new ArrayList<>();
-  private final OnePortServer server = serving((call, _) -> serve(call)).start();
+  private final OnePortServer server = serverBuilder((call, _) -> serve(call)).start();
 
-  private OnePortServer.Builder serving(ServerCallHandler<byte[], byte[]> handler) {
-    Duration never = Duration.ofMinutes(10);
+  private OnePortServer.Builder serverBuilder(ServerCallHandler<byte[], byte[]> handler) {
+    Duration longKeepalive = Duration.ofMinutes(10);
     return OnePortServer.builder()
-        .config(new GrpcServerConfig(1024, 2 * MB, 64 * MB, never, never, "none", 0))
+        .config(
+            new GrpcServerConfig(1024, 2 * MB, 64 * MB, longKeepalive, longKeepalive, "none", 0))
         .transportLimits(buffers, 32)
         .onEventLoop()
         .service(
@@ -91,7 +92,7 @@ class TransportMemoryTest {
   }
 
   @Test
-  void refusesAResponseBeyondTheLimit() throws Exception {
+  void rejectsAResponseBeyondTheLimit() throws Exception {
     ManagedChannel greedy = connect();
     Call unread = new Call(greedy, 4);
     awaitMegabytes(4);
@@ -128,16 +129,16 @@ class TransportMemoryTest {
     assertThat(healthy.responseBytes.take()).isEqualTo(8 * MB);
     stalled.grpc.request(1);
     assertThat(stalled.status.get()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-    Call again = new Call(frozen, 1);
-    again.grpc.request(1);
-    assertThat(again.responseBytes.take()).isEqualTo(MB);
+    Call retry = new Call(frozen, 1);
+    retry.grpc.request(1);
+    assertThat(retry.responseBytes.take()).isEqualTo(MB);
   }
 
   @Test
   void callStalledMidMessageIsEvicted() throws Exception {
     try (FrameClient client = new FrameClient(server)) {
-      int stream = client.announce(2 * MB);
-      client.repeat(80, 0, stream, new byte[16 << 10]);
+      int stream = client.startMessage(2 * MB);
+      client.sendDataFrames(80, 0, stream, new byte[16 << 10]);
       client.ping();
       clock.advanceMillis(1000);
 
@@ -151,12 +152,12 @@ class TransportMemoryTest {
   @Test
   void stalledReaderIsEvictedBeforeSlowReader() throws Exception {
     try (FrameClient slow = new FrameClient(server)) {
-      int stream = slow.announce(5);
+      int stream = slow.startMessage(5);
       slow.send(Http2FrameTypes.DATA, 0, stream, new byte[5]);
       awaitMegabytes(5);
       clock.advanceMillis(1000);
       Call stalled = stall(connect(), 4);
-      slow.widenWindow(stream, 100); // This is too little to free a buffer.
+      slow.sendWindowUpdate(stream, 100); // This is too little to free a buffer.
       slow.ping();
 
       Call healthy = new Call(connect(), 4);
@@ -177,7 +178,7 @@ class TransportMemoryTest {
           return echo(call);
         };
     try (OnePortServer echo =
-        serving(handler).memoryQuota(requests).stallTimeout(STALL_TIMEOUT).start()) {
+        serverBuilder(handler).memoryQuota(requests).stallTimeout(STALL_TIMEOUT).start()) {
       Call unread = new Call(connect(echo), MB);
       await()
           .until(() -> {
@@ -190,9 +191,9 @@ class TransportMemoryTest {
 
   @Test
   void stallTimeoutFreesBuffersOfUnreadCall() throws Exception {
-    try (OnePortServer impatient =
-        serving((call, _) -> serve(call)).stallTimeout(STALL_TIMEOUT).start()) {
-      new Call(connect(impatient), 11);
+    try (OnePortServer shortTimeoutServer =
+        serverBuilder((call, _) -> serve(call)).stallTimeout(STALL_TIMEOUT).start()) {
+      new Call(connect(shortTimeoutServer), 11);
       await().until(cancelled::tryAcquire);
       awaitMegabytes(0);
 
@@ -204,7 +205,7 @@ class TransportMemoryTest {
 
   @Test
   void theOldestOfTooManyUploadsFinishes() throws Exception {
-    try (OnePortServer echo = serving((call, _) -> echo(call)).start()) {
+    try (OnePortServer echo = serverBuilder((call, _) -> echo(call)).start()) {
       ManagedChannel busy = connect(echo);
       Call multiplexed = new Call(busy, 1);
       multiplexed.grpc.request(2);
@@ -225,7 +226,7 @@ class TransportMemoryTest {
     MemoryQuota requests = new MemoryQuota(32 * MB);
     requests.charge(32 * MB);
     var builder =
-        serving((call, _) -> echo(call)).transportLimits(buffers, 0).memoryQuota(requests);
+        serverBuilder((call, _) -> echo(call)).transportLimits(buffers, 0).memoryQuota(requests);
     try (OnePortServer raft = builder.peerStream(STREAM).start()) {
       Call client = new Call(connect(), 11);
       awaitMegabytes(11);
@@ -258,8 +259,8 @@ class TransportMemoryTest {
   void smallQueuedRequestsCountAfterGrpcHasMergedThem() throws Exception {
     try (FrameClient client = new FrameClient(server)) {
       client.send(Http2FrameTypes.SETTINGS, 1, 0, new byte[0]); // Acknowledge the server's window.
-      int stream = client.announce(0);
-      client.repeat(2_000, 0, stream, new byte[500]);
+      int stream = client.startMessage(0);
+      client.sendDataFrames(2_000, 0, stream, new byte[500]);
       // This frame makes gRPC merge the earlier ones.
       client.send(Http2FrameTypes.DATA, 0, stream, new byte[5000]);
       await().untilAsserted(() -> assertThat(buffers.usedBytes()).isEqualTo(1_005_000));
@@ -270,7 +271,7 @@ class TransportMemoryTest {
   void closesAConnectionThatSendsTooManyHeaders() throws Exception {
     try (FrameClient client = new FrameClient(server)) {
       client.binaryValues = 1_000;
-      client.open();
+      client.openStream();
       assertThat(client.socket.getInputStream().readAllBytes())
           .asString(StandardCharsets.ISO_8859_1)
           .contains("at most 128 headers");
@@ -294,7 +295,7 @@ class TransportMemoryTest {
     try (OnePortServer unary =
         OnePortServer.builder().transportLimits(buffers, 32).service(service).start()) {
       try (FrameClient client = new FrameClient(unary)) {
-        client.send(Http2FrameTypes.DATA, 1, client.announce(0), new byte[0]);
+        client.send(Http2FrameTypes.DATA, 1, client.startMessage(0), new byte[0]);
         awaitMegabytes(1);
       }
       await().until(() -> buffers.usedBytes() == 0);
@@ -322,7 +323,7 @@ class TransportMemoryTest {
     NetworkBuffers proxied = new NetworkBuffers(16 * MB, clock);
     ManagedChannel target = connect();
     try (OnePortServer proxy =
-        serving((call, headers) -> CallProxy.start(call, headers, target, MB))
+        serverBuilder((call, headers) -> CallProxy.start(call, headers, target, MB))
             .transportLimits(proxied, 32)
             .start()) {
       Call unread = new Call(connect(proxy), 2);
@@ -350,7 +351,8 @@ class TransportMemoryTest {
           NettyChannelBuilder.forAddress("127.0.0.1", frozen.getLocalPort()).usePlaintext().build();
       channels.add(target);
       try (OnePortServer proxy =
-          serving((call, headers) -> CallProxy.start(call, headers, target, MB / 4)).start()) {
+          serverBuilder((call, headers) -> CallProxy.start(call, headers, target, MB / 4))
+              .start()) {
         new Call(connect(proxy), 3000);
         try (Socket socket = frozen.accept()) {
           // SETTINGS with a window of zero.
@@ -385,7 +387,7 @@ class TransportMemoryTest {
 
   @Test
   void unreadSmallResponsesShareTheLimit() {
-    try (OnePortServer echo = serving((call, _) -> echo(call)).start()) {
+    try (OnePortServer echo = serverBuilder((call, _) -> echo(call)).start()) {
       Call unread = new Call(connect(echo), 0);
       for (int i = 0; i < 500; i++) {
         unread.grpc.sendMessage(new byte[30_000]);
@@ -397,7 +399,7 @@ class TransportMemoryTest {
 
   @Test
   void tinyResponsesCountWithTheirOverheadUntilTheyAreRead() {
-    try (OnePortServer echo = serving((call, _) -> echo(call)).start()) {
+    try (OnePortServer echo = serverBuilder((call, _) -> echo(call)).start()) {
       Call slow = new Call(connect(echo), 70_000); // The first response fills the window.
       for (int i = 0; i < 1000; i++) {
         slow.grpc.sendMessage(new byte[1]);
@@ -411,10 +413,10 @@ class TransportMemoryTest {
 
   /** Starts a call and leaves its response unread for a second. */
   private Call stall(ManagedChannel channel, int megabytes) throws Exception {
-    long held = buffers.usedBytes() / MB + megabytes;
+    long expectedMegabytes = buffers.usedBytes() / MB + megabytes;
     Call unread = new Call(channel, megabytes);
     // On a channel that is still connecting, later calls can overtake this one's request.
-    await().until(() -> buffers.usedBytes() / MB >= held);
+    await().until(() -> buffers.usedBytes() / MB >= expectedMegabytes);
     for (int i = 0; i < 2; i++) {
       new Call(channel, 0).accepted.get(); // A round trip lets the server send all that it can.
     }
@@ -422,8 +424,8 @@ class TransportMemoryTest {
     return unread;
   }
 
-  private void awaitMegabytes(int held) {
-    await().untilAsserted(() -> assertThat(buffers.usedBytes() / MB).isEqualTo(held));
+  private void awaitMegabytes(int expectedMegabytes) {
+    await().untilAsserted(() -> assertThat(buffers.usedBytes() / MB).isEqualTo(expectedMegabytes));
   }
 
   private ServerCall.Listener<byte[]> echo(ServerCall<byte[], byte[]> call) {
@@ -446,9 +448,9 @@ class TransportMemoryTest {
     return connect(server);
   }
 
-  private ManagedChannel connect(OnePortServer to) {
+  private ManagedChannel connect(OnePortServer target) {
     channels.add(
-        NettyChannelBuilder.forAddress("127.0.0.1", to.port())
+        NettyChannelBuilder.forAddress("127.0.0.1", target.port())
             .usePlaintext()
             .flowControlWindow(64 << 10)
             .maxInboundMessageSize(16 * MB)
@@ -479,8 +481,8 @@ class TransportMemoryTest {
     }
 
     @Override
-    public void onClose(Status closed, Metadata trailers) {
-      status.complete(closed.getCode());
+    public void onClose(Status closeStatus, Metadata trailers) {
+      status.complete(closeStatus.getCode());
     }
   }
 }

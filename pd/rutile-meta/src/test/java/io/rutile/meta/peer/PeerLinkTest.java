@@ -32,7 +32,7 @@ class PeerLinkTest {
 
   private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
   private final LinkedBlockingQueue<Object> received = new LinkedBlockingQueue<>();
-  private volatile @Nullable Status refusal;
+  private volatile @Nullable Status rejection;
   private Server member;
   private PeerLink link;
 
@@ -43,8 +43,8 @@ class PeerLinkTest {
             .addService(new Member())
             .build()
             .start();
-    MemberChannels checked = new MemberChannels(channels, new MemberIdentity(7, 1));
-    link = new PeerLink(2, "127.0.0.1:" + member.getPort(), checked, new Listener());
+    MemberChannels memberChannels = new MemberChannels(channels, new MemberIdentity(7, 1));
+    link = new PeerLink(2, "127.0.0.1:" + member.getPort(), memberChannels, new Listener());
   }
 
   @AfterEach
@@ -87,16 +87,16 @@ class PeerLinkTest {
   }
 
   @Test
-  void aRemovalRefusalIsReported() throws InterruptedException {
-    refusal = PeerAdmission.REMOVED;
+  void rejectionAsRemovedIsReported() throws InterruptedException {
+    rejection = PeerAdmission.REMOVED;
     link.send(message(1));
     assertThat(receive()).isEqualTo(UNREACHABLE);
     assertThat(receive()).isEqualTo(REMOVED);
   }
 
   @Test
-  void otherRefusalsAreNotReportedAsRemoval() throws InterruptedException {
-    refusal = Status.FAILED_PRECONDITION;
+  void otherRejectionsAreNotReportedAsRemoval() throws InterruptedException {
+    rejection = Status.FAILED_PRECONDITION;
     link.send(message(1));
     assertThat(receive()).isEqualTo(UNREACHABLE);
     assertThat(received).isEmpty();
@@ -120,9 +120,9 @@ class PeerLinkTest {
       return new StreamObserver<>() {
         @Override
         public void onNext(PeerFrame frame) {
-          Status refused = refusal;
-          if (refused != null) {
-            out.onError(refused.asRuntimeException());
+          Status status = rejection;
+          if (status != null) {
+            out.onError(status.asRuntimeException());
             return;
           }
           frame.getMessagesList().forEach(message -> received.add(message.getTerm()));

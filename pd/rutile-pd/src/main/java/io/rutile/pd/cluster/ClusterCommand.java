@@ -2,7 +2,7 @@ package io.rutile.pd.cluster;
 
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.core.StoreInfo;
-import io.rutile.pd.heartbeat.OrderSink;
+import io.rutile.pd.heartbeat.HeartbeatSink;
 import io.rutile.proto.metapb.Buckets;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.proto.pdpb.StoreStats;
@@ -16,7 +16,7 @@ public sealed interface ClusterCommand {
    * @param sink receives any error
    * @param onHandled called once the heartbeat is processed, so that the stream can deliver more
    */
-  record RegionReport(RegionHeartbeatRequest request, OrderSink sink, Runnable onHandled)
+  record RegionReport(RegionHeartbeatRequest request, HeartbeatSink sink, Runnable onHandled)
       implements ClusterCommand {}
 
   /** A store heartbeat. It may be lost, since the next one repeats it. */

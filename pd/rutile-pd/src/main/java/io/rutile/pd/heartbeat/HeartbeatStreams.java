@@ -15,14 +15,14 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class HeartbeatStreams implements AutoCloseable {
   private final long clusterId;
-  private final Map<Long, OrderSink> sinks = new ConcurrentHashMap<>();
+  private final Map<Long, HeartbeatSink> sinks = new ConcurrentHashMap<>();
   private volatile boolean closed;
 
   public HeartbeatStreams(long clusterId) {
     this.clusterId = clusterId;
   }
 
-  public void bind(long storeId, OrderSink sink) {
+  public void bind(long storeId, HeartbeatSink sink) {
     sinks.put(storeId, sink);
     if (closed) {
       close();
@@ -31,7 +31,7 @@ public final class HeartbeatStreams implements AutoCloseable {
 
   /** Ends all streams. A store that reconnects reports every region that it leads. */
   public void endAll() {
-    for (Map.Entry<Long, OrderSink> binding : sinks.entrySet()) {
+    for (Map.Entry<Long, HeartbeatSink> binding : sinks.entrySet()) {
       sinks.remove(binding.getKey(), binding.getValue());
       binding.getValue().end();
     }
@@ -48,7 +48,7 @@ public final class HeartbeatStreams implements AutoCloseable {
   }
 
   /** Removes every binding of {@code sink}. */
-  public void unbind(OrderSink sink) {
+  public void unbind(HeartbeatSink sink) {
     sinks.values().removeIf(binding -> binding == sink);
   }
 
@@ -58,7 +58,7 @@ public final class HeartbeatStreams implements AutoCloseable {
    * @param command the command; this method fills in its header, region, epoch and target
    */
   public boolean send(Region region, Peer leader, RegionHeartbeatResponse.Builder command) {
-    OrderSink sink = sinks.get(leader.getStoreId());
+    HeartbeatSink sink = sinks.get(leader.getStoreId());
     return sink != null
         && sink.offer(
             command
@@ -70,7 +70,7 @@ public final class HeartbeatStreams implements AutoCloseable {
   }
 
   /** Tells the sender of a heartbeat why it was rejected. */
-  public void sendError(OrderSink sink, Peer target, String message) {
+  public void sendError(HeartbeatSink sink, Peer target, String message) {
     sink.offer(
         RegionHeartbeatResponse.newBuilder()
             .setHeader(
@@ -82,7 +82,7 @@ public final class HeartbeatStreams implements AutoCloseable {
 
   /** Sends an empty message to every store, to detect broken streams. */
   public void keepAlive() {
-    for (Map.Entry<Long, OrderSink> binding : sinks.entrySet()) {
+    for (Map.Entry<Long, HeartbeatSink> binding : sinks.entrySet()) {
       if (!binding
           .getValue()
           .offer(RegionHeartbeatResponse.newBuilder().setHeader(header()).build())) {

@@ -54,7 +54,7 @@ record GcStatus(long safePointMillis, GcStates.@Nullable Blocker blocker, boolea
     if (blocker != null && blockedMillis > STALL_MILLIS) {
       return Optional.of(
           stalled(
-                  "GC is held back by " + Words.duration(blockedMillis),
+                  "GC is held back by " + FindingText.duration(blockedMillis),
                   "Old versions pile up and slow down scans. Resume or remove the backup, changefeed"
                       + " or transaction that holds it; `rutile pd-ctl service-gc-safepoint` lists the"
                       + " services.")
@@ -65,7 +65,7 @@ record GcStatus(long safePointMillis, GcStates.@Nullable Blocker blocker, boolea
     }
     return Optional.of(
         stalled(
-            "GC has not advanced for " + Words.duration(nowMillis - garbageSinceMillis),
+            "GC has not advanced for " + FindingText.duration(nowMillis - garbageSinceMillis),
             "Old versions pile up and slow down scans. "
                 + (hasTidb
                     ? "Check `tidb_gc_enable`, `tidb_gc_life_time` and the log of TiDB's GC worker."

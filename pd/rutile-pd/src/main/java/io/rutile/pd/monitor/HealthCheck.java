@@ -134,7 +134,9 @@ final class HealthCheck {
             Kind.CLOCK_SKEW,
             Severity.WARNING,
             "",
-            "Timestamps are " + Words.duration(skewMillis) + " ahead of the PD leader's clock",
+            "Timestamps are "
+                + FindingText.duration(skewMillis)
+                + " ahead of the PD leader's clock",
             "Transactions work, but a date does not select the data of that time. Check the clocks"
                 + " of all PD members. Timestamps never go back; they run 10% slow until the clock"
                 + " has caught up."));

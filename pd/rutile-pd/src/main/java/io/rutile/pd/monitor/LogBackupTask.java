@@ -23,8 +23,8 @@ public record LogBackupTask(
     String name, boolean paused, long startMillis, long checkpointMillis, List<StoreError> errors) {
   private static final String LAGGING = "KV:LogBackup:Lagging";
   private static final String GC_PASSED = "KV:LogBackup:GcPassedCheckpoint";
-  private static final int DETAILS_MAX = 5;
-  private static final int DETAIL_CHARS = 500;
+  private static final int MAX_DETAILS = 5;
+  private static final int MAX_DETAIL_CHARS = 500;
 
   public record StoreError(long storeId, String code, String message) {}
 
@@ -102,32 +102,32 @@ public record LogBackupTask(
           "is failing",
           "Fix the cause; the stores keep retrying, and GC is held back until then.");
     }
-    long reachedMillis = Math.max(startMillis, checkpointMillis);
-    if (errors.isEmpty() && (reachedMillis == 0 || nowMillis - reachedMillis <= lagLimitMillis)) {
+    long progressMillis = Math.max(startMillis, checkpointMillis);
+    if (errors.isEmpty() && (progressMillis == 0 || nowMillis - progressMillis <= lagLimitMillis)) {
       return Optional.empty();
     }
     return finding(
         Severity.WARNING,
-        reachedMillis == 0
+        progressMillis == 0
             ? "is lagging"
-            : "is lagging by " + Words.duration(nowMillis - reachedMillis),
+            : "is lagging by " + FindingText.duration(nowMillis - progressMillis),
         "Bring back any store that is down, and end long transactions; `rutile log-backup status`"
             + " names the cause. GC is held back until the log catches up.");
   }
 
-  private Optional<Finding> finding(Severity severity, String predicate, String advice) {
+  private Optional<Finding> finding(Severity severity, String problem, String advice) {
     List<String> details =
         errors.stream()
-            .limit(DETAILS_MAX)
+            .limit(MAX_DETAILS)
             .map(error ->
-                "Store " + error.storeId + ": " + Texts.abbreviate(error.message, DETAIL_CHARS))
+                "Store " + error.storeId + ": " + Texts.abbreviate(error.message, MAX_DETAIL_CHARS))
             .toList();
     return Optional.of(
         Finding.of(
                 Kind.LOG_BACKUP,
                 severity,
                 name,
-                "Log backup \"" + name + "\" " + predicate,
+                "Log backup \"" + name + "\" " + problem,
                 "Writes after its checkpoint cannot be restored. " + advice)
             .withDetails(details));
   }

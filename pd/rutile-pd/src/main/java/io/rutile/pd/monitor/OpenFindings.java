@@ -32,7 +32,7 @@ final class OpenFindings {
     }
     open.forEach((identity, finding) -> {
       if (!current.containsKey(identity)) {
-        String duration = Words.duration(nowMillis - finding.sinceMillis());
+        String duration = FindingText.duration(nowMillis - finding.sinceMillis());
         report(
             finding,
             new Event(nowMillis, "ended", finding.summary() + " (lasted " + duration + ")"));

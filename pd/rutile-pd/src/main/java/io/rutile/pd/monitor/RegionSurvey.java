@@ -169,7 +169,7 @@ final class RegionSurvey {
   }
 
   private static String regionsAre(RegionTally tally) {
-    return Words.count(tally.count(), "region is", "regions are");
+    return FindingText.count(tally.count(), "region is", "regions are");
   }
 
   private Finding lostMajority() {
@@ -183,7 +183,7 @@ final class RegionSurvey {
             "Reads and writes of these keys fail. Bring back %s. Only if the data there is lost"
                 + " for good, run `rutile pd-ctl unsafe remove-failed-stores %s`, which can lose"
                 + " acknowledged writes.",
-            Words.stores(stores),
+            FindingText.stores(stores),
             stores.stream().map(String::valueOf).collect(Collectors.joining(","))));
   }
 
@@ -204,7 +204,7 @@ final class RegionSurvey {
         "",
         regionsAre(electing) + " waiting for a new leader",
         "Requests wait until the other replicas have taken over from "
-            + Words.stores(electing.stores())
+            + FindingText.stores(electing.stores())
             + ", which needs no action.");
   }
 
@@ -215,13 +215,13 @@ final class RegionSurvey {
     if (!underReplicated.stores().isEmpty()) {
       advice =
           "One more failure could make them unavailable. Bring back "
-              + Words.stores(underReplicated.stores())
+              + FindingText.stores(underReplicated.stores())
               + ", and stop no other store until then.";
     } else if (stores < image.config().replication().maxReplicas()) {
       advice =
           Texts.format(
               "The cluster has only %s. Add stores, or run `rutile pd-ctl config set max-replicas %d`.",
-              Words.count(stores, "store", "stores"), Math.max(1, stores));
+              FindingText.count(stores, "store", "stores"), Math.max(1, stores));
     } else {
       advice =
           "PD adds the missing replicas. If the number does not fall, check that enough stores"

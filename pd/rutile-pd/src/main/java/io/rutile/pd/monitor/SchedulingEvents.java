@@ -69,9 +69,9 @@ final class SchedulingEvents {
       return List.of();
     }
     String text =
-        Words.count(oldStores.size(), "region", "regions")
+        FindingText.count(oldStores.size(), "region", "regions")
             + " elected a new leader, taking over from "
-            + Words.stores(Set.copyOf(oldStores));
+            + FindingText.stores(Set.copyOf(oldStores));
     return List.of(new Event(nowMillis, "election", text));
   }
 

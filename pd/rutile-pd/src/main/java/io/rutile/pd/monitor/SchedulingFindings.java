@@ -71,7 +71,7 @@ final class SchedulingFindings {
             "%s: %d%% done, about %s left",
             description,
             (int) (progress.done() * 100),
-            Words.duration((long) (progress.leftSeconds() * 1000))),
+            FindingText.duration((long) (progress.leftSeconds() * 1000))),
         "");
   }
 }

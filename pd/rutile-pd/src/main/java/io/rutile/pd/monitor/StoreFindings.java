@@ -54,7 +54,8 @@ final class StoreFindings {
                     + " delete %d --force` and start an empty store; otherwise PD moves its replicas to spare stores, if there are any, after"
                     + " %s (`max-store-down-time`).",
                 store.id(),
-                Words.duration(image.config().schedule().maxStoreDownTime().duration().toMillis()));
+                FindingText.duration(
+                    image.config().schedule().maxStoreDownTime().duration().toMillis()));
     return finding(Kind.STORE_DOWN, Severity.WARNING, "is down", advice)
         .withDetails(watch.probeFailure());
   }
@@ -78,7 +79,7 @@ final class StoreFindings {
         .withDetails(
             millis == 0
                 ? List.of()
-                : List.of("A write has been waiting for " + Words.duration(millis) + "."));
+                : List.of("A write has been waiting for " + FindingText.duration(millis) + "."));
   }
 
   private Finding slow() {
@@ -185,7 +186,8 @@ final class StoreFindings {
             Severity.WARNING,
             Texts.format(
                 "has a clock that is %s %s the PD leader's",
-                Words.duration(Math.abs(aheadMillis)), aheadMillis > 0 ? "ahead of" : "behind"),
+                FindingText.duration(Math.abs(aheadMillis)),
+                aheadMillis > 0 ? "ahead of" : "behind"),
             "Synchronize the clocks of both hosts. Until then, keys with a TTL may expire late."));
   }
 

@@ -18,7 +18,8 @@ public final class LeaderRecords {
    */
   public static void begin(MetaKv meta, TimestampWindow window, long random) {
     LeaderHistory history = LeaderHistory.parse(meta.getString(MetadataKeys.HISTORY));
-    meta.exempt().put(MetadataKeys.HISTORY, history.succeededBy(random | 1, window.load()).text());
+    meta.exempt()
+        .put(MetadataKeys.HISTORY, history.withNewLeader(random | 1, window.load()).text());
   }
 
   /** Publishes how far the TSO is ahead of PD's clock, so that stores can correct for it. */

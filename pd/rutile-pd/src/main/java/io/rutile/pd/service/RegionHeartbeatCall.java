@@ -8,8 +8,8 @@ import io.rutile.pd.cluster.ClusterCommand;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.cluster.StoreRegistry;
 import io.rutile.pd.core.StoreInfo;
+import io.rutile.pd.heartbeat.HeartbeatSink;
 import io.rutile.pd.heartbeat.HeartbeatStreams;
-import io.rutile.pd.heartbeat.OrderSink;
 import io.rutile.proto.pdpb.ErrorType;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.proto.pdpb.RegionHeartbeatResponse;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The window is small because a new leader gets every region's heartbeat at once. Virtual
  * threads are not preempted, so a lookup queues behind a full window of every store.
  */
-final class RegionHeartbeatCall implements StreamObserver<RegionHeartbeatRequest>, OrderSink {
+final class RegionHeartbeatCall implements StreamObserver<RegionHeartbeatRequest>, HeartbeatSink {
   private static final int WINDOW = 16;
 
   /** Requesting more heartbeats wakes the event loop, so it is done in batches of this size. */

@@ -11,7 +11,7 @@ import io.rutile.meta.MetaKv;
 import io.rutile.pd.PdHarness;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.core.NoRegionStorage;
-import io.rutile.pd.heartbeat.OrderSink;
+import io.rutile.pd.heartbeat.HeartbeatSink;
 import io.rutile.pd.id.IdAllocator;
 import io.rutile.pd.meta.MetaPaths;
 import io.rutile.pd.schedule.hot.HotHistory;
@@ -110,7 +110,7 @@ class ClusterTakeoverTest {
   }
 
   private void reportRegion(Region region) {
-    OrderSink sink = order -> true;
+    HeartbeatSink sink = command -> true;
     cluster
         .loop()
         .offer(new ClusterCommand.RegionReport(PdHarness.healthy(region).build(), sink, () -> {}));
@@ -144,7 +144,7 @@ class ClusterTakeoverTest {
 
   /** Tombstone stores need no manual cleanup. They stay listed for a month and are then deleted. */
   @Test
-  void aRemovedStoreIsForgottenAfterAMonth() {
+  void aRemovedStoreIsDeletedAfterAMonth() {
     cluster.stores().remove(3, false);
     reportStore(3, 0);
     assertThat(stateAfterHousekeeping(3)).isEqualTo(StoreState.Tombstone);
@@ -165,7 +165,7 @@ class ClusterTakeoverTest {
   }
 
   @Test
-  void aSilentOfflineStoreBecomesATombstoneOnlyWhenTheMapIsComplete() {
+  void disconnectedOfflineStoreBecomesATombstoneOnlyWhenTheRegionMapIsComplete() {
     cluster.stores().remove(3, true);
     takeOver();
     clock.advanceMillis(60_000);

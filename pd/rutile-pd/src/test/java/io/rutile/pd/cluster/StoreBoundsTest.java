@@ -7,20 +7,20 @@ import io.rutile.proto.metapb.Store;
 import org.junit.jupiter.api.Test;
 
 class StoreBoundsTest {
-  private static final int FULL = (int) StoreBounds.MAX_STORES;
+  private static final int MAX_STORES = (int) StoreBounds.MAX_STORES;
 
   @Test
-  void aNewStoreIsRefusedAtTheLimit() {
-    StoreBounds.check(store(0), null, FULL - 1);
-    assertThatThrownBy(() -> StoreBounds.check(store(0), null, FULL))
+  void aNewStoreIsRejectedAtTheLimit() {
+    StoreBounds.check(store(0), null, MAX_STORES - 1);
+    assertThatThrownBy(() -> StoreBounds.check(store(0), null, MAX_STORES))
         .hasMessageContaining("too many stores");
   }
 
   @Test
   void aRegisteredStoreOverTheLimitsRestartsButCannotGrow() {
-    StoreInfo known = StoreInfo.of(store(100), 0, 0);
-    StoreBounds.check(store(100), known, FULL + 1);
-    assertThatThrownBy(() -> StoreBounds.check(store(101), known, 1))
+    StoreInfo existing = StoreInfo.of(store(100), 0, 0);
+    StoreBounds.check(store(100), existing, MAX_STORES + 1);
+    assertThatThrownBy(() -> StoreBounds.check(store(101), existing, 1))
         .hasMessageContaining("too many labels");
   }
 

@@ -12,7 +12,7 @@ class StoreProgressTest {
   private final StoreProgress progress = new StoreProgress();
   private long nanos;
 
-  private void after10Seconds(Observation... observations) {
+  private void observeAfter10Seconds(Observation... observations) {
     nanos += StoreProgress.SAMPLE_NANOS;
     progress.update(List.of(observations), nanos);
   }
@@ -27,22 +27,22 @@ class StoreProgressTest {
 
   @Test
   void removalIsMeasuredAgainstTheInitialSize() {
-    after10Seconds(removing(1, 1000));
+    observeAfter10Seconds(removing(1, 1000));
     assertThat(progress.ofStore(1))
         .isEqualTo(new Progress(Action.REMOVING, 0, 0, Double.MAX_VALUE));
-    after10Seconds(removing(1, 900));
-    after10Seconds(removing(1, 800));
+    observeAfter10Seconds(removing(1, 900));
+    observeAfter10Seconds(removing(1, 800));
     assertThat(progress.ofStore(1)).isEqualTo(new Progress(Action.REMOVING, 0.2, 10, 80));
-    after10Seconds();
+    observeAfter10Seconds();
     assertThat(progress.ofStore(1)).isNull();
   }
 
   @Test
   void preparingProgressIsRelativeToCurrentTargetSize() {
-    after10Seconds(preparing(4, 0, 100));
-    after10Seconds(preparing(4, 50, 200));
+    observeAfter10Seconds(preparing(4, 0, 100));
+    observeAfter10Seconds(preparing(4, 50, 200));
     assertThat(progress.ofStore(4)).isEqualTo(new Progress(Action.PREPARING, 0.25, 5, 30));
-    after10Seconds(removing(4, 50));
+    observeAfter10Seconds(removing(4, 50));
     assertThat(progress.ofStore(4))
         .isEqualTo(new Progress(Action.REMOVING, 0, 0, Double.MAX_VALUE));
   }
@@ -50,7 +50,7 @@ class StoreProgressTest {
   @Test
   void onlyTheLastTenMinutesCountForTheSpeed() {
     for (int i = 0; i <= StoreProgress.MAX_SAMPLES; i++) {
-      after10Seconds(removing(1, i == 0 ? 10_000 : 5_000));
+      observeAfter10Seconds(removing(1, i == 0 ? 10_000 : 5_000));
     }
     assertThat(progress.ofStore(1))
         .isEqualTo(new Progress(Action.REMOVING, 0.5, 0, Double.MAX_VALUE));
@@ -58,8 +58,8 @@ class StoreProgressTest {
 
   @Test
   void storesWithTheSameActionAreAveraged() {
-    after10Seconds(removing(1, 100), removing(2, 100), preparing(3, 1, 2));
-    after10Seconds(removing(1, 80), removing(2, 50), preparing(3, 1, 2));
+    observeAfter10Seconds(removing(1, 100), removing(2, 100), preparing(3, 1, 2));
+    observeAfter10Seconds(removing(1, 80), removing(2, 50), preparing(3, 1, 2));
     assertThat(progress.ofAction("removing"))
         .isEqualTo(new Progress(Action.REMOVING, 0.35, 3.5, 25));
     assertThat(progress.ofAction("dancing")).isNull();

@@ -28,7 +28,7 @@ class ConfigStoreTest {
 
   @Test
   void aTtlOverrideRevertsToThePersistedValue() {
-    config.onChange(inForce -> effective = inForce);
+    config.onChange(updated -> effective = updated);
     config.change(Map.of(LIMIT, 5));
     config.changeWithTtl(Map.of(LIMIT, 0, "schedule.enable-location-replacement", "false"), 60);
 
@@ -97,16 +97,16 @@ class ConfigStoreTest {
   @Test
   void drAutoSyncNeedsLabelsAndReplicaCounts() {
     Map<String, Object> dr = Map.of("label-key", "dc", "primary", "east", "dr", "west");
-    Map<String, Object> on = Map.of("replication-mode", "dr-auto-sync");
-    assertThatThrownBy(() -> config.change(Map.of("replication-mode", on)))
+    Map<String, Object> enableDr = Map.of("replication-mode", "dr-auto-sync");
+    assertThatThrownBy(() -> config.change(Map.of("replication-mode", enableDr)))
         .hasMessageContaining("needs label-key, primary and dr");
     config.change(Map.of("replication-mode", Map.of("dr-auto-sync", dr)));
-    assertThatThrownBy(() -> config.change(Map.of("replication-mode", on)))
+    assertThatThrownBy(() -> config.change(Map.of("replication-mode", enableDr)))
         .hasMessageContaining("at least 1");
     for (String replicas : List.of("primary-replicas", "dr-replicas")) {
       config.change(Map.of("replication-mode", Map.of("dr-auto-sync", Map.of(replicas, 2))));
     }
-    config.change(Map.of("replication-mode", on));
+    config.change(Map.of("replication-mode", enableDr));
     assertThat(config.current().replicationMode().isDrAutoSync()).isTrue();
   }
 }

@@ -74,8 +74,8 @@ class RegionImageTest {
         model.clear();
         image = RegionImage.EMPTY;
       }
-      compare(image, model);
-      assertAnswersWereReported(image, reported);
+      assertMatchesModel(image, model);
+      assertLookupsReturnReportedRegions(image, reported);
     }
   }
 
@@ -84,35 +84,35 @@ class RegionImageTest {
   }
 
   private static boolean accepts(Map<Long, Span> model, long id, Span span) {
-    Span known = model.get(id);
-    boolean same = known != null && known.start == span.start && known.end == span.end;
+    Span existing = model.get(id);
+    boolean same = existing != null && existing.start == span.start && existing.end == span.end;
     if (!same
         && model.values().stream()
             .anyMatch(other -> overlap(other, span) && span.version < other.version)) {
       return false;
     }
-    return known == null || span.version >= known.version;
+    return existing == null || span.version >= existing.version;
   }
 
-  private static void compare(RegionImage image, Map<Long, Span> model) {
+  private static void assertMatchesModel(RegionImage image, Map<Long, Span> model) {
     assertThat(image.size()).isEqualTo(model.size());
     assertThat(image.tree().size()).isEqualTo(model.size());
     assertThat(image.totalSizeMib()).isEqualTo(10L * model.size());
     for (int key = 0; key < KEYS; key++) {
-      int at = key;
+      int currentKey = key;
       RegionInfo found = image.tree().find(text(key).getBytes(StandardCharsets.UTF_8));
       Long expected =
           model.entrySet().stream()
-              .filter(e -> e.getValue().start <= at && at < e.getValue().end)
+              .filter(e -> e.getValue().start <= currentKey && currentKey < e.getValue().end)
               .map(Map.Entry::getKey)
               .findFirst()
               .orElse(null);
       assertThat(found == null ? null : (Long) found.id()).isEqualTo(expected);
     }
     for (long store = 1; store <= 3; store++) {
-      long on = store;
+      long storeId = store;
       assertThat(image.onStore(store).leaderCount())
-          .isEqualTo((int) model.values().stream().filter(s -> s.store == on).count());
+          .isEqualTo((int) model.values().stream().filter(s -> s.store == storeId).count());
     }
     for (int rank = 0; rank < image.tree().size(); rank++) {
       assertThat(image.tree().rank(image.tree().at(rank).startKey())).isEqualTo(rank);
@@ -123,7 +123,7 @@ class RegionImageTest {
     return text(key).getBytes(StandardCharsets.UTF_8);
   }
 
-  private static void assertAnswersWereReported(RegionImage image, Set<Region> reported) {
+  private static void assertLookupsReturnReportedRegions(RegionImage image, Set<Region> reported) {
     for (int key = 0; key < KEYS; key++) {
       RegionInfo found = image.find(key(key));
       RegionInfo previous = image.findPrevious(key(key));
@@ -214,10 +214,10 @@ class RegionImageTest {
     image.byId().forEach((id, _) -> all.add(image.region(id)));
     image
         .byStore()
-        .forEach((store, held) -> {
-          all.add(List.of(store, held.leaderCount(), held.witnesses()));
-          held.followers().forEach((id, _) -> all.add("follower " + id));
-          held.learners().forEach((id, _) -> all.add("learner " + id));
+        .forEach((store, storeRegions) -> {
+          all.add(List.of(store, storeRegions.leaderCount(), storeRegions.witnesses()));
+          storeRegions.followers().forEach((id, _) -> all.add("follower " + id));
+          storeRegions.learners().forEach((id, _) -> all.add("learner " + id));
         });
     return all;
   }

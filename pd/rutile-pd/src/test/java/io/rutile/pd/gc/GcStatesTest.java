@@ -14,9 +14,10 @@ import org.junit.jupiter.api.Test;
 
 /** Neither the legacy nor the current GC API advances a safe point past a barrier. */
 class GcStatesTest {
-  private static final long ALL = GcScope.UNIFIED;
+  private static final long UNIFIED = GcScope.UNIFIED;
   private static final long FOREVER = Long.MAX_VALUE;
-  private static final Map<String, String> OWN_GC = Map.of("gc_management_type", "keyspace_level");
+  private static final Map<String, String> KEYSPACE_LEVEL_GC =
+      Map.of("gc_management_type", "keyspace_level");
 
   private final ManualClock clock = new ManualClock(1_700_000_000_000L);
   private final MetaKv meta = new MetaKv(new MemoryMetaStore(clock));
@@ -31,17 +32,17 @@ class GcStatesTest {
 
   @Test
   void theLegacyUpdateStopsAtBarriersAndServiceSafePoints() {
-    gc.setBarrier(ALL, "cdc-1", 1000, 3600);
+    gc.setBarrier(UNIFIED, "cdc-1", 1000, 3600);
 
-    assertThat(gc.updateGcSafePoint(ALL, 2000)).isEqualTo(1000);
-    assertThat(gc.txnSafePoint(GcScope.of(ALL))).isEqualTo(1000);
-    assertThat(gc.updateGcSafePoint(ALL, 500)).as("never decreases").isEqualTo(1000);
+    assertThat(gc.updateGcSafePoint(UNIFIED, 2000)).isEqualTo(1000);
+    assertThat(gc.txnSafePoint(GcScope.of(UNIFIED))).isEqualTo(1000);
+    assertThat(gc.updateGcSafePoint(UNIFIED, 500)).as("never decreases").isEqualTo(1000);
 
-    gc.deleteBarrier(ALL, "cdc-1");
-    gc.updateService(ALL, "br", 3600, 1500);
-    assertThat(gc.updateGcSafePoint(ALL, 2000)).isEqualTo(1500);
-    gc.updateService(ALL, "br", 0, 0);
-    assertThat(gc.updateGcSafePoint(ALL, 2000)).isEqualTo(2000);
+    gc.deleteBarrier(UNIFIED, "cdc-1");
+    gc.updateService(UNIFIED, "br", 3600, 1500);
+    assertThat(gc.updateGcSafePoint(UNIFIED, 2000)).isEqualTo(1500);
+    gc.updateService(UNIFIED, "br", 0, 0);
+    assertThat(gc.updateGcSafePoint(UNIFIED, 2000)).isEqualTo(2000);
   }
 
   @Test
@@ -49,20 +50,21 @@ class GcStatesTest {
     assertThatThrownBy(() -> gc.updateGcSafePoint(0, 5000))
         .isInstanceOf(GcException.class)
         .hasMessageContaining("keyspace level GC is not enabled");
-    assertThat(gc.gcSafePoint(GcScope.of(ALL))).isZero();
+    assertThat(gc.gcSafePoint(GcScope.of(UNIFIED))).isZero();
 
-    long own = keyspaces.create("own", Map.of("gc_management_type", "keyspace_level")).getId();
-    assertThat(gc.updateGcSafePoint(own, 5000)).isEqualTo(5000);
-    assertThat(gc.gcSafePoint(GcScope.of(ALL))).isZero();
+    long keyspaceId =
+        keyspaces.create("own", Map.of("gc_management_type", "keyspace_level")).getId();
+    assertThat(gc.updateGcSafePoint(keyspaceId, 5000)).isEqualTo(5000);
+    assertThat(gc.gcSafePoint(GcScope.of(UNIFIED))).isZero();
   }
 
   @Test
   void switchingToKeyspaceLevelGcCopiesSafePointsAndBarriers() {
     GcScope shop = GcScope.of(keyspaces.create("shop", Map.of()).getId());
     gc.setBarrier(shop.keyspaceId(), "cdc-1", 1500, 3600);
-    gc.updateGcSafePoint(ALL, 1000);
+    gc.updateGcSafePoint(UNIFIED, 1000);
 
-    gc.changeKeyspaceConfig("shop", OWN_GC, Map.of());
+    gc.changeKeyspaceConfig("shop", KEYSPACE_LEVEL_GC, Map.of());
 
     assertThat(gc.gcSafePoint(shop)).isEqualTo(1000);
     assertThat(gc.txnSafePoint(shop)).isEqualTo(1000);
@@ -71,69 +73,71 @@ class GcStatesTest {
 
   @Test
   void switchToUnifiedGcRequiresCompatibleSafePointAndBarriers() {
-    long shop = keyspaces.create("shop", OWN_GC).getId();
+    long shop = keyspaces.create("shop", KEYSPACE_LEVEL_GC).getId();
     Map<String, String> unified = Map.of("gc_management_type", "unified");
     gc.updateGcSafePoint(shop, 1000);
     assertThatThrownBy(() -> gc.changeKeyspaceConfig("shop", unified, Map.of()))
         .hasMessageContaining("ahead of the cluster's");
 
     gc.setBarrier(shop, "cdc-1", 1500, 3600);
-    gc.updateGcSafePoint(ALL, 2000);
+    gc.updateGcSafePoint(UNIFIED, 2000);
     assertThatThrownBy(() -> gc.changeKeyspaceConfig("shop", unified, Map.of()))
         .hasMessageContaining("cdc-1");
-    assertThat(keyspaces.load("shop").getConfigMap()).isEqualTo(OWN_GC);
+    assertThat(keyspaces.load("shop").getConfigMap()).isEqualTo(KEYSPACE_LEVEL_GC);
 
     gc.setBarrier(shop, "cdc-1", 2500, 3600);
     gc.changeKeyspaceConfig("shop", unified, Map.of());
-    assertThat(gc.updateGcSafePoint(ALL, 3000)).isEqualTo(2500);
+    assertThat(gc.updateGcSafePoint(UNIFIED, 3000)).isEqualTo(2500);
   }
 
   @Test
   void clockJumpDoesNotExpireBarriers() {
-    gc.setBarrier(ALL, "cdc-1", 1000, 3600);
+    gc.setBarrier(UNIFIED, "cdc-1", 1000, 3600);
 
     clock.jumpWallMillis(86_400_000);
-    assertThat(gc.updateGcSafePoint(ALL, 2000)).isEqualTo(1000);
+    assertThat(gc.updateGcSafePoint(UNIFIED, 2000)).isEqualTo(1000);
 
     clock.advanceMillis(3_601_000);
-    assertThat(gc.updateGcSafePoint(ALL, 2000)).isEqualTo(2000);
+    assertThat(gc.updateGcSafePoint(UNIFIED, 2000)).isEqualTo(2000);
   }
 
   @Test
   void aServiceSafePointExpires() {
-    gc.updateService(ALL, "br", 300, 1000);
-    assertThat(gc.updateGcSafePoint(ALL, 2000)).isEqualTo(1000);
+    gc.updateService(UNIFIED, "br", 300, 1000);
+    assertThat(gc.updateGcSafePoint(UNIFIED, 2000)).isEqualTo(1000);
     clock.advanceMillis(301_000);
-    assertThat(gc.updateGcSafePoint(ALL, 2000)).isEqualTo(2000);
+    assertThat(gc.updateGcSafePoint(UNIFIED, 2000)).isEqualTo(2000);
   }
 
   @Test
   void zeroMinStartTsDoesNotBlockSafePoint() {
     meta.put("/tidb/server/minstartts/a", "0");
-    assertThat(gc.advanceTxnSafePoint(ALL, 2000).newSafePoint()).isEqualTo(2000);
+    assertThat(gc.advanceTxnSafePoint(UNIFIED, 2000).newSafePoint()).isEqualTo(2000);
     meta.put("/tidb/server/minstartts/b", "2500");
-    assertThat(gc.advanceTxnSafePoint(ALL, 3000).newSafePoint()).isEqualTo(2500);
+    assertThat(gc.advanceTxnSafePoint(UNIFIED, 3000).newSafePoint()).isEqualTo(2500);
   }
 
   @Test
   void theLegacyServiceUpdateReturnsTheBlocker() {
-    gc.updateService(ALL, "br-1", 3600, 1000);
-    GcStates.ServiceSafePoint held = gc.updateService(ALL, GcStates.GC_WORKER, FOREVER, 2000);
-    assertThat(held.serviceId()).isEqualTo("br-1");
-    assertThat(held.minSafePoint()).isEqualTo(1000);
+    gc.updateService(UNIFIED, "br-1", 3600, 1000);
+    GcStates.ServiceSafePoint blocker =
+        gc.updateService(UNIFIED, GcStates.GC_WORKER, FOREVER, 2000);
+    assertThat(blocker.serviceId()).isEqualTo("br-1");
+    assertThat(blocker.minSafePoint()).isEqualTo(1000);
   }
 
   @Test
   void aClusterBackupGetsTheHighestSafePointOfAnyKeyspace() {
-    long own = keyspaces.create("own", Map.of("gc_management_type", "keyspace_level")).getId();
-    gc.advanceTxnSafePoint(own, 3000);
+    long keyspaceId =
+        keyspaces.create("own", Map.of("gc_management_type", "keyspace_level")).getId();
+    gc.advanceTxnSafePoint(keyspaceId, 3000);
 
-    assertThat(gc.updateService(ALL, "native_br", 3600, 2000).minSafePoint()).isEqualTo(3000);
-    assertThat(gc.advanceTxnSafePoint(ALL, 4000).newSafePoint())
+    assertThat(gc.updateService(UNIFIED, "native_br", 3600, 2000).minSafePoint()).isEqualTo(3000);
+    assertThat(gc.advanceTxnSafePoint(UNIFIED, 4000).newSafePoint())
         .as("the rejected backup does not block GC")
         .isEqualTo(4000);
 
-    assertThat(gc.updateService(ALL, "native_br", 3600, 5000).minSafePoint()).isEqualTo(4000);
-    assertThat(gc.advanceTxnSafePoint(own, 6000).newSafePoint()).isEqualTo(5000);
+    assertThat(gc.updateService(UNIFIED, "native_br", 3600, 5000).minSafePoint()).isEqualTo(4000);
+    assertThat(gc.advanceTxnSafePoint(keyspaceId, 6000).newSafePoint()).isEqualTo(5000);
   }
 }

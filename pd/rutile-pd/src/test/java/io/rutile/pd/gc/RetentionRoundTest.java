@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class RetentionRoundTest {
   private static final long NOW_MILLIS = 1_700_000_000_000L;
   private static final Duration RETENTION = Duration.ofMinutes(10);
-  private static final GcScope ALL = GcScope.of(GcScope.UNIFIED);
+  private static final GcScope UNIFIED = GcScope.of(GcScope.UNIFIED);
 
   private final ManualClock clock = new ManualClock(NOW_MILLIS);
   private final MetaKv meta = new MetaKv(new MemoryMetaStore(clock));
@@ -39,39 +39,42 @@ class RetentionRoundTest {
 
   @Test
   void locksAreResolvedBeforeEitherSafePointMoves() {
-    advance(upTo -> {
+    advance(resolveTs -> {
       assertThat(meta.getString(RetentionKey.PATH)).isEqualTo("600000");
-      assertThat(gc.txnSafePoint(ALL)).isZero();
-      assertThat(gc.gcSafePoint(ALL)).isZero();
-      return upTo;
+      assertThat(gc.txnSafePoint(UNIFIED)).isZero();
+      assertThat(gc.gcSafePoint(UNIFIED)).isZero();
+      return resolveTs;
     });
 
-    assertThat(gc.txnSafePoint(ALL)).isEqualTo(minutesAgo(10));
-    assertThat(gc.gcSafePoint(ALL)).isEqualTo(minutesAgo(10));
+    assertThat(gc.txnSafePoint(UNIFIED)).isEqualTo(minutesAgo(10));
+    assertThat(gc.gcSafePoint(UNIFIED)).isEqualTo(minutesAgo(10));
   }
 
   @Test
   void barrierSetDuringLockResolutionBlocksSafePoint() {
-    advance(upTo -> {
+    advance(resolveTs -> {
       gc.setBarrier(GcScope.UNIFIED, "cdc", minutesAgo(40), 3600);
-      return upTo;
+      return resolveTs;
     });
 
-    assertThat(gc.gcSafePoint(ALL)).isEqualTo(minutesAgo(40));
+    assertThat(gc.gcSafePoint(UNIFIED)).isEqualTo(minutesAgo(40));
   }
 
   @Test
   void aRunningTransactionHoldsBothSafePointsOfItsScopeOnly() {
-    GcScope own =
+    GcScope keyspace =
         GcScope.of(keyspaces.create("own", Map.of("gc_management_type", "keyspace_level")).getId());
 
     new RetentionRound(
-            clock, gc, meta, targets -> Map.of(own, minutesAgo(20), ALL, targets.get(ALL)))
+            clock,
+            gc,
+            meta,
+            targets -> Map.of(keyspace, minutesAgo(20), UNIFIED, targets.get(UNIFIED)))
         .advance(RETENTION, minutesAgo(0));
 
-    assertThat(gc.txnSafePoint(own)).isEqualTo(minutesAgo(20));
-    assertThat(gc.gcSafePoint(own)).isEqualTo(minutesAgo(20));
-    assertThat(gc.gcSafePoint(ALL)).isEqualTo(minutesAgo(10));
+    assertThat(gc.txnSafePoint(keyspace)).isEqualTo(minutesAgo(20));
+    assertThat(gc.gcSafePoint(keyspace)).isEqualTo(minutesAgo(20));
+    assertThat(gc.gcSafePoint(UNIFIED)).isEqualTo(minutesAgo(10));
   }
 
   @Test
@@ -89,18 +92,18 @@ class RetentionRoundTest {
       }
       timestampsByNanos.put(clock.monotonicNanos(), now());
       round.advance(RETENTION, now());
-      long oldestKept =
+      long oldestRetainedTs =
           timestampsByNanos.ceilingEntry(clock.monotonicNanos() - RETENTION.toNanos()).getValue();
-      assertThat(gc.gcSafePoint(ALL))
+      assertThat(gc.gcSafePoint(UNIFIED))
           .as("seed %d, round %d", seed, i)
-          .isLessThanOrEqualTo(oldestKept);
+          .isLessThanOrEqualTo(oldestRetainedTs);
       clock.advanceMillis(random.nextLong(2_000, 60_000));
     }
 
     round.advance(RETENTION, now());
     clock.advanceNanos(RETENTION.toNanos());
     round.advance(RETENTION, now());
-    assertThat(TimeStamp.physicalMillis(gc.gcSafePoint(ALL)))
+    assertThat(TimeStamp.physicalMillis(gc.gcSafePoint(UNIFIED)))
         .as("seed %d: GC catches up", seed)
         .isEqualTo(clock.wallMillis() - RETENTION.toMillis());
   }
@@ -113,40 +116,40 @@ class RetentionRoundTest {
   void barriersServicesAndRunningTransactionsHoldTheSafePoint() {
     gc.setBarrier(GcScope.UNIFIED, "cdc", minutesAgo(40), 3600);
     gc.updateService(GcScope.UNIFIED, "br", 3600, minutesAgo(30));
-    advance(upTo -> upTo);
-    assertThat(gc.gcSafePoint(ALL)).isEqualTo(minutesAgo(40));
+    advance(resolveTs -> resolveTs);
+    assertThat(gc.gcSafePoint(UNIFIED)).isEqualTo(minutesAgo(40));
 
     gc.deleteBarrier(GcScope.UNIFIED, "cdc");
-    advance(upTo -> upTo);
-    assertThat(gc.gcSafePoint(ALL)).isEqualTo(minutesAgo(30));
+    advance(resolveTs -> resolveTs);
+    assertThat(gc.gcSafePoint(UNIFIED)).isEqualTo(minutesAgo(30));
 
     gc.updateService(GcScope.UNIFIED, "br", 0, 0);
-    advance(upTo -> minutesAgo(20));
-    assertThat(gc.gcSafePoint(ALL)).isEqualTo(minutesAgo(20));
+    advance(resolveTs -> minutesAgo(20));
+    assertThat(gc.gcSafePoint(UNIFIED)).isEqualTo(minutesAgo(20));
   }
 
   @Test
   void anUnreachableRegionHoldsTheSafePoint() {
     assertThatThrownBy(() ->
-            advance(upTo -> {
+            advance(resolveTs -> {
               throw new IllegalStateException("no leader");
             }))
         .hasMessage("no leader");
-    assertThat(gc.gcSafePoint(ALL)).isZero();
+    assertThat(gc.gcSafePoint(UNIFIED)).isZero();
 
-    advance(upTo -> upTo);
-    assertThat(gc.gcSafePoint(ALL)).isEqualTo(minutesAgo(10));
+    advance(resolveTs -> resolveTs);
+    assertThat(gc.gcSafePoint(UNIFIED)).isEqualTo(minutesAgo(10));
   }
 
   @Test
   void onlyScopesWithoutTidbAdvance() {
-    long own = keyspaces.create("own", Map.of("gc_management_type", "keyspace_level")).getId();
+    long keyspace = keyspaces.create("own", Map.of("gc_management_type", "keyspace_level")).getId();
     meta.put("/tidb/server/info/a", "{}");
 
-    advance(upTo -> upTo);
+    advance(resolveTs -> resolveTs);
 
-    assertThat(gc.txnSafePoint(ALL)).isZero();
-    assertThat(gc.gcSafePoint(GcScope.of(own))).isEqualTo(minutesAgo(10));
+    assertThat(gc.txnSafePoint(UNIFIED)).isZero();
+    assertThat(gc.gcSafePoint(GcScope.of(keyspace))).isEqualTo(minutesAgo(10));
   }
 
   private void advance(LongUnaryOperator resolveLocks) {

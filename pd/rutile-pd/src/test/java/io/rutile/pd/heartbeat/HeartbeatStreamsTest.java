@@ -6,19 +6,19 @@ import io.rutile.proto.pdpb.RegionHeartbeatResponse;
 import org.junit.jupiter.api.Test;
 
 class HeartbeatStreamsTest {
-  private static final class Sink implements OrderSink {
-    private int orders;
-    private int ends;
+  private static final class Sink implements HeartbeatSink {
+    private int commandCount;
+    private int endCount;
 
     @Override
-    public boolean offer(RegionHeartbeatResponse order) {
-      orders++;
+    public boolean offer(RegionHeartbeatResponse command) {
+      commandCount++;
       return true;
     }
 
     @Override
     public void end() {
-      ends++;
+      endCount++;
     }
   }
 
@@ -26,20 +26,20 @@ class HeartbeatStreamsTest {
   void closingEndsBoundStreamsAndAnyBoundLater() {
     HeartbeatStreams streams = new HeartbeatStreams(7);
     Sink bound = new Sink();
-    Sink gone = new Sink();
+    Sink unbound = new Sink();
     streams.bind(1, bound);
-    streams.bind(2, gone);
-    streams.unbind(gone);
+    streams.bind(2, unbound);
+    streams.unbind(unbound);
     streams.keepAlive();
     streams.close();
-    assertThat(bound.orders).isEqualTo(1);
-    assertThat(bound.ends).isEqualTo(1);
-    assertThat(gone.ends).isZero();
+    assertThat(bound.commandCount).isEqualTo(1);
+    assertThat(bound.endCount).isEqualTo(1);
+    assertThat(unbound.endCount).isZero();
 
     Sink late = new Sink();
     streams.bind(1, late);
-    assertThat(late.ends).isEqualTo(1);
+    assertThat(late.endCount).isEqualTo(1);
     streams.keepAlive();
-    assertThat(late.orders).isZero();
+    assertThat(late.commandCount).isZero();
   }
 }

@@ -21,20 +21,20 @@ import org.junit.jupiter.api.Test;
 
 class HeatHistoryTest {
   private static final int REGIONS = 2000;
-  private static final int BUSY = 1234;
+  private static final int BUSY_REGION = 1234;
 
   private final ManualClock clock = new ManualClock(1_800_000_000_000L);
-  private ClusterImage image = regions(i -> i == BUSY ? 60_000_000 : 60);
+  private ClusterImage image = regions(i -> i == BUSY_REGION ? 60_000_000 : 60);
 
-  private interface Written {
-    long in(int region);
+  private interface WrittenBytes {
+    long ofRegion(int region);
   }
 
-  private static ClusterImage regions(Written bytes) {
+  private static ClusterImage regions(WrittenBytes bytes) {
     return regions(REGIONS, bytes);
   }
 
-  private static ClusterImage regions(int count, Written bytes) {
+  private static ClusterImage regions(int count, WrittenBytes bytes) {
     RegionImage regions = RegionImage.EMPTY;
     for (int i = 0; i < count; i++) {
       Region meta =
@@ -45,7 +45,19 @@ class HeatHistoryTest {
               .build();
       RegionFlow flow =
           new RegionFlow(
-              bytes.in(i), 0, 0, 0, 1, 1, true, 0, 0, 0, 60, QueryStats.getDefaultInstance(), null);
+              bytes.ofRegion(i),
+              0,
+              0,
+              0,
+              1,
+              1,
+              true,
+              0,
+              0,
+              0,
+              60,
+              QueryStats.getDefaultInstance(),
+              null);
       regions = regions.put(RegionInfo.ofMeta(meta, null).withFlow(flow));
     }
     return new ClusterImage(PdConfig.DEFAULT, LongTree.empty(), regions, 0);
@@ -63,8 +75,8 @@ class HeatHistoryTest {
     long[] values = map.values().getFirst();
     int busiest =
         IntStream.range(0, values.length).reduce(0, (a, b) -> values[b] > values[a] ? b : a);
-    assertThat(text(map.startKeys().get(busiest))).isEqualTo("k" + (10_000 + BUSY));
-    assertThat(text(map.startKeys().get(busiest + 1))).isEqualTo("k" + (10_001 + BUSY));
+    assertThat(text(map.startKeys().get(busiest))).isEqualTo("k" + (10_000 + BUSY_REGION));
+    assertThat(text(map.startKeys().get(busiest + 1))).isEqualTo("k" + (10_001 + BUSY_REGION));
     assertThat(values[busiest]).isEqualTo(1_000_000);
     assertThat(Arrays.stream(values).sum()).isBetween(1_001_000L, 1_003_000L);
   }

@@ -25,7 +25,7 @@ import tools.jackson.databind.JsonNode;
 /** Tests the HTTP paths that take a key, using keys of arbitrary bytes. */
 class BinaryKeysTest {
   private static final String V1 = "/pd/api/v1";
-  private static final byte[] AWKWARD = "/ +%&;=?#.,\0".getBytes(UTF_8);
+  private static final byte[] SPECIAL_BYTES = "/ +%&;=?#.,\0".getBytes(UTF_8);
 
   /** Region {@code 100 + i} starts at {@code STARTS[i]}. */
   private static final List<byte[]> STARTS = new ArrayList<>();
@@ -69,7 +69,9 @@ class BinaryKeysTest {
     byte[] key = new byte[1 + random.nextInt(6)];
     for (int i = 0; i < key.length; i++) {
       key[i] =
-          random.nextBoolean() ? AWKWARD[random.nextInt(AWKWARD.length)] : (byte) random.nextInt();
+          random.nextBoolean()
+              ? SPECIAL_BYTES[random.nextInt(SPECIAL_BYTES.length)]
+              : (byte) random.nextInt();
     }
     return key;
   }
@@ -162,12 +164,12 @@ class BinaryKeysTest {
         V1 + "/operators",
         "{\"name\":\"split-region\",\"region_id\":%d,\"policy\":\"usekey\",\"keys\":[\"%s\"]}"
             .formatted(100 + region, inside));
-    RegionHeartbeatResponse order;
+    RegionHeartbeatResponse command;
     do {
-      order = pd.orders.poll(30, TimeUnit.SECONDS);
-      assertThat(order).isNotNull();
-    } while (order.getRegionId() != 100 + region);
-    assertThat(Bytes.hex(order.getSplitRegion().getKeys(0).toByteArray())).isEqualTo(inside);
+      command = pd.orders.poll(30, TimeUnit.SECONDS);
+      assertThat(command).isNotNull();
+    } while (command.getRegionId() != 100 + region);
+    assertThat(Bytes.hex(command.getSplitRegion().getKeys(0).toByteArray())).isEqualTo(inside);
     pd.send("DELETE", V1 + "/operators/" + (100 + region), "");
   }
 

@@ -39,36 +39,36 @@ class ClientCallsTest {
 
   private static void assertResponse(
       String method, String path, String body, int status, String expectedText) {
-    HttpResponse<String> answer = pd.send(method, path, body);
-    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(status);
-    assertThat(answer.body()).contains(expectedText);
+    HttpResponse<String> response = pd.send(method, path, body);
+    assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
+    assertThat(response.body()).contains(expectedText);
   }
 
   @Test
   void aKeyspacePatchChecksItsPreconditions() {
     assertResponse("PATCH", KEYSPACE, "{\"config\":{\"a\":\"1\"}}", 200, "\"a\": \"1\"");
-    String ifOne = "{\"config\":{\"a\":\"2\"},\"preconditions\":{\"a\":\"1\"}}";
-    assertResponse("PATCH", KEYSPACE, ifOne, 200, "\"a\": \"2\"");
-    assertResponse("PATCH", KEYSPACE, ifOne, 409, "key=a expected=1 actual=2");
-    String ifNone = "{\"config\":{\"a\":null},\"preconditions\":{\"a\":null}}";
-    assertResponse("PATCH", KEYSPACE, ifNone, 409, "a must be absent");
+    String updateIfOne = "{\"config\":{\"a\":\"2\"},\"preconditions\":{\"a\":\"1\"}}";
+    assertResponse("PATCH", KEYSPACE, updateIfOne, 200, "\"a\": \"2\"");
+    assertResponse("PATCH", KEYSPACE, updateIfOne, 409, "key=a expected=1 actual=2");
+    String deleteIfAbsent = "{\"config\":{\"a\":null},\"preconditions\":{\"a\":null}}";
+    assertResponse("PATCH", KEYSPACE, deleteIfAbsent, 409, "a must be absent");
     assertResponse("PATCH", KEYSPACE, "{\"config\":{\"a\":null}}", 200, "DEFAULT");
-    assertResponse("PATCH", KEYSPACE, ifNone, 200, "DEFAULT");
-    assertResponse("PATCH", KEYSPACE, ifOne, 409, "a does not exist");
+    assertResponse("PATCH", KEYSPACE, deleteIfAbsent, 200, "DEFAULT");
+    assertResponse("PATCH", KEYSPACE, updateIfOne, 409, "a does not exist");
   }
 
   /** TiDB's SHOW TABLE DISTRIBUTION expects stores without a peer to be listed too. */
   @Test
   void regionStatsShowTheDistributionOverStores() {
-    String page = V1 + "/stats/region?start_key=&end_key=";
-    JsonNode all = pd.get(page + "&use_hot&engine=tikv");
+    String path = V1 + "/stats/region?start_key=&end_key=";
+    JsonNode all = pd.get(path + "&use_hot&engine=tikv");
     assertThat(all.get("store_peer_count").toString()).isEqualTo("{\"1\":1,\"2\":1,\"3\":0}");
     assertThat(all.get("store_leader_count").toString()).isEqualTo("{\"1\":1,\"2\":0,\"3\":0}");
     assertThat(all.get("store_write_bytes").toString()).isEqualTo("{\"1\":0,\"2\":0,\"3\":0}");
     assertThat(all.get("store_engine").get("3").asString()).isEqualTo("tikv");
-    assertThat(pd.get(page + "&use_hot&engine=tiflash").get("store_peer_count")).isEmpty();
-    assertThat(pd.get(page + "&count").get("count").asInt()).isEqualTo(1);
-    assertThat(pd.get(page + "&count").get("store_peer_count")).isEmpty();
+    assertThat(pd.get(path + "&use_hot&engine=tiflash").get("store_peer_count")).isEmpty();
+    assertThat(pd.get(path + "&count").get("count").asInt()).isEqualTo(1);
+    assertThat(pd.get(path + "&count").get("store_peer_count")).isEmpty();
   }
 
   @Test
@@ -82,10 +82,10 @@ class ClientCallsTest {
   /** BR sets its backup's timestamp, which is usually in the past, and accepts a 403. */
   @Test
   void resetTsOnlyMovesForward() {
-    String page = V1 + "/admin/reset-ts";
-    assertResponse("POST", page, "{\"tso\": \"1\"}", 403, "smaller than now");
-    assertResponse("POST", page, "{\"tso\": \"" + Long.MAX_VALUE + "\"}", 403, "larger than now");
-    assertResponse("POST", page, "{\"tso\": \"1\", \"force-use-larger\": true}", 200, "success");
+    String path = V1 + "/admin/reset-ts";
+    assertResponse("POST", path, "{\"tso\": \"1\"}", 403, "smaller than now");
+    assertResponse("POST", path, "{\"tso\": \"" + Long.MAX_VALUE + "\"}", 403, "larger than now");
+    assertResponse("POST", path, "{\"tso\": \"1\", \"force-use-larger\": true}", 200, "success");
   }
 
   @Test
@@ -100,15 +100,15 @@ class ClientCallsTest {
    */
   @Test
   void networkSlowStoreDetectionIsRejected() {
-    String page = V1 + "/scheduler-config/evict-slow-store-scheduler";
-    assertResponse("POST", page + "/config", "{\"recovery-duration\": 60}", 200, "updated");
+    String path = V1 + "/scheduler-config/evict-slow-store-scheduler";
+    assertResponse("POST", path + "/config", "{\"recovery-duration\": 60}", 200, "updated");
     assertResponse(
         "POST",
-        page + "/config",
+        path + "/config",
         "{\"enable-network-slow-store\": true}",
         404,
         "enable-network-slow-store");
-    assertThat(pd.get(page + "/list").get("recovery-duration").asInt()).isEqualTo(60);
+    assertThat(pd.get(path + "/list").get("recovery-duration").asInt()).isEqualTo(60);
   }
 
   @Test

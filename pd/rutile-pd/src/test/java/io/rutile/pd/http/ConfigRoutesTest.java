@@ -43,10 +43,10 @@ class ConfigRoutesTest {
     long before = storedLimit();
     pd.post(CONFIG + "?ttlSecond=300", "{\"schedule.leader-schedule-limit\": 40}");
     assertThat(storedLimit()).isEqualTo(before);
-    HttpResponse<String> refused =
+    HttpResponse<String> rejected =
         pd.send("POST", CONFIG + "/schedule", "{\"leader-schedule-limit\": 5}");
-    assertThat(refused.statusCode()).isEqualTo(400);
-    assertThat(refused.body())
+    assertThat(rejected.statusCode()).isEqualTo(400);
+    assertThat(rejected.body())
         .contains("need to clean up TTL first for schedule.leader-schedule-limit");
     pd.post(CONFIG + "?ttlSecond=0", "{\"schedule.leader-schedule-limit\": 40}");
     pd.post(CONFIG + "/schedule", "{\"leader-schedule-limit\": 5}");
@@ -99,12 +99,12 @@ class ConfigRoutesTest {
                   .setSafePoint(1 << 20)
                   .build());
     }
-    String page = "/pd/api/v1/gc/safepoint";
-    assertThat(pd.get(page).get("service_gc_safe_points").findValuesAsString("service_id"))
+    String path = "/pd/api/v1/gc/safepoint";
+    assertThat(pd.get(path).get("service_gc_safe_points").findValuesAsString("service_id"))
         .containsExactlyInAnyOrder("native_br", "ticdc", "gc_worker");
-    assertThat(pd.send("DELETE", page + "/native_br", "").statusCode()).isEqualTo(200);
-    assertThat(pd.send("DELETE", page + "/ticdc", "").statusCode()).isEqualTo(200);
-    assertThat(pd.get(page).get("service_gc_safe_points").findValuesAsString("service_id"))
+    assertThat(pd.send("DELETE", path + "/native_br", "").statusCode()).isEqualTo(200);
+    assertThat(pd.send("DELETE", path + "/ticdc", "").statusCode()).isEqualTo(200);
+    assertThat(pd.get(path).get("service_gc_safe_points").findValuesAsString("service_id"))
         .containsExactly("gc_worker");
   }
 

@@ -138,9 +138,9 @@ class DashboardRoutesTest {
     } finally {
       store.stop(0);
     }
-    HttpResponse<String> silent = pd.send("GET", "/dashboard/api/stores/9/load", "");
-    assertThat(silent.statusCode()).isEqualTo(502);
-    assertThat(silent.body())
+    HttpResponse<String> unreachable = pd.send("GET", "/dashboard/api/stores/9/load", "");
+    assertThat(unreachable.statusCode()).isEqualTo(502);
+    assertThat(unreachable.body())
         .startsWith("store 9 is unreachable at http://127.0.0.1:" + store.getAddress().getPort());
   }
 

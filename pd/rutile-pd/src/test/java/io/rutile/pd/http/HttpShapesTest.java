@@ -82,23 +82,23 @@ class HttpShapesTest {
 
   @Test
   void everyResponseHasPdsFields() throws IOException {
-    StringBuilder answered = new StringBuilder();
+    StringBuilder actual = new StringBuilder();
     List<String> recorded = Files.readAllLines(GOLDEN, StandardCharsets.UTF_8);
     for (String line : recorded) {
       if (line.startsWith("#") || line.isBlank()) {
-        answered.append(line).append('\n');
+        actual.append(line).append('\n');
       } else if (line.startsWith("GET ") || line.startsWith("POST ")) {
-        answered.append(line).append('\n').append(answer(line)).append('\n');
+        actual.append(line).append('\n').append(responseShape(line)).append('\n');
       }
     }
     if (Boolean.getBoolean("rewrite")) {
-      Files.writeString(GOLDEN, answered);
+      Files.writeString(GOLDEN, actual);
       return;
     }
-    assertThat(answered.toString().lines().toList()).containsExactlyElementsOf(recorded);
+    assertThat(actual.toString().lines().toList()).containsExactlyElementsOf(recorded);
   }
 
-  private static String answer(String request) {
+  private static String responseShape(String request) {
     String[] parts = request.split(" ", 3);
     HttpResponse<String> response =
         pd.send(parts[0], "/pd/api/" + parts[1], parts.length > 2 ? parts[2] : "");

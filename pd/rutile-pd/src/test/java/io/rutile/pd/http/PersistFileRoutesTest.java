@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class PersistFileRoutesTest {
-  private static final String PAGE = "/pd/api/v1/admin/persist-file/";
+  private static final String PATH = "/pd/api/v1/admin/persist-file/";
 
   @TempDir Path directory;
 
@@ -18,18 +18,18 @@ class PersistFileRoutesTest {
   void acceptsOnlyJsonForTheDrStateFile() {
     try (PdHarness pd = new PdHarness(directory)) {
       for (String text : List.of("", "#!/bin/sh", "{} rm")) {
-        HttpResponse<String> refused = pd.send("POST", PAGE + "DR_STATE", text);
-        assertThat(refused.statusCode()).isEqualTo(400);
-        assertThat(refused.body()).isEqualTo("body should be json format");
+        HttpResponse<String> rejected = pd.send("POST", PATH + "DR_STATE", text);
+        assertThat(rejected.statusCode()).isEqualTo(400);
+        assertThat(rejected.body()).isEqualTo("body should be json format");
       }
-      HttpResponse<String> refused = pd.send("POST", PAGE + "pd.toml", "{}");
-      assertThat(refused.statusCode()).isEqualTo(500);
-      assertThat(refused.body()).isEqualTo("Invalid file name");
-      assertThat(pd.send("POST", PAGE + "..%2FDR_STATE", "{}").statusCode()).isNotEqualTo(200);
+      HttpResponse<String> rejected = pd.send("POST", PATH + "pd.toml", "{}");
+      assertThat(rejected.statusCode()).isEqualTo(500);
+      assertThat(rejected.body()).isEqualTo("Invalid file name");
+      assertThat(pd.send("POST", PATH + "..%2FDR_STATE", "{}").statusCode()).isNotEqualTo(200);
       assertThat(directory.resolve("DR_STATE")).doesNotExist();
 
       String state = "{\"state\":\"sync\"}";
-      assertThat(pd.send("POST", PAGE + "DR_STATE", state).statusCode()).isEqualTo(200);
+      assertThat(pd.send("POST", PATH + "DR_STATE", state).statusCode()).isEqualTo(200);
       assertThat(directory.resolve("DR_STATE")).hasContent(state);
     }
   }

@@ -33,9 +33,9 @@ class ResourceRoutesTest {
 
   private static void assertResponse(
       String method, String path, String body, int status, String expectedText) {
-    HttpResponse<String> answer = pd.send(method, CONFIG + path, body);
-    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(status);
-    assertThat(answer.body()).contains(expectedText);
+    HttpResponse<String> response = pd.send(method, CONFIG + path, body);
+    assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
+    assertThat(response.body()).contains(expectedText);
   }
 
   @Test
@@ -50,9 +50,9 @@ class ResourceRoutesTest {
         """;
     assertResponse("PUT", "/group", group, 404, "does not exist");
     assertResponse("POST", "/group", group, 200, "Success!");
-    JsonNode made = pd.get(CONFIG + "/group/batch");
-    assertThat(made).isEqualTo(pd.get(CONFIG + "/groups").get(0));
-    assertThat(made.toString().replace(" ", ""))
+    JsonNode created = pd.get(CONFIG + "/group/batch");
+    assertThat(created).isEqualTo(pd.get(CONFIG + "/groups").get(0));
+    assertThat(created.toString().replace(" ", ""))
         .isEqualTo(
             """
             {"name":"batch","mode":1,

@@ -38,10 +38,10 @@ class RuleRoutesTest {
         .toList();
   }
 
-  private void assertRefused(String path, String body, String expectedText) {
-    HttpResponse<String> answer = pd.send("POST", CONFIG + path, body);
-    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(400);
-    assertThat(answer.body()).contains(expectedText);
+  private void assertRejected(String path, String body, String expectedText) {
+    HttpResponse<String> response = pd.send("POST", CONFIG + path, body);
+    assertThat(response.statusCode()).as(response.body()).isEqualTo(400);
+    assertThat(response.body()).contains(expectedText);
   }
 
   @Test
@@ -67,22 +67,22 @@ class RuleRoutesTest {
   }
 
   @Test
-  void refusesIllegalRulesAndChangesNothing() {
-    assertRefused("/rule", "{\"group_id\":\"t\"", "not valid JSON: line 1, column 16");
-    assertRefused(
+  void rejectsInvalidRulesAndChangesNothing() {
+    assertRejected("/rule", "{\"group_id\":\"t\"", "not valid JSON: line 1, column 16");
+    assertRejected(
         "/rule", "{\"group_id\":\"t\",\"id\":\"r\",\"role\":\"voter\",\"count\":0}", "count 0");
-    assertRefused(
+    assertRejected(
         "/rule",
         """
         {"group_id":"t","id":"r","role":"voter","count":1,
          "label_constraints":[{"key":"zone","op":"in","values":["nowhere"]}]}\
         """,
         "can not match any store");
-    assertRefused(
+    assertRejected(
         "/rule",
         "{\"group_id\":\"t\",\"id\":\"r\",\"role\":\"voter\",\"count\":1,\"start_key\":\"7a\"}",
         "start key should be encoded in table mode");
-    assertRefused(
+    assertRejected(
         "/rule",
         "{\"group_id\":\"pd\",\"id\":\"default\",\"role\":\"follower\",\"count\":3}",
         "needs at least one leader or voter");
@@ -119,7 +119,7 @@ class RuleRoutesTest {
     assertThat(pd.get(CONFIG + "/rule/pd/default").get("count").asInt()).isEqualTo(4);
 
     pd.post(CONFIG + "/rule", rule.formatted("", "7480000000000000ff5f00000000000000f8"));
-    assertRefused("", "{\"max-replicas\": 3}", "does not cover all keys");
+    assertRejected("", "{\"max-replicas\": 3}", "does not cover all keys");
     assertThat(pd.get(CONFIG + "/replicate").get("max-replicas").asInt()).isEqualTo(4);
   }
 
@@ -183,7 +183,7 @@ class RuleRoutesTest {
                 .statusCode())
         .isEqualTo(200);
     assertThat(ids(CONFIG + "/region-label/rules")).doesNotContain("a/b");
-    assertRefused(
+    assertRejected(
         "/region-label/rule",
         "{\"id\":\"x\",\"labels\":[],\"rule_type\":\"key-range\",\"data\":[]}",
         "no region labels");

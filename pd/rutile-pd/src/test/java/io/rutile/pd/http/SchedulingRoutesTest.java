@@ -45,9 +45,9 @@ class SchedulingRoutesTest {
 
   private void assertResponse(
       String method, String path, String body, int status, String expectedText) {
-    HttpResponse<String> answer = pd.send(method, V1 + path, body);
-    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(status);
-    assertThat(answer.body()).contains(expectedText);
+    HttpResponse<String> response = pd.send(method, V1 + path, body);
+    assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
+    assertThat(response.body()).contains(expectedText);
   }
 
   @Test
@@ -113,11 +113,11 @@ class SchedulingRoutesTest {
     pd.post(V1 + hot + "/config", "{\"src-tolerance-ratio\": \"1.2\", \"max-peer-number\": 500}");
     pd.post(V1 + hot + "/config", "{\"read-priorities\": [\"key\", \"byte\"]}");
     pd.post(V1 + hot + "/config", "{\"write-leader-priorities\": \"key,byte\"}");
-    JsonNode set = pd.get(V1 + hot + "/list");
-    assertThat(set.get("src-tolerance-ratio").asDouble()).isEqualTo(1.2);
-    assertThat(set.get("max-peer-number").asInt()).isEqualTo(500);
-    assertThat(set.get("read-priorities").toString()).isEqualTo("[\"key\",\"byte\"]");
-    assertThat(set.get("write-leader-priorities").toString()).isEqualTo("[\"key\",\"byte\"]");
+    JsonNode updated = pd.get(V1 + hot + "/list");
+    assertThat(updated.get("src-tolerance-ratio").asDouble()).isEqualTo(1.2);
+    assertThat(updated.get("max-peer-number").asInt()).isEqualTo(500);
+    assertThat(updated.get("read-priorities").toString()).isEqualTo("[\"key\",\"byte\"]");
+    assertThat(updated.get("write-leader-priorities").toString()).isEqualTo("[\"key\",\"byte\"]");
     pd.post(V1 + hot + "/config", "{\"min-hot-byte-rate\":200,\"rank-formula-version\":\"v1\"}");
     assertThat(pd.get(V1 + hot + "/list").get("min-hot-byte-rate").asInt()).isEqualTo(200);
     assertThat(pd.get(V1 + hot + "/list").get("rank-formula-version").asString()).isEqualTo("v1");
@@ -239,7 +239,7 @@ class SchedulingRoutesTest {
         .isEqualTo("disabled");
   }
 
-  private void threeRegions() {
+  private void reportThreeRegions() {
     pd.report(
         PdHarness.healthy(PdHarness.region(2, "", "b", 2, 1, 2, 3)).build(),
         PdHarness.healthy(PdHarness.region(3, "b", "c", 2, 1, 2, 3)).build(),
@@ -248,7 +248,7 @@ class SchedulingRoutesTest {
 
   @Test
   void operatorsCanBeAddedAndCanceledManually() {
-    threeRegions();
+    reportThreeRegions();
     pd.post(V1 + "/operators", "{\"name\":\"transfer-leader\",\"region_id\":3,\"to_store_id\":2}");
     JsonNode operator = pd.get(V1 + "/operators/3?object=true");
     assertThat(operator.get("desc").asString()).isEqualTo("admin-transfer-leader");
@@ -287,7 +287,7 @@ class SchedulingRoutesTest {
   @Test
   void showsGapsAndReplication() {
     assertResponse("DELETE", "/admin/cache/regions", "", 200, "");
-    threeRegions();
+    reportThreeRegions();
     assertThat(pd.get(V1 + "/regions/range-holes").get(0).get(0).asString()).isEqualTo("63");
     assertThat(pd.get(V1 + "/regions/replicated?startKey=&endKey=63").asString())
         .isEqualTo("REPLICATED");
@@ -296,7 +296,7 @@ class SchedulingRoutesTest {
 
   @Test
   void reportsTheProgressOfAStoreRemoval() {
-    threeRegions();
+    reportThreeRegions();
     assertResponse("GET", "/stores/progress", "", 400, "need query parameters");
     assertResponse("GET", "/stores/progress?id=one", "", 400, "one");
     assertResponse(
@@ -355,14 +355,14 @@ class SchedulingRoutesTest {
     assertThat(record.get("region_id").asLong()).isEqualTo(2);
     assertThat(record.get("hot_region_type").asString()).isEqualTo("write");
     assertThat(record.get("start_key").asString()).isEqualTo("61");
-    assertThat(found(history, "{\"hot_region_type\":[\"read\"]}")).isZero();
-    assertThat(found(history, "{\"region_ids\":[2],\"is_leaders\":[true]}")).isPositive();
-    assertThat(found(history, "{\"start_time\":1,\"end_time\":2}")).isZero();
+    assertThat(countHotRegions(history, "{\"hot_region_type\":[\"read\"]}")).isZero();
+    assertThat(countHotRegions(history, "{\"region_ids\":[2],\"is_leaders\":[true]}")).isPositive();
+    assertThat(countHotRegions(history, "{\"start_time\":1,\"end_time\":2}")).isZero();
     assertThat(pd.send("GET", history, "{\"start_time\":2,\"end_time\":1}").statusCode())
         .isEqualTo(400);
   }
 
-  private int found(String path, String body) {
+  private int countHotRegions(String path, String body) {
     return JsonMapper.shared()
         .readTree(pd.send("GET", path, body).body())
         .get("history_hot_region")
@@ -416,13 +416,13 @@ class SchedulingRoutesTest {
         .addAllWriteBytes(List.of(0L, 20L))
         .addAllWriteKeys(List.of(0L, 30L));
     pd.reportBuckets(buckets.build(), buckets.setVersion(1).build());
-    String page = V1 + "/hotspot/buckets";
-    Awaitility.await().until(() -> !pd.get(page).isEmpty());
-    assertThat(pd.get(page + "?region_id=2&region_id=x").toString())
+    String path = V1 + "/hotspot/buckets";
+    Awaitility.await().until(() -> !pd.get(path).isEmpty());
+    assertThat(pd.get(path + "?region_id=2&region_id=x").toString())
         .isEqualTo(
             "{\"2\":[{\"start_key\":\"6D\",\"end_key\":\"\",\"hot_degree\":2,\"read_bytes\":104857,"
                 + "\"read_keys\":5,\"write_bytes\":2,\"write_keys\":3}]}");
-    assertThat(pd.get(page + "?region_id=3")).isEmpty();
+    assertThat(pd.get(path + "?region_id=3")).isEmpty();
   }
 
   @Test

@@ -39,24 +39,24 @@ class SpooledBodyTest {
   }
 
   @Test
-  void theDiskLimitRefusesLargeBodiesUntilAClientLeaves() throws IOException {
+  void diskLimitRejectsLargeBodiesUntilAClientDisconnects() throws IOException {
     HttpResponse unread = spool(LARGE);
-    assertOnlyLargeBodiesAreRefused("too many large responses");
+    assertOnlyLargeBodiesAreRejected("too many large responses");
 
-    OutputStream departed = OutputStream.nullOutputStream();
-    departed.close();
-    assertThatIOException().isThrownBy(() -> unread.writer().writeTo(departed));
+    OutputStream closedStream = OutputStream.nullOutputStream();
+    closedStream.close();
+    assertThatIOException().isThrownBy(() -> unread.writer().writeTo(closedStream));
     assertThat(disk.usedBytes()).hasValue(0);
   }
 
   @Test
-  void anUnusableDiskRefusesOnlyLargeBodies() throws IOException {
+  void anUnusableDiskRejectsOnlyLargeBodies() throws IOException {
     disk = new SpooledBody.Disk(() -> root.resolve("missing"), 1, new AtomicLong());
-    assertOnlyLargeBodiesAreRefused("temporary directory");
+    assertOnlyLargeBodiesAreRejected("temporary directory");
     assertThat(disk.usedBytes()).hasValue(0);
   }
 
-  private void assertOnlyLargeBodiesAreRefused(String message) throws IOException {
+  private void assertOnlyLargeBodiesAreRejected(String message) throws IOException {
     assertThatThrownBy(() -> spool(LARGE))
         .hasMessageContaining(message)
         .isInstanceOfSatisfying(HttpException.class, e -> assertThat(e.status()).isEqualTo(503));

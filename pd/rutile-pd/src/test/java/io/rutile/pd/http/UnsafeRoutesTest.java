@@ -52,14 +52,14 @@ class UnsafeRoutesTest {
   }
 
   private String lastInfo() {
-    var shown = pd.get(PATH + "/show");
-    return shown.get(shown.size() - 1).get("info").asString();
+    var output = pd.get(PATH + "/show");
+    return output.get(output.size() - 1).get("info").asString();
   }
 
   @Test
   void aRecoveryRunsToCompletion() {
-    Region lost = PdHarness.region(2, "", "", 4, 1, 8, 9);
-    pd.report(PdHarness.healthy(lost).build());
+    Region quorumLost = PdHarness.region(2, "", "", 4, 1, 8, 9);
+    pd.report(PdHarness.healthy(quorumLost).build());
     assertThat(lastInfo()).isEqualTo("No on-going recovery.");
     pd.post(PATH, "{\"auto-detect\":true,\"timeout\":60}");
     assertThat(lastInfo()).isEqualTo("Collecting reports from alive stores(0/1)");
@@ -68,7 +68,7 @@ class UnsafeRoutesTest {
                 .askBatchSplit(
                     AskBatchSplitRequest.newBuilder()
                         .setHeader(pd.header())
-                        .setRegion(lost)
+                        .setRegion(quorumLost)
                         .setSplitCount(1)
                         .build())
                 .getHeader()
@@ -77,19 +77,19 @@ class UnsafeRoutesTest {
         .isEqualTo("unsafe recovery is running");
 
     RecoveryPlan collect = pd.stub().storeHeartbeat(heartbeat().build()).getRecoveryPlan();
-    RecoveryPlan force = report(lost, false, collect.getStep());
+    RecoveryPlan force = report(quorumLost, false, collect.getStep());
     assertThat(force.getForceLeader().getEnterForceLeadersList()).containsExactly(2L);
-    RecoveryPlan demote = report(lost, true, force.getStep());
+    RecoveryPlan demote = report(quorumLost, true, force.getStep());
     assertThat(demote.getDemotes(0).getFailedVotersList())
         .extracting(peer -> peer.getStoreId())
         .containsExactly(8L, 9L);
-    Region alone = PdHarness.region(2, "", "", 4, 1);
-    report(alone, false, demote.getStep());
+    Region recovered = PdHarness.region(2, "", "", 4, 1);
+    report(recovered, false, demote.getStep());
     assertThat(lastInfo()).isEqualTo("Unsafe recovery finished");
     assertThat(pd.get("/pd/api/v1/regions/count").get("count").asInt())
         .as("the region map is reset")
         .isZero();
-    pd.report(PdHarness.healthy(alone).build());
+    pd.report(PdHarness.healthy(recovered).build());
   }
 
   @Test

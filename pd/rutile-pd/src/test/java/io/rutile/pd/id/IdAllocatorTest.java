@@ -41,9 +41,9 @@ class IdAllocatorTest {
   void restoredAllocatorSkipsLostIdsAfterObservingOne() {
     leader(0).allocate();
     byte[] copy = meta.get(PATH);
-    IdAllocator lost = leader(0);
-    long first = lost.allocate();
-    long highest = lost.allocate(500_000);
+    IdAllocator lostLeader = leader(0);
+    long first = lostLeader.allocate();
+    long highest = lostLeader.allocate(500_000);
     meta.put(PATH, copy);
     IdAllocator restored = leader(10_000);
     Queue<Runnable> background = new ArrayDeque<>();
@@ -61,15 +61,15 @@ class IdAllocatorTest {
 
   @Test
   void ownAndImplausibleIdsDoNotMoveTheCounter() {
-    long earlier = leader(0).allocate();
+    long earlierId = leader(0).allocate();
     IdAllocator ids = leader(3_000);
-    long own = ids.allocate();
+    long ownId = ids.allocate();
 
-    for (long id : new long[] {0, earlier, own, Long.MAX_VALUE, -1}) {
+    for (long id : new long[] {0, earlierId, ownId, Long.MAX_VALUE, -1}) {
       ids.observe(id);
     }
 
-    assertThat(ids.allocate()).isEqualTo(own + 1);
+    assertThat(ids.allocate()).isEqualTo(ownId + 1);
   }
 
   private IdAllocator leader(long downtimeMillis) {
@@ -83,8 +83,8 @@ class IdAllocatorTest {
     IdAllocator ids = leader(0);
     PeerIds peers = new PeerIds(ids, Runnable::run);
     for (int i = 0; i < IdAllocator.STEP; i++) {
-      long ofSplit = ids.allocate(4);
-      assertThat(peers.getAsLong()).isGreaterThan(ofSplit);
+      long splitId = ids.allocate(4);
+      assertThat(peers.getAsLong()).isGreaterThan(splitId);
     }
     long highest = peers.getAsLong();
     assertThat(leader(0).allocate()).isGreaterThan(highest);

@@ -17,20 +17,20 @@ class MemberFilesTest {
   @TempDir Path directory;
 
   @Test
-  void aMemberThatLostItsLogOrIdentityDoesNotStartAfresh() throws IOException {
+  void aMemberThatLostItsLogOrIdentityFailsToStart() throws IOException {
     PdServerConfig config = PdServerConfig.single("pd", directory, "127.0.0.1", 0);
     long clusterId;
     try (PdServer pd = PdServer.start(config)) {
       clusterId = pd.clusterId();
     }
     for (String name : List.of("raft", "identity")) {
-      Path lost = directory.resolve("pd").resolve(name);
-      Path away = Files.move(lost, directory.resolve("away"));
+      Path original = directory.resolve("pd").resolve(name);
+      Path moved = Files.move(original, directory.resolve("away"));
       assertThatThrownBy(() -> PdServer.start(config).close())
           .isInstanceOf(MetaStoreException.class)
           .hasMessageContainingAll(
               "is missing", name, name.equals("raft") ? "mount or restore" : "not rebuilt");
-      Files.move(away, lost);
+      Files.move(moved, original);
     }
     try (PdServer pd = PdServer.start(config)) {
       assertThat(pd.clusterId()).isEqualTo(clusterId);

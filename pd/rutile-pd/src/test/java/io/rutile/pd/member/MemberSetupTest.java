@@ -34,46 +34,46 @@ class MemberSetupTest {
 
   @Test
   void withStateExistingARestartKeepsTheIdentity() {
-    MemberSetup founder = establish(false, true);
-    MemberSetup again = establish(false, false);
-    assertThat(again.memberId()).isEqualTo(founder.memberId()).isNotEqualTo(9);
-    assertThat(again.groupId()).isEqualTo(founder.groupId());
+    MemberSetup first = establish(false, true);
+    MemberSetup restarted = establish(false, false);
+    assertThat(restarted.memberId()).isEqualTo(first.memberId()).isNotEqualTo(9);
+    assertThat(restarted.groupId()).isEqualTo(first.groupId());
   }
 
   @Test
-  void loneFoundersWithTheSameFlagsGetDifferentIds() throws IOException {
-    MemberSetup first = found("first", List.of(), MemberIds.DEFAULT_TOKEN);
-    MemberSetup second = found("second", List.of(), MemberIds.DEFAULT_TOKEN);
+  void singleMemberClustersWithTheSameFlagsGetDifferentIds() throws IOException {
+    MemberSetup first = bootstrap("first", List.of(), MemberIds.DEFAULT_TOKEN);
+    MemberSetup second = bootstrap("second", List.of(), MemberIds.DEFAULT_TOKEN);
     assertThat(second.groupId()).isNotEqualTo(first.groupId());
     assertThat(second.memberId()).isNotEqualTo(first.memberId());
-    assertThat(found("first", List.of(), MemberIds.DEFAULT_TOKEN)).isEqualTo(first);
+    assertThat(bootstrap("first", List.of(), MemberIds.DEFAULT_TOKEN)).isEqualTo(first);
   }
 
   @Test
   void clusterTokenAffectsOnlyTheFirstStart() throws IOException {
-    List<String> founders = List.of("a=http://a:2380", "b=http://b:2380");
-    long blue = found("first", founders, "blue").groupId();
-    assertThat(found("second", founders, "blue").groupId()).isEqualTo(blue);
-    assertThat(found("third", founders, "green").groupId()).isNotEqualTo(blue);
-    assertThat(found("first", founders, "green").groupId()).isEqualTo(blue);
+    List<String> initialCluster = List.of("a=http://a:2380", "b=http://b:2380");
+    long blue = bootstrap("first", initialCluster, "blue").groupId();
+    assertThat(bootstrap("second", initialCluster, "blue").groupId()).isEqualTo(blue);
+    assertThat(bootstrap("third", initialCluster, "green").groupId()).isNotEqualTo(blue);
+    assertThat(bootstrap("first", initialCluster, "green").groupId()).isEqualTo(blue);
   }
 
-  private MemberSetup found(String dataDir, List<String> founders, String token)
+  private MemberSetup bootstrap(String dataDir, List<String> initialCluster, String token)
       throws IOException {
     return MemberSetup.loadOrCreate(
         Files.createDirectories(directory.resolve(dataDir)),
-        new MemberSetup.Flags("a", "http://a:2380", founders, token),
+        new MemberSetup.Flags("a", "http://a:2380", initialCluster, token),
         false,
         true,
         () -> JOINED);
   }
 
-  private MemberSetup establish(boolean joins, boolean founds) {
+  private MemberSetup establish(boolean joins, boolean bootstraps) {
     return MemberSetup.loadOrCreate(
         directory,
         new MemberSetup.Flags("pd-1", "http://127.0.0.1:2380", List.of(), MemberIds.DEFAULT_TOKEN),
         joins,
-        founds,
+        bootstraps,
         () -> JOINED);
   }
 }

@@ -16,19 +16,19 @@ class KeyDigitsTest {
   private final MetaKv meta = new MetaKv(new MemoryMetaStore(new ManualClock(0)));
   private final MetaPaths paths = new MetaPaths(7);
 
-  private static String in(String language, String format, long id) {
+  private static String formatIn(String language, String format, long id) {
     return String.format(Locale.forLanguageTag(language), format, id);
   }
 
   @Test
   void keysAreRenamedToAsciiDigits() {
     for (int i = 0; i < LANGUAGES.size(); i++) {
-      String digits = in(LANGUAGES.get(i), "%020d", i + 1);
+      String digits = formatIn(LANGUAGES.get(i), "%020d", i + 1);
       assertThat(digits).doesNotContain("0");
       meta.put(paths.storePrefix() + digits, "store " + (i + 1));
       meta.put(paths.storeWeight(0).replaceAll("0+$", "") + digits, "2.0 " + i);
     }
-    String keyspace = in("fa-IR", "%08d", 3);
+    String keyspace = formatIn("fa-IR", "%08d", 3);
     meta.put(paths.keyspaceMetaPrefix() + keyspace, "keyspace");
     meta.put(paths.keyspaceBarrierPrefix() + keyspace + "/br-" + keyspace, "barrier");
 
@@ -46,8 +46,8 @@ class KeyDigitsTest {
 
   @Test
   void theMoreRecentlyModifiedOfTwoKeysWins() {
-    String first = paths.storePrefix() + in("fa-IR", "%020d", 1);
-    String second = paths.storePrefix() + in("fa-IR", "%020d", 2);
+    String first = paths.storePrefix() + formatIn("fa-IR", "%020d", 1);
+    String second = paths.storePrefix() + formatIn("fa-IR", "%020d", 2);
     meta.put(first, "older");
     meta.put(paths.store(1), "newer");
     meta.put(paths.store(2), "older");

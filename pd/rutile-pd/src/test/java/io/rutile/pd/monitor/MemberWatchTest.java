@@ -22,8 +22,8 @@ class MemberWatchTest {
                   List.of(
                       Member.newBuilder().setName("b").addClientUrls("http://b:2379").build())));
 
-  private List<Finding> after(int replies, int withStatus) {
-    status = withStatus;
+  private List<Finding> findingsAfter(int replies, int httpStatus) {
+    status = httpStatus;
     for (int tick = 1; tick < 2 * replies; tick++) {
       watch.tick();
     }
@@ -31,13 +31,13 @@ class MemberWatchTest {
   }
 
   @Test
-  void aMemberThatAnswersButStaysUnreadyIsReported() {
-    assertThat(after(MemberWatch.UNREADY_REPLIES, 404)).isEmpty();
-    assertThat(after(MemberWatch.UNREADY_REPLIES - 1, 500)).isEmpty();
-    assertThat(after(1, 500))
+  void aMemberThatRespondsButStaysUnreadyIsReported() {
+    assertThat(findingsAfter(MemberWatch.UNREADY_REPLIES, 404)).isEmpty();
+    assertThat(findingsAfter(MemberWatch.UNREADY_REPLIES - 1, 500)).isEmpty();
+    assertThat(findingsAfter(1, 500))
         .singleElement()
         .asString()
         .contains("b is running but not ready", "why");
-    assertThat(after(1, 200)).isEmpty();
+    assertThat(findingsAfter(1, 200)).isEmpty();
   }
 }

@@ -66,7 +66,7 @@ class PdHeapGrowthTest {
             new TsoMetrics(metrics, clock));
     LeaderEnvironment environment =
         new LeaderEnvironment(clock, records, new SplittableRandom(1), LeaderThreads.DEDICATED);
-    long term = store.lead();
+    long term = store.startNextTerm();
     MetaKv meta = new MetaKv(store).inTerm(term);
     List<Long> heapKib = new ArrayList<>();
     // Nothing here asks for a timestamp, so the session has no oracle.

@@ -30,7 +30,7 @@ class RegionSurveyTest {
     regions = regions.put(RegionInfo.ofMeta(region, region.getPeers(0)));
   }
 
-  private RegionSurvey survey(Set<Long> lost, Map<Long, Set<Long>> leaderless) {
+  private RegionSurvey survey(Set<Long> downStores, Map<Long, Set<Long>> leaderless) {
     ClusterImage image = new ClusterImage(PdConfig.DEFAULT, LongTree.empty(), regions, 0);
     for (long id = 1; id <= 4; id++) {
       image = image.withStore(StoreInfo.of(Store.newBuilder().setId(id).build(), 0, 0));
@@ -38,11 +38,11 @@ class RegionSurveyTest {
     return new RegionSurvey(
         image,
         RuleSet.ofConfig(PdConfig.DEFAULT.replication()),
-        new RegionSurvey.Outages(lost, leaderless));
+        new RegionSurvey.Outages(downStores, leaderless));
   }
 
-  private List<Finding> findings(Long... lost) {
-    return survey(Set.of(lost), Map.of()).findings();
+  private List<Finding> findings(Long... downStores) {
+    return survey(Set.of(downStores), Map.of()).findings();
   }
 
   @Test

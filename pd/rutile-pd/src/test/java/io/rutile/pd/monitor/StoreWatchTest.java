@@ -29,15 +29,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StoreWatchTest {
   private static final long ID = 4;
   private static final int HEARTBEAT_TICKS = 20;
-  private static final int MINUTE = 120;
+  private static final int TICKS_PER_MINUTE = 120;
   private static final Supplier<CompletableFuture<Reply>> FROZEN = CompletableFuture::new;
   private static final Supplier<CompletableFuture<Reply>> REFUSED =
       () -> CompletableFuture.failedFuture(new ConnectException());
 
   private StoreInfo store = StoreInfo.of(Store.newBuilder().setId(ID).build(), 0, 0);
-  private Supplier<CompletableFuture<Reply>> port = () -> vitals(ID, Disk.OK);
-  private final StoreWatch watch = new StoreWatch(store, _ -> port.get(), "http://store", true);
-  private boolean heartbeats = true;
+  private Supplier<CompletableFuture<Reply>> statusPort = () -> vitals(ID, Disk.OK);
+  private final StoreWatch watch =
+      new StoreWatch(store, _ -> statusPort.get(), "http://store", true);
+  private boolean sendsHeartbeats = true;
   private long ticks;
 
   private static CompletableFuture<Reply> vitals(long id, Disk disk) {
@@ -49,7 +50,7 @@ class StoreWatchTest {
   private Set<StoreCondition> run(int count) {
     Set<StoreCondition> seen = EnumSet.noneOf(StoreCondition.class);
     for (int i = 0; i < count; i++) {
-      if (ticks++ % HEARTBEAT_TICKS == 0 && heartbeats) {
+      if (ticks++ % HEARTBEAT_TICKS == 0 && sendsHeartbeats) {
         store = store.withHeartbeat(StoreStats.newBuilder().setStoreId(ID).build(), 0, ticks);
       }
       watch.tick(store);
@@ -66,8 +67,8 @@ class StoreWatchTest {
   @ValueSource(ints = {20, 21, 22, 23, 39})
   void aFrozenStoreIsDownWithinThreeAndAHalfSeconds(int healthyTicks) {
     assertThat(run(healthyTicks)).containsExactly(StoreCondition.UP);
-    port = FROZEN;
-    heartbeats = false;
+    statusPort = FROZEN;
+    sendsHeartbeats = false;
     run(7);
     assertThat(condition()).isEqualTo(StoreCondition.DOWN);
   }
@@ -76,17 +77,18 @@ class StoreWatchTest {
   void corruptionIsShownWhileItLastsAndForADayAfter() {
     Vitals corrupt =
         new Vitals(ID, Disk.OK, 0, 0, List.of(), 0, List.of("bad block in 7.sst"), null, null);
-    port = () -> CompletableFuture.completedFuture(new Reply(200, DashboardJson.write(corrupt)));
+    statusPort =
+        () -> CompletableFuture.completedFuture(new Reply(200, DashboardJson.write(corrupt)));
     run(4);
     assertThat(watch.corruption().state()).isEqualTo(CorruptionWatch.State.REPAIRING);
-    run(5 * MINUTE);
+    run(5 * TICKS_PER_MINUTE);
     assertThat(watch.corruption().state()).isEqualTo(CorruptionWatch.State.STUCK);
 
-    port = () -> vitals(ID, Disk.OK);
+    statusPort = () -> vitals(ID, Disk.OK);
     run(4);
     assertThat(watch.corruption().state()).isEqualTo(CorruptionWatch.State.REPAIRED);
     assertThat(watch.corruption().causes()).containsExactly("bad block in 7.sst");
-    for (int tick = 0; tick < 24 * 60 * MINUTE; tick++) {
+    for (int tick = 0; tick < 24 * 60 * TICKS_PER_MINUTE; tick++) {
       watch.corruption().tick(0, List.of());
     }
     assertThat(watch.corruption().state()).isEqualTo(CorruptionWatch.State.NONE);
@@ -94,7 +96,7 @@ class StoreWatchTest {
 
   @Test
   void aStalledDiskDoesNotHideCorruption() {
-    port = () -> vitals(ID, Disk.STALLED);
+    statusPort = () -> vitals(ID, Disk.STALLED);
     run(4);
     watch.corruption().tick(1, List.of("bad block in 7.sst"));
     var image = new ClusterImage(PdConfig.DEFAULT, LongTree.empty(), RegionImage.EMPTY, 1);
@@ -105,9 +107,9 @@ class StoreWatchTest {
   }
 
   @Test
-  void aLongRepairIsNotStuckWhileReplicasLeave() {
-    for (int tick = 0; tick < 20 * MINUTE; tick++) {
-      watch.corruption().tick(100 - tick / MINUTE, List.of());
+  void aLongRepairIsNotStuckWhileCorruptReplicasDecrease() {
+    for (int tick = 0; tick < 20 * TICKS_PER_MINUTE; tick++) {
+      watch.corruption().tick(100 - tick / TICKS_PER_MINUTE, List.of());
     }
     assertThat(watch.corruption().state()).isEqualTo(CorruptionWatch.State.REPAIRING);
   }
@@ -125,28 +127,28 @@ class StoreWatchTest {
   @Test
   void aKilledStoreIsDownThenStartingThenUp() {
     run(10);
-    port = REFUSED;
-    heartbeats = false;
-    run(MINUTE);
+    statusPort = REFUSED;
+    sendsHeartbeats = false;
+    run(TICKS_PER_MINUTE);
     assertThat(condition()).isEqualTo(StoreCondition.DOWN);
     assertThat(watch.probeFailure()).singleElement().asString().endsWith("cannot connect");
 
-    port = () -> vitals(0, Disk.OK);
+    statusPort = () -> vitals(0, Disk.OK);
     run(2);
     assertThat(condition()).isEqualTo(StoreCondition.STARTING);
-    port = () -> vitals(ID, Disk.OK);
+    statusPort = () -> vitals(ID, Disk.OK);
     run(2);
     assertThat(condition()).isEqualTo(StoreCondition.UP);
     assertThat(watch.lacksHeartbeats()).as("no heartbeat is due yet").isFalse();
-    run(MINUTE);
+    run(TICKS_PER_MINUTE);
     assertThat(watch.lacksHeartbeats()).isTrue();
   }
 
   @Test
   void theFirstStartIsNotAnOutage() {
-    port = () -> vitals(0, Disk.OK);
-    heartbeats = false;
-    assertThat(run(MINUTE)).containsExactly(StoreCondition.UNKNOWN);
+    statusPort = () -> vitals(0, Disk.OK);
+    sendsHeartbeats = false;
+    assertThat(run(TICKS_PER_MINUTE)).containsExactly(StoreCondition.UNKNOWN);
   }
 
   @Test
@@ -164,23 +166,23 @@ class StoreWatchTest {
   }
 
   @Test
-  void aBusyStoreThatTakesTwoSecondsToAnswerIsUp() {
+  void aBusyStoreThatTakesTwoSecondsToRespondIsUp() {
     for (int round = 0; round < 20; round++) {
-      CompletableFuture<Reply> late = new CompletableFuture<>();
-      port = () -> late;
+      CompletableFuture<Reply> delayedReply = new CompletableFuture<>();
+      statusPort = () -> delayedReply;
       assertThat(run(4)).containsExactly(StoreCondition.UP);
-      late.complete(vitals(ID, Disk.OK).join());
+      delayedReply.complete(vitals(ID, Disk.OK).join());
       assertThat(run(1)).containsExactly(StoreCondition.UP);
     }
   }
 
   @Test
   void blockedStatusPortFallsBackToHeartbeats() {
-    port = REFUSED;
-    assertThat(run(MINUTE)).containsExactly(StoreCondition.UP);
+    statusPort = REFUSED;
+    assertThat(run(TICKS_PER_MINUTE)).containsExactly(StoreCondition.UP);
     assertThat(watch.isStatusPortBlocked()).isTrue();
 
-    heartbeats = false;
+    sendsHeartbeats = false;
     run(2 * HEARTBEAT_TICKS);
     assertThat(condition()).isEqualTo(StoreCondition.DOWN);
   }
@@ -188,15 +190,15 @@ class StoreWatchTest {
   @Test
   void heartbeatKeepsStoreUpDespiteUnansweredProbes() {
     run(10);
-    port = FROZEN;
+    statusPort = FROZEN;
     run(HEARTBEAT_TICKS);
-    assertThat(run(MINUTE)).containsExactly(StoreCondition.UP);
+    assertThat(run(TICKS_PER_MINUTE)).containsExactly(StoreCondition.UP);
   }
 
   @Test
   void probeReplyWithAnotherStoreIdIsIgnored() {
-    port = () -> vitals(ID + 1, Disk.OK);
-    heartbeats = false;
+    statusPort = () -> vitals(ID + 1, Disk.OK);
+    sendsHeartbeats = false;
     assertThat(run(6)).containsExactly(StoreCondition.UNKNOWN, StoreCondition.DOWN);
   }
 
@@ -217,21 +219,21 @@ class StoreWatchTest {
 
   @Test
   void aStoreWithoutVitalsIsUp() {
-    port = () -> CompletableFuture.completedFuture(new Reply(404, new byte[0]));
-    assertThat(run(MINUTE)).containsExactly(StoreCondition.UP);
+    statusPort = () -> CompletableFuture.completedFuture(new Reply(404, new byte[0]));
+    assertThat(run(TICKS_PER_MINUTE)).containsExactly(StoreCondition.UP);
     assertThat(watch.isStatusPortBlocked()).isFalse();
   }
 
   @Test
   void conditionFollowsDiskStateInVitals() {
     run(10);
-    port = () -> vitals(ID, Disk.SLOW);
+    statusPort = () -> vitals(ID, Disk.SLOW);
     run(4);
     assertThat(condition()).isEqualTo(StoreCondition.DISK_SLOW);
-    port = () -> vitals(ID, Disk.STALLED);
+    statusPort = () -> vitals(ID, Disk.STALLED);
     run(4);
     assertThat(condition()).isEqualTo(StoreCondition.DISK_STALLED);
-    port = () -> vitals(ID, Disk.OK);
+    statusPort = () -> vitals(ID, Disk.OK);
     run(4);
     assertThat(condition()).isEqualTo(StoreCondition.UP);
   }
@@ -240,7 +242,7 @@ class StoreWatchTest {
   void vitalsWithoutDiskStateAreStillRead() {
     String json =
         new String(vitals(ID, Disk.OK).join().body(), UTF_8).replaceFirst("\"disk\":\"\\w+\",", "");
-    port = () -> CompletableFuture.completedFuture(new Reply(200, json.getBytes(UTF_8)));
+    statusPort = () -> CompletableFuture.completedFuture(new Reply(200, json.getBytes(UTF_8)));
     run(10);
     assertThat(watch.vitals().orElseThrow().disk()).isNull();
     assertThat(condition()).isEqualTo(StoreCondition.UP);

@@ -24,7 +24,7 @@ class StoredStateTest {
 
   private final ManualClock clock = new ManualClock(NOW);
   private final MemoryMetaStore store = new MemoryMetaStore(clock);
-  private final MetaKv meta = new MetaKv(store).inTerm(store.lead());
+  private final MetaKv meta = new MetaKv(store).inTerm(store.startNextTerm());
   private final MetaPaths paths = new MetaPaths(1);
   private final GcStates gc = new GcStates(clock, meta, paths, new Keyspaces(clock, meta, paths));
 
@@ -101,15 +101,21 @@ class StoredStateTest {
   @Test
   void aNewStartTimeIsARestart() {
     Baseline before =
-        Baseline.NONE.next(List.of(started(1, 10), started(2, 10), started(3, 10)), 0, false, 0);
-    assertThat(before.storeEvents(List.of(started(1, 10), started(2, 20), started(4, 30)), NOW))
+        Baseline.NONE.next(
+            List.of(storeStartedAt(1, 10), storeStartedAt(2, 10), storeStartedAt(3, 10)),
+            0,
+            false,
+            0);
+    assertThat(
+            before.storeEvents(
+                List.of(storeStartedAt(1, 10), storeStartedAt(2, 20), storeStartedAt(4, 30)), NOW))
         .containsExactly(
             new Event(20_000, "start", "Store 2 (host) restarted"),
             new Event(30_000, "start", "Store 4 (host) started"),
             new Event(NOW, "removal", "Store 3 was removed"));
   }
 
-  private static StoreInfo started(long id, long seconds) {
+  private static StoreInfo storeStartedAt(long id, long seconds) {
     return StoreInfo.of(
         Store.newBuilder().setId(id).setAddress("host").setStartTimestamp(seconds).build(), 0, 0);
   }

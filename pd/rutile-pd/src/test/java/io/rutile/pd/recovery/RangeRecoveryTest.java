@@ -31,8 +31,8 @@ class RangeRecoveryTest {
   private static final long SECOND = 1_000_000_000L;
 
   private final SimRecoveryCluster cluster = new SimRecoveryCluster();
-  private final StoreReport.Builder one = StoreReport.newBuilder();
-  private final StoreReport.Builder two = StoreReport.newBuilder();
+  private final StoreReport.Builder store1 = StoreReport.newBuilder();
+  private final StoreReport.Builder store2 = StoreReport.newBuilder();
   private long step;
 
   @BeforeEach
@@ -43,22 +43,22 @@ class RangeRecoveryTest {
 
   @Test
   void aDryRunShowsTheNewestCopyOfEachKeyAndChangesNothing() {
-    peer(one, voters(10, "", "t", 3, 1, 3, 4)).getRaftStateBuilder().setLastIndex(90);
-    remnant(two, voters(11, "m", "t", 4));
+    peer(store1, voters(10, "", "t", 3, 1, 3, 4)).getRaftStateBuilder().setLastIndex(90);
+    remnant(store2, voters(11, "m", "t", 4));
     cluster.recovery.preview(Set.of(3L, 4L), 600, false);
 
     assertThat(cluster.recovery.rejectsSplits()).isFalse();
-    two.getRangesBuilder().addAllIntact(round().get(2L).getChecksList());
-    assertThat(round()).isEmpty();
+    store2.getRangesBuilder().addAllIntact(exchangeReports().get(2L).getChecksList());
+    assertThat(exchangeReports()).isEmpty();
 
-    List<RecoveryOutput> shown = cluster.recovery.show();
-    assertThat(shown.get(2).details())
+    List<RecoveryOutput> output = cluster.recovery.show();
+    assertThat(output.get(2).details())
         .startsWith(
             "[, 6D) comes from region 10 on store 1 (version 3, log index 90)",
             "[6D, 74) comes from region 11 on store 2 (version 4, log index 0)",
             "[74, ) has no copy and is recreated empty");
     assertThat(cluster.gaps).isEmpty();
-    assertThat(shown.getLast().info()).startsWith("Dry run finished");
+    assertThat(output.getLast().info()).startsWith("Dry run finished");
     assertThat(cluster.image().store(3).isRemoved()).isFalse();
   }
 
@@ -67,21 +67,21 @@ class RangeRecoveryTest {
    */
   @Test
   void aDryRunEndsWhileLeadersKeepMoving() {
-    peer(one, voters(10, "", "g", 3, 1, 3, 4));
-    List<Region> sound = List.of(voters(11, "g", "m", 3, 1, 2), voters(12, "m", "", 3, 1, 2));
-    sound.forEach(region -> peer(one, region));
-    sound.forEach(region -> peer(two, region));
+    peer(store1, voters(10, "", "g", 3, 1, 3, 4));
+    List<Region> healthy = List.of(voters(11, "g", "m", 3, 1, 2), voters(12, "m", "", 3, 1, 2));
+    healthy.forEach(region -> peer(store1, region));
+    healthy.forEach(region -> peer(store2, region));
     cluster.recovery.preview(Set.of(3L, 4L), 600, false);
 
     for (int i = 0; i < 2; i++) {
-      two.getPeerReportsBuilder(i).setIsServing(true);
-      two.getPeerReportsBuilder(1 - i).setIsServing(false);
-      round();
+      store2.getPeerReportsBuilder(i).setIsServing(true);
+      store2.getPeerReportsBuilder(1 - i).setIsServing(false);
+      exchangeReports();
       cluster.clock.advanceNanos(10 * SECOND);
     }
 
     assertThat(cluster.recovery.stage()).isEqualTo(RecoveryStage.FINISHED);
-    assertThat(cluster.recovery.show().stream().flatMap(shown -> shown.details().stream()))
+    assertThat(cluster.recovery.show().stream().flatMap(output -> output.details().stream()))
         .filteredOn(line -> line.startsWith("["))
         .containsExactly("[, 67) comes from region 10 on store 1 (version 3, log index 0)");
   }
@@ -89,37 +89,37 @@ class RangeRecoveryTest {
   @Test
   void stuckRegionIsReplacedAfterGracePeriodOnceAllPeersHaveStopped() {
     Region region = voters(10, "", "", 3, 1, 2, 3);
-    peer(one, region);
-    peer(two, region);
+    peer(store1, region);
+    peer(store2, region);
     cluster.recovery.begin(Set.of(3L, 4L), 600, false);
-    assertThat(round()).isEmpty();
+    assertThat(exchangeReports()).isEmpty();
 
     cluster.clock.advanceNanos(31 * SECOND);
-    one.getRangesBuilder().addAllIntact(round().get(1L).getChecksList());
-    assertThat(round().values()).hasSize(2).allMatch(plan -> plan.getTombstones(0) == 10);
+    store1.getRangesBuilder().addAllIntact(exchangeReports().get(1L).getChecksList());
+    assertThat(exchangeReports().values()).hasSize(2).allMatch(plan -> plan.getTombstones(0) == 10);
 
-    remnant(one.clearPeerReports(), region).setIndex(8);
-    two.clearPeerReports().getRangesBuilder().addChanging(region);
-    assertThat(round()).isEmpty();
-    assertThat(round()).as("while store 2 has not stored its remnant").isEmpty();
+    remnant(store1.clearPeerReports(), region).setIndex(8);
+    store2.clearPeerReports().getRangesBuilder().addChanging(region);
+    assertThat(exchangeReports()).isEmpty();
+    assertThat(exchangeReports()).as("while store 2 has not stored its remnant").isEmpty();
 
-    remnant(two.clearRanges(), region).setIndex(9);
-    two.getRangesBuilder().addAllIntact(round().get(2L).getChecksList());
-    Region created = round().get(2L).getCreates(0);
+    remnant(store2.clearRanges(), region).setIndex(9);
+    store2.getRangesBuilder().addAllIntact(exchangeReports().get(2L).getChecksList());
+    Region created = exchangeReports().get(2L).getCreates(0);
     assertThat(created.getRegionEpoch().getVersion()).isGreaterThan(3);
     assertThat(cluster.gaps).containsExactly("[, inf)");
 
-    peer(two.clearRanges(), created).setIsServing(true);
-    round();
+    peer(store2.clearRanges(), created).setIsServing(true);
+    exchangeReports();
     assertThat(cluster.recovery.stage()).isEqualTo(RecoveryStage.FINISHED);
   }
 
   @Test
   void regionWhoseQuorumLagsInLostRangeIsRecoverableButStranded() {
-    peer(one, voters(10, "", "", 3, 1, 2, 3));
-    peer(two, voters(10, "m", "", 4, 1, 2, 3)).setIsServing(true);
+    peer(store1, voters(10, "", "", 3, 1, 2, 3));
+    peer(store2, voters(10, "m", "", 4, 1, 2, 3)).setIsServing(true);
 
-    RangeSurvey survey = new RangeSurvey(Map.of(1L, one.build(), 2L, two.build()));
+    RangeSurvey survey = new RangeSurvey(Map.of(1L, store1.build(), 2L, store2.build()));
 
     assertThat(survey.recoverable()).containsExactly(10L);
     assertThat(survey.peersToStop().get(10L)).containsExactlyInAnyOrder(1L, 2L);
@@ -176,40 +176,45 @@ class RangeRecoveryTest {
   /** A recovered region may have been created on corrupt data, detected or not. */
   @Test
   void remnantIsKeptUntilRecoveredRegionIsReplicatedAndIntact() {
-    Region alone = voters(10, "", "", 1004, 2);
+    Region singleReplica = voters(10, "", "", 1004, 2);
     Region region = voters(10, "", "", 1004, 2, 3);
     RegionInfo replicated = RegionInfo.ofMeta(region, region.getPeers(0));
     StoreHeartbeatRequest.Builder request = SimRecoveryCluster.heartbeat(1);
     request.setRemnantsAgeMs(60_000).addRemnantsBuilder().setRegion(voters(9, "", "", 4));
 
-    assertThat(released(imageWith(RegionInfo.ofMeta(alone, alone.getPeers(0))), request)).isEmpty();
+    assertThat(
+            released(
+                imageWith(RegionInfo.ofMeta(singleReplica, singleReplica.getPeers(0))), request))
+        .isEmpty();
     assertThat(released(imageWith(replicated, 10L), request)).isEmpty();
     assertThat(released(imageWith(replicated), request)).containsExactly(0);
     request.addQuarantinedRemnants(0);
-    assertThat(released(imageWith(RegionInfo.ofMeta(alone, alone.getPeers(0))), request))
+    assertThat(
+            released(
+                imageWith(RegionInfo.ofMeta(singleReplica, singleReplica.getPeers(0))), request))
         .containsExactly(0);
   }
 
   @Test
   void olderCopyReplacesQuarantinedOneOnlyInCorruptRanges() {
-    remnant(one, voters(10, "", "", 5));
-    remnant(two, voters(8, "", "g", 3));
-    remnant(two, voters(9, "g", "m", 3));
-    one.getRangesBuilder().addQuarantinedBuilder();
+    remnant(store1, voters(10, "", "", 5));
+    remnant(store2, voters(8, "", "g", 3));
+    remnant(store2, voters(9, "g", "m", 3));
+    store1.getRangesBuilder().addQuarantinedBuilder();
     cluster.recovery.begin(Set.of(3L, 4L), 600, false);
 
-    var checks = round().get(1L).getChecksList();
+    var checks = exchangeReports().get(1L).getChecksList();
     assertThat(checks).as("a range with a single copy is not checked").hasSize(2);
-    one.getRangesBuilder().addIntact(checks.get(0)).addCorrupt(checks.get(1));
-    two.getRangesBuilder().addAllIntact(round().get(2L).getChecksList());
+    store1.getRangesBuilder().addIntact(checks.get(0)).addCorrupt(checks.get(1));
+    store2.getRangesBuilder().addAllIntact(exchangeReports().get(2L).getChecksList());
 
-    assertThat(round()).isEmpty();
+    assertThat(exchangeReports()).isEmpty();
     assertThat(cluster.recovery.show().getLast().info())
         .contains("failed", "[region 10 on store 1]");
     step = 0;
     cluster.recovery.begin(Set.of(3L, 4L), 600, false);
 
-    assertThat(round().get(2L).getCreatesList())
+    assertThat(exchangeReports().get(2L).getCreatesList())
         .extracting(region -> region.getStartKey().toStringUtf8())
         .containsExactly("g");
     assertThat(cluster.recovery.show().get(1).details())
@@ -223,11 +228,11 @@ class RangeRecoveryTest {
 
   @Test
   void aSurvivorWithCorruptRecordsEndsTheRecoveryBeforeAnyPeerStops() {
-    peer(one, voters(10, "", "", 3, 1, 3, 4));
-    two.getRangesBuilder().setRecordsCorrupt(true);
+    peer(store1, voters(10, "", "", 3, 1, 3, 4));
+    store2.getRangesBuilder().setRecordsCorrupt(true);
     cluster.recovery.begin(Set.of(3L, 4L), 600, false);
 
-    assertThat(round()).isEmpty();
+    assertThat(exchangeReports()).isEmpty();
     assertThat(cluster.recovery.show().getLast().info())
         .contains("failed: the metadata of store 2 is corrupt");
   }
@@ -235,47 +240,48 @@ class RangeRecoveryTest {
   @Test
   void regionThatLosesLeaderWhilePeerLagsGetsFullGracePeriod() {
     Region region = voters(10, "m", "", 4, 1, 2, 5);
-    StoreReport.Builder five = StoreReport.newBuilder();
-    peer(one, voters(10, "", "", 3, 1, 2, 5));
-    peer(two, region);
-    peer(five, region);
+    StoreReport.Builder store5 = StoreReport.newBuilder();
+    peer(store1, voters(10, "", "", 3, 1, 2, 5));
+    peer(store2, region);
+    peer(store5, region);
     RangeRecovery recovery = new RangeRecovery(cluster, new AffectedRegions());
 
     for (long seconds : List.of(0L, 31L)) {
-      two.getPeerReportsBuilder(0).setIsServing(seconds == 0);
-      var survey = new RangeSurvey(Map.of(1L, one.build(), 2L, two.build(), 5L, five.build()));
+      store2.getPeerReportsBuilder(0).setIsServing(seconds == 0);
+      var survey =
+          new RangeSurvey(Map.of(1L, store1.build(), 2L, store2.build(), 5L, store5.build()));
       assertThat(recovery.isSettling(survey, seconds * SECOND)).isTrue();
     }
   }
 
   @Test
   void aCleanDryRunWithdrawsTheWarningOfAnEarlierOne() {
-    remnant(one, voters(10, "", "", 5));
-    remnant(two, voters(9, "", "", 3));
-    two.getRangesBuilder().addIntactBuilder();
-    one.getRangesBuilder().addCorruptBuilder();
+    remnant(store1, voters(10, "", "", 5));
+    remnant(store2, voters(9, "", "", 3));
+    store2.getRangesBuilder().addIntactBuilder();
+    store1.getRangesBuilder().addCorruptBuilder();
     for (int run = 0; run < 2; run++) {
       cluster.recovery.preview(Set.of(3L, 4L), 600, false);
-      round();
+      exchangeReports();
       step = 0;
-      one.getRangesBuilder().clearCorrupt().addIntactBuilder();
+      store1.getRangesBuilder().clearCorrupt().addIntactBuilder();
     }
 
-    one.getRangesBuilder().clearIntact().addCorruptBuilder();
+    store1.getRangesBuilder().clearIntact().addCorruptBuilder();
     cluster.recovery.begin(Set.of(3L, 4L), 600, false);
 
-    assertThat(round()).isEmpty();
+    assertThat(exchangeReports()).isEmpty();
     assertThat(cluster.recovery.show().getLast().info()).contains("older copies would replace");
   }
 
   @Test
   void uninitializedPeersAreTombstonedFirstUnlessTheirRegionIsServing() {
-    remnant(one, voters(10, "", "m", 3));
-    peer(one, voters(11, "m", "", 3, 1)).setIsServing(true);
-    two.getRangesBuilder().addUninitialized(10).addUninitialized(11);
+    remnant(store1, voters(10, "", "m", 3));
+    peer(store1, voters(11, "m", "", 3, 1)).setIsServing(true);
+    store2.getRangesBuilder().addUninitialized(10).addUninitialized(11);
     cluster.recovery.begin(Set.of(3L, 4L), 600, false);
 
-    Map<Long, RecoveryPlan> plans = round();
+    Map<Long, RecoveryPlan> plans = exchangeReports();
 
     assertThat(plans).containsOnlyKeys(2L);
     assertThat(plans.get(2L).getTombstonesList()).containsExactly(10L);
@@ -284,10 +290,10 @@ class RangeRecoveryTest {
   @Test
   void regionWhoseQuorumNeedsASnapshotCountsAsAGap() {
     Region region = voters(10, "", "", 3, 1, 2, 3);
-    peer(one, region).setIsServing(true).addPendingPeers(region.getPeers(1).getId());
-    peer(two, region);
+    peer(store1, region).setIsServing(true).addPendingPeers(region.getPeers(1).getId());
+    peer(store2, region);
 
-    RangeSurvey survey = new RangeSurvey(Map.of(1L, one.build(), 2L, two.build()));
+    RangeSurvey survey = new RangeSurvey(Map.of(1L, store1.build(), 2L, store2.build()));
 
     assertThat(survey.gaps()).hasSize(1);
     assertThat(survey.recoverable()).containsExactly(10L);
@@ -296,16 +302,16 @@ class RangeRecoveryTest {
   @Test
   void regionWithHealthyQuorumLosesOnlyItsPeerInLostRange() {
     Region region = voters(10, "m", "", 4, 1, 2, 5);
-    peer(one, voters(10, "", "", 3, 1, 2, 5));
-    StoreReport.Builder five = StoreReport.newBuilder();
-    peer(two, region).setIsServing(true);
-    peer(five, region);
+    peer(store1, voters(10, "", "", 3, 1, 2, 5));
+    StoreReport.Builder store5 = StoreReport.newBuilder();
+    peer(store2, region).setIsServing(true);
+    peer(store5, region);
     Supplier<RangeSurvey> survey =
-        () -> new RangeSurvey(Map.of(1L, one.build(), 2L, two.build(), 5L, five.build()));
+        () -> new RangeSurvey(Map.of(1L, store1.build(), 2L, store2.build(), 5L, store5.build()));
     assertThat(survey.get().peersToStop()).isEqualTo(Map.of(10L, List.of(1L)));
     assertThat(survey.get().recoverable()).containsExactly(10L);
 
-    one.clearPeerReports().getRangesBuilder().addStoppedPeers(region.getPeers(0).getId());
+    store1.clearPeerReports().getRangesBuilder().addStoppedPeers(region.getPeers(0).getId());
 
     assertThat(survey.get().peersToStop()).isEmpty();
     assertThat(survey.get().stoppedMembers()).isEqualTo(Map.of(region.getPeers(0), 10L));
@@ -348,11 +354,11 @@ class RangeRecoveryTest {
    * Sends a report from both stores. Returns the resulting plans, except those that only request
    * another report.
    */
-  private Map<Long, RecoveryPlan> round() {
+  private Map<Long, RecoveryPlan> exchangeReports() {
     step++;
     Map<Long, RecoveryPlan> plans = new HashMap<>();
-    cluster.recovery.onHeartbeat(reporting(1, one));
-    plans.put(2L, cluster.recovery.onHeartbeat(reporting(2, two)));
+    cluster.recovery.onHeartbeat(heartbeatWithReport(1, store1));
+    plans.put(2L, cluster.recovery.onHeartbeat(heartbeatWithReport(2, store2)));
     plans.put(1L, cluster.sendHeartbeat(1));
     plans
         .values()
@@ -362,7 +368,7 @@ class RangeRecoveryTest {
     return plans;
   }
 
-  private StoreHeartbeatRequest reporting(long store, StoreReport.Builder report) {
+  private StoreHeartbeatRequest heartbeatWithReport(long store, StoreReport.Builder report) {
     report.setStep(step).getRangesBuilder();
     return SimRecoveryCluster.heartbeat(store).setStoreReport(report).build();
   }

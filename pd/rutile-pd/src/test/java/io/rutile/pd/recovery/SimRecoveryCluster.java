@@ -36,7 +36,7 @@ final class SimRecoveryCluster implements RecoveryCluster {
     Region region;
     long term = 5;
     long lastIndex = 100;
-    boolean forced;
+    boolean forceLeader;
     boolean commitMerge;
 
     SimPeer(Region region) {
@@ -51,26 +51,26 @@ final class SimRecoveryCluster implements RecoveryCluster {
   final Map<Long, Map<Long, SimPeer>> stores = new TreeMap<>();
 
   /** Every plan that was sent, as {@code store: plan}. */
-  final List<String> sent = new ArrayList<>();
+  final List<String> sentPlans = new ArrayList<>();
 
   /** Each gap that was recorded. */
   final List<String> gaps = new ArrayList<>();
 
-  boolean refusesGaps;
+  boolean failGapWrites;
   boolean halted;
-  boolean forgotten;
-  private LongTree<StoreInfo> infos = LongTree.empty();
+  boolean regionsCleared;
+  private LongTree<StoreInfo> storeInfos = LongTree.empty();
   private long lastId = 1000;
 
   /** Adds a store with a current heartbeat, or a disconnected one if it is lost. */
-  void addStore(long id, boolean lost, boolean columnar) {
+  void addStore(long id, boolean lost, boolean tiFlash) {
     Store.Builder store = Store.newBuilder().setId(id).setAddress("s" + id);
-    if (columnar) {
+    if (tiFlash) {
       store.addLabels(StoreLabel.newBuilder().setKey("engine").setValue("tiflash"));
     }
     long now = clock.monotonicNanos();
-    long onHeartbeat = lost ? now - 2 * StoreInfo.DISCONNECT_NANOS : now;
-    infos = infos.put(id, StoreInfo.of(store.build(), onHeartbeat, now));
+    long lastHeartbeatNanos = lost ? now - 2 * StoreInfo.DISCONNECT_NANOS : now;
+    storeInfos = storeInfos.put(id, StoreInfo.of(store.build(), lastHeartbeatNanos, now));
     if (!lost) {
       stores.put(id, new TreeMap<>());
     }
@@ -82,7 +82,8 @@ final class SimRecoveryCluster implements RecoveryCluster {
 
   void report(long id, boolean busy) {
     StoreStats stats = StoreStats.newBuilder().setStoreId(id).setIsBusy(busy).build();
-    infos = infos.put(id, infos.get(id).withHeartbeat(stats, 0, clock.monotonicNanos()));
+    storeInfos =
+        storeInfos.put(id, storeInfos.get(id).withHeartbeat(stats, 0, clock.monotonicNanos()));
   }
 
   void addLive(long... ids) {
@@ -135,7 +136,7 @@ final class SimRecoveryCluster implements RecoveryCluster {
     return peer;
   }
 
-  SimPeer at(long store, long region) {
+  SimPeer peerAt(long store, long region) {
     return stores.get(store).get(region);
   }
 
@@ -151,18 +152,19 @@ final class SimRecoveryCluster implements RecoveryCluster {
   @Nullable RecoveryPlan report(long store, long step) {
     StoreReport.Builder report = StoreReport.newBuilder().setStep(step);
     for (SimPeer peer : stores.get(store).values()) {
-      PeerReport.Builder one =
+      PeerReport.Builder peerReport =
           PeerReport.newBuilder()
-              .setIsForceLeader(peer.forced)
+              .setIsForceLeader(peer.forceLeader)
               .setHasCommitMerge(peer.commitMerge)
               .setAppliedIndex(peer.lastIndex);
-      one.getRegionStateBuilder().setRegion(peer.region);
-      one.getRaftStateBuilder()
+      peerReport.getRegionStateBuilder().setRegion(peer.region);
+      peerReport
+          .getRaftStateBuilder()
           .setLastIndex(peer.lastIndex)
           .getHardStateBuilder()
           .setTerm(peer.term)
           .setCommit(peer.lastIndex);
-      report.addPeerReports(one);
+      report.addPeerReports(peerReport);
     }
     return recovery.onHeartbeat(heartbeat(store).setStoreReport(report).build());
   }
@@ -173,7 +175,7 @@ final class SimRecoveryCluster implements RecoveryCluster {
       for (long store : List.copyOf(stores.keySet())) {
         RecoveryPlan plan = sendHeartbeat(store);
         while (plan != null) {
-          sent.add(store + ": " + PlanDigest.of(Map.of(store, plan)).values());
+          sentPlans.add(store + ": " + PlanDigest.of(Map.of(store, plan)).values());
           execute(store, plan);
           plan = report(store, plan.getStep());
         }
@@ -186,7 +188,7 @@ final class SimRecoveryCluster implements RecoveryCluster {
     Map<Long, SimPeer> peers = stores.get(store);
     if (plan.hasForceLeader()) {
       for (long region : plan.getForceLeader().getEnterForceLeadersList()) {
-        peers.get(region).forced = true;
+        peers.get(region).forceLeader = true;
         peers.get(region).lastIndex++;
         peers.get(region).commitMerge = false;
       }
@@ -199,7 +201,7 @@ final class SimRecoveryCluster implements RecoveryCluster {
     for (DemoteFailedVoters demote : plan.getDemotesList()) {
       demote(peers.get(demote.getRegionId()), demote);
     }
-    peers.values().forEach(peer -> peer.forced = false);
+    peers.values().forEach(peer -> peer.forceLeader = false);
   }
 
   /**
@@ -207,7 +209,7 @@ final class SimRecoveryCluster implements RecoveryCluster {
    * peers.
    */
   private void demote(SimPeer leader, DemoteFailedVoters demote) {
-    if (!leader.forced) {
+    if (!leader.forceLeader) {
       throw new AssertionError("region " + demote.getRegionId() + " has no force leader");
     }
     Set<Long> failed = new HashSet<>();
@@ -234,14 +236,15 @@ final class SimRecoveryCluster implements RecoveryCluster {
 
   @Override
   public ClusterImage image() {
-    return new ClusterImage(PdConfig.DEFAULT, infos, RegionImage.EMPTY, clock.monotonicNanos());
+    return new ClusterImage(
+        PdConfig.DEFAULT, storeInfos, RegionImage.EMPTY, clock.monotonicNanos());
   }
 
   @Override
   public void bury(long storeId) {
-    StoreInfo store = infos.get(storeId);
-    infos =
-        infos.put(
+    StoreInfo store = storeInfos.get(storeId);
+    storeInfos =
+        storeInfos.put(
             storeId,
             store.withMeta(
                 store.meta().toBuilder()
@@ -261,18 +264,18 @@ final class SimRecoveryCluster implements RecoveryCluster {
   }
 
   @Override
-  public void haltScheduling(boolean wanted) {
-    halted = wanted;
+  public void haltScheduling(boolean halt) {
+    halted = halt;
   }
 
   @Override
   public void dropRegions() {
-    forgotten = true;
+    regionsCleared = true;
   }
 
   @Override
   public void recordGap(KeyRange range) {
-    if (refusesGaps) {
+    if (failGapWrites) {
       throw new IllegalStateException("etcdserver: request timed out");
     }
     gaps.add(range.toString());

@@ -34,36 +34,37 @@ class UnsafeRecoverySeedsTest {
   private static void recover(long seed) {
     Random random = new Random(seed);
     SimRecoveryCluster cluster = new SimRecoveryCluster();
-    Set<Long> lost = new HashSet<>();
+    Set<Long> failedStores = new HashSet<>();
     for (long id = 1; id <= STORES; id++) {
-      boolean gone = id > 1 && random.nextInt(10) < 4;
-      cluster.addStore(id, gone, false);
-      if (gone) {
-        lost.add(id);
+      boolean failed = id > 1 && random.nextInt(10) < 4;
+      cluster.addStore(id, failed, false);
+      if (failed) {
+        failedStores.add(id);
       }
     }
-    if (lost.isEmpty()) {
+    if (failedStores.isEmpty()) {
       return;
     }
-    Map<Long, Long> best = new TreeMap<>();
-    layOut(cluster, random, best);
-    cluster.recovery.begin(lost, 600, false);
+    Map<Long, Long> maxLastIndexes = new TreeMap<>();
+    placeRegions(cluster, random, maxLastIndexes);
+    cluster.recovery.begin(failedStores, 600, false);
     assertThat(cluster.run())
         .as("seed %d: %s", seed, cluster.recovery.show())
         .isEqualTo(RecoveryStage.FINISHED);
-    check(seed, cluster, lost);
-    best.forEach((id, index) -> {
-      long reached =
+    check(seed, cluster, failedStores);
+    maxLastIndexes.forEach((id, index) -> {
+      long lastIndex =
           cluster.stores.values().stream()
               .filter(peers -> peers.containsKey(id))
               .mapToLong(peers -> peers.get(id).lastIndex)
               .max()
               .orElse(0);
-      assertThat(reached).as("seed %d region %d", seed, id).isGreaterThanOrEqualTo(index);
+      assertThat(lastIndex).as("seed %d region %d", seed, id).isGreaterThanOrEqualTo(index);
     });
   }
 
-  private static void layOut(SimRecoveryCluster cluster, Random random, Map<Long, Long> best) {
+  private static void placeRegions(
+      SimRecoveryCluster cluster, Random random, Map<Long, Long> maxLastIndexes) {
     String start = "";
     for (char c = 'b'; c <= 'k'; c++) {
       String end = c == 'k' ? "" : String.valueOf(c);
@@ -80,15 +81,15 @@ class UnsafeRecoverySeedsTest {
         if (cluster.stores.containsKey(peer.getStoreId())) {
           SimRecoveryCluster.SimPeer placed = cluster.place(peer.getStoreId(), region);
           placed.lastIndex = 100L + random.nextInt(50);
-          best.merge(region.getId(), placed.lastIndex, Math::max);
+          maxLastIndexes.merge(region.getId(), placed.lastIndex, Math::max);
         }
       }
       start = end;
     }
   }
 
-  private static void check(long seed, SimRecoveryCluster cluster, Set<Long> lost) {
-    Map<byte[], Region> cover = new TreeMap<>(Bytes.ORDER);
+  private static void check(long seed, SimRecoveryCluster cluster, Set<Long> failedStores) {
+    Map<byte[], Region> regionsByStartKey = new TreeMap<>(Bytes.ORDER);
     cluster
         .stores
         .values()
@@ -96,20 +97,21 @@ class UnsafeRecoverySeedsTest {
             peers
                 .values()
                 .forEach(peer -> {
-                  assertThat(peer.forced).as("seed %d", seed).isFalse();
-                  cover.put(peer.region.getStartKey().toByteArray(), peer.region);
+                  assertThat(peer.forceLeader).as("seed %d", seed).isFalse();
+                  regionsByStartKey.put(peer.region.getStartKey().toByteArray(), peer.region);
                 }));
     byte[] end = Bytes.EMPTY;
-    for (Region region : cover.values()) {
+    for (Region region : regionsByStartKey.values()) {
       assertThat(region.getStartKey().toByteArray()).as("seed %d", seed).isEqualTo(end);
       end = region.getEndKey().toByteArray();
       long voters =
           region.getPeersList().stream().filter(peer -> peer.getRole() == PeerRole.Voter).count();
-      long living =
+      long liveVoters =
           region.getPeersList().stream()
-              .filter(peer -> peer.getRole() == PeerRole.Voter && !lost.contains(peer.getStoreId()))
+              .filter(peer ->
+                  peer.getRole() == PeerRole.Voter && !failedStores.contains(peer.getStoreId()))
               .count();
-      assertThat(living * 2).as("seed %d region %s", seed, region).isGreaterThan(voters);
+      assertThat(liveVoters * 2).as("seed %d region %s", seed, region).isGreaterThan(voters);
     }
     assertThat(end).as("seed %d", seed).isEmpty();
   }

@@ -33,8 +33,8 @@ class UnsafeRecoveryTest {
     cluster.addLost(3, 4, 5);
     cluster.place(SimRecoveryCluster.voters(10, "", "m", 3, 1, 2, 3, 4, 5));
     cluster.place(SimRecoveryCluster.voters(11, "m", "", 3, 1, 2, 3));
-    cluster.at(2, 10).lastIndex = 120;
-    cluster.at(1, 10).lastIndex = 110;
+    cluster.peerAt(2, 10).lastIndex = 120;
+    cluster.peerAt(1, 10).lastIndex = 110;
 
     cluster.recovery.begin(Set.of(3L, 4L, 5L), 600, false);
     assertThat(cluster.halted).isTrue();
@@ -47,14 +47,14 @@ class UnsafeRecoveryTest {
             "force leader",
             "demote failed voter",
             "Unsafe recovery finished");
-    assertThat(cluster.sent)
+    assertThat(cluster.sentPlans)
         .anySatisfy(plan -> assertThat(plan).startsWith("2: [[force leader on regions: 10]]"))
         .noneSatisfy(plan -> assertThat(plan).contains("regions: 11"));
-    assertThat(cluster.at(1, 10).region.getPeersList())
+    assertThat(cluster.peerAt(1, 10).region.getPeersList())
         .filteredOn(peer -> peer.getRole() == PeerRole.Voter)
         .hasSize(2);
     assertThat(cluster.halted).isFalse();
-    assertThat(cluster.forgotten).isTrue();
+    assertThat(cluster.regionsCleared).isTrue();
     assertThat(cluster.image().store(3).isRemoved()).isTrue();
   }
 
@@ -64,13 +64,13 @@ class UnsafeRecoveryTest {
     cluster.addLost(3, 4);
     cluster.place(SimRecoveryCluster.voters(10, "", "m", 3, 1, 3, 4));
     cluster.place(SimRecoveryCluster.voters(11, "m", "", 3, 1, 2, 3));
-    cluster.refusesGaps = true;
+    cluster.failGapWrites = true;
     cluster.recovery.begin(Set.of(3L, 4L), 600, false);
 
     assertThatThrownBy(cluster::run).hasMessageContaining("timed out");
-    assertThat(cluster.at(1, 10).forced).isFalse();
+    assertThat(cluster.peerAt(1, 10).forceLeader).isFalse();
 
-    cluster.refusesGaps = false;
+    cluster.failGapWrites = false;
     assertThat(cluster.run()).isEqualTo(RecoveryStage.FINISHED);
     assertThat(cluster.gaps).containsOnly("[, 6D)");
   }
@@ -80,11 +80,11 @@ class UnsafeRecoveryTest {
     cluster.addLive(1, 2);
     cluster.addLost(3, 4, 5);
     cluster.place(SimRecoveryCluster.voters(10, "", "", 3, 1, 2, 3, 4, 5));
-    cluster.at(1, 10).term = 9;
-    cluster.at(2, 10).lastIndex = 900;
+    cluster.peerAt(1, 10).term = 9;
+    cluster.peerAt(2, 10).lastIndex = 900;
     cluster.recovery.begin(Set.of(3L, 4L, 5L), 600, false);
     cluster.run();
-    assertThat(cluster.sent).anyMatch(plan -> plan.startsWith("1: [[force leader"));
+    assertThat(cluster.sentPlans).anyMatch(plan -> plan.startsWith("1: [[force leader"));
   }
 
   @Test
@@ -103,7 +103,7 @@ class UnsafeRecoveryTest {
             SimRecoveryCluster.peer(3, PeerRole.Voter),
             SimRecoveryCluster.peer(9, PeerRole.Learner));
     cluster.place(region);
-    cluster.at(9, 10).lastIndex = 200;
+    cluster.peerAt(9, 10).lastIndex = 200;
     cluster.recovery.begin(Set.of(2L, 3L), 600, false);
     assertThat(cluster.run()).isEqualTo(RecoveryStage.FINISHED);
     assertThat(stages())
@@ -114,7 +114,7 @@ class UnsafeRecoveryTest {
             "force leader",
             "demote failed voter");
     assertThat(cluster.stores.get(9L)).isEmpty();
-    assertThat(cluster.at(1, 10).region.getPeersList())
+    assertThat(cluster.peerAt(1, 10).region.getPeersList())
         .filteredOn(peer -> peer.getStoreId() == 9)
         .as("the TiFlash peer stays a learner")
         .allMatch(peer -> peer.getRole() == PeerRole.Learner);
@@ -126,7 +126,7 @@ class UnsafeRecoveryTest {
     cluster.addLost(2, 3);
     cluster.place(SimRecoveryCluster.voters(10, "", "m", 3, 1, 2, 3));
     cluster.place(SimRecoveryCluster.voters(11, "m", "", 3, 1, 2, 3));
-    cluster.at(1, 11).commitMerge = true;
+    cluster.peerAt(1, 11).commitMerge = true;
     cluster.recovery.begin(Set.of(2L, 3L), 600, false);
     assertThat(cluster.run()).isEqualTo(RecoveryStage.FINISHED);
     assertThat(stages())
@@ -136,7 +136,7 @@ class UnsafeRecoveryTest {
             "force leader for commit merge",
             "force leader",
             "demote failed voter");
-    assertThat(cluster.sent.stream().filter(plan -> plan.contains("force leader")))
+    assertThat(cluster.sentPlans.stream().filter(plan -> plan.contains("force leader")))
         .containsExactly(
             "1: [[force leader on regions: 11]]", "1: [[force leader on regions: 10]]");
   }
@@ -192,7 +192,7 @@ class UnsafeRecoveryTest {
     assertThat(cluster.run()).isEqualTo(RecoveryStage.FAILED);
     assertThat(cluster.recovery.show().getLast().info()).endsWith("regions by store: {1=[10]}");
     assertThat(cluster.stores.get(1L)).containsOnlyKeys(10L);
-    assertThat(cluster.forgotten).as("so that the recovered region can be found").isTrue();
+    assertThat(cluster.regionsCleared).as("so that the recovered region can be found").isTrue();
 
     cluster.stores.get(1L).clear();
     cluster.recovery.begin(Set.of(3L, 4L), 600, false);
@@ -220,7 +220,7 @@ class UnsafeRecoveryTest {
     cluster.report(1, 3);
 
     assertThat(cluster.run()).isEqualTo(RecoveryStage.FINISHED);
-    assertThat(cluster.at(1, 10).region.getPeersList())
+    assertThat(cluster.peerAt(1, 10).region.getPeersList())
         .filteredOn(peer -> peer.getRole() == PeerRole.Voter)
         .hasSize(1);
   }
@@ -255,7 +255,7 @@ class UnsafeRecoveryTest {
     cluster.place(region);
     cluster.recovery.begin(Set.of(3L, 4L), 600, false);
     assertThat(cluster.run()).isEqualTo(RecoveryStage.FINISHED);
-    assertThat(cluster.sent)
+    assertThat(cluster.sentPlans)
         .as("the new configuration has its majority, so no voter is demoted")
         .anyMatch(plan -> plan.contains("region 10 demotes peers ]"));
   }
@@ -309,7 +309,7 @@ class UnsafeRecoveryTest {
     assertThat(cluster.recovery.show().getLast().info())
         .isEqualTo("Unsafe recovery failed: Exceeds timeout");
     assertThat(cluster.halted).isFalse();
-    assertThat(cluster.forgotten).isFalse();
+    assertThat(cluster.regionsCleared).isFalse();
   }
 
   @Test
@@ -388,14 +388,14 @@ class UnsafeRecoveryTest {
           .getRegionStateBuilder()
           .setRegion(SimRecoveryCluster.voters(10, "", end, 3, 1, 2, 3));
     }
-    StoreReport kept = cluster.recovery.withSharedRegions(sent.build());
-    assertThat(kept).isEqualTo(sent.build());
-    assertThat(kept.getPeerReports(0).getRegionState())
-        .isSameAs(kept.getPeerReports(1).getRegionState());
+    StoreReport deduplicated = cluster.recovery.withSharedRegions(sent.build());
+    assertThat(deduplicated).isEqualTo(sent.build());
+    assertThat(deduplicated.getPeerReports(0).getRegionState())
+        .isSameAs(deduplicated.getPeerReports(1).getRegionState());
   }
 
   @Test
-  void autoDetectRemovesDownStoresButRefusesWhileOneIsOnlyDisconnected() {
+  void autoDetectRemovesDownStoresButFailsWhileOneIsOnlyDisconnected() {
     cluster.addLost(2, 3);
     assertThatThrownBy(() -> cluster.recovery.begin(Set.of(), 600, true))
         .hasMessageContaining("store 2 is disconnected");
@@ -433,8 +433,9 @@ class UnsafeRecoveryTest {
     cluster.addLive(1);
     PdConfig config =
         PdConfig.DEFAULT.with(Map.of("schedule", Map.of("max-store-down-time", "21s")));
-    ClusterImage now = cluster.image();
-    ClusterImage image = new ClusterImage(config, now.stores(), now.regions(), now.nowNanos());
+    ClusterImage current = cluster.image();
+    ClusterImage image =
+        new ClusterImage(config, current.stores(), current.regions(), current.nowNanos());
     assertThat(LostStores.of(image, Set.of(), true, 40 * SECONDS)).containsExactly(2L);
     assertThatThrownBy(() -> LostStores.of(image, Set.of(), true, 25 * SECONDS))
         .hasMessageContaining("may still be reconnecting");

@@ -43,17 +43,18 @@ class ReplicationModeTest {
           new ReadableDuration(Duration.ofMinutes(1)),
           new ReadableDuration(Duration.ofMinutes(5)),
           true);
-  private static final ReplicationModeConfig ON = new ReplicationModeConfig("dr-auto-sync", DR);
+  private static final ReplicationModeConfig DR_AUTO_SYNC =
+      new ReplicationModeConfig("dr-auto-sync", DR);
 
   private final ManualClock clock = new ManualClock(1_700_000_000_000L);
-  private final long[] heard = {0, 0, 0, 0};
+  private final long[] lastHeartbeatNanos = {0, 0, 0, 0};
   private final StoreStats.Builder[] stats =
       Stream.generate(StoreStats::newBuilder).limit(4).toArray(StoreStats.Builder[]::new);
   private List<Long> voters = List.of(1L, 2L, 3L);
   private RegionImage regions = RegionImage.EMPTY;
   private long lastId = 100;
   private byte @Nullable [] saved;
-  private ReplicationMode mode = open(ON);
+  private ReplicationMode mode = open(DR_AUTO_SYNC);
 
   private ReplicationMode open(ReplicationModeConfig config) {
     return new ReplicationMode(
@@ -81,15 +82,18 @@ class ReplicationModeTest {
   }
 
   /** Advances time, with heartbeats only from the given stores, and then ticks the mode. */
-  private void pass(long seconds, long... alive) {
+  private void advance(long seconds, long... alive) {
     clock.advanceNanos(seconds * 1_000_000_000L);
     for (long id : alive) {
-      heard[(int) id] = clock.monotonicNanos();
+      lastHeartbeatNanos[(int) id] = clock.monotonicNanos();
     }
     LongTree<StoreInfo> stores = LongTree.empty();
     for (long id = 1; id <= 3; id++) {
-      StoreInfo store = StoreInfo.of(store(id), heard[(int) id], clock.monotonicNanos());
-      stores = stores.put(id, store.withHeartbeat(stats[(int) id].build(), 0, heard[(int) id]));
+      StoreInfo store =
+          StoreInfo.of(store(id), lastHeartbeatNanos[(int) id], clock.monotonicNanos());
+      stores =
+          stores.put(
+              id, store.withHeartbeat(stats[(int) id].build(), 0, lastHeartbeatNanos[(int) id]));
     }
     mode.tick(new ClusterImage(PdConfig.DEFAULT, stores, regions, clock.monotonicNanos()));
   }
@@ -109,21 +113,21 @@ class ReplicationModeTest {
     }
   }
 
-  private void toSync() {
+  private void moveToSync() {
     report(7, "", "", stateId());
     storesAcknowledge(1, 2, 3);
-    pass(61, 1, 2, 3);
+    advance(61, 1, 2, 3);
     assertThat(state()).isEqualTo(DRAutoSyncState.SYNC);
   }
 
-  private void toAsync() {
-    toSync();
-    pass(61, 1, 2);
+  private void moveToAsync() {
+    moveToSync();
+    advance(61, 1, 2);
     storesAcknowledge(1, 2);
-    pass(1, 1, 2);
+    advance(1, 1, 2);
   }
 
-  private void report(long id, String start, String end, long recoveredUnder) {
+  private void report(long id, String start, String end, long stateId) {
     Region meta =
         Region.newBuilder()
             .setId(id)
@@ -131,7 +135,8 @@ class ReplicationModeTest {
             .setEndKey(ByteString.copyFromUtf8(end))
             .addAllPeers(
                 voters.stream()
-                    .map(on -> Peer.newBuilder().setId(10 * id + on).setStoreId(on).build())
+                    .map(storeId ->
+                        Peer.newBuilder().setId(10 * id + storeId).setStoreId(storeId).build())
                     .toList())
             .build();
     regions =
@@ -145,57 +150,57 @@ class ReplicationModeTest {
                 RegionFlow.NONE,
                 RegionReplicationStatus.newBuilder()
                     .setState(RegionReplicationState.INTEGRITY_OVER_LABEL)
-                    .setStateId(recoveredUnder)
+                    .setStateId(stateId)
                     .build()));
   }
 
   @Test
   void goesAsyncOnlyWhenTheSurvivorsAcknowledge() {
-    toSync();
-    pass(61, 1, 2);
+    moveToSync();
+    advance(61, 1, 2);
     assertThat(state()).isEqualTo(DRAutoSyncState.ASYNC_WAIT);
     assertThat(mode.status().getDrAutoSync().getAvailableStoresList()).containsExactly(1L, 2L);
     assertThat(mode.isSplitPaused()).isTrue();
     storesAcknowledge(1);
-    pass(1, 1, 2);
+    advance(1, 1, 2);
     assertThat(state())
         .as("store 2 may still wait for the west")
         .isEqualTo(DRAutoSyncState.ASYNC_WAIT);
     long waitId = stateId();
     storesAcknowledge(2);
-    pass(1, 1, 2);
+    advance(1, 1, 2);
     assertThat(state()).isEqualTo(DRAutoSyncState.ASYNC);
     assertThat(stateId()).isGreaterThan(waitId);
   }
 
   @Test
   void asyncWaitReturnsDirectlyToSync() {
-    toSync();
-    pass(61, 1, 2);
-    pass(1, 1, 2, 3);
+    moveToSync();
+    advance(61, 1, 2);
+    advance(1, 1, 2, 3);
     assertThat(state()).isEqualTo(DRAutoSyncState.SYNC);
     assertThat(mode.isSplitPaused()).isFalse();
   }
 
   @Test
   void returnsToSyncOnlyAfterEveryRegionHasCaughtUp() {
-    toAsync();
-    pass(10, 1, 2, 3);
+    moveToAsync();
+    advance(10, 1, 2, 3);
     assertThat(state()).as("not before wait-recover-timeout").isEqualTo(DRAutoSyncState.ASYNC);
-    pass(300, 1, 2, 3);
+    advance(300, 1, 2, 3);
     assertThat(state()).isEqualTo(DRAutoSyncState.SYNC_RECOVER);
-    pass(1, 1, 2, 3);
+    advance(1, 1, 2, 3);
     assertThat(state())
         .as("region 7 had caught up under an older id")
         .isEqualTo(DRAutoSyncState.SYNC_RECOVER);
     report(7, "", "m", stateId());
     report(8, "m", "", 1);
-    pass(1, 1, 2, 3);
+    advance(1, 1, 2, 3);
     assertThat(mode.show().toString())
         .as("a leader on a store that does not know the state would commit without the west")
         .contains("synced_regions=0");
     storesAcknowledge(1, 2, 3);
-    pass(1, 1, 2, 3);
+    advance(1, 1, 2, 3);
     assertThat(state()).as("region 8 has not caught up").isEqualTo(DRAutoSyncState.SYNC_RECOVER);
     assertThat(mode.show().get("dr-auto-sync"))
         .isInstanceOfSatisfying(
@@ -205,101 +210,101 @@ class ReplicationModeTest {
                     .contains("state=sync_recover", "acid_consistent=false")
                     .contains("total_regions=2", "synced_regions=1"));
     report(8, "m", "", stateId());
-    pass(1, 1, 2, 3);
+    advance(1, 1, 2, 3);
     assertThat(state()).isEqualTo(DRAutoSyncState.SYNC);
   }
 
   @Test
   void aRebuildingStoreIsDown() {
-    toSync();
+    moveToSync();
     stats[3].setIsBusy(true).addDamagedRegionsId(7);
-    pass(1, 1, 2, 3);
+    advance(1, 1, 2, 3);
     assertThat(state()).isEqualTo(DRAutoSyncState.ASYNC_WAIT);
     storesAcknowledge(1, 2);
-    pass(1, 1, 2, 3);
-    pass(400, 1, 2, 3);
+    advance(1, 1, 2, 3);
+    advance(400, 1, 2, 3);
     assertThat(state()).isEqualTo(DRAutoSyncState.ASYNC);
   }
 
   @Test
   void leavesSyncWhileASiteHasNoIntactVoter() {
-    toSync();
+    moveToSync();
     stats[1].addDamagedRegionsId(7);
-    pass(1, 1, 2, 3);
+    advance(1, 1, 2, 3);
     assertThat(state()).as("store 2 has an intact copy").isEqualTo(DRAutoSyncState.SYNC);
 
-    mode = open(ON);
+    mode = open(DR_AUTO_SYNC);
     stats[3].addDamagedRegionsId(7);
-    pass(1, 1, 2, 3);
+    advance(1, 1, 2, 3);
     assertThat(state()).as("even on a new leader").isEqualTo(DRAutoSyncState.SYNC_RECOVER);
     storesAcknowledge(1, 2, 3);
     report(7, "", "", stateId());
-    pass(61, 1, 2, 3);
+    advance(61, 1, 2, 3);
     assertThat(state()).as("still corrupt").isEqualTo(DRAutoSyncState.SYNC_RECOVER);
 
     stats[3].clear();
     voters = List.of(1L, 2L);
     report(7, "", "", stateId());
-    pass(1, 1, 2, 3);
+    advance(1, 1, 2, 3);
     assertThat(state()).as("removed").isEqualTo(DRAutoSyncState.SYNC_RECOVER);
 
     voters = List.of(1L, 2L, 3L);
     report(7, "", "", stateId());
-    pass(1, 1, 2, 3);
+    advance(1, 1, 2, 3);
     assertThat(state()).isEqualTo(DRAutoSyncState.SYNC);
   }
 
   @Test
   void downVoterDoesNotCountAsIntactCopyOfItsSite() {
-    toSync();
-    pass(61, 1, 3);
+    moveToSync();
+    advance(61, 1, 3);
     assertThat(state()).isEqualTo(DRAutoSyncState.SYNC);
     stats[1].addDamagedRegionsId(7);
-    pass(1, 1, 3);
+    advance(1, 1, 3);
     assertThat(state()).isEqualTo(DRAutoSyncState.SYNC_RECOVER);
   }
 
   @Test
   void aFailureDuringRecoveryReturnsToAsync() {
-    toAsync();
-    pass(310, 1, 2, 3);
-    pass(61, 1, 2);
+    moveToAsync();
+    advance(310, 1, 2, 3);
+    advance(61, 1, 2);
     assertThat(state()).isEqualTo(DRAutoSyncState.ASYNC);
   }
 
   @Test
   void staysInSyncWhenMajorityIsLost() {
-    toSync();
-    pass(61, 3);
+    moveToSync();
+    advance(61, 3);
     assertThat(state()).isEqualTo(DRAutoSyncState.SYNC);
   }
 
   @Test
   void waitsForTheStoresAfterAStart() {
-    toAsync();
+    moveToAsync();
     long id = stateId();
-    mode = open(ON);
+    mode = open(DR_AUTO_SYNC);
     assertThat(state()).isEqualTo(DRAutoSyncState.ASYNC);
     assertThat(stateId()).isEqualTo(id);
-    pass(30, 1, 2, 3);
-    pass(400, 1, 2, 3);
+    advance(30, 1, 2, 3);
+    advance(400, 1, 2, 3);
     assertThat(state()).isEqualTo(DRAutoSyncState.SYNC_RECOVER);
-    mode = open(ON);
-    pass(59);
+    mode = open(DR_AUTO_SYNC);
+    advance(59);
     assertThat(state()).as("no store has reported yet").isEqualTo(DRAutoSyncState.SYNC_RECOVER);
   }
 
   @Test
   void isConsistentOnlyOnceEveryRegionHasCaughtUp() {
-    pass(61, 1, 2, 3);
+    advance(61, 1, 2, 3);
     assertThat(state()).as("no region is known").isEqualTo(DRAutoSyncState.SYNC_RECOVER);
     assertThat(mode.show().toString()).contains("acid_consistent=false");
     assertThat(new String(saved, StandardCharsets.UTF_8))
         .isEqualTo(
             "{\"state\":\"sync_recover\",\"state_id\":101,\"recover_start\":\"2023-11-14T22:13:20Z\"}");
-    toSync();
+    moveToSync();
     assertThat(mode.show().toString()).contains("acid_consistent=true");
-    toAsync();
+    moveToAsync();
     assertThat(mode.show().toString()).contains("acid_consistent=false");
   }
 
@@ -309,7 +314,7 @@ class ReplicationModeTest {
     mode = open(ReplicationModeConfig.DEFAULT);
     assertThat(mode.status().hasDrAutoSync()).isFalse();
     assertThat(mode.show()).containsEntry("mode", "majority");
-    mode.onConfigChange(ON);
+    mode.onConfigChange(DR_AUTO_SYNC);
     assertThat(state()).isEqualTo(DRAutoSyncState.SYNC_RECOVER);
     mode.onConfigChange(ReplicationModeConfig.DEFAULT);
     assertThat(mode.isSplitPaused()).isFalse();

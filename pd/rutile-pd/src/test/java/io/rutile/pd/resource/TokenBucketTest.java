@@ -26,9 +26,9 @@ class TokenBucketTest {
     TokenBucket bucket = new TokenBucket(100, 200, 0, 0);
     bucket.acquire(1, 0, 1_000, 1_000 * SECOND);
     assertThat(bucket.tokens()).isEqualTo(200);
-    TokenBucket ofOneSecond = new TokenBucket(100, 0, 0, 0);
-    ofOneSecond.acquire(1, 0, 1_000, 1_000 * SECOND);
-    assertThat(ofOneSecond.tokens()).isEqualTo(100);
+    TokenBucket defaultBurst = new TokenBucket(100, 0, 0, 0);
+    defaultBurst.acquire(1, 0, 1_000, 1_000 * SECOND);
+    assertThat(defaultBurst.tokens()).isEqualTo(100);
   }
 
   @Test
@@ -56,13 +56,13 @@ class TokenBucketTest {
   @Test
   void anUnusedShareGoesToTheOtherClient() {
     TokenBucket bucket = new TokenBucket(1_000, 1_000, 0, 0);
-    double least = Double.MAX_VALUE;
+    double minGranted = Double.MAX_VALUE;
     for (int round = 0; round < 20; round++) {
       assertThat(bucket.acquire(1, 500, 5_000, round * 5L * SECOND).tokens()).isEqualTo(500);
       double greedy = bucket.acquire(2, 10_000, 5_000, round * 5L * SECOND).tokens();
-      least = round < 5 ? least : Math.min(least, greedy);
+      minGranted = round < 5 ? minGranted : Math.min(minGranted, greedy);
     }
-    assertThat(least).isGreaterThan(4_000);
+    assertThat(minGranted).isGreaterThan(4_000);
   }
 
   /** Whatever the pattern of requests, the tokens granted over time do not exceed the fill rate. */

@@ -1,8 +1,8 @@
 package io.rutile.pd.schedule;
 
 import static io.rutile.base.mutant.Mutations.dropAssignment;
-import static io.rutile.base.mutant.Mutations.insteadOfCall;
 import static io.rutile.base.mutant.Mutations.replaceBody;
+import static io.rutile.base.mutant.Mutations.replaceCall;
 import static io.rutile.base.mutant.Mutations.returnBoolean;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -32,7 +32,7 @@ class ClusterLifecycleMutantTest {
 
   @Test
   void detectsFixedStoreLimit() {
-    assertNoticed(
+    assertDetected(
         "(?s).*REMOVAL_TIME.*",
         new Mutant(
             "a fixed limit",
@@ -43,7 +43,7 @@ class ClusterLifecycleMutantTest {
 
   @Test
   void detectsEvictionThatTriesOnlyTheFirstVoter() {
-    assertNoticed(
+    assertDetected(
         "(?s).*full disk: (STALLS|waited .* until the leaders have left).*",
         new Mutant(
             "no refusals are known", PD + "core.StoreInfo", "refusesLeaders", returnBoolean(false)),
@@ -51,20 +51,20 @@ class ClusterLifecycleMutantTest {
             "the first voter",
             OPERATOR + "OperatorBuilder",
             "leaders",
-            insteadOfCall("List", "sort", CodeBuilder::pop2)),
+            replaceCall("List", "sort", CodeBuilder::pop2)),
         new Mutant(
             "no fallback",
             OPERATOR + "OperatorStep$MoveLeader",
             "retryCommand",
-            insteadOfCall("List", "contains", code -> code.pop2().iconst_0())));
+            replaceCall("List", "contains", code -> code.pop2().iconst_0())));
   }
 
   @Test
   void detectsFirstReportIntervalStartingIn1970() {
-    assertNoticed(
+    assertDetected(
         "(?s).*UNSEEN_LOAD.*",
         new Mutant(
-            "no interval begins", REPORTER, "onLeading", dropAssignment("lastReportSeconds")),
+            "no interval begins", REPORTER, "onBecameLeader", dropAssignment("lastReportSeconds")),
         new Mutant(
             "every interval counts",
             PD + "cluster.RegionReports",
@@ -85,36 +85,36 @@ class ClusterLifecycleMutantTest {
 
   @Test
   void detectsEmptyRegionReportingNoSize() {
-    assertNoticed(
+    assertDetected(
         "(?s).*EMPTY_REGIONS.*",
         new Mutant(
             "zero bytes",
             REPORTER,
-            "withSize",
-            insteadOfCall("Math", "max", code -> code.dup2_x2().pop2().pop2())));
+            "newRequestWithSize",
+            replaceCall("Math", "max", code -> code.dup2_x2().pop2().pop2())));
   }
 
   /** A bug may depend on which stores an event hits, so several seeds are tried. */
-  private static void assertNoticed(String message, Mutant... mutants) {
+  private static void assertDetected(String message, Mutant... mutants) {
     assertThatThrownBy(
             () -> {
-              Class<?> life =
+              Class<?> simClass =
                   new Loader(List.of(mutants)).loadClass(ClusterLifecycleSim.class.getName());
               Constructor<?> constructor =
-                  life.getDeclaredConstructor(long.class, int.class, int.class);
-              Method live = life.getDeclaredMethod("runEvents");
+                  simClass.getDeclaredConstructor(long.class, int.class, int.class);
+              Method runEvents = simClass.getDeclaredMethod("runEvents");
               constructor.setAccessible(true);
-              live.setAccessible(true);
+              runEvents.setAccessible(true);
               for (long seed = FirstSeed.get(); seed < FirstSeed.get() + 20; seed++) {
-                live.invoke(
+                runEvents.invoke(
                     constructor.newInstance(
                         seed, ClusterLifecycleSimTest.STORES, ClusterLifecycleSimTest.REGIONS));
               }
             })
         .cause()
         .isInstanceOf(AssertionError.class)
-        .satisfies(
-            found -> System.out.println("RESULT " + mutants[0].name() + ": " + found.getMessage()))
+        .satisfies(failure ->
+            System.out.println("RESULT " + mutants[0].name() + ": " + failure.getMessage()))
         .hasMessageMatching(message);
   }
 

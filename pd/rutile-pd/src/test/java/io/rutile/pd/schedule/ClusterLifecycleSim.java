@@ -67,10 +67,10 @@ final class ClusterLifecycleSim {
   private final List<Long> stores = new ArrayList<>();
 
   /** The space that other files use on each disk. */
-  private final Map<Long, Long> foreignBytes = new HashMap<>();
+  private final Map<Long, Long> otherFileBytes = new HashMap<>();
 
   private long lastStore;
-  private long busySecond;
+  private long lastBusySecond;
 
   ClusterLifecycleSim(long seed, int storeCount, int regionCount) {
     random = new Random(seed);
@@ -91,7 +91,7 @@ final class ClusterLifecycleSim {
         id ->
             Math.max(
                 0,
-                sim.store(id).capacityBytes() - sim.store(id).regionBytes - foreignBytes.get(id));
+                sim.store(id).capacityBytes() - sim.store(id).regionBytes - otherFileBytes.get(id));
     while (stores.size() < storeCount) {
       addStore();
     }
@@ -111,22 +111,23 @@ final class ClusterLifecycleSim {
     long id = ++lastStore;
     sim.addStore(id, "zone", "z" + zone(id));
     sim.store(id).diskScale = random.nextInt(4) == 0 ? 1.5 : 1;
-    foreignBytes.put(id, random.nextLong(sim.capacityBytes / 20));
+    otherFileBytes.put(id, random.nextLong(sim.capacityBytes / 20));
     stores.add(id);
     return id;
   }
 
   private void addRegions(int count) {
-    List<List<Long>> decks = List.of(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+    List<List<Long>> unusedStoresByZone =
+        List.of(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
     for (int id = 1; id <= count; id++) {
       long[] placed = new long[ZONES];
       for (int zone = 0; zone < ZONES; zone++) {
-        List<Long> deck = decks.get(zone);
-        if (deck.isEmpty()) {
-          deck.addAll(storesIn(zone));
-          Collections.shuffle(deck, random);
+        List<Long> unusedStores = unusedStoresByZone.get(zone);
+        if (unusedStores.isEmpty()) {
+          unusedStores.addAll(storesIn(zone));
+          Collections.shuffle(unusedStores, random);
         }
-        placed[(zone + id) % ZONES] = deck.removeLast();
+        placed[(zone + id) % ZONES] = unusedStores.removeLast();
       }
       sim.addRegions(1, id, placed);
       sim.replicas.resize(id, random.nextLong(290, 380) * MIB);
@@ -147,7 +148,7 @@ final class ClusterLifecycleSim {
       sim.skipSeconds(3 * DAY);
       goals.record(Goal.IDLE_COMMANDS, commandsInTenMinutes());
       goals.begin(event.name().toLowerCase(Locale.ROOT).replace('_', ' '));
-      busySecond = sim.second();
+      lastBusySecond = sim.second();
       apply(event);
       settle();
       goals.checkSettled();
@@ -158,9 +159,9 @@ final class ClusterLifecycleSim {
   }
 
   private int commandsInTenMinutes() {
-    int before = sim.orders;
+    int before = sim.commandCount;
     run(10 * MINUTE);
-    return sim.orders - before;
+    return sim.commandCount - before;
   }
 
   private void apply(Event event) {
@@ -184,7 +185,7 @@ final class ClusterLifecycleSim {
       }
       case FULL_DISK -> fillDisk();
       case DEAD_STORE -> {
-        long store = spareStore();
+        long store = removableStore();
         sim.dead.add(store);
         stores.remove(store);
         runUntil(
@@ -199,7 +200,7 @@ final class ClusterLifecycleSim {
       }
       case SCALE_OUT -> scaleOut();
       case SCALE_IN -> {
-        long store = spareStore();
+        long store = removableStore();
         stores.remove(store);
         beginBlockedRemoval(store);
         drain(store, Goal.REMOVAL_TIME);
@@ -211,13 +212,13 @@ final class ClusterLifecycleSim {
     }
   }
 
-  private long any(List<Long> ids) {
+  private long pickRandom(List<Long> ids) {
     return ids.get(random.nextInt(ids.size()));
   }
 
   /** Picks a store whose zone has enough other stores to take over its replicas. */
-  private long spareStore() {
-    return any(stores.stream().filter(store -> storesIn(zone(store)).size() > 2).toList());
+  private long removableStore() {
+    return pickRandom(stores.stream().filter(store -> storesIn(zone(store)).size() > 2).toList());
   }
 
   /** Resizes a table, modeled as 5% of the regions (contiguous, at most 2,000). */
@@ -234,9 +235,9 @@ final class ClusterLifecycleSim {
   }
 
   /** Concentrates all traffic on twelve regions per store. */
-  private void moveTraffic(Predicate<Long> among) {
+  private void moveTraffic(Predicate<Long> filter) {
     List<Long> ids = new ArrayList<>(sim.regions.keySet());
-    ids.removeIf(among.negate());
+    ids.removeIf(filter.negate());
     Collections.shuffle(ids, random);
     sim.traffic.clear();
     for (long id : ids.subList(0, 12 * stores.size())) {
@@ -263,11 +264,11 @@ final class ClusterLifecycleSim {
    * Fills one store's disk until 4 GiB are free, and meanwhile restarts a store in another zone.
    */
   private void fillDisk() {
-    long full = any(stores);
+    long full = pickRandom(stores);
     LongUnaryOperator free = sim.freeBytes;
     sim.freeBytes = id -> id == full ? 4L << 30 : free.applyAsLong(id);
     run(MINUTE);
-    restart(any(storesIn((zone(full) + 1) % ZONES)));
+    restart(pickRandom(storesIn((zone(full) + 1) % ZONES)));
     sim.freeBytes = free;
     rebalance();
   }
@@ -281,7 +282,7 @@ final class ClusterLifecycleSim {
     run(MINUTE);
     sim.setOffline(store);
     goals.expectsStall = true;
-    long began = sim.second();
+    long startSecond = sim.second();
     runUntil(
         "PD reports why the removal is stalled",
         10 * MINUTE,
@@ -289,7 +290,7 @@ final class ClusterLifecycleSim {
             sim.scheduling.stalls().stream()
                 .anyMatch(
                     stall -> stall.storeId() == store && stall.reason().endsWith("store is busy")));
-    goals.record(Goal.MINUTES_TO_STALL_REPORT, (double) (sim.second() - began) / MINUTE);
+    goals.record(Goal.MINUTES_TO_STALL_REPORT, (double) (sim.second() - startSecond) / MINUTE);
     sim.busy.clear();
     stores.forEach(sim::reportStore);
   }
@@ -304,7 +305,7 @@ final class ClusterLifecycleSim {
     double minSeconds =
         (double) bytes / storesIn(zone(store)).size() / sim.store(store).snapshotBytesPerSecond();
     long copied = sim.replicas.copiedBytes;
-    long began = sim.second();
+    long startSecond = sim.second();
     // The region patrol finds the replicas to move, so its speed matters here.
     sim.idleTickMillis = Math.min(1000, idleTickMillis / 7);
     runUntil(
@@ -312,7 +313,7 @@ final class ClusterLifecycleSim {
         (long) (10 * minSeconds),
         () -> sim.store(store).regionCount == 0);
     sim.idleTickMillis = idleTickMillis;
-    goals.recordTime(time, sim.second() - began, minSeconds, bytes);
+    goals.recordTime(time, sim.second() - startSecond, minSeconds, bytes);
     sim.setState(store, StoreState.Tombstone);
     sim.dead.add(store);
     rebalance();
@@ -348,15 +349,15 @@ final class ClusterLifecycleSim {
   }
 
   private boolean isQuiet() {
-    return sim.second() - busySecond >= QUIET_SECONDS;
+    return sim.second() - lastBusySecond >= QUIET_SECONDS;
   }
 
-  private void runUntil(String what, long maxSeconds, BooleanSupplier done) {
+  private void runUntil(String description, long maxSeconds, BooleanSupplier done) {
     for (long second = 0; !done.getAsBoolean(); second++) {
       if (second > maxSeconds) {
         throw new AssertionError(
             "%s: waited %d s until %s; %s"
-                .formatted(goals.event(), maxSeconds, what, sim.scheduling.stalls()));
+                .formatted(goals.event(), maxSeconds, description, sim.scheduling.stalls()));
       }
       run(1);
     }
@@ -364,10 +365,10 @@ final class ClusterLifecycleSim {
 
   private void run(int seconds) {
     for (int second = 0; second < seconds; second++) {
-      int orders = sim.orders;
+      int commandsBefore = sim.commandCount;
       sim.runSeconds(1);
-      if (sim.orders != orders || !sim.scheduling.operators().all().isEmpty()) {
-        busySecond = sim.second();
+      if (sim.commandCount != commandsBefore || !sim.scheduling.operators().all().isEmpty()) {
+        lastBusySecond = sim.second();
       }
       if (sim.second() % MINUTE == 0) {
         goals.everyMinute();

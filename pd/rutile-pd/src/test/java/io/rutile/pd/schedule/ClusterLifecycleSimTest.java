@@ -30,19 +30,19 @@ class ClusterLifecycleSimTest {
   }
 
   private static void runEvents(long seed, int stores, int regions) {
-    ClusterLifecycleSim life = new ClusterLifecycleSim(seed, stores, regions);
+    ClusterLifecycleSim sim = new ClusterLifecycleSim(seed, stores, regions);
     try {
-      life.runEvents(
+      sim.runEvents(
           Long.getLong("rutile.night.seconds", 1) == 0 ? CI_EVENTS : Event.values().length);
     } finally {
       System.out.printf(
           "RESULT ClusterLifecycleSim stores=%d regions=%d seed=%d %s%n",
-          stores, regions, seed, life.goals);
-      draw(life.goals.chart, seed);
+          stores, regions, seed, sim.goals);
+      draw(sim.goals.chart, seed);
     }
   }
 
-  private static void draw(LifeChart chart, long seed) {
+  private static void draw(LifecycleChart chart, long seed) {
     try {
       Files.writeString(Path.of("target", "cluster-life-" + seed + ".svg"), chart.svg());
     } catch (IOException e) {

@@ -93,7 +93,7 @@ class CorruptPeerRepairTest {
     start(3, true);
     List<Peer> before = beginRemoval();
 
-    sim.damaged.clear();
+    sim.corruptPeers.clear();
     sim.reportStore(2);
     sim.runSeconds(120);
 
@@ -110,7 +110,7 @@ class CorruptPeerRepairTest {
     sim.loop.runOnce();
     assertThat(force(1)).as("begins with a leader transfer").isNull();
 
-    sim.damaged.clear();
+    sim.corruptPeers.clear();
     sim.reportStore(1);
     sim.runSeconds(120);
 
@@ -124,7 +124,7 @@ class CorruptPeerRepairTest {
     missRemoval();
     assertThat(sim.pingPongs).isZero();
 
-    sim.staleDamaged.clear();
+    sim.staleCorruptRegions.clear();
     sim.runSeconds(30);
     assertRepaired();
   }
@@ -154,7 +154,7 @@ class CorruptPeerRepairTest {
     }
     sim.addRegions(3, 1, 1, 3);
     sim.regionCounts.put(2L, 3);
-    sim.staleDamaged.put(2L, List.of(1L, 2L, 3L));
+    sim.staleCorruptRegions.put(2L, List.of(1L, 2L, 3L));
     sim.runSeconds(60);
     assertThat(sim.regions.values()).allMatch(region -> region.getPeersCount() >= 3);
   }
@@ -186,7 +186,7 @@ class CorruptPeerRepairTest {
       sim.reportStore(2);
       sim.runSeconds(1);
       assertThat(sim.regions.get(1L).getPeersList())
-          .filteredOn(peer -> !sim.damaged.containsKey(peer.getId()))
+          .filteredOn(peer -> !sim.corruptPeers.containsKey(peer.getId()))
           .hasSizeGreaterThanOrEqualTo(2);
     }
   }
@@ -339,11 +339,11 @@ class CorruptPeerRepairTest {
    */
   private void missRemoval() {
     damage(2, 1);
-    sim.staleDamaged.put(2L, List.of(1L));
+    sim.staleCorruptRegions.put(2L, List.of(1L));
     sim.runSeconds(60);
     Peer successor = sim.regions.get(1L).getPeers(1);
     assertThat(successor.getRole()).isEqualTo(PeerRole.Learner);
-    assertThat(sim.damaged).doesNotContainKey(successor.getId());
+    assertThat(sim.corruptPeers).doesNotContainKey(successor.getId());
   }
 
   private void assertKept() {
@@ -446,7 +446,7 @@ class CorruptPeerRepairTest {
 
   private void damage(int store, long... regions) {
     for (long region : regions) {
-      sim.damaged.put(sim.regions.get(region).getPeers(store - 1).getId(), region);
+      sim.corruptPeers.put(sim.regions.get(region).getPeers(store - 1).getId(), region);
     }
   }
 
@@ -466,7 +466,7 @@ class CorruptPeerRepairTest {
       assertThat(region.getPeersList())
           .hasSize(3)
           .allMatch(peer -> peer.getRole() == PeerRole.Voter)
-          .noneMatch(peer -> sim.damaged.containsKey(peer.getId()));
+          .noneMatch(peer -> sim.corruptPeers.containsKey(peer.getId()));
     }
   }
 }

@@ -47,6 +47,6 @@ class HotWritesTest {
 
     sim.runSeconds(360);
 
-    assertThat(sim.writeSpread().least()).isEqualTo(10 * 200_000);
+    assertThat(sim.writeSpread().min()).isEqualTo(10 * 200_000);
   }
 }

@@ -64,9 +64,9 @@ class JointStateTest {
 
   @ParameterizedTest
   @MethodSource("changes")
-  void refusesOtherChanges(AdminOperators.Request order) {
+  void rejectsOtherChanges(AdminOperators.Request request) {
     enterJointState(3, List.of());
-    assertThat(AdminOperators.start(sim.scheduling, sim.image(), order))
+    assertThat(AdminOperators.start(sim.scheduling, sim.image(), request))
         .isEqualTo("region 1 is in joint state; retry once it has left it");
     assertThat(sim.scheduling.operators().operator(2)).isNull();
   }

@@ -50,7 +50,7 @@ class PartialReportsTest {
   void balancingWaitsWhileReportsKeepArriving() {
     PdSim sim = afterFailover();
     // The reports of store 1 take over six minutes.
-    sim.delivery =
+    sim.heartbeatFilter =
         report ->
             Optional.of(report)
                 .filter(_ ->
@@ -59,8 +59,8 @@ class PartialReportsTest {
 
     sim.runSeconds(2 * REGIONS + 30);
 
-    assertThat(sim.leaderSpread().least()).isEqualTo(REGIONS / 5);
-    assertThat(sim.orders).isZero();
+    assertThat(sim.leaderSpread().min()).isEqualTo(REGIONS / 5);
+    assertThat(sim.commandCount).isZero();
   }
 
   @Test
@@ -72,7 +72,7 @@ class PartialReportsTest {
       sim.regionCounts.put(store, 3 * REGIONS / 5);
     }
     sim.spreadRegions(REGIONS, 3, 1, 2, 3, 4, 5);
-    sim.delivery =
+    sim.heartbeatFilter =
         report ->
             Optional.of(report)
                 .filter(_ -> sim.second() > 35 + 40 * report.getLeader().getStoreId());
@@ -84,7 +84,7 @@ class PartialReportsTest {
     sim.runSeconds(220);
 
     assertThat(sim.image().regions().size()).isEqualTo(REGIONS);
-    assertThat(sim.orders).isZero();
+    assertThat(sim.commandCount).isZero();
   }
 
   /** The regions that stores 4 and 5 lead have no quorum until those stores start. */
@@ -95,7 +95,7 @@ class PartialReportsTest {
     sim.store(4).connectsAtSecond = lateSeconds;
     sim.store(5).connectsAtSecond = lateSeconds + 30L;
     // Once they have started, their regions take a minute to report.
-    sim.delivery =
+    sim.heartbeatFilter =
         report ->
             Optional.of(report)
                 .filter(_ ->
@@ -103,7 +103,7 @@ class PartialReportsTest {
                         || sim.second() > lateSeconds + 30 + report.getRegion().getId() / 4);
 
     sim.runSeconds(lateSeconds + 120);
-    assertThat(sim.orders).isZero();
+    assertThat(sim.commandCount).isZero();
 
     sim.addStore(6);
     sim.runSeconds(20);
@@ -118,7 +118,8 @@ class PartialReportsTest {
     sim.failOver();
     sim.scheduling.pause(CheckerKind.RULE, 3600);
     sim.store(5).connectsAtSecond = 400;
-    sim.delivery = report -> Optional.of(report).filter(_ -> report.getLeader().getStoreId() != 5);
+    sim.heartbeatFilter =
+        report -> Optional.of(report).filter(_ -> report.getLeader().getStoreId() != 5);
     sim.runSeconds(340);
     SchedulerRun balancer = Objects.requireNonNull(sim.scheduling.run("balance-region-scheduler"));
     assertThat(balancer.diagnosedNanos()).isPositive();
@@ -131,15 +132,16 @@ class PartialReportsTest {
   }
 
   @Test
-  void aSilentRegionDelaysBalancingByTwoMinutes() {
+  void anUnreportedRegionDelaysBalancingByTwoMinutes() {
     PdSim sim = afterFailover();
-    sim.delivery = report -> Optional.of(report).filter(_ -> report.getRegion().getId() != 1);
+    sim.heartbeatFilter =
+        report -> Optional.of(report).filter(_ -> report.getRegion().getId() != 1);
     sim.addStore(6);
 
     sim.runSeconds(120);
-    assertThat(sim.orders).isZero();
+    assertThat(sim.commandCount).isZero();
     sim.runSeconds(40);
-    assertThat(sim.orders).isPositive();
+    assertThat(sim.commandCount).isPositive();
   }
 
   @ParameterizedTest
@@ -149,7 +151,7 @@ class PartialReportsTest {
     PdSim sim = cluster(QUICK_MERGES, 30, 1, 2, 3, 4, 5);
     sim.failOver();
     LongStream.rangeClosed(1, 5).forEach(store -> sim.store(store).connectsAtSecond += downSeconds);
-    sim.delivery =
+    sim.heartbeatFilter =
         report ->
             Optional.of(
                 sim.second() < downSeconds + 40 + secondsPerStore * report.getLeader().getStoreId()
@@ -157,7 +159,7 @@ class PartialReportsTest {
                     : report);
 
     sim.runSeconds(downSeconds + 50 + 5 * secondsPerStore);
-    assertThat(sim.orders).isZero();
+    assertThat(sim.commandCount).isZero();
 
     sim.addStore(6);
     sim.runSeconds(20);
@@ -172,7 +174,7 @@ class PartialReportsTest {
     sim.spreadRegions(4, 3, 1, 2, 3);
     sim.scheduling.pause(CheckerKind.MERGE, 30);
     sim.runSeconds(10);
-    sim.delivery = report -> Optional.of(withoutSize(report));
+    sim.heartbeatFilter = report -> Optional.of(withoutSize(report));
 
     sim.runSeconds(90);
 
@@ -183,12 +185,12 @@ class PartialReportsTest {
   void mergeDoesNotUseRegionSizeFromBeforeRestart() {
     PdSim sim = cluster(QUICK_MERGES, 2, 1, 2, 3);
     sim.regionMib = 0;
-    sim.delivery =
+    sim.heartbeatFilter =
         report -> Optional.of(report.getRegion().getId() == 1 ? withoutSize(report) : report);
     sim.runSeconds(60);
     assertThat(sim.regions).hasSize(2);
 
-    sim.delivery = Optional::of;
+    sim.heartbeatFilter = Optional::of;
     sim.runSeconds(60);
     assertThat(sim.regions).hasSize(1);
     assertThat(sim.image().regions().totalSizeMib()).isEqualTo(1);

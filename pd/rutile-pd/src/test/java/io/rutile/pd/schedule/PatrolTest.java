@@ -16,14 +16,14 @@ class PatrolTest {
 
   @Test
   void aSmallHealthyClusterIsCheckedEveryTenthInterval() {
-    assertThat(checks(60, 100, false))
+    assertThat(countChecks(60, 100, false))
         .hasSize(60)
         .allSatisfy((id, n) -> assertThat(n).isEqualTo(10));
   }
 
   @Test
   void thePatrolDoesNotPauseWhileItFindsWork() {
-    assertThat(checks(60, 100, true))
+    assertThat(countChecks(60, 100, true))
         .hasSize(60)
         .allSatisfy((id, n) -> assertThat(n).isEqualTo(100));
   }
@@ -32,13 +32,14 @@ class PatrolTest {
   void aLargeClusterIsCheckedContinuously() {
     int slices = 20;
 
-    assertThat(checks(slices * 128, 5 * slices, false))
+    assertThat(countChecks(slices * 128, 5 * slices, false))
         .hasSize(slices * 128)
         .allSatisfy((id, n) -> assertThat(n).isEqualTo(5));
   }
 
   /** Counts how often each region is checked during {@code intervals}. */
-  private static Map<Long, Integer> checks(int regionCount, int intervals, boolean firstIsWrong) {
+  private static Map<Long, Integer> countChecks(
+      int regionCount, int intervals, boolean firstNeedsRepair) {
     RegionImage regions = RegionImage.EMPTY;
     for (int id = 1; id <= regionCount; id++) {
       Region region =
@@ -58,7 +59,7 @@ class PatrolTest {
           regions,
           region -> {
             checks.merge(region.id(), 1, Integer::sum);
-            return firstIsWrong && region.id() == 1;
+            return firstNeedsRepair && region.id() == 1;
           });
     }
     return checks;

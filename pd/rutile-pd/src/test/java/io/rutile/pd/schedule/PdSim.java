@@ -10,8 +10,8 @@ import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.NoRegionStorage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
+import io.rutile.pd.heartbeat.HeartbeatSink;
 import io.rutile.pd.heartbeat.HeartbeatStreams;
-import io.rutile.pd.heartbeat.OrderSink;
 import io.rutile.pd.schedule.operator.OperatorController;
 import io.rutile.pd.schedule.operator.OperatorJournal;
 import io.rutile.pd.schedule.operator.OperatorStep;
@@ -51,11 +51,11 @@ import java.util.function.UnaryOperator;
 /**
  * A seeded, virtual-time cluster that runs the production loop, coordinator, checkers and
  * schedulers. Its stores ({@link SimStore}) and regions ({@link SimReplicas}) build heartbeats with
- * the real store's classes, and execute PD's commands ({@link SimOrders}).
+ * the real store's classes, and execute PD's commands ({@link SimCommandExecutor}).
  */
 final class PdSim {
   private static final long GIB = 1L << 30;
-  private static final long NANOS = 1_000_000_000L;
+  private static final long NANOS_PER_SECOND = 1_000_000_000L;
   private static final int REPORT_SECONDS = 10;
 
   final ManualClock clock = new ManualClock(1_700_000_000_000L);
@@ -101,21 +101,21 @@ final class PdSim {
   boolean reportsDownPeers = true;
 
   /** Maps each corrupt peer's ID to its region ID. */
-  final Map<Long, Long> damaged = new TreeMap<>();
+  final Map<Long, Long> corruptPeers = new TreeMap<>();
 
   /**
    * For each store, the regions whose corrupt replicas it still holds because it missed their
    * removal.
    */
-  final Map<Long, List<Long>> staleDamaged = new TreeMap<>();
+  final Map<Long, List<Long>> staleCorruptRegions = new TreeMap<>();
 
   /** Overrides the region count that a store reports. */
   final Map<Long, Integer> regionCounts = new HashMap<>();
 
-  int orders;
+  int commandCount;
 
   /** The targets of all leader transfers, whether or not they accepted. */
-  final Set<Long> offeredLeaders = new HashSet<>();
+  final Set<Long> leaderTransferTargets = new HashSet<>();
 
   /** The number of size-based splits. */
   int splits;
@@ -151,14 +151,14 @@ final class PdSim {
   Consumer<RegionHeartbeatRequest> onReport = _ -> {};
 
   /** Modifies or drops region heartbeats on their way to PD. */
-  Function<RegionHeartbeatRequest, Optional<RegionHeartbeatRequest>> delivery = Optional::of;
+  Function<RegionHeartbeatRequest, Optional<RegionHeartbeatRequest>> heartbeatFilter = Optional::of;
 
   RuleSet rules;
   RegionLabels labels = RegionLabels.EMPTY;
   private final AtomicLong ids = new AtomicLong(1_000_000);
   private final Map<Long, SimStore> stores = new TreeMap<>();
   private final Set<Long> offline = new HashSet<>();
-  final SimOrders executor = new SimOrders(this);
+  final SimCommandExecutor executor = new SimCommandExecutor(this);
   private final RegionReplica storage = new RegionReplica(new NoRegionStorage());
   private final SplittableRandom random;
 
@@ -166,7 +166,7 @@ final class PdSim {
   boolean mergesStall;
 
   /** The number of merge commands that a store rejected as invalid. */
-  int refusedMerges;
+  int rejectedMerges;
 
   PdSim(PdConfig config, long seed) {
     rules = RuleSet.ofConfig(config.replication());
@@ -180,17 +180,17 @@ final class PdSim {
   private void startPd(PdConfig config) {
     HeartbeatStreams streams = new HeartbeatStreams(1);
     loop = new ClusterLoop(clock, config, streams, storage);
-    OrderSink sink =
-        order -> {
-          executor.execute(order);
+    HeartbeatSink sink =
+        command -> {
+          executor.execute(command);
           return true;
         };
     scheduling =
         new SchedulingCoordinator(
             new OperatorController(
-                (region, order) -> {
+                (region, command) -> {
                   streams.bind(region.leaderStoreId(), sink);
-                  streams.send(region.meta(), region.leader(), order);
+                  streams.send(region.meta(), region.leader(), command);
                 },
                 new OperatorJournal(new MetricRegistry())),
             ids::incrementAndGet,
@@ -198,12 +198,12 @@ final class PdSim {
             () -> rules,
             () -> labels,
             clock.monotonicNanos());
-    loop.setCoordinator(new SparseTicks());
+    loop.setCoordinator(new TickSkippingCoordinator());
   }
 
   /** Forwards every heartbeat, but only the ticks that are due. */
-  private final class SparseTicks implements Coordinator {
-    private long tickedMillis;
+  private final class TickSkippingCoordinator implements Coordinator {
+    private long lastTickMillis;
     private boolean movesLeaders;
 
     @Override
@@ -223,8 +223,8 @@ final class PdSim {
 
     @Override
     public void onTick(ClusterImage image) {
-      if (movesLeaders || clock.wallMillis() - tickedMillis >= idleTickMillis) {
-        tickedMillis = clock.wallMillis();
+      if (movesLeaders || clock.wallMillis() - lastTickMillis >= idleTickMillis) {
+        lastTickMillis = clock.wallMillis();
         scheduling.onTick(image);
         movesLeaders =
             scheduling.operators().all().stream()
@@ -263,7 +263,7 @@ final class PdSim {
   }
 
   long second() {
-    return clock.monotonicNanos() / NANOS;
+    return clock.monotonicNanos() / NANOS_PER_SECOND;
   }
 
   long newId() {
@@ -333,11 +333,11 @@ final class PdSim {
    * Places the regions round-robin, each on {@code replicas} consecutive stores, with the leader on
    * the first.
    */
-  void spreadRegions(int count, int replicas, long... over) {
+  void spreadRegions(int count, int replicas, long... storeIds) {
     for (int i = 0; i < count; i++) {
       long[] stores = new long[replicas];
       for (int r = 0; r < replicas; r++) {
-        stores[r] = over[(i + r) % over.length];
+        stores[r] = storeIds[(i + r) % storeIds.length];
       }
       addRegions(1, i + 1, stores);
     }
@@ -351,15 +351,15 @@ final class PdSim {
    */
   void runSeconds(int seconds) {
     for (int second = 0; second < seconds; second++) {
-      noticeDeaths();
+      detectDeadStores();
       executor.finishMerges();
-      replicas.copy();
+      replicas.transferSnapshots();
       if (second() % REPORT_SECONDS == 0) {
-        replicas.serve();
+        replicas.recordTraffic();
       }
       for (SimStore store : stores.values()) {
         if (store.connectsAtSecond == second()) {
-          replicas.serve();
+          replicas.recordTraffic();
           replicas.reportAllOf(store.id);
         }
         if (store.connectsAtSecond == second() || second() % REPORT_SECONDS == 0) {
@@ -384,12 +384,12 @@ final class PdSim {
   /** Skips idle time. Stores report before PD can consider them disconnected. */
   void skipSeconds(long seconds) {
     clock.advanceMillis(seconds * 1000);
-    replicas.serve();
+    replicas.recordTraffic();
     stores.keySet().forEach(this::reportStore);
     loop.runOnce();
   }
 
-  private void noticeDeaths() {
+  private void detectDeadStores() {
     for (SimStore store : stores.values()) {
       if (store.isAlive()) {
         store.deadSinceSecond = -1;
@@ -410,10 +410,10 @@ final class PdSim {
   void send(RegionHeartbeatRequest report) {
     if (isConnected(report.getLeader().getStoreId())) {
       onReport.accept(report);
-      delivery
+      heartbeatFilter
           .apply(report)
           .ifPresent(received ->
-              loop.offer(new ClusterCommand.RegionReport(received, order -> true, () -> {})));
+              loop.offer(new ClusterCommand.RegionReport(received, command -> true, () -> {})));
     }
   }
 
@@ -441,14 +441,14 @@ final class PdSim {
   }
 
   /** The minimum and maximum of a metric over the live stores. */
-  record Spread(long least, long most) {
+  record Spread(long min, long max) {
     long width() {
-      return most - least;
+      return max - min;
     }
 
     @Override
     public String toString() {
-      return least + ".." + most;
+      return min + ".." + max;
     }
   }
 
@@ -462,14 +462,14 @@ final class PdSim {
 
   /** Returns the spread of the bytes that each store's leaders read. */
   Spread readSpread() {
-    return spread(store -> carried(store, true));
+    return spread(store -> storeLoad(store, true));
   }
 
   Spread writeSpread() {
-    return spread(store -> carried(store, false));
+    return spread(store -> storeLoad(store, false));
   }
 
-  private long carried(long store, boolean reads) {
+  private long storeLoad(long store, boolean reads) {
     long sum = 0;
     for (Map.Entry<Long, Traffic> load : traffic.entrySet()) {
       Region region = regions.get(load.getKey());

@@ -59,14 +59,14 @@ class PdSimCasesTest {
     assertThat(done.getAsBoolean()).as("converged within %d s, seed %d", maxSeconds, SEED).isTrue();
   }
 
-  private static void result(PdSim sim, String name, Object spread) {
+  private static void printResult(PdSim sim, String name, Object spread) {
     System.out.printf(
         "RESULT PdSim case=%s stores=%d regions=%d seconds=%d steps=%d spread=%s seed=%d%n",
         name,
         sim.image().liveStores().size(),
         sim.regions.size(),
         (sim.clock.wallMillis() - 1_700_000_000_000L) / 1000,
-        sim.orders,
+        sim.commandCount,
         spread,
         SEED);
   }
@@ -79,11 +79,11 @@ class PdSimCasesTest {
   /** Runs until nothing has moved for a minute, which must happen soon. */
   private static void assertSettles(PdSim sim) {
     int before = -1;
-    for (int minute = 0; minute < 20 && before != sim.orders; minute++) {
-      before = sim.orders;
+    for (int minute = 0; minute < 20 && before != sim.commandCount; minute++) {
+      before = sim.commandCount;
       sim.runSeconds(60);
     }
-    assertThat(sim.orders).as("a balanced cluster is idle, seed %d", SEED).isEqualTo(before);
+    assertThat(sim.commandCount).as("a balanced cluster is idle, seed %d", SEED).isEqualTo(before);
   }
 
   private static boolean isReplicated(PdSim sim, int voters) {
@@ -103,7 +103,7 @@ class PdSimCasesTest {
     runUntil(sim, 900, () -> sim.leaderSpread().width() <= 10);
 
     assertStable(sim);
-    result(sim, "balance-leader", sim.leaderSpread());
+    printResult(sim, "balance-leader", sim.leaderSpread());
   }
 
   @Test
@@ -115,7 +115,7 @@ class PdSimCasesTest {
 
     assertStable(sim);
     assertThat(isReplicated(sim, 3)).isTrue();
-    result(sim, "balance-region", sim.regionSpread());
+    printResult(sim, "balance-region", sim.regionSpread());
   }
 
   @Test
@@ -129,7 +129,7 @@ class PdSimCasesTest {
 
     assertStable(sim);
     assertThat(isReplicated(sim, 3)).isTrue();
-    result(sim, "scale-out", sim.regionSpread());
+    printResult(sim, "scale-out", sim.regionSpread());
   }
 
   /**
@@ -153,7 +153,7 @@ class PdSimCasesTest {
 
     sim.runSeconds(1800);
 
-    assertThat(sim.orders).as("steps in 30 minutes, seed %d", SEED).isLessThan(20);
+    assertThat(sim.commandCount).as("steps in 30 minutes, seed %d", SEED).isLessThan(20);
   }
 
   @Test
@@ -163,11 +163,11 @@ class PdSimCasesTest {
     sim.addStore(4, "zone", "e", "host", "h4");
 
     sim.runSeconds(240);
-    assertThat(sim.regionSpread().least()).as("before hot regions would move").isGreaterThan(30);
+    assertThat(sim.regionSpread().min()).as("before hot regions would move").isGreaterThan(30);
     runUntil(sim, 1800, () -> sim.regionSpread().width() <= 9);
 
     assertThat(sim.pingPongs).isZero();
-    result(sim, "scale-out-under-load", sim.regionSpread());
+    printResult(sim, "scale-out-under-load", sim.regionSpread());
   }
 
   @Test
@@ -227,7 +227,7 @@ class PdSimCasesTest {
   }
 
   @Test
-  void lukewarmReplicasDoNotMoveToMakeUpForAHotOne() {
+  void warmReplicasDoNotMoveToCompensateForAHotOne() {
     PdSim sim = sim(4, Map.of(), Map.of());
     sim.spreadRegions(40, 3, stores(1, 4));
     for (long id : sim.regions.keySet()) {
@@ -256,7 +256,7 @@ class PdSimCasesTest {
                 && sim.image().regions().onStore(7).regionCount() == 0
                 && isReplicated(sim, 3));
 
-    result(sim, "scale-in", sim.regionSpread());
+    printResult(sim, "scale-in", sim.regionSpread());
   }
 
   @Test
@@ -271,7 +271,7 @@ class PdSimCasesTest {
         1500,
         () -> sim.image().regions().onStore(5).regionCount() == 0 && isReplicated(sim, 3));
 
-    result(sim, "makeup-down-replica", sim.regionSpread());
+    printResult(sim, "makeup-down-replica", sim.regionSpread());
   }
 
   @Test
@@ -289,7 +289,7 @@ class PdSimCasesTest {
     runUntil(sim, 1800, () -> sim.regions.size() == 1);
 
     assertThat(isReplicated(sim, 3)).isTrue();
-    result(sim, "region-merge", sim.regions.size());
+    printResult(sim, "region-merge", sim.regions.size());
   }
 
   @Test
@@ -309,19 +309,20 @@ class PdSimCasesTest {
             Map.of());
     sim.spreadRegions(12, 3, stores(1, 10));
     sim.regions.replaceAll((id, region) ->
-        region.toBuilder().setStartKey(ofTable(id)).setEndKey(ofTable(id + 1)).build());
+        region.toBuilder().setStartKey(tableKey(id)).setEndKey(tableKey(id + 1)).build());
 
     runUntil(sim, 1800, () -> sim.regions.size() == 5);
     sim.runSeconds(120);
 
     assertThat(sim.regions.values())
         .extracting(Region::getStartKey)
-        .containsExactlyInAnyOrder(ofTable(1), ofTable(3), ofTable(6), ofTable(9), ofTable(12));
+        .containsExactlyInAnyOrder(
+            tableKey(1), tableKey(3), tableKey(6), tableKey(9), tableKey(12));
     assertThat(isReplicated(sim, 3)).isTrue();
   }
 
   /** Returns the start key of a region, with three regions per table. */
-  private static ByteString ofTable(long region) {
+  private static ByteString tableKey(long region) {
     long table = 100 + region / 3;
     ByteBuffer key = ByteBuffer.allocate(1 + 2 * Long.BYTES).put((byte) 't');
     key.putLong(table ^ Long.MIN_VALUE).putLong(region);
@@ -353,7 +354,7 @@ class PdSimCasesTest {
                 && sim.regions.values().stream()
                     .allMatch(region -> zones(sim, region).size() == 3));
 
-    result(sim, "label-isolation", sim.regionSpread());
+    printResult(sim, "label-isolation", sim.regionSpread());
   }
 
   @Test
@@ -366,7 +367,7 @@ class PdSimCasesTest {
     runUntil(sim, 1800, () -> isPlacedByRules(sim));
 
     assertThat(sim.regions).hasSize(62);
-    result(sim, "rule-change", sim.regionSpread());
+    printResult(sim, "rule-change", sim.regionSpread());
   }
 
   /**
@@ -383,16 +384,16 @@ class PdSimCasesTest {
           region.getPeersList().stream()
               .filter(p -> p.getRole() == PeerRole.Learner && zone(sim, p.getStoreId()).equals("d"))
               .count();
-      long voters = region.getPeersList().stream().filter(PdSimCasesTest::votes).count();
-      boolean led = zone(sim, sim.leaders.get(region.getId())).equals("b");
-      if (voters != 3 || learners != (inside ? 1 : 0) || (inside && !led)) {
+      long voters = region.getPeersList().stream().filter(PdSimCasesTest::isVoter).count();
+      boolean leaderInZone = zone(sim, sim.leaders.get(region.getId())).equals("b");
+      if (voters != 3 || learners != (inside ? 1 : 0) || (inside && !leaderInZone)) {
         return false;
       }
     }
     return sim.regions.size() == 62;
   }
 
-  private static boolean votes(Peer peer) {
+  private static boolean isVoter(Peer peer) {
     return peer.getRole() == PeerRole.Voter;
   }
 
@@ -406,7 +407,7 @@ class PdSimCasesTest {
     sim.slowScores.put(4L, 100L);
 
     runUntil(sim, 600, () -> sim.image().regions().onStore(4).leaderCount() == 0);
-    int steps = sim.orders;
+    int steps = sim.commandCount;
     sim.runSeconds(60);
     assertThat(sim.image().regions().onStore(4).leaderCount()).isZero();
 
@@ -415,7 +416,7 @@ class PdSimCasesTest {
     assertThat(sim.image().regions().onStore(4).leaderCount()).as("not at once").isZero();
     runUntil(sim, 900, () -> sim.image().regions().onStore(4).leaderCount() > 0);
     assertThat(steps).isPositive();
-    result(sim, "slow-store", sim.leaderSpread());
+    printResult(sim, "slow-store", sim.leaderSpread());
   }
 
   @Test
@@ -430,7 +431,7 @@ class PdSimCasesTest {
     runUntil(sim, 1800, () -> sim.readSpread().width() <= 10 << 20);
 
     assertStable(sim);
-    result(sim, "hot-read", sim.readSpread());
+    printResult(sim, "hot-read", sim.readSpread());
   }
 
   /** Every region's load is near the hot threshold, so the set of hot regions keeps changing. */
@@ -466,6 +467,6 @@ class PdSimCasesTest {
 
     assertThat(before).isGreaterThan(24 << 20);
     assertStable(sim);
-    result(sim, "hot-write", sim.writeSpread());
+    printResult(sim, "hot-write", sim.writeSpread());
   }
 }

@@ -51,7 +51,7 @@ class PdSimTest {
 
     sim.runSeconds(60);
 
-    assertThat(sim.orders).isZero();
+    assertThat(sim.commandCount).isZero();
     assertFullyReplicated(sim, 1);
   }
 
@@ -86,24 +86,24 @@ class PdSimTest {
   }
 
   @Test
-  void replacesAPeerWhoseFilesAreDamaged() {
+  void replacesAPeerWhoseFilesAreCorrupt() {
     PdSim sim = new PdSim(PdConfig.DEFAULT, SEED);
     for (long id = 1; id <= 3; id++) {
       sim.addStore(id);
     }
     sim.addRegions(2, 1, 1, 2, 3);
     sim.runSeconds(5);
-    long broken = sim.regions.get(1L).getPeers(0).getId();
-    sim.damaged.put(broken, 1L);
+    long corruptPeerId = sim.regions.get(1L).getPeers(0).getId();
+    sim.corruptPeers.put(corruptPeerId, 1L);
 
     sim.runSeconds(120);
 
     assertFullyReplicated(sim, 3);
-    assertThat(sim.regions.get(1L).getPeersList()).noneMatch(peer -> peer.getId() == broken);
+    assertThat(sim.regions.get(1L).getPeersList()).noneMatch(peer -> peer.getId() == corruptPeerId);
   }
 
   @Test
-  void removesADamagedLearnerThatAnOperatorWaitsFor() {
+  void removesACorruptLearnerThatAnOperatorWaitsFor() {
     PdSim sim = new PdSim(PdConfig.DEFAULT, SEED);
     for (long id = 1; id <= 3; id++) {
       sim.addStore(id);
@@ -114,7 +114,7 @@ class PdSimTest {
     }
     var learner = sim.regions.get(1L).getPeers(2);
     assertThat(learner.getRole()).isEqualTo(PeerRole.Learner);
-    sim.damaged.put(learner.getId(), 1L);
+    sim.corruptPeers.put(learner.getId(), 1L);
 
     sim.runSeconds(60);
 
@@ -124,20 +124,20 @@ class PdSimTest {
   }
 
   @Test
-  void keepsDamagedPeerUntilAMajorityIsIntact() {
+  void keepsCorruptPeerUntilAMajorityIsIntact() {
     PdSim sim = new PdSim(PdConfig.DEFAULT, SEED);
     for (long id = 1; id <= 3; id++) {
       sim.addStore(id);
     }
     sim.addRegions(2, 1, 1, 2, 3);
     var peers = sim.regions.get(1L).getPeersList();
-    sim.damaged.put(peers.get(0).getId(), 1L);
-    sim.damaged.put(peers.get(1).getId(), 1L);
+    sim.corruptPeers.put(peers.get(0).getId(), 1L);
+    sim.corruptPeers.put(peers.get(1).getId(), 1L);
 
     sim.runSeconds(120);
     assertThat(sim.regions.get(1L).getPeersList()).isEqualTo(peers);
 
-    sim.damaged.remove(peers.get(1).getId());
+    sim.corruptPeers.remove(peers.get(1).getId());
     sim.runSeconds(120);
     assertFullyReplicated(sim, 3);
     assertThat(sim.regions.get(1L).getPeersList()).doesNotContain(peers.get(0));
@@ -173,9 +173,9 @@ class PdSimTest {
 
     assertThat(sim.regionSpread().width()).isLessThanOrEqualTo(6);
     assertFullyReplicated(sim, 3);
-    int before = sim.orders;
+    int before = sim.commandCount;
     sim.runSeconds(60);
-    assertThat(sim.orders).as("a balanced cluster is idle").isEqualTo(before);
+    assertThat(sim.commandCount).as("a balanced cluster is idle").isEqualTo(before);
   }
 
   @Test
@@ -189,9 +189,9 @@ class PdSimTest {
     sim.runSeconds(300);
 
     assertThat(sim.leaderSpread().width()).isLessThanOrEqualTo(10);
-    int before = sim.orders;
+    int before = sim.commandCount;
     sim.runSeconds(60);
-    assertThat(sim.orders).as("a balanced cluster is idle").isEqualTo(before);
+    assertThat(sim.commandCount).as("a balanced cluster is idle").isEqualTo(before);
   }
 
   @Test
@@ -258,7 +258,7 @@ class PdSimTest {
     sim.runSeconds(180);
 
     assertThat(sim.regions).hasSize(1);
-    assertThat(sim.refusedMerges).isZero();
+    assertThat(sim.rejectedMerges).isZero();
     assertThat(sim.scheduling.operators().all()).isEmpty();
     assertThat(sim.scheduling.operators().ended())
         .filteredOn(operator -> operator.kind() == OperatorKind.MERGE)
@@ -330,7 +330,7 @@ class PdSimTest {
     sim.heartbeatSeconds = 1;
     UnaryOperator<RegionHeartbeatRequest> lag =
         report -> report.toBuilder().addPendingPeers(report.getRegion().getPeers(2)).build();
-    sim.delivery = report -> Optional.of(lag.apply(report));
+    sim.heartbeatFilter = report -> Optional.of(lag.apply(report));
     sim.addRegions(3, 1, 1, 2, 3);
     sim.runSeconds(3);
     assertThat(scatter(sim, 1)).matches(RegionScatterer::isTransient);
@@ -339,10 +339,10 @@ class PdSimTest {
     assertThat(scatter(sim, 1)).endsWith("is not healthy");
     assertThat(scatter(sim, 2)).endsWith("is not healthy");
 
-    sim.delivery = Optional::of;
+    sim.heartbeatFilter = Optional::of;
     sim.runSeconds(3);
     assertThat(scatter(sim, 1)).isNull();
-    sim.delivery = report -> Optional.of(lag.apply(report));
+    sim.heartbeatFilter = report -> Optional.of(lag.apply(report));
     sim.runSeconds(3);
     assertThat(scatter(sim, 3)).matches(RegionScatterer::isTransient);
   }
@@ -359,17 +359,17 @@ class PdSimTest {
     }
     sim.addRegions(12, 1, 1, 2, 3);
     sim.runSeconds(3);
-    Set<Long> waiting =
+    Set<Long> unscattered =
         LongStream.rangeClosed(1, 12).boxed().collect(Collectors.toCollection(TreeSet::new));
-    for (int i = 0; i < 30 && !waiting.isEmpty(); i++) {
-      waiting.removeIf(id -> {
-        String refusal = sim.scheduling.scatter(sim.image(), id, "g", false);
-        assertThat(refusal).isIn(null, "store limit exceeded");
-        return refusal == null;
+    for (int i = 0; i < 30 && !unscattered.isEmpty(); i++) {
+      unscattered.removeIf(id -> {
+        String error = sim.scheduling.scatter(sim.image(), id, "g", false);
+        assertThat(error).isIn(null, "store limit exceeded");
+        return error == null;
       });
       sim.runSeconds(4);
     }
-    assertThat(waiting).as("regions for which stores had no room within two minutes").isEmpty();
+    assertThat(unscattered).as("regions for which stores had no room within two minutes").isEmpty();
 
     sim.runSeconds(30);
 

@@ -3,7 +3,7 @@ package io.rutile.pd.schedule;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.mutant.MutantLoader;
-import io.rutile.pd.schedule.PlacementMutants.Planted;
+import io.rutile.pd.schedule.PlacementMutants.Case;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -16,11 +16,11 @@ class PlacementMutantTest {
   private static final List<String> UNDER_TEST = List.of("io.rutile.pd.");
 
   @Test
-  void everyPlantedFaultIsCaught() throws ReflectiveOperationException {
+  void everyMutantIsCaught() throws ReflectiveOperationException {
     List<String> survivors = new ArrayList<>();
-    List<Planted> faults = PlacementMutants.all();
-    for (Planted fault : faults) {
-      if (!isNoticed(fault)) {
+    List<Case> faults = PlacementMutants.all();
+    for (Case fault : faults) {
+      if (!isCaught(fault)) {
         survivors.add(fault.mutant().name());
       }
     }
@@ -29,9 +29,9 @@ class PlacementMutantTest {
     assertThat(survivors).as("surviving mutants").isEmpty();
   }
 
-  private static boolean isNoticed(Planted fault) throws ReflectiveOperationException {
+  private static boolean isCaught(Case fault) throws ReflectiveOperationException {
     MutantLoader loader = new MutantLoader(fault.mutant(), UNDER_TEST);
-    Class<?> tests = loader.loadClass(fault.tests().getName());
+    Class<?> tests = loader.loadClass(fault.testClass().getName());
     Constructor<?> constructor = tests.getDeclaredConstructor();
     constructor.setAccessible(true);
     Method test = tests.getDeclaredMethod(fault.test());
@@ -39,8 +39,8 @@ class PlacementMutantTest {
     try {
       test.invoke(constructor.newInstance());
       return false;
-    } catch (InvocationTargetException noticed) {
-      assertThat(noticed.getCause()).as("%s", fault.mutant()).isInstanceOf(AssertionError.class);
+    } catch (InvocationTargetException e) {
+      assertThat(e.getCause()).as("%s", fault.mutant()).isInstanceOf(AssertionError.class);
       return true;
     }
   }

@@ -1,7 +1,7 @@
 package io.rutile.pd.schedule;
 
 import static io.rutile.base.mutant.Mutations.beforeCall;
-import static io.rutile.base.mutant.Mutations.insteadOfCall;
+import static io.rutile.base.mutant.Mutations.replaceCall;
 import static io.rutile.base.mutant.Mutations.returnBoolean;
 
 import io.rutile.base.mutant.Mutant;
@@ -28,130 +28,136 @@ final class PlacementMutants {
    *
    * @param test the name of a method of {@link ReplicaIsolationTest} or {@link StoreStatesTest}
    */
-  record Planted(Class<?> tests, String test, Mutant mutant) {}
+  record Case(Class<?> testClass, String test, Mutant mutant) {}
 
-  static List<Planted> all() {
-    return Stream.concat(copies(), emptied()).toList();
+  static List<Case> all() {
+    return Stream.concat(isolationCases(), storeStateCase()).toList();
   }
 
-  private static Stream<Planted> copies() {
+  private static Stream<Case> isolationCases() {
     String labels = "missingOrDifferentlyCasedLabelsAttractNoReplicas";
     return Stream.of(
-        copy(
+        isolationCase(
             "anExtraPeerIsRemovedFromTheDisconnectedStore",
             new Mutant(
                 "a peer's health ignores its store's state",
                 CORE + "ClusterImage",
                 "isLost",
-                insteadOfCall("StoreInfo", "isDisconnected", PlacementMutants::alwaysConnected))),
-        copy(
+                replaceCall("StoreInfo", "isDisconnected", PlacementMutants::alwaysConnected))),
+        isolationCase(
             "racksWithTheSameNameInDifferentZonesAreIsolated",
             new Mutant(
                 "isolation compares only the last label",
                 LOCATIONS,
                 "isIsolated",
                 beforeCall("List", "subList", PlacementMutants::lastLabelOnly))),
-        copy(
+        isolationCase(
             "aReplicaWaitsForItsZoneWhileTheStoreThereIsAtItsLimit",
             new Mutant(
                 "the best store is skipped while at its limit",
                 CHECKER + "StoreSelector",
                 "selectBestIsolated",
-                insteadOfCall(
+                replaceCall(
                     "StoreFilters",
                     "permanentPeerTarget",
                     PlacementMutants::withTransientFilters))),
-        copy(
+        isolationCase(
             "aSmallClusterOnFullDisksIsFullyReplicated",
             new Mutant(
                 "a store with few regions counts as low on space",
                 CORE + "StoreInfo",
                 "isLowSpace",
-                insteadOfCall("StoreRegions", "regionCount", code -> code.pop().sipush(1000)))),
-        copy(
+                replaceCall("StoreRegions", "regionCount", code -> code.pop().sipush(1000)))),
+        isolationCase(
             "replacementUsesTheStoresDownTime",
             new Mutant(
                 "down time restarts with each new leader",
                 CHECKER + "RuleChecker",
                 "isDown",
-                insteadOfCall("StoreInfo", "silentNanos", PlacementMutants::oneSecond))),
-        copy(
+                replaceCall("StoreInfo", "silentNanos", PlacementMutants::oneSecond))),
+        isolationCase(
             "replacementUsesTheStoresDownTime",
             new Mutant(
                 "the same without placement rules",
                 CHECKER + "ReplicaChecker",
                 "checkDown",
-                insteadOfCall("StoreInfo", "silentNanos", PlacementMutants::oneSecond))),
-        copy(
+                replaceCall("StoreInfo", "silentNanos", PlacementMutants::oneSecond))),
+        isolationCase(
             labels,
             new Mutant(
                 "a store without a label is isolated from all others",
                 LOCATIONS,
                 "distance",
-                insteadOfCall("String", "isEmpty", no(1)))),
-        copy(
+                replaceCall("String", "isEmpty", returnFalse(1)))),
+        isolationCase(
             labels,
             new Mutant(
                 "label values are case-sensitive",
                 LOCATIONS,
                 "distance",
-                insteadOfCall(
-                    "String", "equalsIgnoreCase", PlacementMutants::caseSensitiveEquals))));
+                replaceCall("String", "equalsIgnoreCase", PlacementMutants::caseSensitiveEquals))));
   }
 
-  private static Stream<Planted> emptied() {
+  private static Stream<Case> storeStateCase() {
     return Stream.of(
-        emptied(
+        storeStateCase(
             "noOperatorAddsAPeerToAnOfflineStore",
             new Mutant(
                 "operators add peers to an offline store",
                 PLAN + "Planning$StoreChecks",
                 "mayTakePeer",
                 returnBoolean(true))),
-        leader(
+        leaderTargetCase(
             "an offline store",
             "noLeaderMovesToAnOfflineStore",
             "StoreInfo",
             "isUp",
             code -> code.pop().iconst_1()),
-        leader(
+        leaderTargetCase(
             "a silent store",
             "noLeaderMovesToASilentStore",
             "StoreInfo",
             "isDisconnected",
             PlacementMutants::alwaysConnected),
-        leader("a busy store", "noLeaderMovesToABusyStore", "StoreStats", "getIsBusy", no(1)),
-        leader("a slow store", "noLeaderMovesToASlowStore", "StoreInfo", "isSlow", no(1)),
-        leader(
+        leaderTargetCase(
+            "a busy store", "noLeaderMovesToABusyStore", "StoreStats", "getIsBusy", returnFalse(1)),
+        leaderTargetCase(
+            "a slow store", "noLeaderMovesToASlowStore", "StoreInfo", "isSlow", returnFalse(1)),
+        leaderTargetCase(
             "a stopping store",
             "noLeaderMovesToAStoppingStore",
             "StoreStats",
             "getIsStopping",
-            no(1)),
-        leader("an evicted store", "noLeaderMovesToAnEvictedStore", "Set", "contains", no(2)));
+            returnFalse(1)),
+        leaderTargetCase(
+            "an evicted store",
+            "noLeaderMovesToAnEvictedStore",
+            "Set",
+            "contains",
+            returnFalse(2)));
   }
 
-  private static Planted copy(String test, Mutant mutant) {
-    return new Planted(ReplicaIsolationTest.class, test, mutant);
+  private static Case isolationCase(String test, Mutant mutant) {
+    return new Case(ReplicaIsolationTest.class, test, mutant);
   }
 
-  private static Planted emptied(String test, Mutant mutant) {
-    return new Planted(StoreStatesTest.class, test, mutant);
+  private static Case storeStateCase(String test, Mutant mutant) {
+    return new Case(StoreStatesTest.class, test, mutant);
   }
 
-  private static Planted leader(
-      String store, String test, String owner, String question, Consumer<CodeBuilder> answer) {
-    return emptied(
+  private static Case leaderTargetCase(
+      String store, String test, String owner, String method, Consumer<CodeBuilder> replacement) {
+    return storeStateCase(
         test,
         new Mutant(
             "the leader goes to " + store,
             PLAN + "StoreFilters",
             "leaderTarget",
-            insteadOfCall(owner, question, answer)));
+            replaceCall(owner, method, replacement)));
   }
 
   /** Replaces a call that takes one or two references from the stack with {@code false}. */
-  private static Consumer<CodeBuilder> no(int references) {
+  private static Consumer<CodeBuilder> returnFalse(int references) {
     return code -> (references == 2 ? code.pop2() : code.pop()).iconst_0();
   }
 

@@ -240,9 +240,9 @@ class RangedSchedulersTest {
         SchedulerFactory.create(
             "grant-hot-region-scheduler", Map.of("store-id", "1,2,3", "store-leader-id", "1")));
     sim.runSeconds(300);
-    int settled = sim.orders;
+    int settled = sim.commandCount;
     sim.runSeconds(120);
-    assertThat(sim.orders - settled).as("commands, seed %d", SEED).isZero();
+    assertThat(sim.commandCount - settled).as("commands, seed %d", SEED).isZero();
     assertThat(sim.leaders.values()).containsOnly(1L);
     assertThat(sim.store(4).regionCount).isZero();
   }

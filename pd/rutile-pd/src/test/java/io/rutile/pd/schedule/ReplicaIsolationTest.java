@@ -33,10 +33,11 @@ class ReplicaIsolationTest {
   }
 
   /** Removes the schedulers, so that only the checkers move peers. */
-  private static PdSim sim(Map<String, ?> replication, Map<String, ?> schedule, boolean byRules) {
-    Map<String, Object> items = new TreeMap<>(replication);
-    items.put("enable-placement-rules", byRules);
-    Map<String, ?> changes = Map.of("replication", items, "schedule", schedule);
+  private static PdSim sim(
+      Map<String, ?> replication, Map<String, ?> schedule, boolean placementRules) {
+    Map<String, Object> settings = new TreeMap<>(replication);
+    settings.put("enable-placement-rules", placementRules);
+    Map<String, ?> changes = Map.of("replication", settings, "schedule", schedule);
     PdSim sim = new PdSim(PdConfig.DEFAULT.with(changes), SEED);
     SchedulerFactory.DEFAULTS.forEach(sim.scheduling::uninstall);
     return sim;
@@ -65,7 +66,7 @@ class ReplicaIsolationTest {
       sim.runSeconds((int) (StoreInfo.DISCONNECT_NANOS / 1_000_000_000L) + 5);
       sim.regions.replaceAll((id, region) ->
           region.toBuilder().addPeers(Peer.newBuilder().setId(id + 500).setStoreId(3)).build());
-      sim.regions.replaceAll((id, region) -> newer(region));
+      sim.regions.replaceAll((id, region) -> withNextConfVer(region));
 
       sim.runSeconds(30);
 
@@ -73,7 +74,7 @@ class ReplicaIsolationTest {
     }
   }
 
-  private static Region newer(Region region) {
+  private static Region withNextConfVer(Region region) {
     Region.Builder changed = region.toBuilder();
     changed.getRegionEpochBuilder().setConfVer(region.getRegionEpoch().getConfVer() + 1);
     return changed.build();
@@ -177,7 +178,7 @@ class ReplicaIsolationTest {
 
       sim.runSeconds(60);
 
-      assertThat(sim.orders).isZero();
+      assertThat(sim.commandCount).isZero();
     }
   }
 }

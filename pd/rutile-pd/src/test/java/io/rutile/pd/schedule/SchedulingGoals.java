@@ -73,7 +73,7 @@ final class SchedulingGoals {
    */
   private static final int EVEN_ZONES_STORES = 45;
 
-  final LifeChart chart = new LifeChart();
+  final LifecycleChart chart = new LifecycleChart();
   final List<String> misses = new ArrayList<>();
 
   /**
@@ -130,9 +130,9 @@ final class SchedulingGoals {
         .collect(Collectors.groupingBy(Operator::description, TreeMap::new, Collectors.counting()));
   }
 
-  void recordTime(Goal goal, long seconds, double leastSeconds, long bytes) {
+  void recordTime(Goal goal, long seconds, double minSeconds, long bytes) {
     times.add("%s: %d GiB in %d min".formatted(event, bytes >> 30, Math.round(seconds / 60.0)));
-    record(goal, seconds / leastSeconds);
+    record(goal, seconds / minSeconds);
   }
 
   void everyMinute() {
@@ -141,7 +141,9 @@ final class SchedulingGoals {
     expectsStall &= !sim.busy.isEmpty() || !sim.scheduling.stalls().isEmpty();
     record(Goal.STALLS, expectsStall ? 0 : sim.scheduling.stalls().size());
     if (steadyMinutes > STEADY_MINUTES) {
-      record(Goal.UNSEEN_LOAD, sim.traffic.keySet().stream().filter(this::isUnseen).count());
+      record(
+          Goal.UNSEEN_LOAD,
+          sim.traffic.keySet().stream().filter(this::isLoadUnderreported).count());
     }
     chart.add("Busiest store's leaders, relative to the mean", leaders());
     chart.add("Busiest store's reads, relative to the mean", load(true, false));
@@ -152,9 +154,10 @@ final class SchedulingGoals {
     copiedBytes = sim.replicas.copiedBytes;
   }
 
-  private boolean isUnseen(long regionId) {
-    HotPeer seen = sim.scheduling.hot().peer(HotKind.WRITE, sim.leaders.get(regionId), regionId);
-    return seen != null && seen.load().bytes() < sim.traffic.get(regionId).bytesWritten() / 2.0;
+  private boolean isLoadUnderreported(long regionId) {
+    HotPeer hotPeer = sim.scheduling.hot().peer(HotKind.WRITE, sim.leaders.get(regionId), regionId);
+    return hotPeer != null
+        && hotPeer.load().bytes() < sim.traffic.get(regionId).bytesWritten() / 2.0;
   }
 
   void checkBalance() {
@@ -170,10 +173,10 @@ final class SchedulingGoals {
     int wrong = 0;
     int empty = 0;
     for (long id : sim.regions.keySet()) {
-      RegionInfo known = sim.image().regions().region(id);
+      RegionInfo region = sim.image().regions().region(id);
       long bytes = sim.replicas.bytes(id);
-      wrong += known.sizeMib() == Math.max(1, bytes >> 20) ? 0 : 1;
-      empty += bytes == 0 && hasColdNeighbor(known) ? 1 : 0;
+      wrong += region.sizeMib() == Math.max(1, bytes >> 20) ? 0 : 1;
+      empty += bytes == 0 && hasColdNeighbor(region) ? 1 : 0;
     }
     record(Goal.WRONG_SIZES, wrong);
     record(Goal.EMPTY_REGIONS, empty);
@@ -186,7 +189,7 @@ final class SchedulingGoals {
   }
 
   private double leaders() {
-    return busiest(stores, store -> sim.image().regions().onStore(store).leaderCount());
+    return maxToMeanRatio(stores, store -> sim.image().regions().onStore(store).leaderCount());
   }
 
   private double load(boolean reads, boolean byZone) {
@@ -204,12 +207,12 @@ final class SchedulingGoals {
         .collect(Collectors.groupingBy(store -> byZone ? ClusterLifecycleSim.zone(store) : 0))
         .values()
         .stream()
-        .mapToDouble(group -> busiest(group, store -> loads.getOrDefault(store, 0.0)))
+        .mapToDouble(group -> maxToMeanRatio(group, store -> loads.getOrDefault(store, 0.0)))
         .max()
         .orElseThrow();
   }
 
-  private static double busiest(List<Long> group, ToDoubleFunction<Long> measure) {
+  private static double maxToMeanRatio(List<Long> group, ToDoubleFunction<Long> measure) {
     var statistics = group.stream().mapToDouble(measure).summaryStatistics();
     return statistics.getMax() / statistics.getAverage();
   }
@@ -217,7 +220,8 @@ final class SchedulingGoals {
   @Override
   public String toString() {
     return worst.entrySet().stream()
-            .map(one -> "%s=%.2f".formatted(one.getKey(), one.getValue()).toLowerCase(Locale.ROOT))
+            .map(entry ->
+                "%s=%.2f".formatted(entry.getKey(), entry.getValue()).toLowerCase(Locale.ROOT))
             .collect(Collectors.joining(" "))
         + " "
         + times;

@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
  */
 final class SimReplicas {
   private static final int NOISE_SECONDS = 10;
-  private static final int LEAST_COPY_SECONDS = 3;
+  private static final int MIN_SNAPSHOT_SECONDS = 3;
   private static final long BYTES_PER_KEY = 105;
   private static final long TRUNCATED_INDEX = 5;
 
@@ -56,22 +56,22 @@ final class SimReplicas {
   }
 
   /** A snapshot in flight. */
-  private static final class Copy {
+  private static final class SnapshotTransfer {
     private final long regionId;
     private final Peer peer;
-    private long leftBytes;
-    private int leftSeconds;
+    private long remainingBytes;
+    private int remainingSeconds;
 
-    private Copy(long regionId, Peer peer, long bytes) {
+    private SnapshotTransfer(long regionId, Peer peer, long bytes) {
       this.regionId = regionId;
       this.peer = peer;
-      this.leftBytes = bytes;
-      this.leftSeconds = bytes == 0 ? 1 : LEAST_COPY_SECONDS;
+      this.remainingBytes = bytes;
+      this.remainingSeconds = bytes == 0 ? 1 : MIN_SNAPSHOT_SECONDS;
     }
   }
 
   /** The region and size that were last added to its stores' totals. */
-  private record Counted(Region region, long bytes) {}
+  private record CountedRegion(Region region, long bytes) {}
 
   long copiedBytes;
 
@@ -79,13 +79,13 @@ final class SimReplicas {
   private final SplittableRandom random;
   private final Map<Long, Leader> leaders = new HashMap<>();
   private final Map<Long, Long> sizes = new HashMap<>();
-  private final Map<Long, Counted> counted = new HashMap<>();
-  private final Map<Long, Copy> copies = new LinkedHashMap<>();
+  private final Map<Long, CountedRegion> counted = new HashMap<>();
+  private final Map<Long, SnapshotTransfer> transfers = new LinkedHashMap<>();
   private final Map<Long, Double> noise = new HashMap<>();
   private final Set<Long> changed = new TreeSet<>();
 
   /** Regions whose leader has rejected a write for lack of space, and so steps down. */
-  private final Set<Long> refusing = new TreeSet<>();
+  private final Set<Long> steppingDown = new TreeSet<>();
 
   /** Regions whose next periodic report would differ from the last one. */
   private final Set<Long> dirty = new TreeSet<>();
@@ -114,38 +114,38 @@ final class SimReplicas {
     changed.add(regionId);
   }
 
-  void onSplit(List<Long> parts) {
-    Long bytes = sizes.get(parts.getFirst());
+  void onSplit(List<Long> regionIds) {
+    Long bytes = sizes.get(regionIds.getFirst());
     if (bytes != null) {
-      parts.forEach(id -> sizes.put(id, bytes / parts.size()));
+      regionIds.forEach(id -> sizes.put(id, bytes / regionIds.size()));
     }
-    changed.addAll(parts);
+    changed.addAll(regionIds);
   }
 
   void onMerged(long source, long target) {
     if (sizes.containsKey(source)) {
       sizes.put(target, bytes(target) + sizes.remove(source));
     }
-    count(counted.remove(source), -1);
+    addToStoreTotals(counted.remove(source), -1);
     leaders.remove(source);
     sim.traffic.remove(source);
     leaders.get(target).unmeasured = true;
     changed.add(target);
   }
 
-  void beginCopy(long regionId, Peer peer) {
-    copies.put(peer.getId(), new Copy(regionId, peer, bytes(regionId)));
+  void beginSnapshot(long regionId, Peer peer) {
+    transfers.put(peer.getId(), new SnapshotTransfer(regionId, peer, bytes(regionId)));
   }
 
   /**
    * Transfers one second's worth of snapshot data. Snapshots that share a sender or receiver
    * consume its bandwidth in order.
    */
-  void copy() {
-    copies.values().removeIf(copy -> !isMember(copy));
+  void transferSnapshots() {
+    transfers.values().removeIf(copy -> !isMember(copy));
     Map<Long, Long> sent = new HashMap<>();
     Map<Long, Long> received = new HashMap<>();
-    for (Copy copy : List.copyOf(copies.values())) {
+    for (SnapshotTransfer copy : List.copyOf(transfers.values())) {
       SimStore from = sim.store(sim.leaders.get(copy.regionId));
       SimStore to = sim.store(copy.peer.getStoreId());
       if (!from.isAlive() || !to.acceptsSnapshots()) {
@@ -155,46 +155,46 @@ final class SimReplicas {
           Math.min(
               from.snapshotBytesPerSecond() - sent.getOrDefault(from.id, 0L),
               to.snapshotBytesPerSecond() - received.getOrDefault(to.id, 0L));
-      long bytes = Math.min(copy.leftBytes, bandwidth);
+      long bytes = Math.min(copy.remainingBytes, bandwidth);
       sent.merge(from.id, bytes, Long::sum);
       received.merge(to.id, bytes, Long::sum);
-      copy.leftBytes -= bytes;
+      copy.remainingBytes -= bytes;
       copiedBytes += bytes;
-      if (--copy.leftSeconds <= 0 && copy.leftBytes == 0) {
-        copies.remove(copy.peer.getId());
+      if (--copy.remainingSeconds <= 0 && copy.remainingBytes == 0) {
+        transfers.remove(copy.peer.getId());
         changed.add(copy.regionId);
       }
     }
   }
 
-  private boolean isMember(Copy copy) {
+  private boolean isMember(SnapshotTransfer copy) {
     Region region = sim.regions.get(copy.regionId);
     return region != null
         && region.getPeersList().stream().anyMatch(peer -> peer.getId() == copy.peer.getId());
   }
 
   /** Adds the traffic since the last call to the load counters. */
-  void serve() {
-    sim.traffic.keySet().forEach(this::serve);
+  void recordTraffic() {
+    sim.traffic.keySet().forEach(this::recordTraffic);
     servedSecond = sim.second();
     noise.clear();
-    refusing.stream().filter(sim.regions::containsKey).forEach(this::transferAway);
-    refusing.clear();
+    steppingDown.stream().filter(sim.regions::containsKey).forEach(this::transferAway);
+    steppingDown.clear();
   }
 
   private void transferAway(long id) {
-    List<Peer> fit =
+    List<Peer> candidates =
         sim.regions.get(id).getPeersList().stream()
             .filter(peer ->
                 peer.getRole() == PeerRole.Voter && sim.store(peer.getStoreId()).acceptsLeaders())
             .toList();
-    if (!fit.isEmpty() && !sim.store(sim.leaders.get(id)).acceptsWrites()) {
-      sim.leaders.put(id, fit.get(random.nextInt(fit.size())).getStoreId());
+    if (!candidates.isEmpty() && !sim.store(sim.leaders.get(id)).acceptsWrites()) {
+      sim.leaders.put(id, candidates.get(random.nextInt(candidates.size())).getStoreId());
       changed.add(id);
     }
   }
 
-  private void serve(long id) {
+  private void recordTraffic(long id) {
     Leader leader = leaders.get(id);
     PdSim.Traffic mean = sim.traffic.get(id);
     if (mean == null || leader == null || sim.dead.contains(leader.store)) {
@@ -212,7 +212,7 @@ final class SimReplicas {
       counters.onGets(load.gets(), load.keysRead(), load.bytesRead());
     }
     if (load.bytesWritten() > 0 && !sim.store(leader.store).acceptsWrites()) {
-      refusing.add(id);
+      steppingDown.add(id);
       return;
     }
     leader.handle.load().onWritten(load.keysWritten(), load.keysWritten(), load.bytesWritten());
@@ -293,14 +293,14 @@ final class SimReplicas {
 
   private void report(Region region) {
     long id = region.getId();
-    Counted now = new Counted(region, bytes(id));
-    count(counted.put(id, now), -1);
-    count(now, 1);
+    CountedRegion current = new CountedRegion(region, bytes(id));
+    addToStoreTotals(counted.put(id, current), -1);
+    addToStoreTotals(current, 1);
     SimStore store = sim.store(sim.leaders.get(id));
     if (!store.isAlive()) {
       return;
     }
-    serve(id);
+    recordTraffic(id);
     Leader leader = leader(region, store);
     if (leader.unmeasured || sim.scheduling.hot().peer(HotKind.WRITE, store.id, id) != null) {
       dirty.add(id);
@@ -308,7 +308,7 @@ final class SimReplicas {
       dirty.remove(id);
     }
     if (!leader.unmeasured) {
-      leader.reporter.onMeasured(now.bytes, now.bytes / BYTES_PER_KEY);
+      leader.reporter.onMeasured(current.bytes, current.bytes / BYTES_PER_KEY);
     }
     leader.unmeasured = false;
     Peer self =
@@ -320,12 +320,12 @@ final class SimReplicas {
         region, self, status(region, self, leader.term), TRUNCATED_INDEX, sim.clock.wallMillis());
     if (sizes.containsKey(id)
         && SplitScan.sizes(store.config.split())
-            .isOversized(now.bytes, now.bytes / BYTES_PER_KEY)) {
+            .isOversized(current.bytes, current.bytes / BYTES_PER_KEY)) {
       sim.splitInHalf(region);
     }
   }
 
-  private void count(Counted region, int sign) {
+  private void addToStoreTotals(CountedRegion region, int sign) {
     if (region != null) {
       for (Peer peer : region.region.getPeersList()) {
         SimStore store = sim.store(peer.getStoreId());
@@ -344,7 +344,7 @@ final class SimReplicas {
     RegionReporter reporter =
         new RegionReporter(
             sim::send, handle, Duration.ofSeconds(1), () -> sim.peerDownAfter, this::downFor);
-    reporter.onLeading(sim.clock.wallMillis());
+    reporter.onBecameLeader(sim.clock.wallMillis());
     Leader next = new Leader(store.id, last == null ? 6 : last.term + 1, handle, reporter);
     next.servedSecond = sim.second();
     next.unmeasured = last != null;
@@ -364,11 +364,11 @@ final class SimReplicas {
     for (Peer peer : region.getPeersList()) {
       boolean learner = peer.getRole() == PeerRole.Learner;
       boolean lags =
-          copies.containsKey(peer.getId())
-              || sim.staleDamaged
+          transfers.containsKey(peer.getId())
+              || sim.staleCorruptRegions
                   .getOrDefault(peer.getStoreId(), List.of())
                   .contains(region.getId())
-              || (learner && sim.damaged.containsKey(peer.getId()));
+              || (learner && sim.corruptPeers.containsKey(peer.getId()));
       long match = lags ? 0 : TRUNCATED_INDEX;
       progress.add(
           new PeerProgress(

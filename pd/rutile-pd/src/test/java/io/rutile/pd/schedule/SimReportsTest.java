@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SimReportsTest {
   private static final long SECOND = 1_000_000_000L;
   private static final byte[] KEY = {'k', 'e', 'y'};
-  private static final Set<String> EXACT =
+  private static final Set<String> EXACT_FIELDS =
       Set.of(
           "region", "leader", "peer", "pending_peers", "op_latencies", "store_id", "region_count");
 
@@ -85,36 +85,36 @@ class SimReportsTest {
 
   @Test
   void simulatedStoresReportAsRealOnesDo() {
-    assertAlikeAfter(25, "an empty region");
+    assertReportsMatchAfter(25, "an empty region");
     Peer second = addLearner(1);
     Peer third = addLearner(2);
     change(ConfChangeType.AddNode, second, third);
-    assertAlikeAfter(5, "a joint state");
+    assertReportsMatchAfter(5, "a joint state");
     change(ConfChangeType.AddNode);
-    assertAlikeAfter(5, "three voters");
+    assertReportsMatchAfter(5, "three voters");
 
     serveRequests();
-    assertAlikeAfter(0, "traffic");
+    assertReportsMatchAfter(0, "traffic");
     sim.traffic.clear();
-    assertAlikeAfter(25, "no more traffic");
+    assertReportsMatchAfter(25, "no more traffic");
 
     transferTo(second);
-    assertAlikeAfter(1, "a new leader");
-    assertAlikeAfter(25, "a leader that has measured the region");
+    assertReportsMatchAfter(1, "a new leader");
+    assertReportsMatchAfter(25, "a leader that has measured the region");
 
-    real.disk(2).fill(Usage.ALREADY_FULL);
+    real.disk(2).setUsage(Usage.ALREADY_FULL);
     sim.freeBytes = id -> id == third.getStoreId() ? 0 : sim.capacityBytes / 2;
     transferTo(third);
-    assertAlikeAfter(15, "a full store that refuses the leader");
+    assertReportsMatchAfter(15, "a full store that refuses the leader");
 
-    refuseWriteOn(1);
-    assertAlikeAfter(35, "a full leader that has refused a write");
+    rejectWriteOn(1);
+    assertReportsMatchAfter(35, "a full leader that has refused a write");
     assertThat(simulated.getLeader().getStoreId()).isEqualTo(real.storeId(0));
 
     real.crash(2);
     sim.dead.add(third.getStoreId());
-    assertAlikeAfter(12, "a silent peer");
-    assertAlikeAfter(25, "a down peer");
+    assertReportsMatchAfter(12, "a silent peer");
+    assertReportsMatchAfter(25, "a down peer");
     assertThat(simulated.getDownPeersList()).hasSize(1);
   }
 
@@ -129,8 +129,8 @@ class SimReportsTest {
     assertThat(real.runUntil(() -> reported().getRegion().getPeersCount() > store, SECOND))
         .isTrue();
     sim.replicas.reportChanged();
-    assertRegionAlike("a learner that needs a snapshot");
-    assertAlikeAfter(12, "a learner that has caught up");
+    assertRegionReportsMatch("a learner that needs a snapshot");
+    assertReportsMatchAfter(12, "a learner that has caught up");
     return peer;
   }
 
@@ -139,19 +139,19 @@ class SimReportsTest {
     for (Peer peer : peers) {
       changes.addChangesBuilder().setChangeType(type).setPeer(peer);
     }
-    order(RegionHeartbeatResponse.newBuilder().setChangePeerV2(changes));
+    sendCommand(RegionHeartbeatResponse.newBuilder().setChangePeerV2(changes));
   }
 
   private void transferTo(Peer peer) {
-    order(
+    sendCommand(
         RegionHeartbeatResponse.newBuilder()
             .setTransferLeader(TransferLeader.newBuilder().setPeer(peer).addPeers(peer)));
   }
 
-  private void order(RegionHeartbeatResponse.Builder order) {
+  private void sendCommand(RegionHeartbeatResponse.Builder command) {
     // This also fills in the region, its epoch and its leader.
-    real.pd().order(regionId, order);
-    sim.executor.execute(order.build());
+    real.pd().sendOperator(regionId, command);
+    sim.executor.execute(command.build());
   }
 
   private RegionContext context() {
@@ -163,8 +163,8 @@ class SimReportsTest {
             .build());
   }
 
-  private void refuseWriteOn(int store) {
-    real.disk(store).fill(Usage.ALREADY_FULL);
+  private void rejectWriteOn(int store) {
+    real.disk(store).setUsage(Usage.ALREADY_FULL);
     WriteBatchData batch = WriteBatchData.of(List.of(new Modify.Put(Cf.DEFAULT, KEY, KEY)));
     var write = real.store(store).propose(context(), batch).toCompletableFuture();
     real.runNanos(SECOND);
@@ -198,35 +198,37 @@ class SimReportsTest {
     }
   }
 
-  private void assertAlikeAfter(int seconds, String state) {
+  private void assertReportsMatchAfter(int seconds, String state) {
     real.runNanos(seconds * SECOND);
     sim.runSeconds(seconds);
-    assertRegionAlike(state);
+    assertRegionReportsMatch(state);
     for (int i = 0; i < real.size(); i++) {
       long id = real.storeId(i);
-      assertThat(outline(sim.store(id).lastStats))
+      assertThat(normalize(sim.store(id).lastStats))
           .as("store %d with %s", id, state)
-          .isEqualTo(outline(real.pd().storeStats(id)));
+          .isEqualTo(normalize(real.pd().storeStats(id)));
     }
   }
 
-  private void assertRegionAlike(String state) {
-    assertThat(outline(simulated)).as(state).isEqualTo(outline(reported()));
+  private void assertRegionReportsMatch(String state) {
+    assertThat(normalize(simulated)).as(state).isEqualTo(normalize(reported()));
   }
 
-  private static Object outline(Object value) {
+  private static Object normalize(Object value) {
     return switch (value) {
       case Message message -> {
         Map<String, Object> fields = new TreeMap<>();
         message
             .getAllFields()
-            .forEach((field, one) ->
-                fields.put(field.getName(), EXACT.contains(field.getName()) ? one : outline(one)));
+            .forEach((field, fieldValue) ->
+                fields.put(
+                    field.getName(),
+                    EXACT_FIELDS.contains(field.getName()) ? fieldValue : normalize(fieldValue)));
         // The real stores run on simulated disks, whose reported usage ignores the data.
         fields.remove("used_size");
         yield fields;
       }
-      case List<?> list -> list.stream().map(SimReportsTest::outline).toList();
+      case List<?> list -> list.stream().map(SimReportsTest::normalize).toList();
       case Number amount -> amount.longValue() > 1 ? "many" : amount;
       default -> value;
     };

@@ -46,7 +46,7 @@ final class SimStore implements DiskSpace {
   private final PdSim sim;
 
   /** Replicas that have had traffic, keyed by region ID. */
-  private final Map<Long, RegionHandle> active = new HashMap<>();
+  private final Map<Long, RegionHandle> activeReplicas = new HashMap<>();
 
   private final int startSeconds;
   private long reportedSeconds;
@@ -79,7 +79,7 @@ final class SimStore implements DiskSpace {
   }
 
   private Condition condition() {
-    return sim.busy.contains(id) ? Condition.RETURNING : Condition.FIT;
+    return sim.busy.contains(id) ? Condition.RECOVERING : Condition.HEALTHY;
   }
 
   boolean isAlive() {
@@ -103,7 +103,9 @@ final class SimStore implements DiskSpace {
   }
 
   RegionLoad loadOf(long regionId) {
-    return active.computeIfAbsent(regionId, _ -> new RegionHandle(regionId, sim.newId(), 0)).load();
+    return activeReplicas
+        .computeIfAbsent(regionId, _ -> new RegionHandle(regionId, sim.newId(), 0))
+        .load();
   }
 
   StoreStats stats() {
@@ -121,20 +123,20 @@ final class SimStore implements DiskSpace {
                 TimeInterval.newBuilder()
                     .setStartTimestamp(reportedSeconds)
                     .setEndTimestamp(nowSeconds));
-    Admission.describe(stats, this, condition(), config);
+    Admission.fillStats(stats, this, condition(), config);
     if (!reportsConstraints) {
       stats.clearOpLatencies();
     }
-    LoadReport.fill(stats, active.values(), nowSeconds - reportedSeconds);
-    active.keySet().retainAll(sim.traffic.keySet());
+    LoadReport.fill(stats, activeReplicas.values(), nowSeconds - reportedSeconds);
+    activeReplicas.keySet().retainAll(sim.traffic.keySet());
     reportedSeconds = nowSeconds;
     return withReplicas(stats);
   }
 
   private StoreStats withReplicas(StoreStats.Builder stats) {
     stats.setRegionCount(sim.regionCounts.getOrDefault(id, regionCount));
-    stats.addAllDamagedRegionsId(sim.staleDamaged.getOrDefault(id, List.of()));
-    sim.damaged.forEach((peerId, regionId) -> {
+    stats.addAllDamagedRegionsId(sim.staleCorruptRegions.getOrDefault(id, List.of()));
+    sim.corruptPeers.forEach((peerId, regionId) -> {
       if (sim.regions.get(regionId).getPeersList().stream()
           .anyMatch(peer -> peer.getId() == peerId && peer.getStoreId() == id)) {
         stats.addDamagedRegionsId(regionId);

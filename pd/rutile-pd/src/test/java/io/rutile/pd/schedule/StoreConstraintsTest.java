@@ -66,15 +66,15 @@ class StoreConstraintsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void evictionAvoidsAnAlmostFullStore(boolean reportsIt) {
+  void evictionAvoidsAnAlmostFullStore(boolean reportsConstraints) {
     start(3);
-    sim.store(1).reportsConstraints = reportsIt;
+    sim.store(1).reportsConstraints = reportsConstraints;
     sim.freeBytes = id -> (id == 1 ? 4L : 900L) << 30;
     sim.addRegions(15, 1, 3, 1, 2);
     evict(3);
     sim.runSeconds(30);
     assertThat(leaders(2)).isEqualTo(15);
-    assertThat(sim.orders == 15).as("no command was rejected").isEqualTo(reportsIt);
+    assertThat(sim.commandCount == 15).as("no command was rejected").isEqualTo(reportsConstraints);
   }
 
   @Test
@@ -92,8 +92,8 @@ class StoreConstraintsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void singleReplicaMovesToAStoreThatAcceptsLeaders(boolean rules) {
-    start(3, Map.of(), Map.of("max-replicas", 1, "enable-placement-rules", rules));
+  void singleReplicaMovesToAStoreThatAcceptsLeaders(boolean placementRules) {
+    start(3, Map.of(), Map.of("max-replicas", 1, "enable-placement-rules", placementRules));
     sim.addRegions(4, 1, 1);
     sim.addRegions(4, 5, 3);
     evict(2);
@@ -104,8 +104,8 @@ class StoreConstraintsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void removalBlockedByLowSpaceReportsTheReason(boolean rules) {
-    start(4, Map.of(), Map.of("enable-placement-rules", rules));
+  void removalBlockedByLowSpaceReportsTheReason(boolean placementRules) {
+    start(4, Map.of(), Map.of("enable-placement-rules", placementRules));
     sim.freeBytes = id -> (id == 4 ? 7L : 900L) << 30;
     sim.addRegions(2, 1, 1, 2, 3);
     sim.setOffline(3);
@@ -113,12 +113,12 @@ class StoreConstraintsTest {
     assertStalled(Work.REMOVAL, "store 4 cannot take the replica: store is low on space");
   }
 
-  private void assertStalled(Work work, String obstacle) {
+  private void assertStalled(Work work, String reason) {
     assertThat(sim.scheduling.stalls())
         .singleElement()
         .satisfies(stall -> {
           assertThat(stall.work()).isEqualTo(work);
-          assertThat(stall.reason()).contains(obstacle);
+          assertThat(stall.reason()).contains(reason);
         });
   }
 
@@ -208,6 +208,6 @@ class StoreConstraintsTest {
     sim.loop.offer(
         new ClusterCommand.StoreReport(sim.store(1).stats(), sim.clock.wallMillis() * 1_000_000L));
     sim.runSeconds(35);
-    assertThat(sim.orders).isZero();
+    assertThat(sim.commandCount).isZero();
   }
 }

@@ -70,14 +70,14 @@ class StoreStatesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aMoveToADeadStoreStopsBlockingARepairOnceTheStoreIsRemoved(boolean byRules) {
-    Map<String, ?> replication = Map.of("enable-placement-rules", byRules);
+  void aMoveToADeadStoreStopsBlockingARepairOnceTheStoreIsRemoved(boolean placementRules) {
+    Map<String, ?> replication = Map.of("enable-placement-rules", placementRules);
     PdSim sim = new PdSim(PdConfig.DEFAULT.with(Map.of("replication", replication)), 7);
     SchedulerFactory.DEFAULTS.forEach(sim.scheduling::uninstall);
     for (long id = 1; id <= 3; id++) {
       sim.addStore(id);
     }
-    sim.scheduling.pause(byRules ? CheckerKind.RULE : CheckerKind.REPLICA, 5);
+    sim.scheduling.pause(placementRules ? CheckerKind.RULE : CheckerKind.REPLICA, 5);
     sim.addRegions(1, 1, 1, 2);
     sim.runSeconds(2);
     sim.dead.add(3L);
@@ -151,7 +151,7 @@ class StoreStatesTest {
     sim.runSeconds(10);
     sim.setOffline(2);
     sim.runSeconds(30);
-    assertThat(sim.offeredLeaders).doesNotContain(3L);
+    assertThat(sim.leaderTransferTargets).doesNotContain(3L);
     assertThat(sim.leaders).containsValue(4L).containsValue(5L);
   }
 
@@ -181,9 +181,9 @@ class StoreStatesTest {
     sim.regions.computeIfPresent(
         2L,
         (id, region) -> {
-          Region.Builder open = region.toBuilder();
-          open.getPeersBuilder(2).setRole(PeerRole.DemotingVoter);
-          return open.build();
+          Region.Builder joint = region.toBuilder();
+          joint.getPeersBuilder(2).setRole(PeerRole.DemotingVoter);
+          return joint.build();
         });
     sim.leaders.put(2L, 4L);
 

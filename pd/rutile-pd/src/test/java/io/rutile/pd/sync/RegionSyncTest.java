@@ -107,9 +107,9 @@ class RegionSyncTest {
 
     drain(RegionImage.EMPTY.put(region(1, 0, 9, 1, 0))).forEach(member::apply);
 
-    RegionImage kept = member.load();
-    assertThat(metas(kept)).isEqualTo(metas(newer));
-    assertThat(all(kept)).allMatch(region -> region.leader() == null);
-    assertThat(kept.onStore(1).leaderCount()).isZero();
+    RegionImage loaded = member.load();
+    assertThat(metas(loaded)).isEqualTo(metas(newer));
+    assertThat(all(loaded)).allMatch(region -> region.leader() == null);
+    assertThat(loaded.onStore(1).leaderCount()).isZero();
   }
 }

@@ -62,24 +62,24 @@ class TakeOverTest {
   @TempDir Path directory;
 
   private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
-  private PdHarness old;
+  private PdHarness oldPd;
   private String root;
 
   @BeforeEach
   void startOldPd() {
-    old = new PdHarness(directory.resolve("old"));
-    old.bootstrap(3);
-    root = "/pd/" + Long.toUnsignedString(old.pd().clusterId()) + "/";
+    oldPd = new PdHarness(directory.resolve("old"));
+    oldPd.bootstrap(3);
+    root = "/pd/" + Long.toUnsignedString(oldPd.pd().clusterId()) + "/";
   }
 
   @AfterEach
   void stopOldPd() {
-    old.close();
+    oldPd.close();
     channels.close();
   }
 
   private void put(String key, ByteString value, long lease) {
-    KVGrpc.newBlockingStub(channels.channel(old.pd().clientUrl()))
+    KVGrpc.newBlockingStub(channels.channel(oldPd.pd().clientUrl()))
         .put(
             PutRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8(key))
@@ -93,35 +93,37 @@ class TakeOverTest {
   }
 
   /** Writes the leader key as TiKV's PD leader does. */
-  private void lead() {
+  private void putLeaderKey() {
     long lease =
-        LeaseGrpc.newBlockingStub(channels.channel(old.pd().clientUrl()))
+        LeaseGrpc.newBlockingStub(channels.channel(oldPd.pd().clientUrl()))
             .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(1).build())
             .getID();
     put(root + "leader", Member.newBuilder().setName("pd-0").build().toByteString(), lease);
   }
 
   private String leader() throws Exception {
-    var found =
-        KVGrpc.newBlockingStub(channels.channel(old.pd().clientUrl()))
+    var response =
+        KVGrpc.newBlockingStub(channels.channel(oldPd.pd().clientUrl()))
             .range(
                 RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(root + "leader")).build());
-    return found.getKvsCount() == 0 ? "" : Member.parseFrom(found.getKvs(0).getValue()).getName();
+    return response.getKvsCount() == 0
+        ? ""
+        : Member.parseFrom(response.getKvs(0).getValue()).getName();
   }
 
   private static long tso(PDGrpc.PDStub stub, long clusterId) throws Exception {
-    CompletableFuture<Timestamp> answer = new CompletableFuture<>();
+    CompletableFuture<Timestamp> result = new CompletableFuture<>();
     StreamObserver<TsoRequest> stream =
         stub.tso(
             new StreamObserver<>() {
               @Override
               public void onNext(TsoResponse response) {
-                answer.complete(response.getTimestamp());
+                result.complete(response.getTimestamp());
               }
 
               @Override
               public void onError(Throwable failure) {
-                answer.completeExceptionally(failure);
+                result.completeExceptionally(failure);
               }
 
               @Override
@@ -132,16 +134,16 @@ class TakeOverTest {
             .setHeader(RequestHeader.newBuilder().setClusterId(clusterId))
             .setCount(1)
             .build());
-    Timestamp timestamp = answer.get(30, TimeUnit.SECONDS);
+    Timestamp timestamp = result.get(30, TimeUnit.SECONDS);
     stream.onCompleted();
     return (timestamp.getPhysical() << 18) + timestamp.getLogical();
   }
 
   @Test
   void theClusterContinuesUnderTheNewPd() throws Exception {
-    long clusterId = old.pd().clusterId();
+    long clusterId = oldPd.pd().clusterId();
     Region region = PdHarness.region(2, "", "m", 7, 1);
-    old.report(
+    oldPd.report(
         PdHarness.healthy(region).build(),
         PdHarness.healthy(PdHarness.region(9, "m", "", 7, 1)).build());
     put(
@@ -168,10 +170,10 @@ class TakeOverTest {
     long ahead = (System.currentTimeMillis() + 3_600_000) * 1_000_000;
     put(root + "timestamp", ByteString.copyFrom(ByteBuffer.allocate(8).putLong(ahead).flip()), 0);
     put("/tidb/store/gcworker/saved_safe_point", "4711");
-    lead();
+    putLeaderKey();
 
     PdServerConfig config = PdServerConfig.single("new", directory.resolve("new"), "127.0.0.1", 0);
-    PdImport.takeOver(config, List.of(old.pd().clientUrl()));
+    PdImport.takeOver(config, List.of(oldPd.pd().clientUrl()));
 
     assertThat(leader()).as("the leader that the old members see").isEqualTo("rutile");
     for (int start = 0; start < 2; start++) {
@@ -189,7 +191,7 @@ class TakeOverTest {
                     .getRegion()
                     .getId())
             .isEqualTo(region.getId());
-        assertThat(page(pd, "/regions/count")).contains("\"count\": 2");
+        assertThat(httpGet(pd, "/regions/count")).contains("\"count\": 2");
         assertThat(
                 stub.getGCSafePoint(GetGCSafePointRequest.newBuilder().setHeader(header).build())
                     .getSafePoint())
@@ -197,18 +199,18 @@ class TakeOverTest {
         assertThat(tso(PDGrpc.newStub(channels.channel(pd.clientUrl())), clusterId) >> 18)
             .as("above all that the old PD may have allocated")
             .isGreaterThanOrEqualTo(ahead / 1_000_000);
-        assertThat(page(pd, "/config"))
+        assertThat(httpGet(pd, "/config"))
             .contains("\"leader-schedule-limit\": 7")
             .contains("\"location-labels\": \"zone,host\"");
-        assertThat(page(pd, "/version")).contains("v7.5.3");
-        assertThat(page(pd, "/store/2")).contains("\"leader_weight\": 3");
-        assertThat(page(pd, "/config/rules")).contains("\"count\": 5");
-        assertThat(page(pd, "/stores/limit")).contains("\"add-peer\": 25");
+        assertThat(httpGet(pd, "/version")).contains("v7.5.3");
+        assertThat(httpGet(pd, "/store/2")).contains("\"leader_weight\": 3");
+        assertThat(httpGet(pd, "/config/rules")).contains("\"count\": 5");
+        assertThat(httpGet(pd, "/stores/limit")).contains("\"add-peer\": 25");
       }
     }
   }
 
-  private static String page(PdServer pd, String path) throws Exception {
+  private static String httpGet(PdServer pd, String path) throws Exception {
     try (HttpClient client = HttpClient.newHttpClient()) {
       return client
           .send(
@@ -221,17 +223,17 @@ class TakeOverTest {
   @Test
   void aFailedTakeoverLeavesTheOldPdInPlace() throws Exception {
     PdServerConfig config = PdServerConfig.single("new", directory.resolve("new"), "127.0.0.1", 0);
-    List<String> urls = List.of(old.pd().clientUrl());
+    List<String> urls = List.of(oldPd.pd().clientUrl());
     assertThatThrownBy(() -> PdImport.takeOver(config, urls))
         .isInstanceOf(MetaStoreException.class)
         .hasMessageContaining("has no leader");
-    lead();
+    putLeaderKey();
     put("/ms/" + root.substring("/pd/".length()) + "tso/registry/a", "b");
     assertThatThrownBy(() -> PdImport.takeOver(config, urls)).hasMessageContaining("microservices");
     assertThat(leader()).isEqualTo("pd-0");
-    try (Socket silent = new Socket()) { // Reserve a port without listening on it.
-      silent.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-      List<String> unreachable = List.of("http://127.0.0.1:" + silent.getLocalPort());
+    try (Socket reserved = new Socket()) { // Reserve a port without listening on it.
+      reserved.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+      List<String> unreachable = List.of("http://127.0.0.1:" + reserved.getLocalPort());
       assertThatThrownBy(() -> PdImport.takeOver(config, unreachable))
           .hasMessageContaining("is unreachable")
           .hasMessageNotContaining("\tat ");
@@ -241,9 +243,9 @@ class TakeOverTest {
   @Test
   void changesAfterAReinstatementAreTakenOverToo() throws Exception {
     PdServerConfig config = PdServerConfig.single("new", directory.resolve("new"), "127.0.0.1", 0);
-    List<String> urls = List.of(old.pd().clientUrl());
+    List<String> urls = List.of(oldPd.pd().clientUrl());
     put(root + "gc/safe_point", Long.toHexString(1));
-    lead();
+    putLeaderKey();
     PdImport.takeOver(config, urls);
     PdImport.takeOver(config, urls); // Repeating the takeover, as after a restart, has no effect.
 
@@ -251,7 +253,7 @@ class TakeOverTest {
       assertThat(pd.reinstate()).isTrue();
     }
     put(root + "gc/safe_point", Long.toHexString(2));
-    lead();
+    putLeaderKey();
     PdImport.takeOver(config, urls);
     PdServerConfig other =
         PdServerConfig.single("other", directory.resolve("other"), "127.0.0.1", 0);
@@ -267,10 +269,10 @@ class TakeOverTest {
   }
 
   @Test
-  void stateBeyondTheQuotaIsRefusedWhileTheOldPdStillLeads() throws Exception {
+  void stateBeyondTheQuotaIsRejectedWhileTheOldPdStillLeads() throws Exception {
     put(root + "leader", Member.newBuilder().setName("pd-0").build().toByteString(), 0);
     put("/large", "v".repeat(100_000));
-    List<String> urls = List.of(old.pd().clientUrl());
+    List<String> urls = List.of(oldPd.pd().clientUrl());
     assertThatThrownBy(() ->
             TakeOver.run(directory, ChannelOptions.DEFAULT, urls, "new", 100_000, Clock.system()))
         .hasMessageContaining("raise quota-backend-bytes");
@@ -283,7 +285,7 @@ class TakeOverTest {
     for (int i = 0; i < 17; i++) {
       put("/large/" + i, "v".repeat(1 << 20));
     }
-    try (OldPd pd = OldPd.connect(ChannelOptions.DEFAULT, List.of(old.pd().clientUrl()))) {
+    try (OldPd pd = OldPd.connect(ChannelOptions.DEFAULT, List.of(oldPd.pd().clientUrl()))) {
       assertThat(pd.readAllKeys(new SizeLimit(512 << 20, 0)))
           .filteredOn(pair -> pair.getValue().size() == 1 << 20)
           .hasSize(17);
@@ -298,12 +300,12 @@ class TakeOverTest {
   void binaryKeysAreCopiedUnchanged() {
     List<ByteString> keys = List.of(ByteString.fromHex("7480"), ByteString.fromHex("7481"));
     for (ByteString key : keys) {
-      KVGrpc.newBlockingStub(channels.channel(old.pd().clientUrl()))
+      KVGrpc.newBlockingStub(channels.channel(oldPd.pd().clientUrl()))
           .put(PutRequest.newBuilder().setKey(key).build());
     }
     put(root + "leader", Member.newBuilder().setName("pd-0").build().toByteString(), 0);
     PdServerConfig config = PdServerConfig.single("new", directory.resolve("new"), "127.0.0.1", 0);
-    PdImport.takeOver(config, List.of(old.pd().clientUrl()));
+    PdImport.takeOver(config, List.of(oldPd.pd().clientUrl()));
     RangeRequest range =
         RangeRequest.newBuilder()
             .setKey(ByteString.fromHex("74"))
@@ -317,8 +319,8 @@ class TakeOverTest {
   }
 
   @Test
-  void aFailedLeaseRevocationGivesTheLeaderKeyBack() throws Exception {
-    lead();
+  void aFailedLeaseRevocationReleasesTheLeaderKey() throws Exception {
+    putLeaderKey();
     ServerInterceptor failingRevocation =
         new ServerInterceptor() {
           @Override
@@ -327,7 +329,10 @@ class TakeOverTest {
             return call.getMethodDescriptor().getFullMethodName().endsWith("/LeaseRevoke")
                 ? next.startCall(call, headers)
                 : CallProxy.start(
-                    call, headers, channels.channel(old.pd().clientUrl()), CallProxy.WINDOW_BYTES);
+                    call,
+                    headers,
+                    channels.channel(oldPd.pd().clientUrl()),
+                    CallProxy.WINDOW_BYTES);
           }
         };
     try (OnePortServer proxy =
@@ -347,8 +352,8 @@ class TakeOverTest {
 
   @Test
   void aDeposedPdCanBeReinstated() throws Exception {
-    lead();
-    try (OldPd pd = OldPd.connect(ChannelOptions.DEFAULT, List.of(old.pd().clientUrl()))) {
+    putLeaderKey();
+    try (OldPd pd = OldPd.connect(ChannelOptions.DEFAULT, List.of(oldPd.pd().clientUrl()))) {
       assertThat(pd.reinstate()).as("the old PD still has its own leader").isFalse();
       assertThat(pd.depose("http://127.0.0.1:1")).isBetween(1L, 10L);
       assertThat(leader()).isEqualTo("rutile");

@@ -17,10 +17,10 @@ import org.junit.jupiter.api.Test;
 
 /** Tests how the new PD reads the old PD's keys after translation. */
 class TranslationTest {
-  private static final long CLUSTER = 7;
+  private static final long CLUSTER_ID = 7;
 
-  private final MetaPaths paths = new MetaPaths(CLUSTER);
-  private List<String> remarks = List.of();
+  private final MetaPaths paths = new MetaPaths(CLUSTER_ID);
+  private List<String> warnings = List.of();
 
   private MetaKv translated(Map<String, String> old) {
     List<KeyValue> pairs =
@@ -31,8 +31,8 @@ class TranslationTest {
                     .setValue(ByteString.copyFromUtf8(pair.getValue()))
                     .build())
             .toList();
-    Translation translation = new Translation(new OldState(CLUSTER, pairs, List.of()));
-    remarks = translation.warnings();
+    Translation translation = new Translation(new OldState(CLUSTER_ID, pairs, List.of()));
+    warnings = translation.warnings();
     MetaKv meta = new MetaKv(new MemoryMetaStore(new ManualClock(0)));
     translation.pairs().forEach(meta::put);
     return meta;
@@ -58,7 +58,7 @@ class TranslationTest {
     assertThat(config.replicationMode().drAutoSync().dr()).isEqualTo("z2");
     assertThat(config.schedule().lowSpaceRatio()).isEqualTo(0.6);
     assertThat(config.schedule().highSpaceRatio()).isEqualTo(0.5);
-    assertThat(remarks).isEmpty();
+    assertThat(warnings).isEmpty();
   }
 
   @Test
@@ -66,7 +66,7 @@ class TranslationTest {
     PdConfig config =
         settings("{\"schedule\": {\"low-space-ratio\": 7, \"max-snapshot-count\": 3, \"x\": 1}}");
     assertThat(config.schedule().maxSnapshotCount()).isEqualTo(3);
-    assertThat(remarks)
+    assertThat(warnings)
         .containsExactly(
             "the setting schedule.low-space-ratio = 7 has no effect in Rutile",
             "the setting schedule.x = 1 has no effect in Rutile");
@@ -110,6 +110,6 @@ class TranslationTest {
     Map<String, Object> settings = new SchedulerTable(meta, paths, work -> {}).settings(name);
     assertThat(settings).extractingByKey("min-hot-byte-rate").hasToString("200.0");
     assertThat(settings).extractingByKey("read-priorities").hasToString("[query, byte]");
-    assertThat(remarks).singleElement().asString().contains("read-priorities", "cpu");
+    assertThat(warnings).singleElement().asString().contains("read-priorities", "cpu");
   }
 }

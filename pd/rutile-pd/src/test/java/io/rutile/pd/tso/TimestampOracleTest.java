@@ -15,11 +15,15 @@ class TimestampOracleTest {
 
   private final ManualClock clock = new ManualClock(START);
   private final MemoryWindow window = new MemoryWindow();
-  private long leader = 1;
+  private long leaderTerm = 1;
 
   private TimestampOracle oracle() {
     return new TimestampOracle(
-        clock, window, 5_000, term -> term == leader, new TsoMetrics(new MetricRegistry(), clock));
+        clock,
+        window,
+        5_000,
+        term -> term == leaderTerm,
+        new TsoMetrics(new MetricRegistry(), clock));
   }
 
   private static final class MemoryWindow implements TimestampWindow {
@@ -45,15 +49,15 @@ class TimestampOracleTest {
   void neverGoesBack(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     TimestampOracle oracle = oracle();
-    oracle.start(leader);
+    oracle.start(leaderTerm);
     long last = 0;
     for (int i = 0; i < 20_000; i++) {
       switch (random.nextInt(12)) {
         case 0 -> clock.jumpWallMillis(random.nextLong(-7_200_000, 7_200_000));
         case 1 -> {
-          leader++;
+          leaderTerm++;
           oracle = oracle();
-          oracle.start(leader);
+          oracle.start(leaderTerm);
         }
         case 2, 3, 4 -> {
           clock.advanceMillis(random.nextInt(100));
@@ -61,11 +65,11 @@ class TimestampOracleTest {
         }
         default -> {
           int count = random.nextInt(1, 50_000);
-          long given = oracle.allocate(count);
-          if (given != TimestampOracle.RETRY) {
-            assertThat(given - count + 1).as("seed %d, step %d", seed, i).isGreaterThan(last);
-            assertThat(TimestampOracle.physical(given)).isLessThan(window.saved);
-            last = given;
+          long allocated = oracle.allocate(count);
+          if (allocated != TimestampOracle.RETRY) {
+            assertThat(allocated - count + 1).as("seed %d, step %d", seed, i).isGreaterThan(last);
+            assertThat(TimestampOracle.physical(allocated)).isLessThan(window.saved);
+            last = allocated;
           }
         }
       }
@@ -103,7 +107,7 @@ class TimestampOracleTest {
   }
 
   private void run(TimestampOracle oracle, long millis) {
-    for (long passed = 0; passed < millis; passed += 50) {
+    for (long elapsed = 0; elapsed < millis; elapsed += 50) {
       clock.advanceMillis(50);
       oracle.update();
     }
@@ -114,13 +118,13 @@ class TimestampOracleTest {
     TimestampOracle old = oracle();
     old.start(1);
     assertThat(old.allocate(1)).isNotEqualTo(TimestampOracle.RETRY);
-    leader = 2;
+    leaderTerm = 2;
 
     assertThatThrownBy(() -> old.allocate(1))
         .isInstanceOf(TsoException.class)
         .hasMessageContaining("not leader anymore");
 
-    leader = 3;
+    leaderTerm = 3;
     assertThatThrownBy(() -> old.allocate(1))
         .as("leading again in a later term does not revive it")
         .isInstanceOf(TsoException.class);
@@ -130,11 +134,11 @@ class TimestampOracleTest {
   void waitsWhenTheWindowIsUsedUp() {
     TimestampOracle oracle = oracle();
     oracle.start(1);
-    long given = 0;
-    for (int i = 0; i < 10_000 && given != TimestampOracle.RETRY || i == 0; i++) {
-      given = oracle.allocate(TimestampOracle.MAX_LOGICAL - 1);
+    long allocated = 0;
+    for (int i = 0; i < 10_000 && allocated != TimestampOracle.RETRY || i == 0; i++) {
+      allocated = oracle.allocate(TimestampOracle.MAX_LOGICAL - 1);
     }
-    assertThat(given).isEqualTo(TimestampOracle.RETRY);
+    assertThat(allocated).isEqualTo(TimestampOracle.RETRY);
     oracle.update();
     assertThat(oracle.allocate(1)).isNotEqualTo(TimestampOracle.RETRY);
   }

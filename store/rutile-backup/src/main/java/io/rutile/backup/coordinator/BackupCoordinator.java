@@ -45,17 +45,17 @@ public final class BackupCoordinator {
 
   /** Takes the backup, or resumes it if the storage holds an interrupted one. */
   public Result run(BackupSpec spec) {
-    Optional<Backup> base = spec.base().map(backend -> base(backend, spec));
+    Optional<Backup> base = spec.base().map(backend -> readBase(backend, spec));
     BackupMeta header = header(spec, base.map(Backup::backupTs).orElse(0L));
     try (ObjectStorage objects = context.storages().create(spec.storage())) {
       BackupStorage storage = new BackupStorage(objects, spec.storage(), spec.files().cipher());
-      List<BackupRange> done = List.of();
+      List<BackupRange> completedRanges = List.of();
       if (storage.checkpoint().orElse(null) instanceof BackupMeta checkpoint) {
-        header = resumed(header, checkpoint, spec);
-        done =
+        header = resumedHeader(header, checkpoint, spec);
+        completedRanges =
             checkpoint.getRangesList().stream().filter(range -> hasFiles(objects, range)).toList();
       }
-      BackupMeta meta = guardedExport(spec, base, header, storage, done);
+      BackupMeta meta = exportWithGcGuard(spec, base, header, storage, completedRanges);
       if (!spec.storage().hasNoop()) {
         requireFiles(new Backup(spec.storage(), meta, List.of()));
       }
@@ -123,7 +123,7 @@ public final class BackupCoordinator {
     return backupTs;
   }
 
-  private Backup base(StorageBackend backend, BackupSpec spec) {
+  private Backup readBase(StorageBackend backend, BackupSpec spec) {
     Backup base = Backup.read(context.storages(), backend, spec.files().cipher());
     base.requireBaseOf("the new backup", cluster.clusterId(), spec.span());
     if (!base.meta().getIsTxnKv()) {
@@ -139,7 +139,8 @@ public final class BackupCoordinator {
     return base;
   }
 
-  private static BackupMeta resumed(BackupMeta header, BackupMeta checkpoint, BackupSpec spec) {
+  private static BackupMeta resumedHeader(
+      BackupMeta header, BackupMeta checkpoint, BackupSpec spec) {
     long backupTs = checkpoint.getEndVersion();
     if (checkpoint.getClusterId() != header.getClusterId()
         || checkpoint.getStartVersion() != header.getStartVersion()
@@ -156,17 +157,17 @@ public final class BackupCoordinator {
 
   private static boolean hasFiles(ObjectStorage objects, BackupRange range) {
     return range.getFilesList().stream()
-        .allMatch(file -> BackupVerifier.defect(objects, file, false).isEmpty());
+        .allMatch(file -> BackupVerifier.findDefect(objects, file, false).isEmpty());
   }
 
-  private BackupMeta guardedExport(
+  private BackupMeta exportWithGcGuard(
       BackupSpec spec,
       Optional<Backup> base,
       BackupMeta header,
       BackupStorage storage,
-      List<BackupRange> done) {
+      List<BackupRange> completedRanges) {
     if (spec.raw()) {
-      return export(spec, header, storage, done);
+      return export(spec, header, storage, completedRanges);
     }
     boolean full = base.isEmpty();
     GcGuard guard =
@@ -179,9 +180,10 @@ public final class BackupCoordinator {
                 ? "back up a later time to a new location"
                 : "take a full backup to a new location");
     try (Lease _ = guard.acquire(context)) {
-      Optional<BaseCheck> check = base.map(earlier -> new BaseCheck(cluster, context, earlier));
-      check.ifPresent(it -> it.beforeExport(header.getEndVersion()));
-      BackupMeta meta = export(spec, header, storage, done);
+      Optional<BaseCheck> check =
+          base.map(baseBackup -> new BaseCheck(cluster, context, baseBackup));
+      check.ifPresent(baseCheck -> baseCheck.beforeExport(header.getEndVersion()));
+      BackupMeta meta = export(spec, header, storage, completedRanges);
       check.ifPresent(BaseCheck::afterExport);
       guard.renew();
       return meta;
@@ -189,10 +191,13 @@ public final class BackupCoordinator {
   }
 
   private BackupMeta export(
-      BackupSpec spec, BackupMeta header, BackupStorage storage, List<BackupRange> done) {
+      BackupSpec spec,
+      BackupMeta header,
+      BackupStorage storage,
+      List<BackupRange> completedRanges) {
     KeyRange span = Backup.span(header);
     RangeScan scan = new RangeScan(cluster, context, request(spec, header), List.of(span));
-    done.forEach(scan::complete);
+    completedRanges.forEach(scan::complete);
     Runnable checkpoint =
         () -> storage.saveCheckpoint(header.toBuilder().addAllRanges(scan.completed()).build());
     storage.begin(header);

@@ -58,7 +58,7 @@ public record BackupSpec(
   }
 
   /** Returns a copy with {@code prefix} prepended to the key range. */
-  public BackupSpec within(byte[] prefix) {
+  public BackupSpec withPrefix(byte[] prefix) {
     byte[] end =
         span.end().length == 0 ? Bytes.prefixEnd(prefix) : Bytes.concat(prefix, span.end());
     return new BackupSpec(

@@ -79,7 +79,7 @@ final class BackupStorage {
     try {
       storage.write(CHECKPOINT, encrypt(checkpoint.toByteArray()));
     } catch (StorageException e) {
-      LOG.debug("failed to update the backup checkpoint at {}: {}", location, e.what());
+      LOG.debug("failed to update the backup checkpoint at {}: {}", location, e.description());
     }
   }
 

@@ -38,15 +38,15 @@ public final class BackupVerifier {
     return backup.meta().getFilesCount();
   }
 
-  /** Checks the size of every file and, if {@code contents} is set, its SHA-256. */
-  void verify(Backup backup, boolean contents) {
+  /** Checks the size of every file and, if {@code checkContents} is set, its SHA-256. */
+  void verify(Backup backup, boolean checkContents) {
     try (ObjectStorage storage = context.storages().open(backup.backend())) {
       context.forEach(
           "check files",
           backup.meta().getFilesList(),
           CONCURRENCY,
           file ->
-              defect(storage, file, contents)
+              findDefect(storage, file, checkContents)
                   .ifPresent(defect -> {
                     throw new BackupException(
                         BackupException.Kind.CORRUPT,
@@ -59,7 +59,7 @@ public final class BackupVerifier {
    * Describes the file's defect as a phrase that follows the file name in a message. Empty if the
    * file is intact.
    */
-  static Optional<String> defect(ObjectStorage storage, File file, boolean contents) {
+  static Optional<String> findDefect(ObjectStorage storage, File file, boolean checkContents) {
     try {
       long size = storage.size(file.getName());
       if (file.getSize() != 0 && size != file.getSize()) {
@@ -72,7 +72,9 @@ public final class BackupVerifier {
       throw e;
     }
     boolean intact =
-        !contents || file.getSha256().isEmpty() || file.getSha256().equals(sha256(storage, file));
+        !checkContents
+            || file.getSha256().isEmpty()
+            || file.getSha256().equals(sha256(storage, file));
     return intact ? Optional.empty() : Optional.of("is corrupt: SHA-256 mismatch");
   }
 

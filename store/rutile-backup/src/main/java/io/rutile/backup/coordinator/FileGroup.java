@@ -21,32 +21,35 @@ record FileGroup(KeyRange span, List<File> files) {
    *
    * @throws BackupException if the files overlap or are outside the span
    */
-  static List<FileGroup> partition(KeyRange whole, List<File> files) {
+  static List<FileGroup> partition(KeyRange backupSpan, List<File> files) {
     Map<byte[], List<File>> byStart = new TreeMap<>(Bytes.ORDER);
     files.forEach(file ->
         byStart
             .computeIfAbsent(file.getStartKey().toByteArray(), _ -> new ArrayList<>())
             .add(file));
     List<FileGroup> groups = new ArrayList<>();
-    KeyRange rest = whole;
+    KeyRange remaining = backupSpan;
     for (List<File> group : byStart.values()) {
       File first = group.getFirst();
       KeyRange span =
           new KeyRange(first.getStartKey().toByteArray(), first.getEndKey().toByteArray())
-              .intersection(whole);
-      if (rest == null || span.isEmpty() || !span.equals(span.intersection(rest))) {
+              .intersection(backupSpan);
+      if (remaining == null || span.isEmpty() || !span.equals(span.intersection(remaining))) {
         throw new BackupException(
             BackupException.Kind.CORRUPT,
             "backupmeta is corrupt: the key range of " + first.getName() + " is out of order");
       }
-      if (!Arrays.equals(span.start(), rest.start())) {
-        groups.add(new FileGroup(new KeyRange(rest.start(), span.start()), List.of()));
+      if (!Arrays.equals(span.start(), remaining.start())) {
+        groups.add(new FileGroup(new KeyRange(remaining.start(), span.start()), List.of()));
       }
       groups.add(new FileGroup(span, group));
-      rest = Arrays.equals(span.end(), whole.end()) ? null : new KeyRange(span.end(), whole.end());
+      remaining =
+          Arrays.equals(span.end(), backupSpan.end())
+              ? null
+              : new KeyRange(span.end(), backupSpan.end());
     }
-    if (rest != null) {
-      groups.add(new FileGroup(rest, List.of()));
+    if (remaining != null) {
+      groups.add(new FileGroup(remaining, List.of()));
     }
     return groups;
   }

@@ -10,17 +10,17 @@ final class GcGuard {
   private final String serviceId;
   private final KeyRange span;
   private final long timestamp;
-  private final String advice;
+  private final String hint;
 
   /**
-   * @param advice tells the user what to do when GC has passed the timestamp
+   * @param hint tells the user what to do when GC has passed the timestamp
    */
-  GcGuard(ClusterClient cluster, String serviceId, KeyRange span, long timestamp, String advice) {
+  GcGuard(ClusterClient cluster, String serviceId, KeyRange span, long timestamp, String hint) {
     this.cluster = cluster;
     this.serviceId = serviceId;
     this.span = span;
     this.timestamp = timestamp;
-    this.advice = advice;
+    this.hint = hint;
   }
 
   Lease acquire(CoordinatorContext context) {
@@ -34,16 +34,16 @@ final class GcGuard {
    * @throws BackupException if GC has passed the timestamp
    */
   void renew() {
-    long granted = cluster.setServiceSafePoint(serviceId, Lease.TTL, timestamp - 1);
+    long minServiceSafePoint = cluster.setServiceSafePoint(serviceId, Lease.TTL, timestamp - 1);
     // A client may advance the safe point without regard to service safe points.
-    long safePoint = Math.max(granted, cluster.gcSafePoint(span));
+    long safePoint = Math.max(minServiceSafePoint, cluster.gcSafePoint(span));
     if (safePoint >= timestamp) {
       release();
       throw new BackupException(
           BackupException.Kind.GC_SAFE_POINT_EXCEEDED,
           Texts.format(
               "GC safe point %s has passed %s; %s",
-              Timestamps.format(safePoint), Timestamps.format(timestamp), advice));
+              Timestamps.format(safePoint), Timestamps.format(timestamp), hint));
     }
   }
 

@@ -1,7 +1,7 @@
 package io.rutile.backup.coordinator;
 
 import io.rutile.backup.log.GapBoard;
-import io.rutile.backup.log.PdTaskBoard;
+import io.rutile.backup.log.PdLogMetaStore;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.RutileException;
@@ -76,16 +76,16 @@ public final class GrpcClusterClient implements ClusterClient {
 
   @Override
   public APIVersion apiVersion() {
-    APIVersion known = apiVersion;
-    if (known == null) {
-      known = askApiVersion();
-      apiVersion = known;
+    APIVersion cached = apiVersion;
+    if (cached == null) {
+      cached = fetchApiVersion();
+      apiVersion = cached;
     }
-    return known;
+    return cached;
   }
 
   /** Fetches the API version from any reachable store, since all stores have the same one. */
-  private APIVersion askApiVersion() {
+  private APIVersion fetchApiVersion() {
     RutileException failure = new BackupException("the cluster has no store");
     for (long storeId : storeIds()) {
       try {
@@ -114,12 +114,12 @@ public final class GrpcClusterClient implements ClusterClient {
 
   @Override
   public List<LogGap> gapsSince(long timestamp) {
-    return new GapBoard(new PdTaskBoard(pd)).since(timestamp);
+    return new GapBoard(new PdLogMetaStore(pd)).since(timestamp);
   }
 
   @Override
   public List<KeyspaceMeta> keyspaces() {
-    return new PdTaskBoard(pd).keyspaces();
+    return new PdLogMetaStore(pd).keyspaces();
   }
 
   @Override

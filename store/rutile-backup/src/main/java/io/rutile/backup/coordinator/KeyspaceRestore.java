@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 final class KeyspaceRestore {
   private static final Logger LOG = LoggerFactory.getLogger(KeyspaceRestore.class);
   private static final int PREFIX_BYTES = 4;
-  private static final int ID_MAX = 0xFFFFFF;
+  private static final int MAX_ID = 0xFFFFFF;
 
   private final ClusterClient cluster;
   private final RangeInspector inspector;
@@ -50,13 +50,13 @@ final class KeyspaceRestore {
 
   private void add(List<KeyspaceMeta> keyspaces, KeyRange span) {
     for (KeyspaceMeta keyspace : keyspaces) {
-      if (keysOf(keyspace.getId()).overlaps(span)) {
-        requireNoClash(keyspace, recorded.put(keyspace.getId(), keyspace), "another backup");
+      if (keyspaceRange(keyspace.getId()).overlaps(span)) {
+        requireNoConflict(keyspace, recorded.put(keyspace.getId(), keyspace), "another backup");
       }
     }
   }
 
-  private KeyRange keysOf(int id) {
+  private KeyRange keyspaceRange(int id) {
     return KeyRange.withPrefix(raw ? KeyspacePrefix.raw(id) : KeyspacePrefix.txn(id));
   }
 
@@ -64,32 +64,34 @@ final class KeyspaceRestore {
    * Returns the keyspaces that the cluster lacks. Throws if one's name or ID is taken by another
    * keyspace.
    */
-  List<KeyspaceMeta> missing() {
+  List<KeyspaceMeta> findMissing() {
     if (recorded.isEmpty()) {
       return List.of();
     }
     Map<Integer, KeyspaceMeta> byId = new HashMap<>();
     Map<String, KeyspaceMeta> byName = new HashMap<>();
-    for (KeyspaceMeta present : cluster.keyspaces()) {
-      byId.put(present.getId(), present);
-      byName.put(present.getName(), present);
+    for (KeyspaceMeta existing : cluster.keyspaces()) {
+      byId.put(existing.getId(), existing);
+      byName.put(existing.getName(), existing);
     }
     for (KeyspaceMeta keyspace : recorded.values()) {
-      requireNoClash(keyspace, byId.get(keyspace.getId()), "the cluster");
-      requireNoClash(keyspace, byName.get(keyspace.getName()), "the cluster");
+      requireNoConflict(keyspace, byId.get(keyspace.getId()), "the cluster");
+      requireNoConflict(keyspace, byName.get(keyspace.getName()), "the cluster");
     }
-    return recorded.values().stream().filter(one -> !byId.containsKey(one.getId())).toList();
+    return recorded.values().stream()
+        .filter(candidate -> !byId.containsKey(candidate.getId()))
+        .toList();
   }
 
-  private static void requireNoClash(
-      KeyspaceMeta wanted, @Nullable KeyspaceMeta other, String owner) {
+  private static void requireNoConflict(
+      KeyspaceMeta expected, @Nullable KeyspaceMeta other, String owner) {
     if (other != null
-        && (other.getId() != wanted.getId() || !other.getName().equals(wanted.getName()))) {
+        && (other.getId() != expected.getId() || !other.getName().equals(expected.getName()))) {
       throw Backup.incompatible(
           Texts.format(
               "the backup has keyspace %s with ID %d, but %s has keyspace %s with ID %d;"
                   + " restore into a cluster without keyspaces, which the restore creates itself",
-              wanted.getName(), wanted.getId(), owner, other.getName(), other.getId()));
+              expected.getName(), expected.getId(), owner, other.getName(), other.getId()));
     }
   }
 
@@ -124,7 +126,7 @@ final class KeyspaceRestore {
       return List.of();
     }
     Map<Integer, String> names = new HashMap<>();
-    cluster.keyspaces().forEach(present -> names.put(present.getId(), present.getName()));
+    cluster.keyspaces().forEach(existing -> names.put(existing.getId(), existing.getName()));
     boolean reserved = names.containsKey(ids.getLast()) || tryReserve(ids.getLast());
     return ids.stream().map(id -> warning(id, names.get(id), reserved)).toList();
   }
@@ -144,15 +146,15 @@ final class KeyspaceRestore {
   }
 
   private static String warning(int id, @Nullable String name, boolean reserved) {
-    String unknown = "the backup does not record the name of keyspace " + id;
+    String prefix = "the backup does not record the name of keyspace " + id;
     if (name != null) {
-      return unknown + "; check that its data belongs to " + name;
+      return prefix + "; check that its data belongs to " + name;
     }
     return reserved
         ? Texts.format(
             "%s; its ID is reserved, and `rutile pd-ctl keyspace create NAME --id=%d` names it",
-            unknown, id)
-        : unknown
+            prefix, id)
+        : prefix
             + ", and PD did not reserve its ID; whichever new keyspace gets that ID gets its data,"
             + " so create the source's keyspaces first, in the order of their IDs";
   }
@@ -164,28 +166,28 @@ final class KeyspaceRestore {
   private SortedSet<Integer> unrecordedIds() {
     SortedSet<Integer> seen = new TreeSet<>(recorded.keySet());
     seen.add(0); // Keyspace 0 is DEFAULT in every cluster.
-    KeyRange allKeyspaces = new KeyRange(keysOf(0).start(), keysOf(ID_MAX).end());
+    KeyRange allKeyspaces = new KeyRange(keyspaceRange(0).start(), keyspaceRange(MAX_ID).end());
     for (KeyRange file : fileSpans()) {
       KeyRange rest = file.intersection(allKeyspaces);
       while (!rest.isEmpty()) {
-        int id = idOf(rest.start());
+        int id = keyspaceId(rest.start());
         if (!seen.contains(id)) {
           Optional<File> entry = inspector.firstEntry(plan.first(), rest, 0);
           if (entry.isEmpty()) {
             break;
           }
-          id = idOf(entry.get().getStartKey().toByteArray());
+          id = keyspaceId(entry.get().getStartKey().toByteArray());
           seen.add(id);
         }
-        rest = new KeyRange(keysOf(id).end(), rest.end());
+        rest = new KeyRange(keyspaceRange(id).end(), rest.end());
       }
     }
     seen.removeAll(recorded.keySet());
     return seen.tailSet(1);
   }
 
-  private static int idOf(byte[] key) {
-    return ByteBuffer.wrap(Arrays.copyOf(key, PREFIX_BYTES)).getInt() & ID_MAX;
+  private static int keyspaceId(byte[] key) {
+    return ByteBuffer.wrap(Arrays.copyOf(key, PREFIX_BYTES)).getInt() & MAX_ID;
   }
 
   private List<KeyRange> fileSpans() {

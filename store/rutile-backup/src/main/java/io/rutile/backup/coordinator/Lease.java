@@ -56,7 +56,7 @@ final class Lease implements AutoCloseable {
       try {
         if (clock.monotonicNanos() - renewedNanos >= RENEWAL_NANOS) {
           renewedNanos = clock.monotonicNanos();
-          tryTo("renew", renew);
+          runAndLogFailure("renew", renew);
         }
       } finally {
         attempt.complete(true);
@@ -67,11 +67,11 @@ final class Lease implements AutoCloseable {
   /**
    * Only logs a failure: a lease survives one missed renewal, and expires if it is not released.
    */
-  private void tryTo(String verb, Runnable action) {
+  private void runAndLogFailure(String operation, Runnable action) {
     try {
       action.run();
     } catch (RutileException e) {
-      LOG.warn("failed to {} {}: {}", verb, name, e.getMessage());
+      LOG.warn("failed to {} {}: {}", operation, name, e.getMessage());
     }
   }
 
@@ -83,6 +83,6 @@ final class Lease implements AutoCloseable {
       inFlight = renewal;
     }
     clock.join(inFlight); // Otherwise a renewal could land after the release.
-    tryTo("release", release);
+    runAndLogFailure("release", release);
   }
 }

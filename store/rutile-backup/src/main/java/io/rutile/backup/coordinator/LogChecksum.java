@@ -45,9 +45,10 @@ final class LogChecksum {
   }
 
   /**
-   * @param row the row's checksum, or null until its long value is found
+   * @param rowChecksum the row's checksum, or null until its long value is found
    */
-  private record Commit(long commitTs, long startTs, boolean isLong, @Nullable Checksum row) {}
+  private record Commit(
+      long commitTs, long startTs, boolean isLong, @Nullable Checksum rowChecksum) {}
 
   private final LogPlan plan;
   private final Reader reader;
@@ -69,8 +70,8 @@ final class LogChecksum {
   }
 
   Checksum compute() {
-    List<LogFile> commits = inKeyOrder(plan.files().commits());
-    List<LogFile> values = inKeyOrder(plan.files().values());
+    List<LogFile> commits = sortByStartKey(plan.files().commits());
+    List<LogFile> values = sortByStartKey(plan.files().values());
     Checksum total = Checksum.EMPTY;
     while (true) {
       read(commits, this::addCommit);
@@ -87,7 +88,7 @@ final class LogChecksum {
   }
 
   /** Sorting by start key lets a pass find its end key early, and skip the files beyond it. */
-  private static List<LogFile> inKeyOrder(List<LogFile> files) {
+  private static List<LogFile> sortByStartKey(List<LogFile> files) {
     return files.stream()
         .sorted(
             Comparator.comparing(
@@ -114,8 +115,8 @@ final class LogChecksum {
 
   private void addCommit(byte[] key, LogEvent event) {
     long commitTs = KeyCodec.timestamp(event.key());
-    Commit known = newest.get(key);
-    if (commitTs <= (known == null ? plan.backupTs() : known.commitTs())
+    Commit previous = newest.get(key);
+    if (commitTs <= (previous == null ? plan.backupTs() : previous.commitTs())
         || commitTs > plan.restoreTs()) {
       return;
     }
@@ -127,8 +128,11 @@ final class LogChecksum {
     newest.put(
         key,
         new Commit(
-            commitTs, write.startTs(), value == null, value == null ? null : row(key, value)));
-    heldBytes += known == null ? key.length + COMMIT_OVERHEAD_BYTES : 0;
+            commitTs,
+            write.startTs(),
+            value == null,
+            value == null ? null : rowChecksum(key, value)));
+    heldBytes += previous == null ? key.length + COMMIT_OVERHEAD_BYTES : 0;
     while (heldBytes > memoryBytes && newest.size() > 1) {
       end = newest.pollLastEntry().getKey();
       heldBytes -= end.length + COMMIT_OVERHEAD_BYTES;
@@ -140,10 +144,10 @@ final class LogChecksum {
     if (commit == null || !commit.isLong() || commit.startTs() != KeyCodec.timestamp(event.key())) {
       return;
     }
-    Checksum row = row(key, event.value());
-    if (commit.row() == null) {
+    Checksum row = rowChecksum(key, event.value());
+    if (commit.rowChecksum() == null) {
       newest.put(key, new Commit(commit.commitTs(), commit.startTs(), true, row));
-    } else if (!row.equals(commit.row())) {
+    } else if (!row.equals(commit.rowChecksum())) {
       throw new BackupException(
           BackupException.Kind.CORRUPT,
           Texts.format(
@@ -157,7 +161,7 @@ final class LogChecksum {
     }
   }
 
-  private Checksum row(byte[] key, byte[] value) {
+  private Checksum rowChecksum(byte[] key, byte[] value) {
     crc.reset();
     return new Checksum(crc.update(key).update(value).value(), 1, key.length + value.length);
   }
@@ -165,7 +169,7 @@ final class LogChecksum {
   private Checksum sum() {
     Checksum sum = Checksum.EMPTY;
     for (Map.Entry<byte[], Commit> entry : newest.entrySet()) {
-      Checksum row = entry.getValue().row();
+      Checksum row = entry.getValue().rowChecksum();
       if (row == null) {
         throw new BackupException(
             BackupException.Kind.CORRUPT,

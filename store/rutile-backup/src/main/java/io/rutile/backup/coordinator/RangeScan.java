@@ -39,7 +39,7 @@ final class RangeScan {
   private final List<Long> resolvedLocks = new ArrayList<>();
 
   /** The locks and errors of one round. */
-  private record Obstacles(Queue<KeyError> locks, Queue<String> errors) {}
+  private record RoundErrors(Queue<KeyError> locks, Queue<String> errors) {}
 
   RangeScan(
       ClusterClient cluster,
@@ -82,57 +82,59 @@ final class RangeScan {
    * @param onRound called after each round that completed a range
    */
   List<BackupRange> run(String operation, Runnable onRange, Runnable onRound) {
-    long advancedNanos = context.clock().monotonicNanos();
+    long lastProgressNanos = context.clock().monotonicNanos();
     for (List<io.rutile.proto.kvrpcpb.KeyRange> ranges = missing();
         !ranges.isEmpty();
         ranges = missing()) {
       int before = completedCount();
-      Obstacles obstacles = round(ranges, onRange);
+      RoundErrors roundErrors = runRound(ranges, onRange);
       long now = context.clock().monotonicNanos();
       if (completedCount() > before) {
-        advancedNanos = now;
+        lastProgressNanos = now;
         onRound.run();
         continue;
       }
-      for (String error : obstacles.errors()) {
+      for (String error : roundErrors.errors()) {
         if (StoreErrors.isPermanent(error)) {
           throw StoreErrors.failed(operation, error);
         }
       }
-      if (!obstacles.locks().isEmpty()) {
-        advancedNanos = now; // Waiting for a live transaction never times out.
-      } else if (now - advancedNanos > STALL_TIMEOUT.toNanos()) {
+      if (!roundErrors.locks().isEmpty()) {
+        lastProgressNanos = now; // Waiting for a live transaction never times out.
+      } else if (now - lastProgressNanos > STALL_TIMEOUT.toNanos()) {
         String key = Bytes.hex(ranges.getFirst().getStartKey().toByteArray());
         throw StoreErrors.failed(
             operation,
             Objects.requireNonNullElse(
-                obstacles.errors().peek(), "no leader serves key [" + key + "]"));
+                roundErrors.errors().peek(), "no leader serves key [" + key + "]"));
       }
       context.sleep(RETRY_DELAY);
     }
     return completed();
   }
 
-  private Obstacles round(List<io.rutile.proto.kvrpcpb.KeyRange> ranges, Runnable onRange) {
+  private RoundErrors runRound(List<io.rutile.proto.kvrpcpb.KeyRange> ranges, Runnable onRange) {
     BackupRequest.Builder builder = request.toBuilder().addAllSubRanges(ranges);
     builder.getContextBuilder().addAllResolvedLocks(resolvedLocks);
     BackupRequest round = builder.build();
-    Obstacles obstacles =
-        new Obstacles(new ConcurrentLinkedQueue<>(), new ConcurrentLinkedQueue<>());
+    RoundErrors roundErrors =
+        new RoundErrors(new ConcurrentLinkedQueue<>(), new ConcurrentLinkedQueue<>());
     try {
       List<Long> stores = cluster.storeIds();
-      context.forEach(stores, stores.size(), store -> ask(store, round, obstacles, onRange));
-      if (!obstacles.locks().isEmpty()) {
+      context.forEach(
+          stores, stores.size(), store -> scanStore(store, round, roundErrors, onRange));
+      if (!roundErrors.locks().isEmpty()) {
         cluster.resolveLocks(
-            List.copyOf(obstacles.locks()), request.getEndVersion(), resolvedLocks);
+            List.copyOf(roundErrors.locks()), request.getEndVersion(), resolvedLocks);
       }
     } catch (RutileException e) {
-      obstacles.errors().add(StoreErrors.transientMessage(e));
+      roundErrors.errors().add(StoreErrors.transientMessage(e));
     }
-    return obstacles;
+    return roundErrors;
   }
 
-  private void ask(long storeId, BackupRequest round, Obstacles obstacles, Runnable onRange) {
+  private void scanStore(
+      long storeId, BackupRequest round, RoundErrors roundErrors, Runnable onRange) {
     try {
       cluster.backup(
           storeId,
@@ -140,17 +142,17 @@ final class RangeScan {
           response -> {
             Error error = response.getError();
             if (error.hasKvError()) {
-              obstacles.locks().add(error.getKvError());
+              roundErrors.locks().add(error.getKvError());
             } else if (!response.hasError()) {
               if (complete(range(response))) {
                 onRange.run();
               }
             } else if (!error.hasRegionError()) {
-              obstacles.errors().add("store " + storeId + ": " + error.getMsg());
+              roundErrors.errors().add("store " + storeId + ": " + error.getMsg());
             }
           });
     } catch (RutileException e) {
-      obstacles.errors().add(String.valueOf(e.getMessage()));
+      roundErrors.errors().add(String.valueOf(e.getMessage()));
     }
   }
 

@@ -82,7 +82,7 @@ public final class RestoreCoordinator {
 
   private Result run(RestoreSpec spec, RestorePlan plan, Runnable checkGc) {
     KeyspaceRestore keyspaces = new KeyspaceRestore(cluster, inspector, plan);
-    List<KeyspaceMeta> missing = keyspaces.missing();
+    List<KeyspaceMeta> missing = keyspaces.findMissing();
     List<Step> steps = checkTarget(plan);
     BackupVerifier verifier = new BackupVerifier(context);
     plan.backups().forEach(backup -> verifier.verify(backup, spec.readFiles()));

@@ -84,7 +84,7 @@ final class RestoreMarker {
     try (ObjectStorage storage = storages.open(backup.backend())) {
       storage.write(name, marker.toByteArray());
     } catch (StorageException e) {
-      LOG.debug("failed to write the restore checkpoint of {}: {}", backup, e.what());
+      LOG.debug("failed to write the restore checkpoint of {}: {}", backup, e.description());
     }
   }
 }

@@ -41,9 +41,9 @@ record RestorePlan(List<Backup> backups, Optional<LogPlan> log) {
     }
   }
 
-  private static void requireDisjoint(Backup one, Backup other) {
-    if (one.span().overlaps(other.span())) {
-      throw Backup.incompatible("the key ranges of " + one + " and " + other + " overlap");
+  private static void requireDisjoint(Backup first, Backup second) {
+    if (first.span().overlaps(second.span())) {
+      throw Backup.incompatible("the key ranges of " + first + " and " + second + " overlap");
     }
   }
 

@@ -14,7 +14,7 @@ import java.util.Optional;
 /** Checks that a cluster is a valid restore target, without changing it. Immutable. */
 final class RestoreTarget {
   /** The maximum lag of PD's clock behind the source cluster's that a restore waits out. */
-  private static final Duration CLOCK_SKEW_MAX = Duration.ofSeconds(30);
+  private static final Duration MAX_CLOCK_SKEW = Duration.ofSeconds(30);
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
@@ -43,10 +43,10 @@ final class RestoreTarget {
    * invisible at first, and would later hide newer writes.
    */
   void awaitTso(long restoreTs) {
-    long deadline = context.clock().monotonicNanos() + 2 * CLOCK_SKEW_MAX.toNanos();
+    long deadline = context.clock().monotonicNanos() + 2 * MAX_CLOCK_SKEW.toNanos();
     for (long now = cluster.timestamp(); now <= restoreTs; now = cluster.timestamp()) {
       long lagMillis = TimeStamp.physicalMillis(restoreTs) - TimeStamp.physicalMillis(now);
-      if (lagMillis > CLOCK_SKEW_MAX.toMillis()
+      if (lagMillis > MAX_CLOCK_SKEW.toMillis()
           || context.clock().monotonicNanos() - deadline > 0) {
         throw new BackupException(
             Kind.TSO_BEHIND,
@@ -65,25 +65,25 @@ final class RestoreTarget {
   void requireNothingAfter(Backup backup, long afterTs) {
     Optional<File> found = inspector.firstEntry(backup, backup.span(), afterTs);
     if (found.isPresent()) {
-      String what =
+      String entryKind =
           backup.isRaw()
               ? "a raw entry"
               : found.get().getCf().equals("lock") ? "a lock" : "a version (a delete counts too)";
       throw notEmpty(
           backup,
-          (afterTs == 0 ? what : what + " that is newer than the interrupted restore")
+          (afterTs == 0 ? entryKind : entryKind + " that is newer than the interrupted restore")
               + " at key "
               + Bytes.hex(found.get().getStartKey().toByteArray()));
     }
   }
 
-  private static BackupException notEmpty(Backup backup, String finding) {
+  private static BackupException notEmpty(Backup backup, String detail) {
     return new BackupException(
         Kind.TARGET_NOT_EMPTY,
         "the cluster has data in the range of the "
             + backup
             + ": "
-            + finding
+            + detail
             + "; restore into an empty cluster");
   }
 

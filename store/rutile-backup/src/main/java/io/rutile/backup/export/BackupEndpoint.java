@@ -45,50 +45,50 @@ import java.util.function.Predicate;
  * called by any thread.
  */
 public final class BackupEndpoint {
-  private final Parts parts;
+  private final Dependencies deps;
   private final BackupJournal journal;
   private final ConcurrencyLimit workers;
-  private final AtomicLong nextDraft = new AtomicLong();
+  private final AtomicLong nextTempFileId = new AtomicLong();
   private volatile BackupSettings settings;
 
   /**
    * The endpoint's dependencies, all owned by the caller.
    *
-   * @param folder the directory for temporary SST files; leftovers are deleted at construction
+   * @param tempDir the directory for temporary SST files; leftovers are deleted at construction
    * @param executor runs the export of one region, which blocks in the engine
    * @param memory the quota from which large values are reserved
    */
-  public record Parts(
+  public record Dependencies(
       Store store,
       KvEngine engine,
       ConcurrencyView concurrency,
       RetentionGuard retention,
       BackgroundQuota quota,
       APIVersion apiVersion,
-      Path folder,
+      Path tempDir,
       Clock clock,
       Executor executor,
       StorageOpener storages,
       MemoryQuota memory) {}
 
-  public BackupEndpoint(Parts parts, BackupSettings settings) {
-    this.parts = parts;
-    this.journal = new BackupJournal(parts.clock());
+  public BackupEndpoint(Dependencies deps, BackupSettings settings) {
+    this.deps = deps;
+    this.journal = new BackupJournal(deps.clock());
     this.settings = settings;
-    this.workers = new ConcurrencyLimit(settings.threads(), parts.clock());
+    this.workers = new ConcurrencyLimit(settings.threads(), deps.clock());
     try {
-      Files.createDirectories(parts.folder());
+      Files.createDirectories(deps.tempDir());
       // Delete only temporary files, because an operator may keep backups in a directory of this
       // name.
-      Directories.deleteFiles(parts.folder(), name -> name.matches("\\d+\\.sst"));
+      Directories.deleteFiles(deps.tempDir(), name -> name.matches("\\d+\\.sst"));
     } catch (IOException e) {
-      throw new UncheckedIOException("failed to create backup directory " + parts.folder(), e);
+      throw new UncheckedIOException("failed to create backup directory " + deps.tempDir(), e);
     }
   }
 
-  public void setSettings(BackupSettings changed) {
-    settings = changed;
-    workers.setLimit(changed.threads());
+  public void setSettings(BackupSettings newSettings) {
+    settings = newSettings;
+    workers.setLimit(newSettings.threads());
   }
 
   public BackupJournal journal() {
@@ -118,8 +118,8 @@ public final class BackupEndpoint {
     Format format;
     ObjectStorage storage;
     try {
-      format = new Format(request, parts.apiVersion());
-      storage = parts.storages().open(request.getStorageBackend());
+      format = new Format(request, deps.apiVersion());
+      storage = deps.storages().open(request.getStorageBackend());
     } catch (StorageException e) {
       boolean unused =
           client.test(BackupResponse.newBuilder().setError(RegionExport.error(e)).build());
@@ -133,29 +133,29 @@ public final class BackupEndpoint {
   private void export(BackupTask task, Format format, Predicate<BackupResponse> client) {
     Queue<BackupResponse> responses = new ConcurrentLinkedQueue<>();
     List<CompletableFuture<Void>> running = new ArrayList<>();
-    Iterator<RegionPart> regions = regions(task.request(), format).iterator();
+    Iterator<BackupRegionRange> regions = regions(task.request(), format).iterator();
     try {
-      boolean wanted = true;
-      while (wanted && (regions.hasNext() || !running.isEmpty())) {
+      boolean clientActive = true;
+      while (clientActive && (regions.hasNext() || !running.isEmpty())) {
         if (regions.hasNext() && running.size() < settings.threads()) {
           running.add(start(new RegionExport(task, format, regions.next(), responses::add)));
         } else {
-          parts.clock().join(CompletableFuture.anyOf(running.toArray(CompletableFuture[]::new)));
+          deps.clock().join(CompletableFuture.anyOf(running.toArray(CompletableFuture[]::new)));
         }
         running.removeIf(CompletableFuture::isDone);
-        while (wanted && !responses.isEmpty()) {
-          wanted = client.test(responses.remove());
+        while (clientActive && !responses.isEmpty()) {
+          clientActive = client.test(responses.remove());
         }
       }
     } finally {
-      running.forEach(parts.clock()::join); // Running exports still use the storage.
+      running.forEach(deps.clock()::join); // Running exports still use the storage.
     }
   }
 
   private CompletableFuture<Void> start(RegionExport export) {
     workers.acquire();
     try {
-      return CompletableFuture.runAsync(export::run, parts.executor())
+      return CompletableFuture.runAsync(export::run, deps.executor())
           .whenComplete((done, failure) -> workers.release());
     } catch (RejectedExecutionException e) {
       workers.release();
@@ -166,18 +166,18 @@ public final class BackupEndpoint {
   private BackupTask task(BackupRequest request, ObjectStorage storage) {
     return new BackupTask(
         request,
-        parts,
+        deps,
         storage,
-        () -> parts.folder().resolve(nextDraft.getAndIncrement() + ".sst"),
-        new RateLimiter(request::getRateLimit, parts.clock()),
-        settings.fileBytesMax());
+        () -> deps.tempDir().resolve(nextTempFileId.getAndIncrement() + ".sst"),
+        new RateLimiter(request::getRateLimit, deps.clock()),
+        settings.maxFileBytes());
   }
 
-  private List<RegionPart> regions(BackupRequest request, Format format) {
-    NavigableMap<byte[], RegionStatus> served = new TreeMap<>(Bytes.ORDER);
-    for (RegionStatus status : parts.store().regions()) {
+  private List<BackupRegionRange> regions(BackupRequest request, Format format) {
+    NavigableMap<byte[], RegionStatus> regionsByStartKey = new TreeMap<>(Bytes.ORDER);
+    for (RegionStatus status : deps.store().regions()) {
       if (status.isLeader() || request.getReplicaRead()) {
-        served.put(status.region().getStartKey().toByteArray(), status);
+        regionsByStartKey.put(status.region().getStartKey().toByteArray(), status);
       }
     }
     List<KeyRange> ranges =
@@ -188,14 +188,14 @@ public final class BackupEndpoint {
                     .setStartKey(request.getStartKey())
                     .setEndKey(request.getEndKey())
                     .build());
-    List<RegionPart> found = new ArrayList<>();
+    List<BackupRegionRange> regionRanges = new ArrayList<>();
     for (KeyRange range : ranges) {
-      found.addAll(
-          RegionPart.of(
-              served,
-              format.encoded(range.getStartKey().toByteArray(), range.getEndKey().toByteArray())));
+      regionRanges.addAll(
+          BackupRegionRange.of(
+              regionsByStartKey,
+              format.encode(range.getStartKey().toByteArray(), range.getEndKey().toByteArray())));
     }
-    found.removeIf(part -> !format.canHoldUserKey(part.range()));
-    return found;
+    regionRanges.removeIf(regionRange -> !format.canHoldUserKey(regionRange.range()));
+    return regionRanges;
   }
 }

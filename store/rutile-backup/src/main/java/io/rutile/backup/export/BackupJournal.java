@@ -18,8 +18,8 @@ import java.util.function.Consumer;
  * whole succeeded. Thread-safe.
  */
 public final class BackupJournal {
-  private static final int KEPT = 50;
-  private static final int TEXT_CHARS = 500;
+  private static final int MAX_ENTRIES = 50;
+  private static final int MAX_TEXT_CHARS = 500;
 
   /**
    * @param destination the destination, without credentials
@@ -98,7 +98,7 @@ public final class BackupJournal {
     String destination = StorageUrl.describe(request.getStorageBackend());
     Key key =
         new Key(
-            Texts.abbreviate(destination, TEXT_CHARS),
+            Texts.abbreviate(destination, MAX_TEXT_CHARS),
             request.getStartVersion(),
             request.getEndVersion());
     Progress progress = backups.computeIfAbsent(key, _ -> new Progress());
@@ -107,7 +107,7 @@ public final class BackupJournal {
       progress.startedMillis = progress.updatedMillis;
     }
     progress.requests++;
-    if (backups.size() > KEPT) {
+    if (backups.size() > MAX_ENTRIES) {
       backups.pollFirstEntry();
     }
     return progress;
@@ -120,7 +120,7 @@ public final class BackupJournal {
     if (response.hasError()
         && !response.getError().hasRegionError()
         && !response.getError().hasKvError()) {
-      progress.error = Texts.abbreviate(response.getError().getMsg(), TEXT_CHARS);
+      progress.error = Texts.abbreviate(response.getError().getMsg(), MAX_TEXT_CHARS);
     }
   }
 

@@ -25,7 +25,7 @@ public record BackupSettings(
             min = "1B",
             bytes = true,
             online = true)
-        long fileBytesMax,
+        long maxFileBytes,
     @Setting(
             key = "s3-multi-part-size",
             about = "Part size of multipart uploads of backup files to S3.",
@@ -40,11 +40,11 @@ public record BackupSettings(
    * Returns the defaults that depend on the machine and the region size, by config key. A backup
    * thread can pin flushed memtables, so there is at most one per GB of memory.
    */
-  public static Map<String, String> derived(int cores, long memoryBytes, long regionBytesMax) {
+  public static Map<String, String> derived(int cores, long memoryBytes, long maxRegionBytes) {
     return Map.of(
         "backup.num-threads",
         Math.clamp(Math.min(cores / 2, memoryBytes >> 30), 1, 8) + "",
         "backup.sst-max-size",
-        regionBytesMax + "");
+        maxRegionBytes + "");
   }
 }

@@ -11,23 +11,23 @@ import java.util.function.Supplier;
 /**
  * The state shared by the workers of one request.
  *
- * @param drafts supplies paths for temporary SST files
+ * @param tempFiles supplies paths for temporary SST files
  * @param limiter throttles all bytes that the request writes
- * @param fileBytesMax bytes of keys and values after which a region continues in another file
+ * @param maxFileBytes bytes of keys and values after which a region continues in another file
  */
 record BackupTask(
     BackupRequest request,
-    BackupEndpoint.Parts parts,
+    BackupEndpoint.Dependencies deps,
     ObjectStorage storage,
-    Supplier<Path> drafts,
+    Supplier<Path> tempFiles,
     RateLimiter limiter,
-    long fileBytesMax) {
+    long maxFileBytes) {
   KvEngine engine() {
-    return parts.engine();
+    return deps.engine();
   }
 
-  Path draft() {
-    return drafts.get();
+  Path newTempFile() {
+    return tempFiles.get();
   }
 
   SstCompression compression() {

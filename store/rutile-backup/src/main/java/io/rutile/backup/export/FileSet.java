@@ -24,11 +24,11 @@ final class FileSet implements AutoCloseable {
     for (Row.Entry entry : row.entries()) {
       file(entry.cf()).put(entry.key(), entry.value());
     }
-    file(row.countedIn()).count(row);
+    file(row.checksumCf()).count(row);
   }
 
   private TableFile file(Cf cf) {
-    return files.computeIfAbsent(cf, family -> new TableFile(task, family));
+    return files.computeIfAbsent(cf, fileCf -> new TableFile(task, fileCf));
   }
 
   long bytes() {

@@ -25,16 +25,16 @@ final class Format {
   /**
    * @throws io.rutile.base.error.RutileException for an unknown column family
    */
-  Format(BackupRequest request, APIVersion store) {
+  Format(BackupRequest request, APIVersion storeVersion) {
     this.request = request;
-    this.entries = new RawEntries(store);
-    this.convert = request.getIsRawKv() && request.getDstApiVersion() != store;
+    this.entries = new RawEntries(storeVersion);
+    this.convert = request.getIsRawKv() && request.getDstApiVersion() != storeVersion;
     if (convert && request.getDstApiVersion() != APIVersion.V2) {
-      throw StorageException.refused(
-          "invalid backup version, cur: " + store + ", dst: " + request.getDstApiVersion());
+      throw StorageException.invalidRequest(
+          "invalid backup version, cur: " + storeVersion + ", dst: " + request.getDstApiVersion());
     }
     if (request.getIsRawKv()) {
-      family();
+      rawCf();
     }
   }
 
@@ -42,17 +42,17 @@ final class Format {
    * Returns the CF of a raw backup. API V2 has only the default CF, but BR still names it in the
    * request.
    */
-  private Cf family() {
-    boolean only = entries.version() == APIVersion.V2 && request.getCf().equals("default");
-    return only ? Cf.DEFAULT : entries.family(request.getCf());
+  private Cf rawCf() {
+    boolean isV2Default = entries.version() == APIVersion.V2 && request.getCf().equals("default");
+    return isV2Default ? Cf.DEFAULT : entries.resolveCf(request.getCf());
   }
 
   /** Encodes a range of user keys. Empty bounds stay empty. */
-  KeyRange encoded(byte[] start, byte[] end) {
-    return new KeyRange(encoded(start), encoded(end));
+  KeyRange encode(byte[] start, byte[] end) {
+    return new KeyRange(encode(start), encode(end));
   }
 
-  private byte[] encoded(byte[] userKey) {
+  private byte[] encode(byte[] userKey) {
     if (userKey.length == 0) {
       return userKey;
     }
@@ -75,8 +75,8 @@ final class Format {
   }
 
   /** Converts a range bound to the key format of the backup files. */
-  byte[] inFile(byte[] userKey) {
-    return convert ? RawRows.userKeyInV2(userKey) : userKey;
+  byte[] toFileKey(byte[] userKey) {
+    return convert ? RawRows.addV2Prefix(userKey) : userKey;
   }
 
   /**
@@ -88,7 +88,7 @@ final class Format {
       return KeyCodec.truncateTimestamp(key);
     }
     return convert
-        ? entries.encodedKey(RawRows.userKeyBeforeV2(row.userKey()))
+        ? entries.encodedKey(RawRows.stripV2Prefix(row.userKey()))
         : entries.encodedKeyOf(key);
   }
 
@@ -103,7 +103,7 @@ final class Format {
           snapshot, range, request.getStartVersion(), request.getEndVersion(), memory);
     }
     ReadOptions noCache = ReadOptions.DEFAULT.withFillCache(false);
-    InPlaceCursor cursor = snapshot.inPlaceCursor(family(), range.start(), range.end(), noCache);
-    return new RawRows(cursor, family(), entries, convert, nowSeconds, memory);
+    InPlaceCursor cursor = snapshot.inPlaceCursor(rawCf(), range.start(), range.end(), noCache);
+    return new RawRows(cursor, rawCf(), entries, convert, nowSeconds, memory);
   }
 }

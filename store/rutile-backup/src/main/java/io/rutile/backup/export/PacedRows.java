@@ -20,21 +20,21 @@ final class PacedRows implements Rows {
   private final BackgroundQuota quota;
   private final Clock clock;
   private long batches;
-  private long stepBeganNanos;
+  private long stepStartNanos;
 
   PacedRows(Rows rows, BackgroundQuota quota, Clock clock) {
     this.rows = rows;
     this.quota = quota;
     this.clock = clock;
-    this.stepBeganNanos = clock.monotonicNanos();
+    this.stepStartNanos = clock.monotonicNanos();
   }
 
   @Override
   public List<Row> next() {
     if (batches++ % BATCHES_PER_STEP == 0) {
-      long worked = Math.min(clock.monotonicNanos() - stepBeganNanos, MAX_STEP_NANOS);
-      clock.join(quota.afterWorking(worked));
-      stepBeganNanos = clock.monotonicNanos();
+      long workedNanos = Math.min(clock.monotonicNanos() - stepStartNanos, MAX_STEP_NANOS);
+      clock.join(quota.chargeAndWait(workedNanos));
+      stepStartNanos = clock.monotonicNanos();
     }
     return rows.next();
   }

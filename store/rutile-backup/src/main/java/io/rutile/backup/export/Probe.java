@@ -22,7 +22,7 @@ final class Probe {
   static Optional<File> transactional(RegionSnapshot snapshot, KeyRange range, long afterTs) {
     try (EngineIterator locks = snapshot.iterator(Cf.LOCK, range.start(), range.end(), NO_CACHE)) {
       if (locks.seekToFirst()) {
-        return Optional.of(found(Cf.LOCK, KeyCodec.decodeBound(locks.key())));
+        return Optional.of(toFile(Cf.LOCK, KeyCodec.decodeBound(locks.key())));
       }
     }
     try (EngineIterator writes =
@@ -33,7 +33,7 @@ final class Probe {
         if (Long.compareUnsigned(KeyCodec.timestamp(key), afterTs) > 0
             && WriteCodec.decode(writes.value()).type() != WriteType.ROLLBACK) {
           return Optional.of(
-              found(Cf.WRITE, KeyCodec.decodeBound(KeyCodec.truncateTimestamp(key))));
+              toFile(Cf.WRITE, KeyCodec.decodeBound(KeyCodec.truncateTimestamp(key))));
         }
       }
     }
@@ -46,17 +46,17 @@ final class Probe {
         snapshot.iterator(Cf.DEFAULT, range.start(), range.end(), NO_CACHE)) {
       return entries.seekToFirst()
           ? Optional.of(
-              found(Cf.DEFAULT, KeyCodec.decodeBound(KeyCodec.truncateTimestamp(entries.key()))))
+              toFile(Cf.DEFAULT, KeyCodec.decodeBound(KeyCodec.truncateTimestamp(entries.key()))))
           : Optional.empty();
     }
   }
 
   /** Returns the first visible row. */
   static Optional<File> first(Rows rows) {
-    return rows.next().stream().findFirst().map(row -> found(row.countedIn(), row.userKey()));
+    return rows.next().stream().findFirst().map(row -> toFile(row.checksumCf(), row.userKey()));
   }
 
-  private static File found(Cf cf, byte[] userKey) {
+  private static File toFile(Cf cf, byte[] userKey) {
     return File.newBuilder()
         .setCf(cf.wireName())
         .setStartKey(ByteString.copyFrom(userKey))

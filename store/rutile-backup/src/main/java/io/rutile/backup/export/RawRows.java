@@ -28,7 +28,7 @@ final class RawRows implements Rows {
   private final boolean convert;
   private final long nowSeconds;
   private final Cf cf;
-  private final InPlaceCursor pairs;
+  private final InPlaceCursor cursor;
   private final MemoryReservation memory;
   private byte @Nullable [] previous;
   private boolean started;
@@ -36,14 +36,14 @@ final class RawRows implements Rows {
   private boolean closed;
 
   /** The length of the current value if it needs a reservation, otherwise 0. */
-  private int largeValue;
+  private int largeValueBytes;
 
   /**
-   * @param pairs the cursor to read, which {@link #close} closes
+   * @param cursor the cursor to read, which {@link #close} closes
    * @param convert whether the backup is for API V2 and the store is not
    */
   RawRows(
-      InPlaceCursor pairs,
+      InPlaceCursor cursor,
       Cf cf,
       RawEntries entries,
       boolean convert,
@@ -53,24 +53,24 @@ final class RawRows implements Rows {
     this.convert = convert;
     this.nowSeconds = nowSeconds;
     this.cf = cf;
-    this.pairs = pairs;
+    this.cursor = cursor;
     this.memory = memory;
   }
 
   /** Adds the API V2 prefix to a user key. */
-  static byte[] userKeyInV2(byte[] userKey) {
+  static byte[] addV2Prefix(byte[] userKey) {
     return Bytes.concat(V2_PREFIX, userKey);
   }
 
-  static byte[] userKeyBeforeV2(byte[] renamed) {
-    return Arrays.copyOfRange(renamed, V2_PREFIX.length, renamed.length);
+  static byte[] stripV2Prefix(byte[] v2Key) {
+    return Arrays.copyOfRange(v2Key, V2_PREFIX.length, v2Key.length);
   }
 
   @Override
   public List<Row> next() {
     List<Row> rows;
     do {
-      memory.replace(COPIES * largeValue);
+      memory.replace(COPIES * largeValueBytes);
       rows = read();
     } while (rows.isEmpty() && valid);
     return rows;
@@ -81,27 +81,27 @@ final class RawRows implements Rows {
    * holding the cursor.
    */
   private List<Row> read() {
-    boolean reserved = largeValue > 0;
-    largeValue = 0;
+    boolean reserved = largeValueBytes > 0;
+    largeValueBytes = 0;
     List<Row> rows = new ArrayList<>(BATCH_ROWS);
-    pairs.hold();
+    cursor.hold();
     try {
       if (!started) {
         started = true;
-        valid = pairs.seekToFirst();
+        valid = cursor.seekToFirst();
       }
       int bytes = 0;
-      for (; valid && rows.size() < BATCH_ROWS && bytes < BATCH_BYTES; valid = pairs.next()) {
-        byte[] engineKey = pairs.key();
+      for (; valid && rows.size() < BATCH_ROWS && bytes < BATCH_BYTES; valid = cursor.next()) {
+        byte[] engineKey = cursor.key();
         byte[] key = entries.encodedKeyOf(engineKey);
         if (!Arrays.equals(key, previous)) {
-          if (!reserved && pairs.valueLength() >= BATCH_BYTES) {
-            largeValue = pairs.valueLength();
+          if (!reserved && cursor.valueLength() >= BATCH_BYTES) {
+            largeValueBytes = cursor.valueLength();
             break;
           }
           reserved = false;
           previous = key;
-          byte[] stored = pairs.value();
+          byte[] stored = cursor.value();
           byte[] value = entries.visible(stored, nowSeconds);
           if (value != null) {
             rows.add(row(engineKey, entries.userKey(key), stored, value));
@@ -110,7 +110,7 @@ final class RawRows implements Rows {
         }
       }
     } finally {
-      pairs.release();
+      cursor.release();
     }
     return rows;
   }
@@ -119,14 +119,14 @@ final class RawRows implements Rows {
     if (!convert) {
       return new Row(userKey, value, List.of(new Row.Entry(cf, engineKey, stored)));
     }
-    byte[] renamed = userKeyInV2(userKey);
+    byte[] v2Key = addV2Prefix(userKey);
     return new Row(
-        renamed,
+        v2Key,
         value,
         List.of(
             new Row.Entry(
                 Cf.DEFAULT,
-                KeyCodec.encode(renamed, FIRST_VERSION),
+                KeyCodec.encode(v2Key, FIRST_VERSION),
                 entries.valueForV2(stored, nowSeconds))));
   }
 
@@ -134,7 +134,7 @@ final class RawRows implements Rows {
   public void close() {
     if (!closed) {
       closed = true;
-      pairs.close();
+      cursor.close();
     }
   }
 }

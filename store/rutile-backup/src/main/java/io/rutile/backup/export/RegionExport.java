@@ -44,36 +44,39 @@ import java.util.function.Consumer;
 final class RegionExport {
   private final BackupTask task;
   private final Format format;
-  private final RegionPart part;
+  private final BackupRegionRange regionRange;
   private final Consumer<BackupResponse> responses;
 
   RegionExport(
-      BackupTask task, Format format, RegionPart part, Consumer<BackupResponse> responses) {
+      BackupTask task,
+      Format format,
+      BackupRegionRange regionRange,
+      Consumer<BackupResponse> responses) {
     this.task = task;
     this.format = format;
-    this.part = part;
+    this.regionRange = regionRange;
     this.responses = responses;
   }
 
   /** Never throws: every failure becomes a response. */
   void run() {
-    long nowMillis = task.parts().clock().wallMillis();
+    long nowMillis = task.deps().clock().wallMillis();
     try (RegionSnapshot snapshot = snapshot();
         MemoryReservation memory =
-            new MemoryReservation(task.parts().memory(), task.parts().clock())) {
+            new MemoryReservation(task.deps().memory(), task.deps().clock())) {
       switch (ScanMode.of(task.request())) {
         case EXPORT -> {
           try (Rows rows = checkedRows(snapshot, nowMillis / 1000, memory)) {
-            save(rows, task.parts().store().storeId(), nowMillis);
+            save(rows, task.deps().store().storeId(), nowMillis);
           }
         }
         case CHECKSUM -> {
           // Entries that have expired since the backup still count.
           try (Rows rows = checkedRows(snapshot, 0, memory)) {
-            describe(Optional.of(checksum(rows)));
+            sendSummary(Optional.of(checksum(rows)));
           }
         }
-        case PROBE -> describe(probe(snapshot, nowMillis / 1000, memory));
+        case PROBE -> sendSummary(probe(snapshot, nowMillis / 1000, memory));
       }
     } catch (RuntimeException | IOException e) {
       responses.accept(BackupResponse.newBuilder().setError(error(e)).build());
@@ -84,8 +87,8 @@ final class RegionExport {
     if (!task.request().getIsRawKv()) {
       checkLocks(snapshot);
     }
-    Rows rows = format.rows(snapshot, part.range(), nowSeconds, memory);
-    return new PacedRows(rows, task.parts().quota(), task.parts().clock());
+    Rows rows = format.rows(snapshot, regionRange.range(), nowSeconds, memory);
+    return new PacedRows(rows, task.deps().quota(), task.deps().clock());
   }
 
   private static File checksum(Rows rows) {
@@ -93,24 +96,25 @@ final class RegionExport {
     for (List<Row> batch = rows.next(); !batch.isEmpty(); batch = rows.next()) {
       batch.forEach(checksum::add);
     }
-    return checksum.describe().build();
+    return checksum.toFileBuilder().build();
   }
 
   private Optional<File> probe(RegionSnapshot snapshot, long nowSeconds, MemoryReservation memory) {
     if (!task.request().getIsRawKv()) {
-      return Probe.transactional(snapshot, part.range(), task.request().getStartVersion());
+      return Probe.transactional(snapshot, regionRange.range(), task.request().getStartVersion());
     }
-    if (task.parts().apiVersion() == APIVersion.V2) {
-      return Probe.versionedRaw(snapshot, part.range());
+    if (task.deps().apiVersion() == APIVersion.V2) {
+      return Probe.versionedRaw(snapshot, regionRange.range());
     }
-    try (Rows rows = format.rows(snapshot, part.range(), nowSeconds, memory)) {
+    try (Rows rows = format.rows(snapshot, regionRange.range(), nowSeconds, memory)) {
       return Probe.first(rows);
     }
   }
 
   /** Sends one response for the whole range. Its file metadata refers to no stored file. */
-  private void describe(Optional<File> file) {
-    BackupResponse empty = response(part.range().start(), part.range().end(), List.of());
+  private void sendSummary(Optional<File> file) {
+    BackupResponse empty =
+        response(regionRange.range().start(), regionRange.range().end(), List.of());
     responses.accept(empty.toBuilder().addAllFiles(file.stream().toList()).build());
   }
 
@@ -122,21 +126,21 @@ final class RegionExport {
   private RegionSnapshot snapshot() {
     BackupRequest request = task.request();
     Context context =
-        part.status().context().toBuilder().setReplicaRead(request.getReplicaRead()).build();
-    List<KeyRange> ranges = List.of(part.range());
+        regionRange.status().context().toBuilder().setReplicaRead(request.getReplicaRead()).build();
+    List<KeyRange> ranges = List.of(regionRange.range());
     long readTs = request.getIsRawKv() ? 0 : request.getEndVersion();
     if (!request.getIsRawKv()) {
-      ReadPreparation.ranges(task.parts().concurrency(), context, spec(), ranges);
+      ReadPreparation.prepareRanges(task.deps().concurrency(), context, spec(), ranges);
     }
     ReadGuard guard =
         request.getReplicaRead() ? new ReadGuard.Replica(readTs, ranges) : ReadGuard.LEADER;
     return Async.join(
-        task.parts().clock(), task.parts().store().snapshot(RegionContext.of(context), guard));
+        task.deps().clock(), task.deps().store().snapshot(RegionContext.of(context), guard));
   }
 
   private void checkLocks(RegionSnapshot snapshot) {
     ReadSpec spec = spec();
-    KeyRange range = part.range();
+    KeyRange range = regionRange.range();
     try (EngineIterator locks =
         snapshot.iterator(Cf.LOCK, range.start(), range.end(), ReadOptions.DEFAULT)) {
       for (boolean valid = locks.seekToFirst(); valid; valid = locks.next()) {
@@ -152,18 +156,18 @@ final class RegionExport {
   private void save(Rows rows, long storeId, long nowMillis) throws IOException {
     List<FileSet> sets = new ArrayList<>();
     List<byte[]> bounds = new ArrayList<>();
-    bounds.add(part.range().start());
+    bounds.add(regionRange.range().start());
     try {
       List<Row> batch = rows.next();
       do {
         FileSet files = new FileSet(task);
         sets.add(files);
-        while (!batch.isEmpty() && files.bytes() < task.fileBytesMax()) {
+        while (!batch.isEmpty() && files.bytes() < task.maxFileBytes()) {
           batch.forEach(files::add);
           batch = rows.next();
         }
         files.finish();
-        bounds.add(batch.isEmpty() ? part.range().end() : format.boundary(batch.getFirst()));
+        bounds.add(batch.isEmpty() ? regionRange.range().end() : format.boundary(batch.getFirst()));
       } while (!batch.isEmpty());
       rows.close();
       checkRetention();
@@ -185,7 +189,7 @@ final class RegionExport {
     if (!request.getIsRawKv()) {
       long oldest =
           request.getStartVersion() == 0 ? request.getEndVersion() : request.getStartVersion();
-      task.parts().retention().check(oldest, part.range().start(), part.range().end());
+      task.deps().retention().check(oldest, regionRange.range().start(), regionRange.range().end());
     }
   }
 
@@ -194,17 +198,17 @@ final class RegionExport {
    * store.
    */
   private String name(byte[] start, long storeId, long nowMillis) {
-    char divider =
+    char separator =
         switch (task.request().getStorageBackend().getBackendCase()) {
           case LOCAL, S3 -> '/';
           default -> '_';
         };
     byte[] hash = Sha256.of(format.userKey(start));
     return storeId
-        + String.valueOf(divider)
-        + part.region().getId()
+        + String.valueOf(separator)
+        + regionRange.region().getId()
         + "_"
-        + part.region().getRegionEpoch().getVersion()
+        + regionRange.region().getRegionEpoch().getVersion()
         + "_"
         + HexFormat.of().formatHex(hash)
         + "_"
@@ -224,8 +228,8 @@ final class RegionExport {
     for (File file : files) {
       response.addFiles(
           file.toBuilder()
-              .setStartKey(ByteString.copyFrom(format.inFile(first)))
-              .setEndKey(ByteString.copyFrom(last.length == 0 ? last : format.inFile(last))));
+              .setStartKey(ByteString.copyFrom(format.toFileKey(first)))
+              .setEndKey(ByteString.copyFrom(last.length == 0 ? last : format.toFileKey(last))));
     }
     return response.build();
   }

@@ -18,7 +18,7 @@ record Row(byte[] userKey, byte[] userValue, List<Entry> entries) {
   record Entry(Cf cf, byte[] key, byte[] value) {}
 
   /** Returns the CF whose file counts this key in its checksum. */
-  Cf countedIn() {
+  Cf checksumCf() {
     return entries.getFirst().cf();
   }
 }

@@ -22,7 +22,7 @@ final class RowChecksum {
   }
 
   /** Returns file metadata with the counts and the checksum set. */
-  File.Builder describe() {
+  File.Builder toFileBuilder() {
     return File.newBuilder().setTotalKvs(keys).setTotalBytes(bytes).setCrc64Xor(crc64Xor);
   }
 }

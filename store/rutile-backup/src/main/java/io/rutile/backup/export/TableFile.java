@@ -37,7 +37,7 @@ final class TableFile implements AutoCloseable {
     this.task = task;
     this.cf = cf;
     this.files = task.engine().files();
-    this.path = task.draft();
+    this.path = task.newTempFile();
     this.writer = task.engine().newSstWriter(cf, path, task.compression());
   }
 
@@ -69,14 +69,14 @@ final class TableFile implements AutoCloseable {
     Randoms.secure().nextBytes(iv);
     Cipher cipher = FileCipher.of(task.request().getCipherInfo(), iv).orElse(null);
     // The store's encryption at rest does not apply to backup objects.
-    boolean asWritten = cipher == null && files == DataFiles.PLAIN;
-    Path whole = asWritten ? path : task.draft();
+    boolean uploadInPlace = cipher == null && files == DataFiles.PLAIN;
+    Path uploadPath = uploadInPlace ? path : task.newTempFile();
     try {
-      byte[] sha256 = digest(cipher, asWritten ? null : whole);
+      byte[] sha256 = digest(cipher, uploadInPlace ? null : uploadPath);
       String object = name + "_" + cf.wireName() + ".sst";
-      task.storage().write(object, whole);
+      task.storage().write(object, uploadPath);
       return checksum
-          .describe()
+          .toFileBuilder()
           .setName(object)
           .setSha256(ByteString.copyFrom(sha256))
           .setCf(cf.wireName())
@@ -86,7 +86,7 @@ final class TableFile implements AutoCloseable {
           .setEndVersion(task.request().getEndVersion())
           .build();
     } finally {
-      Files.deleteIfExists(whole);
+      Files.deleteIfExists(uploadPath);
     }
   }
 
@@ -103,9 +103,9 @@ final class TableFile implements AutoCloseable {
           digest.update(buffer, 0, read);
           out.write(buffer, 0, read);
         } else {
-          byte[] sealed = cipher.update(buffer, 0, read);
-          digest.update(sealed);
-          out.write(sealed);
+          byte[] encrypted = cipher.update(buffer, 0, read);
+          digest.update(encrypted);
+          out.write(encrypted);
         }
       }
     }

@@ -58,7 +58,9 @@ final class TxnRows implements Rows {
     byte[] value = scanner.value(commit);
     Row.Entry write =
         new Row.Entry(
-            Cf.WRITE, KeyCodec.appendTimestamp(commit.key(), commit.commitTs()), unfenced(commit));
+            Cf.WRITE,
+            KeyCodec.appendTimestamp(commit.key(), commit.commitTs()),
+            withoutGcFence(commit));
     if (!commit.hasLongValue()) {
       return new Row(userKey, value, List.of(write));
     }
@@ -70,7 +72,7 @@ final class TxnRows implements Rows {
    * Returns the write record without its GC fence, which points to a newer version that is not in
    * the backup.
    */
-  private static byte[] unfenced(Change.Commit commit) {
+  private static byte[] withoutGcFence(Change.Commit commit) {
     Write write = commit.write();
     Long fence = write.gcFence();
     if (fence == null || fence == 0) {

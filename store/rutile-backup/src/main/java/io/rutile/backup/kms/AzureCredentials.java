@@ -49,10 +49,10 @@ final class AzureCredentials {
   /** Returns the error from Microsoft Entra, if that is why a request failed. */
   static Optional<KmsException> failure(RuntimeException e) {
     return Failures.find(e, MsalServiceException.class)
-        .map(answer ->
+        .map(serviceError ->
             Failures.ofTokenService(
-                Optional.ofNullable(answer.statusCode()).orElse(500),
-                String.valueOf(answer.getMessage())));
+                Optional.ofNullable(serviceError.statusCode()).orElse(500),
+                String.valueOf(serviceError.getMessage())));
   }
 
   private static <T extends AadCredentialBuilderBase<T>> T configure(

@@ -23,7 +23,7 @@ import java.util.concurrent.TimeoutException;
  */
 public final class CloudKms implements Kms {
   private static final Duration DEADLINE = Duration.ofSeconds(30);
-  private static final int REASON_CHARS_MAX = 400;
+  private static final int MAX_REASON_CHARS = 400;
 
   private final MasterKeySettings settings;
   private final Kms service;
@@ -78,8 +78,8 @@ public final class CloudKms implements Kms {
       throw failure(operation, Kind.UNAVAILABLE, "interrupted");
     } catch (ExecutionException e) {
       throw switch (e.getCause()) {
-        case KmsException known ->
-            failure(operation, known.kind(), String.valueOf(known.getMessage()));
+        case KmsException kmsError ->
+            failure(operation, kmsError.kind(), String.valueOf(kmsError.getMessage()));
         case Error error -> throw error;
         case null, default -> failure(operation, Kind.UNAVAILABLE, Causes.describe(e));
       };
@@ -119,6 +119,6 @@ public final class CloudKms implements Kms {
             settings.azure().clientCertificate(),
             settings.azure().clientCertificatePassword());
     String line = masked.strip().lines().findFirst().orElse("no reason given");
-    return line.substring(0, Math.min(line.length(), REASON_CHARS_MAX));
+    return line.substring(0, Math.min(line.length(), MAX_REASON_CHARS));
   }
 }

@@ -56,8 +56,8 @@ public final class ConcurrencyLimit {
   }
 
   /** Changes the limit. Lowering it does not revoke slots that are already held. */
-  public synchronized void setLimit(int changed) {
-    limit = changed;
+  public synchronized void setLimit(int newLimit) {
+    limit = newLimit;
     grant();
   }
 

@@ -16,7 +16,7 @@ public final class MemoryReservation implements AutoCloseable {
 
   private final MemoryQuota quota;
   private final Clock clock;
-  private long held;
+  private long heldBytes;
 
   /** Thrown when the memory does not become available in time. */
   public static final class ExhaustedException extends RutileException {
@@ -39,21 +39,21 @@ public final class MemoryReservation implements AutoCloseable {
    */
   public void replace(long bytes) {
     close();
-    long wanted = Math.min(bytes, quota.limitBytes() / 2);
+    long cappedBytes = Math.min(bytes, quota.limitBytes() / 2);
     long deadline = clock.monotonicNanos() + TIMEOUT_NANOS;
-    while (wanted > 0 && !quota.tryAcquire(wanted)) {
+    while (cappedBytes > 0 && !quota.tryAcquire(cappedBytes)) {
       long now = clock.monotonicNanos();
       if (now - deadline > 0 || !clock.awaitMonotonic(now + POLL_NANOS)) {
         throw new ExhaustedException(quota);
       }
     }
-    held = wanted;
+    heldBytes = cappedBytes;
   }
 
   /** Releases what is held. The reservation can be used again. */
   @Override
   public void close() {
-    quota.release(held);
-    held = 0;
+    quota.release(heldBytes);
+    heldBytes = 0;
   }
 }

@@ -23,14 +23,14 @@ final class CheckpointAdvancer {
   private final CheckpointSpans spans = new CheckpointSpans();
   private final GapBoard gaps;
   private long nextRoundNanos;
-  private long collected;
-  private long published;
+  private long collectedTs;
+  private long publishedTs;
   private String bottleneck = "";
   private List<KeyspaceMeta> loggedKeyspaces = List.of();
 
   CheckpointAdvancer(TaskContext context) {
     this.context = context;
-    this.gaps = new GapBoard(context.parts.board());
+    this.gaps = new GapBoard(context.parts.metaStore());
     this.nextRoundNanos = context.clock.monotonicNanos();
   }
 
@@ -43,21 +43,21 @@ final class CheckpointAdvancer {
     long now = context.clock.monotonicNanos();
     long interval = context.settings().flushInterval().toNanos() / ROUNDS_PER_FLUSH;
     // The interval may have been shortened since the last round.
-    boolean round = nextRoundNanos <= now || nextRoundNanos - now > interval;
-    if (round) {
+    boolean roundDue = nextRoundNanos <= now || nextRoundNanos - now > interval;
+    if (roundDue) {
       nextRoundNanos = now + interval;
       CheckpointCollector collector = new CheckpointCollector(context.cluster, spans);
       ranges.forEach(collector::collect);
-      collected = spans.min(ranges);
+      collectedTs = spans.min(ranges);
       bottleneck = collector.bottleneck();
     }
-    long reached = Math.max(context.task().resumeTs(), collected);
-    boolean advanced = reached > published;
+    long checkpointTs = Math.max(context.task().resumeTs(), collectedTs);
+    boolean advanced = checkpointTs > publishedTs;
     if (advanced) {
-      publish(reached);
+      publish(checkpointTs);
     }
-    if (round || advanced) {
-      diagnose(reached);
+    if (roundDue || advanced) {
+      updateHealth(checkpointTs);
     }
   }
 
@@ -78,7 +78,7 @@ final class CheckpointAdvancer {
       LogLayout.raiseCheckpoint(storage, storeId, checkpoint);
     }
     if (context.tasks.advance(task, storeId, checkpoint)) {
-      published = checkpoint;
+      publishedTs = checkpoint;
     }
   }
 
@@ -94,7 +94,7 @@ final class CheckpointAdvancer {
     }
   }
 
-  private void diagnose(long checkpoint) {
+  private void updateHealth(long checkpoint) {
     if (context.isLagging(checkpoint, context.cluster.timestamp())) {
       context.health.onStall(Job.ADVANCE, bottleneck);
     } else {

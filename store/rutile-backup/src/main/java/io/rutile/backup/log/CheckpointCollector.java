@@ -31,7 +31,7 @@ final class CheckpointCollector {
   private final Set<Long> unreachable = new HashSet<>();
   private long slowestCheckpoint = Long.MAX_VALUE;
   private String slowest = "";
-  private @Nullable String obstacle;
+  private @Nullable String lastError;
 
   CheckpointCollector(LogCluster cluster, CheckpointSpans spans) {
     this.cluster = cluster;
@@ -46,21 +46,21 @@ final class CheckpointCollector {
       for (RegionInfo info : page) {
         Region region = info.region();
         if (Bytes.compare(region.getStartKey().toByteArray(), next) > 0) {
-          obstacle = "PD has no region before region " + region.getId();
+          lastError = "PD has no region before region " + region.getId();
         }
         next = region.getEndKey().toByteArray();
         Peer leader = info.leader();
         if (leader == null) {
-          obstacle = "region " + region.getId() + " has no leader";
+          lastError = "region " + region.getId() + " has no leader";
         } else {
           byLeader
               .computeIfAbsent(leader.getStoreId(), store -> new LinkedHashMap<>())
               .put(identity(region), region);
         }
       }
-      byLeader.forEach(this::ask);
+      byLeader.forEach(this::collectFromStore);
       if (page.isEmpty()) {
-        obstacle = "PD has no region for the end of the key space";
+        lastError = "PD has no region for the end of the key space";
         return;
       }
     } while (next.length > 0 && Bytes.inRange(next, range.start(), range.end()));
@@ -73,34 +73,34 @@ final class CheckpointCollector {
         .build();
   }
 
-  private void ask(long storeId, Map<RegionIdentity, Region> regions) {
+  private void collectFromStore(long storeId, Map<RegionIdentity, Region> regions) {
     if (unreachable.contains(storeId)) {
       return;
     }
-    List<RegionCheckpoint> answers;
+    List<RegionCheckpoint> results;
     try {
-      answers = cluster.checkpoints(storeId, List.copyOf(regions.keySet()));
+      results = cluster.checkpoints(storeId, List.copyOf(regions.keySet()));
     } catch (RuntimeException e) {
       unreachable.add(storeId);
-      obstacle = "store " + storeId + " does not report its checkpoints: " + e.getMessage();
+      lastError = "store " + storeId + " does not report its checkpoints: " + e.getMessage();
       return;
     }
     stores.add(storeId);
-    for (RegionCheckpoint answer : answers) {
-      Region region = regions.get(answer.getRegion());
-      if (region == null || answer.hasErr()) {
-        obstacle =
+    for (RegionCheckpoint result : results) {
+      Region region = regions.get(result.getRegion());
+      if (region == null || result.hasErr()) {
+        lastError =
             Texts.format(
                 "store %d reports no checkpoint for region %d: %s",
-                storeId, answer.getRegion().getId(), answer.getErr().getMessage());
+                storeId, result.getRegion().getId(), result.getErr().getMessage());
         continue;
       }
       spans.raise(
           region.getStartKey().toByteArray(),
           region.getEndKey().toByteArray(),
-          answer.getCheckpoint());
-      if (answer.getCheckpoint() < slowestCheckpoint) {
-        slowestCheckpoint = answer.getCheckpoint();
+          result.getCheckpoint());
+      if (result.getCheckpoint() < slowestCheckpoint) {
+        slowestCheckpoint = result.getCheckpoint();
         slowest = "region " + region.getId() + " on store " + storeId + " is furthest behind";
       }
     }
@@ -113,6 +113,6 @@ final class CheckpointCollector {
 
   /** Returns what most likely holds the global checkpoint back. */
   String bottleneck() {
-    return obstacle == null ? slowest : obstacle;
+    return lastError == null ? slowest : lastError;
   }
 }

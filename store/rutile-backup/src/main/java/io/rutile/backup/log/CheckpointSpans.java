@@ -21,16 +21,16 @@ final class CheckpointSpans {
 
   /** Records that all keys in [start, end) are logged at least up to the checkpoint. */
   void raise(byte[] start, byte[] end, long checkpoint) {
-    spans.put(start, at(start));
+    spans.put(start, checkpointAt(start));
     if (end.length > 0) {
-      spans.put(end, at(end));
+      spans.put(end, checkpointAt(end));
     }
     long previous = -1;
-    for (var inside = within(start, end).entrySet().iterator(); inside.hasNext(); ) {
-      Map.Entry<byte[], Long> span = inside.next();
+    for (var iterator = spansIn(start, end).entrySet().iterator(); iterator.hasNext(); ) {
+      Map.Entry<byte[], Long> span = iterator.next();
       long raised = Math.max(span.getValue(), checkpoint);
       if (raised == previous) {
-        inside.remove();
+        iterator.remove();
       } else {
         span.setValue(raised);
       }
@@ -42,19 +42,19 @@ final class CheckpointSpans {
   long min(List<KeyRange> ranges) {
     long min = ranges.isEmpty() ? 0 : Long.MAX_VALUE;
     for (KeyRange range : ranges) {
-      min = Math.min(min, at(range.start()));
-      for (long checkpoint : within(range.start(), range.end()).values()) {
+      min = Math.min(min, checkpointAt(range.start()));
+      for (long checkpoint : spansIn(range.start(), range.end()).values()) {
         min = Math.min(min, checkpoint);
       }
     }
     return min;
   }
 
-  private long at(byte[] key) {
+  private long checkpointAt(byte[] key) {
     return spans.floorEntry(key).getValue();
   }
 
-  private NavigableMap<byte[], Long> within(byte[] start, byte[] end) {
+  private NavigableMap<byte[], Long> spansIn(byte[] start, byte[] end) {
     return end.length == 0 ? spans.tailMap(start, true) : spans.subMap(start, true, end, false);
   }
 }

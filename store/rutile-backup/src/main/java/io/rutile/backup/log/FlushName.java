@@ -15,12 +15,12 @@ record FlushName(long flushTs, long storeId, long minBeginTs, long minTs, long m
   static final long NO_SCHEMA_FILES = 1;
   static final long EMPTY = 2;
 
-  private static final Pattern FORM =
+  private static final Pattern PATTERN =
       Pattern.compile(".*/##-d#l#u#p#\\.meta".replace("#", "([0-9A-F]{16})"));
 
   /** Parses a metadata file's path. Returns empty for the name format of older TiKV versions. */
   static Optional<FlushName> parse(String path) {
-    Matcher name = FORM.matcher(path);
+    Matcher name = PATTERN.matcher(path);
     return name.matches()
         ? Optional.of(
             new FlushName(

@@ -20,7 +20,7 @@ import java.util.zip.CRC32C;
  */
 record FlushReceipt(String metadata, long checksum, boolean pipelined) {
   private static final String PIPELINED = ".pipelined";
-  private static final Pattern FORM =
+  private static final Pattern PATTERN =
       Pattern.compile(LogLayout.RECEIPTS + "(.+)\\.([0-9A-F]{8})(\\" + PIPELINED + ")?");
 
   static long checksumOf(byte[] content) {
@@ -33,7 +33,7 @@ record FlushReceipt(String metadata, long checksum, boolean pipelined) {
   static SortedMap<String, FlushReceipt> list(ObjectStorage storage) {
     SortedMap<String, FlushReceipt> receipts = new TreeMap<>();
     for (String path : storage.list(LogLayout.RECEIPTS)) {
-      Matcher name = FORM.matcher(path);
+      Matcher name = PATTERN.matcher(path);
       if (name.matches()) {
         String metadata = LogLayout.METADATA + name.group(1);
         receipts.put(

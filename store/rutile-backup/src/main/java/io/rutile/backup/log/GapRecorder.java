@@ -53,11 +53,11 @@ public final class GapRecorder implements UnloggedWrites {
    * The late commits that are not yet recorded in PD; null unless a background job is recording
    * them.
    */
-  private final AtomicReference<@Nullable Late> late = new AtomicReference<>();
+  private final AtomicReference<@Nullable LateCommits> lateCommits = new AtomicReference<>();
 
-  private record Late(KeyRange range, long commitTs) {}
+  private record LateCommits(KeyRange range, long commitTs) {}
 
-  private record Begun(GapRecord record, AtomicBoolean ended) {}
+  private record OpenGap(GapRecord record, AtomicBoolean ended) {}
 
   /**
    * @param executor runs tasks that block on PD
@@ -65,14 +65,14 @@ public final class GapRecorder implements UnloggedWrites {
    *     starts, and again when the write has ended
    */
   public GapRecorder(
-      TaskBoard board,
+      TaskBoard metaStore,
       LogCluster cluster,
       Clock clock,
       Executor executor,
       Consumer<LogGap> onRecorded) {
     this.onRecorded = onRecorded;
-    this.tasks = new LogTasks(board);
-    this.gaps = new GapBoard(board);
+    this.tasks = new LogTasks(metaStore);
+    this.gaps = new GapBoard(metaStore);
     this.cluster = cluster;
     this.catchUp = new LogCatchUp(tasks, cluster, clock, executor);
     this.clock = clock;
@@ -83,24 +83,24 @@ public final class GapRecorder implements UnloggedWrites {
   public <T> CompletionStage<T> run(
       LogGap.Kind kind, KeyRange range, Supplier<CompletionStage<T>> write) {
     return CompletableFuture.supplyAsync(() -> begin(kind, range), executor)
-        .thenCompose(begun ->
+        .thenCompose(openGap ->
             CompletableFuture.supplyAsync(write, Runnable::run)
                 .thenCompose(started -> started)
-                .whenCompleteAsync((_, _) -> finish(begun), executor));
+                .whenCompleteAsync((_, _) -> finish(openGap), executor));
   }
 
   @Override
   public void runBlocking(LogGap.Kind kind, KeyRange range, Runnable write) {
-    Begun begun = begin(kind, range);
+    OpenGap openGap = begin(kind, range);
     try {
       write.run();
     } finally {
-      finish(begun);
+      finish(openGap);
     }
   }
 
   /** If this fails after PD has the record, the gap ends with its lease. */
-  private Begun begin(LogGap.Kind kind, KeyRange range) {
+  private OpenGap begin(LogGap.Kind kind, KeyRange range) {
     try {
       long now = cluster.timestamp();
       GapRecord record = GapRecord.begun(now, kind, now, range);
@@ -111,9 +111,9 @@ public final class GapRecorder implements UnloggedWrites {
         gaps.put(record, true);
       }
       onRecorded.accept(record.gap());
-      Begun begun = new Begun(record, new AtomicBoolean());
-      executor.execute(() -> renewUntilEnded(begun));
-      return begun;
+      OpenGap openGap = new OpenGap(record, new AtomicBoolean());
+      executor.execute(() -> renewUntilEnded(openGap));
+      return openGap;
     } catch (RuntimeException e) {
       throw RegionErrors.serverIsBusy("failed to notify log backup through PD: " + e.getMessage());
     }
@@ -150,10 +150,10 @@ public final class GapRecorder implements UnloggedWrites {
     return logCheckpoint(record.gap(), false).isPresent();
   }
 
-  private void renewUntilEnded(Begun begun) {
-    GapRecord record = begun.record();
+  private void renewUntilEnded(OpenGap openGap) {
+    GapRecord record = openGap.record();
     while (clock.awaitMonotonic(clock.monotonicNanos() + RENEWAL_INTERVAL.toNanos())
-        && !begun.ended().get()) {
+        && !openGap.ended().get()) {
       try {
         gaps.renew(record.renewedAt(cluster.timestamp()), affectsLog(record));
       } catch (RuntimeException e) {
@@ -172,9 +172,9 @@ public final class GapRecorder implements UnloggedWrites {
    * expired during the write, so this ends any watch that has started since, and retries until PD
    * has the actual end.
    */
-  private void finish(Begun begun) {
-    GapRecord record = begun.record();
-    begun.ended().set(true);
+  private void finish(OpenGap openGap) {
+    GapRecord record = openGap.record();
+    openGap.ended().set(true);
     onRecorded.accept(record.gap());
     if (!tryFinish(record)) {
       retry(() -> {
@@ -226,11 +226,12 @@ public final class GapRecorder implements UnloggedWrites {
 
   @Override
   public void onLateCommit(KeyRange range, long commitTs) {
-    Late before =
-        late.getAndUpdate(known ->
-            known == null
-                ? new Late(range, commitTs)
-                : new Late(range.span(known.range()), Math.min(commitTs, known.commitTs())));
+    LateCommits before =
+        lateCommits.getAndUpdate(current ->
+            current == null
+                ? new LateCommits(range, commitTs)
+                : new LateCommits(
+                    range.span(current.range()), Math.min(commitTs, current.commitTs())));
     if (before == null) {
       retry(this::recordLateCommits);
     }
@@ -238,7 +239,7 @@ public final class GapRecorder implements UnloggedWrites {
 
   /** Returns whether all late commits are now recorded in PD. */
   private boolean recordLateCommits() {
-    Late commits = Objects.requireNonNull(late.get());
+    LateCommits commits = Objects.requireNonNull(lateCommits.get());
     try {
       long now = cluster.timestamp();
       GapRecord record =
@@ -246,7 +247,7 @@ public final class GapRecorder implements UnloggedWrites {
               .finishedAt(now);
       put(record);
       onRecorded.accept(record.gap());
-      return late.compareAndSet(commits, null);
+      return lateCommits.compareAndSet(commits, null);
     } catch (RuntimeException e) {
       LOG.atWarn().addKeyValue("err", e.getMessage()).log("failed to record a late commit");
       return false;

@@ -28,27 +28,27 @@ final class LockSweeper {
   /** The initial TTL of a lock. Most transactions end within this time. */
   private static final Duration GRACE = Duration.ofSeconds(3);
 
-  private static final int LOCKS_READ_MAX = 1 << 16;
-  private static final int TRANSACTIONS_MAX = 256;
+  private static final int MAX_LOCKS_READ = 1 << 16;
+  private static final int MAX_TRANSACTIONS = 256;
 
   private final TaskContext context;
-  private long sweptNanos;
+  private long lastSweepNanos;
 
   LockSweeper(TaskContext context) {
     this.context = context;
-    this.sweptNanos = context.clock.monotonicNanos();
+    this.lastSweepNanos = context.clock.monotonicNanos();
   }
 
   void tick() {
     Duration interval = context.settings().resolveInterval();
-    if (context.clock.monotonicNanos() - sweptNanos < interval.toNanos()) {
+    if (context.clock.monotonicNanos() - lastSweepNanos < interval.toNanos()) {
       return;
     }
-    sweptNanos = context.clock.monotonicNanos();
+    lastSweepNanos = context.clock.monotonicNanos();
     long now = context.cluster.timestamp();
     long staleMillis =
         TimeStamp.physicalMillis(now) - interval.multipliedBy(2).plus(GRACE).toMillis();
-    String stall = null;
+    String stallReason = null;
     boolean failed = false;
     for (RegionLog log : context.regions.all()) {
       long resolvedTs = log.resolvedTs();
@@ -56,12 +56,12 @@ final class LockSweeper {
         continue;
       }
       try {
-        LockInfo alive = sweep(log, now);
-        if (stall == null && alive != null && context.isLagging(resolvedTs, now)) {
-          stall =
+        LockInfo liveLock = sweep(log, now);
+        if (stallReason == null && liveLock != null && context.isLagging(resolvedTs, now)) {
+          stallReason =
               Texts.format(
                   "transaction %d is still open and holds locks in region %d",
-                  alive.getLockVersion(), log.region().getId());
+                  liveLock.getLockVersion(), log.region().getId());
         }
       } catch (RegionErrorException e) {
         // The region's next leader sweeps it.
@@ -72,8 +72,8 @@ final class LockSweeper {
         failed = true;
       }
     }
-    if (!failed && stall != null) {
-      context.health.onStall(Job.LOCKS, stall);
+    if (!failed && stallReason != null) {
+      context.health.onStall(Job.LOCKS, stallReason);
     } else if (!failed) {
       context.health.onSuccess(Job.LOCKS);
     }
@@ -84,18 +84,18 @@ final class LockSweeper {
    * still alive, if any.
    */
   private @Nullable LockInfo sweep(RegionLog log, long now) {
-    LockInfo alive = null;
+    LockInfo liveLock = null;
     for (LockInfo lock : oneLockPerTransaction(log)) {
       long ageMillis =
           TimeStamp.physicalMillis(now) - TimeStamp.physicalMillis(lock.getLockVersion());
       // Check the lock even if its TTL has not expired, because the primary may already be
       // committed.
       boolean resolved = ageMillis > GRACE.toMillis() && context.cluster.resolveLock(lock);
-      if (!resolved && alive == null) {
-        alive = lock;
+      if (!resolved && liveLock == null) {
+        liveLock = lock;
       }
     }
-    return alive;
+    return liveLock;
   }
 
   /**
@@ -103,25 +103,25 @@ final class LockSweeper {
    * the resolved ts.
    */
   private Collection<LockInfo> oneLockPerTransaction(RegionLog log) {
-    TreeMap<Long, LockInfo> found = new TreeMap<>();
+    TreeMap<Long, LockInfo> locksByStartTs = new TreeMap<>();
     try (RegionSnapshot snapshot = context.regions.snapshot(log);
         EngineIterator locks =
             snapshot.iterator(
                 Cf.LOCK, snapshot.startKey(), snapshot.endKey(), ReadOptions.DEFAULT)) {
       int read = 0;
       for (boolean valid = locks.seekToFirst();
-          valid && read++ < LOCKS_READ_MAX;
+          valid && read++ < MAX_LOCKS_READ;
           valid = locks.next()) {
         if (LockCodec.decode(locks.value()) instanceof Lock lock
             && (lock.type() == LockType.PUT || lock.type() == LockType.DELETE)
-            && !found.containsKey(lock.startTs())) {
-          found.put(lock.startTs(), LockInfos.of(KeyCodec.decode(locks.key()), lock));
-          if (found.size() > TRANSACTIONS_MAX) {
-            found.pollLastEntry();
+            && !locksByStartTs.containsKey(lock.startTs())) {
+          locksByStartTs.put(lock.startTs(), LockInfos.of(KeyCodec.decode(locks.key()), lock));
+          if (locksByStartTs.size() > MAX_TRANSACTIONS) {
+            locksByStartTs.pollLastEntry();
           }
         }
       }
     }
-    return found.values();
+    return locksByStartTs.values();
   }
 }

@@ -25,8 +25,8 @@ public final class LogAdmin {
   private final LogCluster cluster;
   private final StorageOpener storages;
 
-  public LogAdmin(TaskBoard board, LogCluster cluster, StorageOpener storages) {
-    this.tasks = new LogTasks(board);
+  public LogAdmin(TaskBoard metaStore, LogCluster cluster, StorageOpener storages) {
+    this.tasks = new LogTasks(metaStore);
     this.cluster = cluster;
     this.storages = storages;
   }

@@ -31,13 +31,13 @@ import java.util.concurrent.CompletionStage;
  */
 public final class LogApply {
   /** Half of the size limit of a Raft entry. */
-  private static final int ENTRY_BYTES_MAX = 4 << 20;
+  private static final int MAX_ENTRY_BYTES = 4 << 20;
 
   private static final int MODIFY_OVERHEAD_BYTES = 64;
-  private static final int IN_FLIGHT_MAX = 3;
+  private static final int MAX_IN_FLIGHT = 3;
 
   /** The txn source bit that keeps CDC from replicating these old records. */
-  static final long BY_RESTORE = 1L << 16;
+  static final long RESTORE_TXN_SOURCE = 1L << 16;
 
   private final RaftKv store;
   private final StorageOpener storages;
@@ -79,11 +79,12 @@ public final class LogApply {
       for (int i = 0; i < metas.size(); i++) {
         KVMeta meta = metas.get(i);
         RewriteRule rule = i < rules.size() ? rules.get(i) : RewriteRule.getDefaultInstance();
-        new LogFileReader(storage, meta, request, sealer).forEach(event -> take(event, meta, rule));
+        new LogFileReader(storage, meta, request, sealer)
+            .forEach(event -> applyEvent(event, meta, rule));
       }
       flush();
       while (!inFlight.isEmpty()) {
-        await();
+        awaitOldestProposal();
       }
     } finally {
       // Even after a failure, nothing may be applied after this method returns.
@@ -91,7 +92,7 @@ public final class LogApply {
     }
   }
 
-  private void take(LogEvent event, KVMeta meta, RewriteRule rule) {
+  private void applyEvent(LogEvent event, KVMeta meta, RewriteRule rule) {
     boolean put = !meta.getIsDelete();
     if (event.key().length < KeyCodec.TIMESTAMP_LENGTH || (put && event.value().length == 0)) {
       return;
@@ -101,7 +102,7 @@ public final class LogApply {
         || (meta.getRestoreTs() != 0 && Long.compareUnsigned(timestamp, meta.getRestoreTs()) > 0)) {
       return;
     }
-    byte[] key = renamed(event.key(), rule);
+    byte[] key = rewriteKey(event.key(), rule);
     if (!Bytes.inRange(key, meta.getStartKey().toByteArray(), meta.getEndKey().toByteArray())) {
       return;
     }
@@ -110,26 +111,27 @@ public final class LogApply {
       add(new Modify.Delete(cf, key), key.length);
       return;
     }
-    byte[] value = cf == Cf.WRITE ? marked(event.value()) : event.value();
+    byte[] value = cf == Cf.WRITE ? markRestored(event.value()) : event.value();
     if (value.length > 0) {
       add(new Modify.Put(cf, key, value), key.length + value.length);
     }
   }
 
-  private static byte[] renamed(byte[] key, RewriteRule rule) {
-    byte[] old = rule.getOldKeyPrefix().toByteArray();
-    if (!Bytes.startsWith(key, old)) {
-      throw StorageException.refused(
-          "WrongKeyPrefix: " + Bytes.hex(key) + " does not begin with " + Bytes.hex(old));
+  private static byte[] rewriteKey(byte[] key, RewriteRule rule) {
+    byte[] oldPrefix = rule.getOldKeyPrefix().toByteArray();
+    if (!Bytes.startsWith(key, oldPrefix)) {
+      throw StorageException.invalidRequest(
+          "WrongKeyPrefix: " + Bytes.hex(key) + " does not begin with " + Bytes.hex(oldPrefix));
     }
     return Bytes.concat(
-        rule.getNewKeyPrefix().toByteArray(), Arrays.copyOfRange(key, old.length, key.length));
+        rule.getNewKeyPrefix().toByteArray(),
+        Arrays.copyOfRange(key, oldPrefix.length, key.length));
   }
 
   /**
    * Returns the write record marked as restored, or an empty array if the record changes no value.
    */
-  private static byte[] marked(byte[] record) {
+  private static byte[] markRestored(byte[] record) {
     Write write = WriteCodec.decode(record);
     return write.type().changesValue()
         ? new Write(
@@ -139,13 +141,13 @@ public final class LogApply {
                 false,
                 null,
                 write.lastChange(),
-                write.txnSource() | BY_RESTORE)
+                write.txnSource() | RESTORE_TXN_SOURCE)
             .encode()
         : Bytes.EMPTY;
   }
 
   private void add(Modify modify, int bytes) {
-    if (batchBytes + bytes > ENTRY_BYTES_MAX) {
+    if (batchBytes + bytes > MAX_ENTRY_BYTES) {
       flush();
     }
     batch.add(modify);
@@ -156,15 +158,15 @@ public final class LogApply {
     if (batch.isEmpty()) {
       return;
     }
-    if (inFlight.size() == IN_FLIGHT_MAX) {
-      await();
+    if (inFlight.size() == MAX_IN_FLIGHT) {
+      awaitOldestProposal();
     }
     inFlight.add(store.propose(context, WriteBatchData.of(batch)));
     batch = new ArrayList<>();
     batchBytes = 0;
   }
 
-  private void await() {
+  private void awaitOldestProposal() {
     Async.join(clock, inFlight.remove());
   }
 }

@@ -203,22 +203,23 @@ public final class LogArchive {
   /** An import uses one timestamp for both start and commit, which no transaction does. */
   private static boolean isImported(Write write, long commitTs) {
     return write.type().changesValue()
-        && (write.startTs() == commitTs || (write.txnSource() & LogApply.BY_RESTORE) != 0);
+        && (write.startTs() == commitTs || (write.txnSource() & LogApply.RESTORE_TXN_SOURCE) != 0);
   }
 
   /**
    * Returns the keyspaces as of {@code toTs}, given those of a backup at {@code fromTs}. A keyspace
    * reaches the log some time after its creation, so the result may include slightly newer ones.
    */
-  public List<KeyspaceMeta> keyspaces(List<KeyspaceMeta> ofBackup, long fromTs, long toTs) {
+  public List<KeyspaceMeta> keyspaces(List<KeyspaceMeta> backupKeyspaces, long fromTs, long toTs) {
     NavigableSet<String> files = new TreeSet<>(storage.list(LogLayout.KEYSPACES));
-    String before = files.floor(LogLayout.keyspaceFile(toTs));
-    boolean isNewer = before != null && before.compareTo(LogLayout.keyspaceFile(fromTs)) > 0;
+    String latestFile = files.floor(LogLayout.keyspaceFile(toTs));
+    boolean isNewer =
+        latestFile != null && latestFile.compareTo(LogLayout.keyspaceFile(fromTs)) > 0;
     Map<Integer, KeyspaceMeta> byId = new TreeMap<>();
     // The first list that has a keyspace determines its state and config.
     Stream.of(
-            isNewer ? readKeyspaces(before) : ofBackup,
-            isNewer ? ofBackup : readKeyspaces(before),
+            isNewer ? readKeyspaces(latestFile) : backupKeyspaces,
+            isNewer ? backupKeyspaces : readKeyspaces(latestFile),
             readKeyspaces(files.higher(LogLayout.keyspaceFile(toTs))))
         .flatMap(List::stream)
         .forEach(keyspace -> byId.putIfAbsent(keyspace.getId(), keyspace));

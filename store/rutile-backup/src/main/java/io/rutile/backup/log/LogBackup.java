@@ -42,11 +42,11 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
    * @param onObserve runs when the store starts to need the resolved ts
    * @param resolveNow advances the resolved ts of all regions once
    */
-  public record Parts(
+  public record Dependencies(
       long storeId,
       RaftKv raftKv,
       APIVersion api,
-      TaskBoard board,
+      TaskBoard metaStore,
       LogCluster cluster,
       StorageOpener storages,
       Clock clock,
@@ -54,7 +54,7 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
       Runnable onObserve,
       Supplier<CompletionStage<Void>> resolveNow) {}
 
-  private final Map<Long, Region> led = new TreeMap<>();
+  private final Map<Long, Region> leaderRegions = new TreeMap<>();
   private final FlushSignals signals = new FlushSignals();
   private final LogReadings readings = new LogReadings(() -> this.current);
   private volatile LogSettings settings;
@@ -66,14 +66,15 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
     this.settings = settings;
   }
 
-  public void setSettings(LogSettings changed) {
-    settings = changed;
+  public void setSettings(LogSettings newSettings) {
+    settings = newSettings;
   }
 
-  public void start(Parts parts) {
-    TaskWatcher started = new TaskWatcher(parts, () -> settings, signals, readings, this::switchTo);
-    watcher = started;
-    parts.executor().execute(started::run);
+  public void start(Dependencies deps) {
+    TaskWatcher newWatcher =
+        new TaskWatcher(deps, () -> settings, signals, readings, this::switchTo);
+    watcher = newWatcher;
+    deps.executor().execute(newWatcher::run);
   }
 
   /** Ends the current session, and gives the next one the regions that the store leads. */
@@ -86,7 +87,7 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
     if (next != null && closed) {
       next.stop();
     } else if (next != null) {
-      led.values().forEach(region -> next.regions.add(region, next.task().resumeTs()));
+      leaderRegions.values().forEach(region -> next.regions.add(region, next.task().resumeTs()));
     }
   }
 
@@ -107,7 +108,7 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
 
   /** Returns the limit on {@link #heldBytes}. Only a single oversized change can exceed it. */
   public long quotaBytes() {
-    return LogMemory.quotaBytes(settings.bytesMax());
+    return LogMemory.quotaBytes(settings.maxBytes());
   }
 
   /**
@@ -166,25 +167,25 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
   }
 
   private static RegionCheckpoint checkpoint(RegionIdentity requested, @Nullable RegionLog log) {
-    RegionCheckpoint.Builder answer = RegionCheckpoint.newBuilder().setRegion(requested);
+    RegionCheckpoint.Builder result = RegionCheckpoint.newBuilder().setRegion(requested);
     if (log == null) {
-      answer.setErr(
+      result.setErr(
           Error.newBuilder()
               .setMessage("the store does not observe the region")
               .setNotLeader(NotLeader.newBuilder().setRegionId(requested.getId())));
     } else if (log.region().getRegionEpoch().getVersion() != requested.getEpochVersion()) {
-      answer.setErr(
+      result.setErr(
           Error.newBuilder()
               .setMessage("epoch not match")
               .setEpochNotMatch(EpochNotMatch.newBuilder().addCurrentRegions(log.region())));
     } else {
-      answer.setCheckpoint(log.checkpoint());
+      result.setCheckpoint(log.checkpoint());
     }
-    return answer.build();
+    return result.build();
   }
 
   /** Returns whether the region needs resolved timestamps. */
-  public boolean follows(long regionId) {
+  public boolean isObserving(long regionId) {
     TaskContext context = current;
     return context != null && context.regions.get(regionId) != null;
   }
@@ -220,7 +221,7 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
       onRegionRemoved(region);
       return;
     }
-    led.put(region.getId(), region);
+    leaderRegions.put(region.getId(), region);
     TaskContext context = current;
     if (context != null) {
       context.regions.add(region, context.task().resumeTs());
@@ -230,14 +231,14 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
   @Override
   public synchronized void onRegionChange(Region region) {
     TaskContext context = current;
-    if (led.replace(region.getId(), region) != null && context != null) {
+    if (leaderRegions.replace(region.getId(), region) != null && context != null) {
       context.regions.update(region, context.task().resumeTs());
     }
   }
 
   @Override
   public synchronized void onRegionRemoved(Region region) {
-    led.remove(region.getId());
+    leaderRegions.remove(region.getId());
     TaskContext context = current;
     if (context != null) {
       context.regions.remove(region.getId());
@@ -250,9 +251,9 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
   @Override
   public synchronized void close() {
     closed = true;
-    TaskWatcher running = watcher;
-    if (running != null) {
-      running.stop();
+    TaskWatcher currentWatcher = watcher;
+    if (currentWatcher != null) {
+      currentWatcher.stop();
     }
     switchTo(null);
   }

@@ -27,11 +27,11 @@ final class LogCipher {
   private final CipherInfo key;
 
   /** The encryption metadata common to all files. */
-  private final FileEncryptionInfo mode;
+  private final FileEncryptionInfo baseEncryptionInfo;
 
-  private LogCipher(CipherInfo key, FileEncryptionInfo mode) {
+  private LogCipher(CipherInfo key, FileEncryptionInfo baseEncryptionInfo) {
     this.key = key;
-    this.mode = mode;
+    this.baseEncryptionInfo = baseEncryptionInfo;
   }
 
   /**
@@ -40,17 +40,18 @@ final class LogCipher {
    * @throws io.rutile.base.error.RutileException if the task's encryption is not available on this
    *     store, in which case nothing may be logged
    */
-  static LogCipher of(StreamBackupTaskSecurityConfig requested, SealedKeys sealer) {
-    return switch (requested.getEncryptionCase()) {
+  static LogCipher of(StreamBackupTaskSecurityConfig config, SealedKeys sealer) {
+    return switch (config.getEncryptionCase()) {
       case ENCRYPTION_NOT_SET -> NONE;
-      case PLAINTEXT_DATA_KEY -> withKey(requested.getPlaintextDataKey());
-      case MASTER_KEY_CONFIG -> withNewKey(requested.getMasterKeyConfig(), sealer);
+      case PLAINTEXT_DATA_KEY -> withKey(config.getPlaintextDataKey());
+      case MASTER_KEY_CONFIG -> withNewKey(config.getMasterKeyConfig(), sealer);
     };
   }
 
   private static LogCipher withKey(CipherInfo key) {
     if (FileCipher.keyBytes(key.getCipherType()) == 0 && !key.getCipherKey().isEmpty()) {
-      throw StorageException.refused("the task has an encryption key but no encryption method");
+      throw StorageException.invalidRequest(
+          "the task has an encryption key but no encryption method");
     }
     return new LogCipher(
         key,
@@ -59,18 +60,18 @@ final class LogCipher {
             .build());
   }
 
-  private static LogCipher withNewKey(MasterKeyConfig masters, SealedKeys sealer) {
-    int keyBytes = FileCipher.keyBytes(masters.getEncryptionType());
+  private static LogCipher withNewKey(MasterKeyConfig masterKeyConfig, SealedKeys sealer) {
+    int keyBytes = FileCipher.keyBytes(masterKeyConfig.getEncryptionType());
     if (keyBytes == 0) {
-      throw StorageException.refused("the task has master keys but no encryption method");
+      throw StorageException.invalidRequest("the task has master keys but no encryption method");
     }
     ByteString dataKey = random(keyBytes);
     MasterKeyBased.Builder sealed =
         MasterKeyBased.newBuilder()
-            .addDataKeyEncryptedContent(sealer.seal(dataKey, masters.getMasterKeysList()));
+            .addDataKeyEncryptedContent(sealer.seal(dataKey, masterKeyConfig.getMasterKeysList()));
     return new LogCipher(
         CipherInfo.newBuilder()
-            .setCipherType(masters.getEncryptionType())
+            .setCipherType(masterKeyConfig.getEncryptionType())
             .setCipherKey(dataKey)
             .build(),
         FileEncryptionInfo.newBuilder().setMasterKeyBased(sealed).build());
@@ -90,7 +91,7 @@ final class LogCipher {
     ByteString iv = random(FileCipher.IV_BYTES);
     byte[] stored = FileCipher.of(key, iv.toByteArray()).orElseThrow().update(file);
     description.setFileEncryptionInfo(
-        mode.toBuilder()
+        baseEncryptionInfo.toBuilder()
             .setEncryptionMethod(key.getCipherType())
             .setFileIv(iv)
             .setChecksum(ByteString.copyFrom(Sha256.of(stored))));
@@ -123,7 +124,7 @@ final class LogCipher {
     return new CipherInputStream(
         stored,
         FileCipher.of(key, encryption.getFileIv().toByteArray())
-            .orElseThrow(
-                () -> StorageException.refused("the log is encrypted, but no key was given")));
+            .orElseThrow(() ->
+                StorageException.invalidRequest("the log is encrypted, but no key was given")));
   }
 }

@@ -17,7 +17,7 @@ public record LogEvent(byte[] key, byte[] value) {
   private static final String CODE = "KV:BackupStream:Corrupted";
 
   /** Far above the size of a Raft entry, which bounds every change. */
-  private static final int FIELD_BYTES_MAX = 128 << 20;
+  private static final int MAX_FIELD_BYTES = 128 << 20;
 
   int size() {
     return 2 * Integer.BYTES + key.length + value.length;
@@ -41,7 +41,7 @@ public record LogEvent(byte[] key, byte[] value) {
       throw new CorruptionException(CODE, "a log file is truncated in the middle of an event");
     }
     int length = ByteBuffer.wrap(prefix).order(ByteOrder.LITTLE_ENDIAN).getInt();
-    if (length >= 0 && length <= FIELD_BYTES_MAX) {
+    if (length >= 0 && length <= MAX_FIELD_BYTES) {
       byte[] field = in.readNBytes(length);
       if (field.length == length) {
         return field;

@@ -116,7 +116,7 @@ final class LogFileReader {
       return decrypted;
     }
     if (meta.getCompressionType() != CompressionType.ZSTD) {
-      throw StorageException.refused(
+      throw StorageException.invalidRequest(
           "log files must be compressed with ZSTD, not " + meta.getCompressionType());
     }
     ZstdLibrary.load();

@@ -74,13 +74,14 @@ final class LogFlush {
   /**
    * @param regions the regions to flush; must not be empty
    */
-  void write(List<RegionLog.Taken> regions) {
-    checkpoint = regions.stream().mapToLong(RegionLog.Taken::reached).min().orElseThrow();
+  void write(List<RegionLog.FlushBatch> regions) {
+    checkpoint =
+        regions.stream().mapToLong(RegionLog.FlushBatch::newCheckpoint).min().orElseThrow();
     Map<FileKey, List<LogChange>> files = new TreeMap<>(FileKey.ORDER);
 
-    for (RegionLog.Taken taken : regions) {
-      for (LogChange change : taken.changes()) {
-        FileKey key = fileKey(taken.log().region(), change);
+    for (RegionLog.FlushBatch batch : regions) {
+      for (LogChange change : batch.changes()) {
+        FileKey key = fileKey(batch.log().region(), change);
         if (key != null) {
           files.computeIfAbsent(key, _ -> new ArrayList<>()).add(change);
         }
@@ -166,7 +167,7 @@ final class LogFlush {
       new LogEvent(change.key(), change.value()).write(plain);
     }
     DataFileInfo.Builder file = DataFileInfo.newBuilder();
-    byte[] packed = cipher.encrypt(LogFileReader.compress(plain.array()), file);
+    byte[] storedBytes = cipher.encrypt(LogFileReader.compress(plain.array()), file);
     objectFiles.add(
         file.setSha256(ByteString.copyFrom(Sha256.of(plain.array())))
             .setNumberOfEntries(changes.size())
@@ -183,14 +184,14 @@ final class LogFlush {
             .setLength(size)
             .setMinBeginTsInDefaultCf(minBeginTs)
             .setRangeOffset(object.size())
-            .setRangeLength(packed.length)
+            .setRangeLength(storedBytes.length)
             .setCompressionType(CompressionType.ZSTD)
             .setCrc64Xor(checksum)
             .setRegionStartKey(key.region().getStartKey())
             .setRegionEndKey(key.region().getEndKey())
             .addRegionEpoch(key.region().getRegionEpoch())
             .build());
-    object.writeBytes(packed);
+    object.writeBytes(storedBytes);
     if (object.size() >= OBJECT_BYTES) {
       writeObject();
     }

@@ -1,6 +1,6 @@
 package io.rutile.backup.log;
 
-import io.rutile.backup.log.RegionLog.Taken;
+import io.rutile.backup.log.RegionLog.FlushBatch;
 import io.rutile.backup.log.TaskHealth.Job;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.base.codec.TimeStamp;
@@ -21,17 +21,17 @@ final class LogFlusher {
   private final TaskContext context;
   private final FlushSignals signals;
   private final SealedKeys sealer = new SealedKeys();
-  private List<Taken> pending = List.of();
-  private long flushedNanos;
-  private long checkedNanos;
+  private List<FlushBatch> pending = List.of();
+  private long lastFlushNanos;
+  private long lastCheckNanos;
   private long keysRefreshedNanos;
 
   LogFlusher(TaskContext context, FlushSignals signals) {
     this.context = context;
     this.signals = signals;
-    this.flushedNanos = context.clock.monotonicNanos();
-    this.checkedNanos = flushedNanos;
-    this.keysRefreshedNanos = flushedNanos;
+    this.lastFlushNanos = context.clock.monotonicNanos();
+    this.lastCheckNanos = lastFlushNanos;
+    this.keysRefreshedNanos = lastFlushNanos;
   }
 
   void tick() {
@@ -47,8 +47,8 @@ final class LogFlusher {
         error = "this store leads no region of the task";
       }
       flushPending();
-      flushedNanos = context.clock.monotonicNanos();
-      checkedNanos = flushedNanos;
+      lastFlushNanos = context.clock.monotonicNanos();
+      lastCheckNanos = lastFlushNanos;
       context.health.onSuccess(Job.FLUSH);
     } catch (RuntimeException e) {
       error = context.health.describe(e);
@@ -62,7 +62,7 @@ final class LogFlusher {
 
   private boolean isDue() {
     long intervalNanos = context.settings().flushInterval().toNanos();
-    long waitedNanos = context.clock.monotonicNanos() - flushedNanos;
+    long waitedNanos = context.clock.monotonicNanos() - lastFlushNanos;
     return !pending.isEmpty()
         || context.memory.needsFlush()
         || context.health.isFailing(Job.FLUSH)
@@ -76,10 +76,10 @@ final class LogFlusher {
    */
   private boolean hasOverdueRegion(long checkPeriodNanos) {
     long now = context.clock.monotonicNanos();
-    if (now - checkedNanos < checkPeriodNanos) {
+    if (now - lastCheckNanos < checkPeriodNanos) {
       return false;
     }
-    checkedNanos = now;
+    lastCheckNanos = now;
     long overdueMillis = context.settings().flushInterval().toMillis() * 3 / 2;
     return context.regions.all().stream()
         .anyMatch(log ->
@@ -104,14 +104,14 @@ final class LogFlusher {
     try (ObjectStorage storage = context.openStorage()) {
       new LogFlush(storage, context.parts.storeId(), flushTs, cipher).write(pending);
     }
-    List<Taken> durable = pending;
+    List<FlushBatch> durable = pending;
     pending = List.of();
-    durable.forEach(taken -> context.memory.release(taken.bytes()));
+    durable.forEach(batch -> context.memory.release(batch.bytes()));
     // Flush events do not name their task. If this task has been replaced, they would be attributed
     // to its successor.
     if (context.tasks.reload(task).isPresent()) {
-      durable.forEach(taken -> taken.log().onLogged(taken.reached()));
-      signals.publish(durable.stream().map(Taken::log).toList());
+      durable.forEach(batch -> batch.log().onLogged(batch.newCheckpoint()));
+      signals.publish(durable.stream().map(FlushBatch::log).toList());
     }
   }
 }

@@ -69,7 +69,7 @@ final class LogLayout {
    * Returns the timestamp of the flush that wrote a data object, or empty if the name is not that
    * of a data object.
    */
-  static OptionalLong flushOf(String object) {
+  static OptionalLong parseFlushTs(String object) {
     Matcher name = DATA_OBJECT.matcher(object);
     return name.matches()
         ? OptionalLong.of(Long.parseUnsignedLong(name.group(1), 16))
@@ -97,7 +97,7 @@ final class LogLayout {
       if (!storage.exists(name)) {
         storage.write(name, content);
       } else if (readCheckpoint(storage, name) < checkpoint
-          && !replace(storage, name, content)
+          && !tryOverwrite(storage, name, content)
           && !storage.exists(writeOnceCheckpoint(checkpoint))) {
         storage.write(writeOnceCheckpoint(checkpoint), content);
       }
@@ -107,7 +107,7 @@ final class LogLayout {
   /**
    * Overwrites an object. Returns false if the storage rejects the write with a permanent error.
    */
-  private static boolean replace(ObjectStorage storage, String name, byte[] content) {
+  private static boolean tryOverwrite(ObjectStorage storage, String name, byte[] content) {
     try {
       storage.write(name, content);
       return true;

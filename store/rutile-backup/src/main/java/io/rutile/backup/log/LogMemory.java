@@ -10,7 +10,7 @@ import java.util.function.LongSupplier;
  * up to twice the limit while that flush is in flight. Thread-safe.
  */
 final class LogMemory {
-  private static final int OVERDRAFT = 2;
+  private static final int QUOTA_FACTOR = 2;
 
   private final AtomicLong held = new AtomicLong();
   private final AtomicBoolean flushRequested = new AtomicBoolean();
@@ -21,14 +21,14 @@ final class LogMemory {
   }
 
   static long quotaBytes(long limitBytes) {
-    return OVERDRAFT * limitBytes;
+    return QUOTA_FACTOR * limitBytes;
   }
 
   /** Reserves memory if it fits the quota. A single oversized change fits when nothing is held. */
-  boolean tryReserve(long bytes, boolean single) {
+  boolean tryReserve(long bytes, boolean isSingleChange) {
     long quota = quotaBytes(limitBytes.getAsLong());
     for (long before = held.get(); ; before = held.get()) {
-      if (before + bytes > quota && !(single && before == 0)) {
+      if (before + bytes > quota && !(isSingleChange && before == 0)) {
         return false;
       }
       if (held.compareAndSet(before, before + bytes)) {

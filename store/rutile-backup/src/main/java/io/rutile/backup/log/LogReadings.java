@@ -57,15 +57,15 @@ final class LogReadings implements Readings {
         PREFIX + "pending_initial_scan",
         Map.of("stage", "queuing"),
         (double) logged.stream().filter(region -> !region.isScanned()).count());
-    RegionLog last =
+    RegionLog slowest =
         logged.stream().min(Comparator.comparingLong(RegionLog::checkpoint)).orElse(null);
     sink.put(
         PREFIX + "store_last_checkpoint_ts",
         Map.of(),
-        last == null ? 0 : (double) last.checkpoint());
+        slowest == null ? 0 : (double) slowest.checkpoint());
     sink.put(
         PREFIX + "store_last_checkpoint_region_id",
         Map.of(),
-        last == null ? 0 : (double) last.region().getId());
+        slowest == null ? 0 : (double) slowest.region().getId());
   }
 }

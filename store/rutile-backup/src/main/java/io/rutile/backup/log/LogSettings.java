@@ -25,7 +25,7 @@ public record LogSettings(
             min = "1MB",
             bytes = true,
             online = true)
-        long bytesMax,
+        long maxBytes,
     @Setting(
             key = "min-ts-interval",
             about = "How often the resolved ts of logged regions is advanced.",

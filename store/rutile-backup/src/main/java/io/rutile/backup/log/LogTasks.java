@@ -31,14 +31,14 @@ import tools.jackson.databind.json.JsonMapper;
  * conditional on that task's existence, so a store that missed a stop cannot write into the state
  * of the next task. Stateless.
  */
-record LogTasks(TaskBoard board) {
+record LogTasks(TaskBoard metaStore) {
   private static final String SEVERITY_ERROR = "ERROR";
   private static final int RAISE_ATTEMPTS = 5;
 
   List<LogTask> all() {
-    SortedMap<String, ByteString> pairs = board.get(LogTaskKeys.ROOT);
-    return under(pairs, LogTaskKeys.TASKS).values().stream()
-        .map(info -> task(pairs, info))
+    SortedMap<String, ByteString> entries = metaStore.get(LogTaskKeys.ROOT);
+    return entriesUnder(entries, LogTaskKeys.TASKS).values().stream()
+        .map(info -> task(entries, info))
         .toList();
   }
 
@@ -47,32 +47,32 @@ record LogTasks(TaskBoard board) {
     return all().stream().filter(task::isSameTask).findFirst();
   }
 
-  private static LogTask task(SortedMap<String, ByteString> pairs, ByteString encodedInfo) {
+  private static LogTask task(SortedMap<String, ByteString> entries, ByteString encodedInfo) {
     StreamBackupTaskInfo info = parse(StreamBackupTaskInfo.parser(), encodedInfo);
     LogTaskKeys keys = new LogTaskKeys(info.getName());
     List<KeyRange> ranges = new ArrayList<>();
-    under(pairs, keys.rangePrefix())
+    entriesUnder(entries, keys.rangePrefix())
         .forEach((start, end) ->
             ranges.add(
                 new KeyRange(
                     KeyCodec.encodeBound(start.getBytes(ISO_8859_1)),
                     KeyCodec.encodeBound(end.toByteArray()))));
-    ByteString global = pairs.get(keys.globalCheckpoint());
+    ByteString global = entries.get(keys.globalCheckpoint());
     long globalCheckpoint = global == null ? 0 : decode(global);
     long storageCheckpoint =
-        under(pairs, keys.storageCheckpointPrefix()).values().stream()
+        entriesUnder(entries, keys.storageCheckpointPrefix()).values().stream()
             .mapToLong(LogTasks::decode)
             .max()
             .orElse(0);
     List<StreamBackupError> errors =
-        under(pairs, keys.lastErrorPrefix()).values().stream()
+        entriesUnder(entries, keys.lastErrorPrefix()).values().stream()
             .map(error -> parse(StreamBackupError.parser(), error))
             .toList();
     return new LogTask(
         info,
         encodedInfo,
         List.copyOf(ranges),
-        state(pairs.get(keys.pause()), errors),
+        state(entries.get(keys.pause()), errors),
         globalCheckpoint,
         // Stores of earlier releases put their own checkpoints there, which may be ahead.
         Math.min(storageCheckpoint, globalCheckpoint),
@@ -80,10 +80,10 @@ record LogTasks(TaskBoard board) {
   }
 
   /** Returns the entries under a prefix, with the prefix stripped from their keys. */
-  private static SortedMap<String, ByteString> under(
-      SortedMap<String, ByteString> pairs, String prefix) {
+  private static SortedMap<String, ByteString> entriesUnder(
+      SortedMap<String, ByteString> entries, String prefix) {
     SortedMap<String, ByteString> found = new TreeMap<>();
-    pairs
+    entries
         .subMap(prefix, prefix + Character.MAX_VALUE)
         .forEach((key, value) -> found.put(key.substring(prefix.length()), value));
     return found;
@@ -112,7 +112,7 @@ record LogTasks(TaskBoard board) {
   /** Creates a task that logs all keys, unless one of that name exists. */
   void create(StreamBackupTaskInfo info) {
     LogTaskKeys keys = new LogTaskKeys(info.getName());
-    board.commit(
+    metaStore.commit(
         List.of(new Condition(keys.info(), null)),
         List.of(
             new Delete(keys.pause()),
@@ -125,7 +125,7 @@ record LogTasks(TaskBoard board) {
 
   void delete(LogTask task) {
     LogTaskKeys keys = task.keys();
-    board.commit(
+    metaStore.commit(
         List.of(exists(task)),
         List.of(
             new Delete(keys.info()),
@@ -160,7 +160,7 @@ record LogTasks(TaskBoard board) {
     long before = task.globalCheckpoint();
     List<Edit> edits = new ArrayList<>(List.of(others));
     edits.addFirst(new Put(key, encode(Math.max(before, checkpoint))));
-    return board.commit(
+    return metaStore.commit(
         List.of(exists(task), new Condition(key, before == 0 ? null : encode(before))), edits);
   }
 
@@ -170,7 +170,7 @@ record LogTasks(TaskBoard board) {
    */
   void setError(LogTask task, long storeId, @Nullable StreamBackupError error) {
     String key = lastErrorKey(task, storeId);
-    board.commit(
+    metaStore.commit(
         List.of(exists(task), new Condition(task.keys().pause(), null)),
         List.of(error == null ? new Delete(key) : new Put(key, error.toByteString())));
   }
@@ -189,7 +189,7 @@ record LogTasks(TaskBoard board) {
                     .put(
                         "payload_type", "application/x-protobuf;messagetype=brpb.StreamBackupError")
                     .put("payload", error.toByteArray()));
-    board.commit(
+    metaStore.commit(
         List.of(exists(task)),
         List.of(
             new Put(task.keys().pause(), ByteString.copyFrom(pause)),

@@ -56,7 +56,7 @@ public final class LogTruncation {
               Long.toUnsignedString(untilTs), log.checkpoint()));
     }
     LogTruncation truncation = new LogTruncation(storage, log);
-    long keepFromTs = truncation.oldestNeeded(untilTs);
+    long keepFromTs = truncation.oldestNeededTs(untilTs);
     if (untilTs > log.truncatedTs()) {
       LogLayout.setTruncatedTs(storage, untilTs);
     }
@@ -72,7 +72,7 @@ public final class LogTruncation {
    * Returns the oldest timestamp to keep. Commits after the truncation point need values that were
    * prewritten before it.
    */
-  private long oldestNeeded(long untilTs) {
+  private long oldestNeededTs(long untilTs) {
     index.requireComplete(untilTs, checkpoint);
     return index.paths().stream()
         .filter(path -> FlushName.mayOverlap(path, untilTs, Long.MAX_VALUE))
@@ -124,7 +124,7 @@ public final class LogTruncation {
   /** Deletes files left behind by failed flushes, interrupted truncations and BR's truncation. */
   private void deleteOrphans(long keepFromTs) {
     for (String object : storage.list(LogLayout.DATA)) {
-      long flushTs = LogLayout.flushOf(object).orElse(Long.MAX_VALUE);
+      long flushTs = LogLayout.parseFlushTs(object).orElse(Long.MAX_VALUE);
       if (flushTs < keepFromTs && !keptFlushes.contains(flushTs)) {
         deleteData(object);
       }

@@ -41,13 +41,13 @@ final class ObservedRegions {
   private final Set<Long> unscanned = ConcurrentHashMap.newKeySet();
 
   private final LogTask task;
-  private final LogBackup.Parts parts;
+  private final LogBackup.Dependencies deps;
   private final LogMemory memory;
   private volatile long firstRegionId;
 
-  ObservedRegions(LogTask task, LogBackup.Parts parts, LogMemory memory) {
+  ObservedRegions(LogTask task, LogBackup.Dependencies deps, LogMemory memory) {
     this.task = task;
-    this.parts = parts;
+    this.deps = deps;
     this.memory = memory;
   }
 
@@ -60,7 +60,7 @@ final class ObservedRegions {
     remove(region.getId());
     if (task.overlaps(region.getStartKey().toByteArray(), region.getEndKey().toByteArray())) {
       Long id = region.getId();
-      long now = parts.clock().monotonicNanos();
+      long now = deps.clock().monotonicNanos();
       logs.put(id, new RegionLog(region, checkpoint, memory, now, () -> unscanned.add(id)));
       unscanned.add(id);
       if (hasFirstKey(region)) {
@@ -160,7 +160,7 @@ final class ObservedRegions {
    * but no scan could recover them, so the log would hold an arbitrary subset.
    */
   boolean isLogged(byte[] key) {
-    boolean raw = parts.api() == APIVersion.V2 && key.length > 0 && key[0] == RAW_KEY_PREFIX;
+    boolean raw = deps.api() == APIVersion.V2 && key.length > 0 && key[0] == RAW_KEY_PREFIX;
     return !raw && task.covers(key);
   }
 
@@ -193,7 +193,7 @@ final class ObservedRegions {
     Region region = log.region();
     Peer peer =
         region.getPeersList().stream()
-            .filter(one -> one.getStoreId() == parts.storeId())
+            .filter(candidate -> candidate.getStoreId() == deps.storeId())
             .findFirst()
             .orElseThrow(() -> RegionErrors.regionNotFound(region.getId()));
     RegionContext context =
@@ -203,7 +203,7 @@ final class ObservedRegions {
                     .setRegionEpoch(region.getRegionEpoch())
                     .setPeer(peer)
                     .build())
-            .withDeadlineNanos(parts.clock().monotonicNanos() + SNAPSHOT_TIMEOUT.toNanos());
-    return Async.join(parts.clock(), parts.raftKv().snapshot(context, ReadGuard.LEADER));
+            .withDeadlineNanos(deps.clock().monotonicNanos() + SNAPSHOT_TIMEOUT.toNanos());
+    return Async.join(deps.clock(), deps.raftKv().snapshot(context, ReadGuard.LEADER));
   }
 }

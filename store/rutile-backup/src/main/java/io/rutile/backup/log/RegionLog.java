@@ -39,9 +39,9 @@ final class RegionLog {
   /**
    * The input of a flush. Its memory stays reserved until the flush releases it.
    *
-   * @param reached the region's checkpoint once this and all earlier batches are durable
+   * @param newCheckpoint the region's checkpoint once this and all earlier batches are durable
    */
-  record Taken(RegionLog log, long reached, List<LogChange> changes, long bytes) {}
+  record FlushBatch(RegionLog log, long newCheckpoint, List<LogChange> changes, long bytes) {}
 
   /**
    * A range of encoded keys whose commits after {@code sinceTs} may be missing their long values in
@@ -76,16 +76,16 @@ final class RegionLog {
     return region.getRegionEpoch().getVersion() == other.getRegionEpoch().getVersion();
   }
 
-  void onPeersChanged(Region changed) {
-    region = changed;
+  void onPeersChanged(Region newRegion) {
+    region = newRegion;
   }
 
   /** Starts a new observation in place of the current one. Call it before taking the snapshot. */
   synchronized Observation observe() {
     discard();
-    Observation started = new Observation();
-    current = closed ? null : started;
-    return started;
+    Observation observation = new Observation();
+    current = closed ? null : observation;
+    return observation;
   }
 
   /**
@@ -108,11 +108,11 @@ final class RegionLog {
 
   /** Starts the pending rescan. Returns null if the region needs a new observation instead. */
   synchronized @Nullable Observation beginRescan() {
-    if (current == null || !current.scanned || current.running != null) {
+    if (current == null || !current.scanned || current.runningRescan != null) {
       return null;
     }
-    current.running = current.wanted;
-    current.wanted = null;
+    current.runningRescan = current.pendingRescan;
+    current.pendingRescan = null;
     return current;
   }
 
@@ -120,15 +120,15 @@ final class RegionLog {
     resolvedTs = Math.max(resolvedTs, timestamp);
   }
 
-  synchronized Taken take() {
+  synchronized FlushBatch take() {
     if (current == null) {
-      return new Taken(this, checkpoint, List.of(), 0);
+      return new FlushBatch(this, checkpoint, List.of(), 0);
     }
-    long reached = Math.max(checkpoint, Math.min(resolvedTs, current.completeTs()));
-    Taken taken = new Taken(this, reached, current.changes, current.bytes);
+    long newCheckpoint = Math.max(checkpoint, Math.min(resolvedTs, current.completeTs()));
+    FlushBatch batch = new FlushBatch(this, newCheckpoint, current.changes, current.bytes);
     current.changes = new ArrayList<>();
     current.bytes = 0;
-    return taken;
+    return batch;
   }
 
   /** Records that everything up to the timestamp is durably in the log. */
@@ -192,8 +192,8 @@ final class RegionLog {
     /** The highest start ts of a transaction whose value was left out of the log. */
     private long pipelinedTs;
 
-    private @Nullable Rescan wanted;
-    private @Nullable Rescan running;
+    private @Nullable Rescan pendingRescan;
+    private @Nullable Rescan runningRescan;
 
     RegionLog log() {
       return RegionLog.this;
@@ -206,16 +206,16 @@ final class RegionLog {
     }
 
     /** Buffers changes. Returns false if they do not fit or the observation is cancelled. */
-    boolean tryAdd(List<LogChange> more) {
+    boolean tryAdd(List<LogChange> newChanges) {
       long size = 0;
-      for (LogChange change : more) {
+      for (LogChange change : newChanges) {
         size += change.bytes();
       }
       synchronized (RegionLog.this) {
-        if (isCancelled() || !memory.tryReserve(size, more.size() == 1)) {
+        if (isCancelled() || !memory.tryReserve(size, newChanges.size() == 1)) {
           return false;
         }
-        changes.addAll(more);
+        changes.addAll(newChanges);
         bytes += size;
         return true;
       }
@@ -224,7 +224,7 @@ final class RegionLog {
     /** Returns the rescan in progress, or null during the initial scan. */
     @Nullable Rescan rescan() {
       synchronized (RegionLog.this) {
-        return running;
+        return runningRescan;
       }
     }
 
@@ -235,7 +235,7 @@ final class RegionLog {
     void onPipelinedLock(byte[] key, long startTs) {
       synchronized (RegionLog.this) {
         pipelinedTs = Math.max(pipelinedTs, startTs);
-        want(key, Math.max(startTs, checkpoint));
+        scheduleRescan(key, Math.max(startTs, checkpoint));
       }
     }
 
@@ -245,18 +245,20 @@ final class RegionLog {
      */
     private void rescanIfPipelined(LogChange change) {
       if (change.hasLongValueUpTo(pipelinedTs)) {
-        want(KeyCodec.truncateTimestamp(change.key()), KeyCodec.timestamp(change.key()) - 1);
+        scheduleRescan(
+            KeyCodec.truncateTimestamp(change.key()), KeyCodec.timestamp(change.key()) - 1);
       }
     }
 
-    private void want(byte[] key, long sinceTs) {
-      wanted = new Rescan(KeyRange.withPrefix(key), sinceTs).plus(wanted);
+    private void scheduleRescan(byte[] key, long sinceTs) {
+      pendingRescan = new Rescan(KeyRange.withPrefix(key), sinceTs).plus(pendingRescan);
       onScanNeeded.run();
     }
 
     /** Returns the timestamp up to which no scan is outstanding. */
     private long completeTs() {
-      Rescan outstanding = wanted == null ? running : wanted.plus(running);
+      Rescan outstanding =
+          pendingRescan == null ? runningRescan : pendingRescan.plus(runningRescan);
       return !scanned ? 0 : outstanding == null ? Long.MAX_VALUE : outstanding.sinceTs();
     }
 
@@ -264,7 +266,7 @@ final class RegionLog {
     void onScanned() {
       synchronized (RegionLog.this) {
         scanned = true;
-        running = null;
+        runningRescan = null;
       }
     }
 

@@ -55,14 +55,14 @@ public final class RemoteLogCluster implements LogCluster {
   @Override
   public long gcSafePoint(List<KeyRange> ranges) {
     long highest = PdClient.await(pd.getGcSafePoint());
-    for (Map.Entry<Integer, Long> own : PdClient.await(pd.keyspaceGcSafePoints()).entrySet()) {
-      byte[] prefix = Keyspace.txnV2(own.getKey()).prefix();
+    for (Map.Entry<Integer, Long> entry : PdClient.await(pd.keyspaceGcSafePoints()).entrySet()) {
+      byte[] prefix = Keyspace.txnV2(entry.getKey()).prefix();
       byte[] start = KeyCodec.encode(prefix);
       byte[] end = KeyCodec.encode(Bytes.prefixEnd(prefix));
-      if (Long.compareUnsigned(own.getValue(), highest) > 0
+      if (Long.compareUnsigned(entry.getValue(), highest) > 0
           && ranges.stream()
               .anyMatch(range -> Bytes.overlap(start, end, range.start(), range.end()))) {
-        highest = own.getValue();
+        highest = entry.getValue();
       }
     }
     return highest;
@@ -70,7 +70,7 @@ public final class RemoteLogCluster implements LogCluster {
 
   @Override
   public List<KeyspaceMeta> keyspaces() {
-    return new PdTaskBoard(pd).keyspaces();
+    return new PdLogMetaStore(pd).keyspaces();
   }
 
   @Override

@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class SafePointKeeper {
   static final Duration TTL = Duration.ofHours(24);
-  private static final Duration RENEWAL = Duration.ofMinutes(1);
+  private static final Duration RENEWAL_INTERVAL = Duration.ofMinutes(1);
 
   private final LogCluster cluster;
   private final Clock clock;
-  private @Nullable LogTask known;
+  private @Nullable LogTask currentTask;
   private long heldTs;
   private long renewedNanos;
 
@@ -30,16 +30,16 @@ final class SafePointKeeper {
 
   /** Updates the safe point for PD's current task, or releases it if there is no task. */
   void update(@Nullable LogTask task) {
-    if (known != null && (task == null || !task.isSameTask(known))) {
-      release(cluster, known.info());
+    if (currentTask != null && (task == null || !task.isSameTask(currentTask))) {
+      release(cluster, currentTask.info());
       heldTs = 0;
     }
-    known = task;
+    currentTask = task;
     if (task == null || task.state() != LogTask.State.RUNNING) {
       return;
     }
     long now = clock.monotonicNanos();
-    if ((task.resumeTs() != heldTs || now - renewedNanos >= RENEWAL.toNanos())
+    if ((task.resumeTs() != heldTs || now - renewedNanos >= RENEWAL_INTERVAL.toNanos())
         && hold(cluster, task.info(), task.resumeTs(), TTL)) {
       heldTs = task.resumeTs();
       renewedNanos = now;

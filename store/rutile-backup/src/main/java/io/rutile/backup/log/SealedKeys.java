@@ -39,7 +39,7 @@ public final class SealedKeys {
   private static final String KMS_KEY_VERSION = "kms_key_version";
 
   private static final ByteString AES_GCM = ByteString.copyFromUtf8("aes256-gcm");
-  private static final int KMS_SOURCES_MAX = 16;
+  private static final int MAX_KMS_SOURCES = 16;
 
   private final Kms.Connector connector;
 
@@ -68,10 +68,12 @@ public final class SealedKeys {
    * sealed with it might never be decrypted.
    */
   synchronized void refresh() {
-    kmsSources.values().removeIf(source -> source.filter(SealedKeys::staysUsable).isEmpty());
+    kmsSources
+        .values()
+        .removeIf(source -> source.filter(SealedKeys::refreshAndCheckUsable).isEmpty());
   }
 
-  private static boolean staysUsable(MasterKeySource source) {
+  private static boolean refreshAndCheckUsable(MasterKeySource source) {
     try {
       source.refresh();
       return true;
@@ -84,10 +86,11 @@ public final class SealedKeys {
   }
 
   /** Seals with the first usable master key. */
-  EncryptedContent seal(ByteString dataKey, List<io.rutile.proto.encryptionpb.MasterKey> named) {
+  EncryptedContent seal(
+      ByteString dataKey, List<io.rutile.proto.encryptionpb.MasterKey> masterKeys) {
     MasterKey master =
-        first(named, source -> Optional.of(source.sealingKey()))
-            .orElseThrow(() -> StorageException.refused("the log needs a master key"));
+        tryMasterKeys(masterKeys, source -> Optional.of(source.sealingKey()))
+            .orElseThrow(() -> StorageException.invalidRequest("the log needs a master key"));
     ByteString sealed = ByteString.copyFrom(master.seal(dataKey.toByteArray()));
     int tag = MasterKey.NONCE_BYTES + dataKey.size();
     EncryptedContent.Builder envelope =
@@ -109,13 +112,13 @@ public final class SealedKeys {
   }
 
   ByteString open(
-      List<EncryptedContent> copies, List<io.rutile.proto.encryptionpb.MasterKey> named) {
-    return first(
-            named,
+      List<EncryptedContent> copies, List<io.rutile.proto.encryptionpb.MasterKey> masterKeys) {
+    return tryMasterKeys(
+            masterKeys,
             source -> copies.stream().flatMap(copy -> open(copy, source).stream()).findFirst())
         .map(ByteString::copyFrom)
-        .orElseThrow(
-            () -> StorageException.refused("the log is encrypted with a different master key"));
+        .orElseThrow(() ->
+            StorageException.invalidRequest("the log is encrypted with a different master key"));
   }
 
   private static Optional<byte[]> open(EncryptedContent copy, MasterKeySource source) {
@@ -145,14 +148,14 @@ public final class SealedKeys {
    *
    * @throws StorageException if there is no result and some master key was unusable
    */
-  private <T> Optional<T> first(
-      List<io.rutile.proto.encryptionpb.MasterKey> named,
+  private <T> Optional<T> tryMasterKeys(
+      List<io.rutile.proto.encryptionpb.MasterKey> masterKeys,
       Function<MasterKeySource, Optional<T>> attempt) {
-    if (named.isEmpty()) {
-      throw StorageException.refused("the log needs a master key: none was given");
+    if (masterKeys.isEmpty()) {
+      throw StorageException.invalidRequest("the log needs a master key: none was given");
     }
     List<RuntimeException> failures = new ArrayList<>();
-    for (io.rutile.proto.encryptionpb.MasterKey key : named) {
+    for (io.rutile.proto.encryptionpb.MasterKey key : masterKeys) {
       try {
         Optional<T> result = source(MasterKeyMessages.toSettings(key)).flatMap(attempt);
         if (result.isPresent()) {
@@ -172,7 +175,7 @@ public final class SealedKeys {
         .filter(e -> e instanceof KmsException kms && kms.kind() == KmsException.Kind.UNAVAILABLE)
         .findFirst()
         .map(outage -> StorageException.transientFailure(message, outage))
-        .orElseGet(() -> StorageException.refused(message));
+        .orElseGet(() -> StorageException.invalidRequest(message));
   }
 
   /** Opens a master key. A key file is not cached, since it may be replaced. */
@@ -185,7 +188,7 @@ public final class SealedKeys {
   private synchronized Optional<MasterKeySource> kmsSource(MasterKeySettings settings) {
     Optional<MasterKeySource> source =
         kmsSources.computeIfAbsent(settings, _ -> settings.open(connector));
-    if (kmsSources.size() > KMS_SOURCES_MAX) {
+    if (kmsSources.size() > MAX_KMS_SOURCES) {
       kmsSources.pollFirstEntry();
     }
     return source;

@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 /** The state shared by the jobs of one {@link LogSession}. Thread-safe. */
 final class TaskContext {
 
-  final LogBackup.Parts parts;
+  final LogBackup.Dependencies parts;
   final Clock clock;
   final LogCluster cluster;
   final LogTasks tasks;
@@ -23,14 +23,17 @@ final class TaskContext {
   private volatile boolean sawLog;
 
   TaskContext(
-      LogTask task, LogBackup.Parts parts, Supplier<LogSettings> settings, LongAdder failures) {
+      LogTask task,
+      LogBackup.Dependencies parts,
+      Supplier<LogSettings> settings,
+      LongAdder failures) {
     this.task = task;
     this.parts = parts;
     this.settings = settings;
     this.clock = parts.clock();
     this.cluster = parts.cluster();
-    this.tasks = new LogTasks(parts.board());
-    this.memory = new LogMemory(() -> settings.get().bytesMax());
+    this.tasks = new LogTasks(parts.metaStore());
+    this.memory = new LogMemory(() -> settings.get().maxBytes());
     this.regions = new ObservedRegions(task, parts, memory);
     this.health = new TaskHealth(task, parts.storeId(), clock, failures);
   }

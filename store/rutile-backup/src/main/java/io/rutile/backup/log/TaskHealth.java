@@ -67,7 +67,7 @@ final class TaskHealth {
 
   private void onFailure(Job job, String reason, RuntimeException failure) {
     failures.increment();
-    if (set(job, job.label + " failed: " + reason, true)) {
+    if (recordProblem(job, job.label + " failed: " + reason, true)) {
       LOG.atWarn()
           .addKeyValue("task", task.name())
           .addKeyValue("store_id", storeId)
@@ -79,7 +79,7 @@ final class TaskHealth {
 
   /** Records why the checkpoint lags. */
   void onStall(Job job, String reason) {
-    if (set(job, reason, false)) {
+    if (recordProblem(job, reason, false)) {
       LOG.atInfo()
           .addKeyValue("task", task.name())
           .addKeyValue("reason", reason)
@@ -91,7 +91,7 @@ final class TaskHealth {
    * Records a problem and returns whether it is new. A recent failure that repeats with a different
    * message is not new, since retries use different object names.
    */
-  private synchronized boolean set(Job job, String message, boolean failure) {
+  private synchronized boolean recordProblem(Job job, String message, boolean failure) {
     Problem before = problems.get(job);
     if (before != null && before.failure() == failure) {
       long ageMillis = Math.abs(clock.wallMillis() - before.sinceMillis());

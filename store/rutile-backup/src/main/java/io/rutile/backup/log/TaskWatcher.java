@@ -20,7 +20,7 @@ final class TaskWatcher {
   private static final Duration IDLE_POLL = Duration.ofSeconds(3);
   private static final Duration ACTIVE_POLL = Duration.ofSeconds(1);
 
-  private final LogBackup.Parts parts;
+  private final LogBackup.Dependencies deps;
   private final Supplier<LogSettings> settings;
   private final FlushSignals signals;
   private final LogReadings readings;
@@ -33,31 +33,31 @@ final class TaskWatcher {
    * @param onSwitch stops the previous session, and attaches the next one to the store
    */
   TaskWatcher(
-      LogBackup.Parts parts,
+      LogBackup.Dependencies deps,
       Supplier<LogSettings> settings,
       FlushSignals signals,
       LogReadings readings,
       Consumer<@Nullable TaskContext> onSwitch) {
-    this.parts = parts;
+    this.deps = deps;
     this.settings = settings;
     this.signals = signals;
     this.readings = readings;
     this.onSwitch = onSwitch;
-    this.safePoint = new SafePointKeeper(parts.cluster(), parts.clock());
+    this.safePoint = new SafePointKeeper(deps.cluster(), deps.clock());
   }
 
   void run() {
-    Clock clock = parts.clock();
+    Clock clock = deps.clock();
     boolean warned = false;
     do {
       // Only a poll that starts after a flush request may answer it with "no task".
       CompletableFuture<String> request = session == null ? signals.takeRequest() : null;
-      String refusal = LogBackup.NO_TASK;
+      String error = LogBackup.NO_TASK;
       try {
         poll();
         warned = false;
       } catch (RuntimeException e) {
-        refusal = "failed to sync log backup task with PD: " + e.getMessage();
+        error = "failed to sync log backup task with PD: " + e.getMessage();
         // Without a task, no warning is needed: the PD client reports an outage itself.
         if (!warned && !stopped && (session != null || e instanceof LogBackupException)) {
           LOG.atWarn()
@@ -67,7 +67,7 @@ final class TaskWatcher {
         }
       }
       if (request != null && session == null) {
-        request.complete(refusal);
+        request.complete(error);
       } else if (request != null) {
         Async.thenAccept(signals.request(), request::complete);
       }
@@ -83,18 +83,18 @@ final class TaskWatcher {
   }
 
   private void poll() {
-    List<LogTask> all = new LogTasks(parts.board()).all();
+    List<LogTask> all = new LogTasks(deps.metaStore()).all();
     readings.onTasks(all);
     LogTask running =
         all.stream().filter(task -> task.state() == LogTask.State.RUNNING).findFirst().orElse(null);
-    follow(running);
+    updateSession(running);
     safePoint.update(running != null || all.isEmpty() ? running : all.getFirst());
     if (session != null) {
       session.report();
     }
   }
 
-  private void follow(@Nullable LogTask task) {
+  private void updateSession(@Nullable LogTask task) {
     if (session != null) {
       LogTask before = session.context().task();
       if (task != null && task.isSameTask(before)) {
@@ -110,11 +110,11 @@ final class TaskWatcher {
           .addKeyValue("task", task.name())
           .addKeyValue("checkpoint_ts", task.resumeTs())
           .log("log backup task started");
-      LogSession started =
-          new LogSession(new TaskContext(task, parts, settings, readings.failures()));
-      session = started;
-      onSwitch.accept(started.context());
-      started.start(signals);
+      LogSession newSession =
+          new LogSession(new TaskContext(task, deps, settings, readings.failures()));
+      session = newSession;
+      onSwitch.accept(newSession.context());
+      newSession.start(signals);
     }
   }
 }

@@ -62,7 +62,7 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
             });
         call.complete();
       } catch (RuntimeException e) {
-        call.fail(ChunkStream.status(e));
+        call.fail(ChunkStream.toStatus(e));
       }
     });
   }

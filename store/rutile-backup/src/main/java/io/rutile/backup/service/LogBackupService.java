@@ -23,19 +23,19 @@ import java.util.concurrent.Executor;
  * Serves region checkpoints to advancers. With log backup disabled, every call is UNIMPLEMENTED.
  */
 public final class LogBackupService extends LogBackupGrpc.LogBackupImplBase {
-  private static final int EVENTS_MAX = 1024;
+  private static final int MAX_EVENTS = 1024;
 
   private final LogBackup log;
   private final OpenStreams streams;
-  private final Executor blocking;
+  private final Executor blockingExecutor;
 
-  public LogBackupService(LogBackup log, OpenStreams streams, Executor blocking) {
-    this.blocking = blocking;
+  public LogBackupService(LogBackup log, OpenStreams streams, Executor blockingExecutor) {
+    this.blockingExecutor = blockingExecutor;
     this.log = log;
     this.streams = streams;
   }
 
-  private boolean isRefused(StreamObserver<?> call) {
+  private boolean rejectIfDisabled(StreamObserver<?> call) {
     if (log.isEnabled()) {
       return false;
     }
@@ -49,10 +49,10 @@ public final class LogBackupService extends LogBackupGrpc.LogBackupImplBase {
   @Override
   public void getLastFlushTSOfRegion(
       GetLastFlushTSOfRegionRequest request, StreamObserver<GetLastFlushTSOfRegionResponse> call) {
-    if (isRefused(call)) {
+    if (rejectIfDisabled(call)) {
       return;
     }
-    blocking.execute(() -> {
+    blockingExecutor.execute(() -> {
       try {
         call.onNext(
             GetLastFlushTSOfRegionResponse.newBuilder()
@@ -72,12 +72,12 @@ public final class LogBackupService extends LogBackupGrpc.LogBackupImplBase {
   @Override
   public void subscribeFlushEvent(
       SubscribeFlushEventRequest request, StreamObserver<SubscribeFlushEventResponse> observer) {
-    if (isRefused(observer)) {
+    if (rejectIfDisabled(observer)) {
       return;
     }
     LongLivedCall<SubscribeFlushEventResponse> call =
         LongLivedCall.open(observer, streams, Status.OK);
-    blocking.execute(() -> {
+    blockingExecutor.execute(() -> {
       try {
         call.whenEnded(log.subscribe(events -> send(call, events)));
       } catch (RutileException e) {
@@ -94,17 +94,17 @@ public final class LogBackupService extends LogBackupGrpc.LogBackupImplBase {
           Status.UNAVAILABLE.withDescription("earlier flush events are unread; subscribe again"));
       return;
     }
-    for (int from = 0; from == 0 || from < events.size(); from += EVENTS_MAX) {
+    for (int from = 0; from == 0 || from < events.size(); from += MAX_EVENTS) {
       call.send(
           SubscribeFlushEventResponse.newBuilder()
-              .addAllEvents(events.subList(from, Math.min(from + EVENTS_MAX, events.size())))
+              .addAllEvents(events.subList(from, Math.min(from + MAX_EVENTS, events.size())))
               .build());
     }
   }
 
   @Override
   public void flushNow(FlushNowRequest request, StreamObserver<FlushNowResponse> call) {
-    if (isRefused(call)) {
+    if (rejectIfDisabled(call)) {
       return;
     }
     Async.thenAccept(

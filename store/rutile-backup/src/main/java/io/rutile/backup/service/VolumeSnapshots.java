@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * does not end its lease, so that the snapshot stays valid. Thread-safe.
  */
 public final class VolumeSnapshots {
-  private static final Duration LEASE_MAX = Duration.ofHours(6);
+  private static final Duration MAX_LEASE = Duration.ofHours(6);
 
   private final Store store;
   private final OpenStreams streams;
@@ -59,12 +59,12 @@ public final class VolumeSnapshots {
   /** One client's stream. Its own state is guarded by its monitor. */
   private final class Preparation implements StreamObserver<PrepareSnapshotBackupRequest> {
     private final ServerCallStreamObserver<PrepareSnapshotBackupResponse> call;
-    private final Runnable ended;
-    private boolean over;
+    private final Runnable unregister;
+    private boolean closed;
 
     Preparation(StreamObserver<PrepareSnapshotBackupResponse> call) {
       this.call = (ServerCallStreamObserver<PrepareSnapshotBackupResponse>) call;
-      this.ended =
+      this.unregister =
           streams.add(() -> end(Status.UNAVAILABLE.withDescription("the server is shutting down")));
       this.call.setOnCancelHandler(() -> end(null));
     }
@@ -72,21 +72,21 @@ public final class VolumeSnapshots {
     @Override
     public void onNext(PrepareSnapshotBackupRequest request) {
       switch (request.getTy()) {
-        case UpdateLease -> hold(request.getLeaseInSeconds());
-        case WaitApply -> request.getRegionsList().forEach(this::await);
+        case UpdateLease -> updateLease(request.getLeaseInSeconds());
+        case WaitApply -> request.getRegionsList().forEach(this::waitApply);
         case Finish -> {
-          send(result(store.standstill().end()));
+          send(result(store.regionChangeGate().resume()));
           end(Status.OK);
         }
         case UNRECOGNIZED -> end(Status.INVALID_ARGUMENT.withDescription("unknown request type"));
       }
     }
 
-    private void hold(long seconds) {
-      if (Long.compareUnsigned(seconds, LEASE_MAX.toSeconds()) > 0) {
+    private void updateLease(long seconds) {
+      if (Long.compareUnsigned(seconds, MAX_LEASE.toSeconds()) > 0) {
         end(Status.INVALID_ARGUMENT.withDescription("the lease must not exceed six hours"));
       } else {
-        send(result(store.standstill().hold(Duration.ofSeconds(seconds))));
+        send(result(store.regionChangeGate().suspend(Duration.ofSeconds(seconds))));
       }
     }
 
@@ -97,8 +97,8 @@ public final class VolumeSnapshots {
           .build();
     }
 
-    private void await(Region region) {
-      if (!store.standstill().holds()) {
+    private void waitApply(Region region) {
+      if (!store.regionChangeGate().isSuspended()) {
         end(
             Status.FAILED_PRECONDITION.withDescription(
                 "the lease has expired: regions may have changed while waiting for apply"));
@@ -112,14 +112,14 @@ public final class VolumeSnapshots {
                     .setTy(PrepareSnapshotBackupEventType.WaitApplyDone)
                     .setRegion(region);
             if (failure != null) {
-              response.setError(refusal(failure).error());
+              response.setError(toRegionError(failure).error());
             }
             send(response.build());
           });
     }
 
     private synchronized void send(PrepareSnapshotBackupResponse response) {
-      if (!over) {
+      if (!closed) {
         call.onNext(response);
       }
     }
@@ -128,11 +128,11 @@ public final class VolumeSnapshots {
      * @param status the status to close the stream with, or null if the client has disconnected
      */
     private synchronized void end(@Nullable Status status) {
-      if (over) {
+      if (closed) {
         return;
       }
-      over = true;
-      ended.run();
+      closed = true;
+      unregister.run();
       latest.compareAndSet(this, null);
       if (status != null && status.isOk()) {
         call.onCompleted();
@@ -142,7 +142,7 @@ public final class VolumeSnapshots {
     }
 
     @Override
-    public void onError(Throwable cancelled) {
+    public void onError(Throwable error) {
       end(null);
     }
 
@@ -153,13 +153,13 @@ public final class VolumeSnapshots {
     }
   }
 
-  private static RegionErrorException refusal(Throwable failure) {
+  private static RegionErrorException toRegionError(Throwable failure) {
     Throwable cause =
         failure instanceof CompletionException && failure.getCause() != null
             ? failure.getCause()
             : failure;
-    return cause instanceof RegionErrorException refused
-        ? refused
+    return cause instanceof RegionErrorException regionError
+        ? regionError
         : RegionErrors.serverIsBusy(String.valueOf(cause.getMessage()));
   }
 
@@ -167,39 +167,39 @@ public final class VolumeSnapshots {
   void reportPendingAdmin(StreamObserver<CheckAdminResponse> observer) {
     ServerCallStreamObserver<CheckAdminResponse> call =
         (ServerCallStreamObserver<CheckAdminResponse>) observer;
-    List<CompletableFuture<CheckAdminResponse>> answers = new ArrayList<>();
+    List<CompletableFuture<CheckAdminResponse>> responses = new ArrayList<>();
     for (RegionStatus region : store.regions()) {
       if (region.isLeader()) {
-        answers.add(
+        responses.add(
             store
-                .isChanging(region.region().getId())
-                .handle((changing, failure) -> answer(region.region(), changing, failure))
+                .isEpochChanging(region.region().getId())
+                .handle((changing, failure) -> toResponse(region.region(), changing, failure))
                 .toCompletableFuture());
       }
     }
     Async.thenRun(
-        CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new)),
+        CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new)),
         () -> {
-          for (CompletableFuture<CheckAdminResponse> answer : answers) {
+          for (CompletableFuture<CheckAdminResponse> response : responses) {
             if (call.isCancelled()) {
               return;
             }
-            call.onNext(answer.join());
+            call.onNext(response.join());
           }
           call.onCompleted();
         });
   }
 
-  private static CheckAdminResponse answer(
+  private static CheckAdminResponse toResponse(
       Region region, @Nullable Boolean changing, @Nullable Throwable failure) {
-    CheckAdminResponse.Builder answer = CheckAdminResponse.newBuilder().setRegion(region);
+    CheckAdminResponse.Builder response = CheckAdminResponse.newBuilder().setRegion(region);
     if (failure != null) {
-      RegionErrorException refused = refusal(failure);
-      answer.setError(
+      RegionErrorException regionError = toRegionError(failure);
+      response.setError(
           Error.newBuilder()
-              .setMsg(String.valueOf(refused.getMessage()))
-              .setRegionError(refused.error()));
+              .setMsg(String.valueOf(regionError.getMessage()))
+              .setRegionError(regionError.error()));
     }
-    return answer.setHasPendingAdmin(Boolean.TRUE.equals(changing)).build();
+    return response.setHasPendingAdmin(Boolean.TRUE.equals(changing)).build();
   }
 }

@@ -68,8 +68,8 @@ final class AzureConnection {
   private final BlobContainerClient container;
 
   AzureConnection(
-      AzureBlobStorage given, Map<String, String> environment, HttpClient http, Retries retries) {
-    azure = AzureOptions.complete(given.toBuilder(), environment).build();
+      AzureBlobStorage config, Map<String, String> environment, HttpClient http, Retries retries) {
+    azure = AzureOptions.complete(config.toBuilder(), environment).build();
     String endpoint =
         Endpoints.resolve(azure.getEndpoint())
             .map(URI::toString)
@@ -87,7 +87,7 @@ final class AzureConnection {
       identity = keyless ? new AzureIdentity(environment, http) : null;
       container = client(endpoint, http, identity, retries);
     } catch (RuntimeException e) {
-      throw StorageException.refused(
+      throw StorageException.invalidRequest(
           "invalid Azure options: " + redact(String.valueOf(e.getMessage()), azure));
     }
     // The SDK drops the parts of an endpoint that it does not expect.
@@ -131,13 +131,13 @@ final class AzureConnection {
   }
 
   /**
-   * @param what the prefix of the error message
+   * @param errorPrefix the prefix of the error message
    */
-  <T> T call(String what, Request<T> request) {
+  <T> T call(String errorPrefix, Request<T> request) {
     try {
       return request.send(container);
     } catch (IOException | RuntimeException e) {
-      throw translate(what, e);
+      throw translate(errorPrefix, e);
     }
   }
 
@@ -145,24 +145,26 @@ final class AzureConnection {
    * Converts an SDK failure. It searches the cause chain, because the SDK's wrapping differs
    * between code paths.
    */
-  private StorageException translate(String what, Exception failure) {
+  private StorageException translate(String errorPrefix, Exception failure) {
     IOException cause = Secrets.withoutMessage(failure);
-    boolean network = false;
+    boolean isNetworkError = false;
     for (Throwable layer = failure; layer != null; layer = layer.getCause()) {
       if (layer instanceof AzureIdentity.Failure unauthenticated) {
         return unauthenticated.error;
       }
-      if (layer instanceof BlobStorageException answer) {
+      if (layer instanceof BlobStorageException serviceError) {
         return StorageException.ofStatus(
-            answer.getStatusCode(), what + ": " + redact(describe(answer)), cause);
+            serviceError.getStatusCode(),
+            errorPrefix + ": " + redact(describe(serviceError)),
+            cause);
       }
       if (layer instanceof InterruptedException) {
         Thread.currentThread().interrupt();
       }
-      network |= layer instanceof IOException || layer instanceof TimeoutException;
+      isNetworkError |= layer instanceof IOException || layer instanceof TimeoutException;
     }
-    String text = what + ": " + redact(Causes.describe(failure));
-    return network
+    String text = errorPrefix + ": " + redact(Causes.describe(failure));
+    return isNetworkError
         ? StorageException.transientFailure(text, cause)
         : StorageException.failed(text, cause);
   }
@@ -171,11 +173,11 @@ final class AzureConnection {
    * Describes an error response without the details in its body, which repeat the signed parts of
    * the request.
    */
-  private static String describe(BlobStorageException answer) {
-    Matcher message = MESSAGE.matcher(String.valueOf(answer.getMessage()));
+  private static String describe(BlobStorageException serviceError) {
+    Matcher message = MESSAGE.matcher(String.valueOf(serviceError.getMessage()));
     return "status "
-        + answer.getStatusCode()
-        + (answer.getErrorCode() == null ? "" : " " + answer.getErrorCode())
+        + serviceError.getStatusCode()
+        + (serviceError.getErrorCode() == null ? "" : " " + serviceError.getErrorCode())
         + (message.find() ? ": " + message.group(1) : "");
   }
 

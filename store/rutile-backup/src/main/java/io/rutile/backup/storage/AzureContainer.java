@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class AzureContainer implements ObjectStorage {
   private static final int BLOCK_BYTES = 4 << 20;
-  private static final int BLOCKS_MAX = 50_000;
+  private static final int MAX_BLOCKS = 50_000;
 
   /** All block IDs of a blob must be equally long. This is the length of a UUID, which BR uses. */
   private static final int BLOCK_ID_BYTES = 36;
@@ -97,26 +97,27 @@ final class AzureContainer implements ObjectStorage {
   }
 
   private void put(String name, InputStream content, long size) throws IOException {
-    String what = "failed to put object " + name;
+    String errorPrefix = "failed to put object " + name;
     if (size <= BLOCK_BYTES) {
-      byte[] bytes = next(content, size);
+      byte[] bytes = readBlock(content, size);
       BlockBlobSimpleUploadOptions upload =
           new BlockBlobSimpleUploadOptions(BinaryData.fromBytes(bytes))
               .setContentMd5(md5(bytes))
               .setTier(tier);
       connection.call(
-          what, container -> blob(container, name).uploadWithResponse(upload, null, Context.NONE));
+          errorPrefix,
+          container -> blob(container, name).uploadWithResponse(upload, null, Context.NONE));
       return;
     }
-    long step = Math.max(BLOCK_BYTES, Math.ceilDiv(size, BLOCKS_MAX));
+    long blockBytes = Math.max(BLOCK_BYTES, Math.ceilDiv(size, MAX_BLOCKS));
     List<String> blocks = new ArrayList<>();
-    for (long offset = 0; offset < size; offset += step) {
-      blocks.add(stage(name, next(content, Math.min(step, size - offset))));
+    for (long offset = 0; offset < size; offset += blockBytes) {
+      blocks.add(stage(name, readBlock(content, Math.min(blockBytes, size - offset))));
     }
     BlockBlobCommitBlockListOptions commit =
         new BlockBlobCommitBlockListOptions(blocks).setTier(tier);
     connection.call(
-        what,
+        errorPrefix,
         container -> blob(container, name).commitBlockListWithResponse(commit, null, Context.NONE));
   }
 
@@ -133,7 +134,7 @@ final class AzureContainer implements ObjectStorage {
     return id;
   }
 
-  private static byte[] next(InputStream content, long length) throws IOException {
+  private static byte[] readBlock(InputStream content, long length) throws IOException {
     byte[] bytes = new byte[Math.toIntExact(length)];
     if (content.readNBytes(bytes, 0, bytes.length) < length) {
       throw new EOFException("the file shrank during its upload");
@@ -182,20 +183,23 @@ final class AzureContainer implements ObjectStorage {
    * Opens a stream that also translates the failures of the further requests that reading sends.
    */
   private InputStream stream(String name, BlobRange range) {
-    String what = "failed to get object " + name;
-    return new FilterInputStream(connection.call(what, container -> open(container, name, range))) {
+    String errorPrefix = "failed to get object " + name;
+    return new FilterInputStream(
+        connection.call(errorPrefix, container -> open(container, name, range))) {
       @Override
       public int read() throws IOException {
-        byte[] one = new byte[1];
-        return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
+        byte[] singleByte = new byte[1];
+        return read(singleByte, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(singleByte[0]);
       }
 
       @Override
       public int read(byte[] buffer, int offset, int length) throws IOException {
         try {
-          return length == 0 ? 0 : connection.call(what, _ -> in.read(buffer, offset, length));
+          return length == 0
+              ? 0
+              : connection.call(errorPrefix, _ -> in.read(buffer, offset, length));
         } catch (StorageException e) {
-          throw new IOException(e.what(), e);
+          throw new IOException(e.description(), e);
         }
       }
     };

@@ -31,7 +31,7 @@ final class AzureIdentity implements TokenCredential {
     final StorageException error;
 
     private Failure(StorageException error) {
-      super(error.what());
+      super(error.description());
       this.error = error;
     }
   }
@@ -76,20 +76,20 @@ final class AzureIdentity implements TokenCredential {
   public Mono<AccessToken> getToken(TokenRequestContext request) {
     return source
         .getToken(request)
-        .map(this::remember)
+        .map(this::recordToken)
         .onErrorMap(Exception.class, this::translate);
   }
 
   @Override
   public AccessToken getTokenSync(TokenRequestContext request) {
     try {
-      return remember(source.getTokenSync(request));
+      return recordToken(source.getTokenSync(request));
     } catch (RuntimeException e) {
       throw translate(e);
     }
   }
 
-  private AccessToken remember(AccessToken token) {
+  private AccessToken recordToken(AccessToken token) {
     lastToken = token.getToken();
     return token;
   }
@@ -109,10 +109,10 @@ final class AzureIdentity implements TokenCredential {
   private static boolean isTransient(@Nullable Throwable failure) {
     return switch (failure) {
       case null -> false;
-      case MsalServiceException answer when answer.statusCode() != null ->
-          StorageException.isTransient(answer.statusCode());
-      case HttpResponseException answer when answer.getResponse() != null ->
-          StorageException.isTransient(answer.getResponse().getStatusCode());
+      case MsalServiceException serviceError when serviceError.statusCode() != null ->
+          StorageException.isTransient(serviceError.statusCode());
+      case HttpResponseException serviceError when serviceError.getResponse() != null ->
+          StorageException.isTransient(serviceError.getResponse().getStatusCode());
       case FileSystemException _ -> false;
       case IOException _ -> true;
       default -> isTransient(failure.getCause());

@@ -82,7 +82,7 @@ final class AzureOptions {
     Endpoints.validate(azure.getEndpoint());
     if (azure.getAccountName().isEmpty()) {
       // BR stops retrying when it sees this text.
-      throw StorageException.refused(
+      throw StorageException.invalidRequest(
           "credential info not found: Azure needs account-name or AZURE_STORAGE_ACCOUNT");
     }
     if (!ACCOUNT.matcher(azure.getAccountName()).matches()) {

@@ -187,9 +187,9 @@ final class GcsBucket implements ObjectStorage {
   }
 
   /** Sends a request about an object, and returns whether the object existed. */
-  private boolean ifPresent(String what, GcsConnection.Request<?> request) {
+  private boolean ifPresent(String errorPrefix, GcsConnection.Request<?> request) {
     return connection.call(
-        what,
+        errorPrefix,
         objects -> {
           try {
             request.send(objects);

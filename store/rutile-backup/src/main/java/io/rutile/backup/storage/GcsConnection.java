@@ -47,14 +47,14 @@ final class GcsConnection {
   }
 
   /**
-   * @param what the prefix of the error message
+   * @param errorPrefix the prefix of the error message
    */
-  <T extends @Nullable Object> T call(String what, Request<T> request) {
+  <T extends @Nullable Object> T call(String errorPrefix, Request<T> request) {
     for (int attempt = 1; ; attempt++) {
       try {
         return sendAuthorized(request);
       } catch (IOException | RuntimeException e) {
-        StorageException failure = translate(what, e);
+        StorageException failure = translate(errorPrefix, e);
         Duration limit =
             e instanceof HttpResponseException || e instanceof StorageException
                 ? retries.maxBackoff()
@@ -98,31 +98,31 @@ final class GcsConnection {
         .objects();
   }
 
-  private StorageException translate(String what, Exception failure) {
+  private StorageException translate(String errorPrefix, Exception failure) {
     if (failure instanceof StorageException translated) {
       return translated;
     }
-    String text = what + ": " + credentials.redact(describe(failure));
+    String text = errorPrefix + ": " + credentials.redact(describe(failure));
     IOException cause = Secrets.withoutMessage(failure);
     return switch (failure) {
-      case HttpResponseException answer ->
-          StorageException.ofStatus(answer.getStatusCode(), text, cause);
+      case HttpResponseException httpError ->
+          StorageException.ofStatus(httpError.getStatusCode(), text, cause);
       case IOException _ -> StorageException.transientFailure(text, cause);
       default -> StorageException.failed(text, cause);
     };
   }
 
   private static String describe(Exception failure) {
-    if (!(failure instanceof HttpResponseException answer)) {
+    if (!(failure instanceof HttpResponseException httpError)) {
       return Causes.describe(failure);
     }
     String reason =
-        answer instanceof GoogleJsonResponseException json && json.getDetails() != null
+        httpError instanceof GoogleJsonResponseException json && json.getDetails() != null
             ? json.getDetails().getMessage()
-            : answer.getContent();
+            : httpError.getContent();
     if (reason == null || reason.isBlank()) {
-      reason = answer.getStatusMessage();
+      reason = httpError.getStatusMessage();
     }
-    return "status " + answer.getStatusCode() + (reason == null ? "" : ": " + reason.strip());
+    return "status " + httpError.getStatusCode() + (reason == null ? "" : ": " + reason.strip());
   }
 }

@@ -73,7 +73,7 @@ final class GcsCredentials {
       throw e;
     } catch (IOException | RuntimeException e) {
       // Omit the cause, because a parser's message quotes the credentials.
-      throw StorageException.refused(
+      throw StorageException.invalidRequest(
           "invalid GCS credentials: expected the complete JSON of a service_account,"
               + " external_account, impersonated_service_account or authorized_user");
     }
@@ -137,7 +137,8 @@ final class GcsCredentials {
   private static boolean isTransient(@Nullable Throwable failure) {
     return switch (failure) {
       case null -> false;
-      case HttpResponseException answer -> StorageException.isTransient(answer.getStatusCode());
+      case HttpResponseException httpError ->
+          StorageException.isTransient(httpError.getStatusCode());
       case SocketException _, SocketTimeoutException _, UnknownHostException _ -> true;
       default -> isTransient(failure.getCause());
     };

@@ -48,7 +48,7 @@ final class GcsOptions {
     } catch (IOException | InvalidPathException e) {
       problem = "it is not a text file";
     }
-    throw StorageException.refused(
+    throw StorageException.invalidRequest(
         "failed to read the credentials-file (or GOOGLE_APPLICATION_CREDENTIALS): " + problem);
   }
 }

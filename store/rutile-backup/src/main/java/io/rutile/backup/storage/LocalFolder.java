@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * written to a temporary file and then renamed.
  */
 public final class LocalFolder implements ObjectStorage {
-  private static final int MARK_BYTES = 8;
-  private static final Pattern DRAFT = Pattern.compile("\\.tmp[0-9a-f]{16}$");
+  private static final int SUFFIX_BYTES = 8;
+  private static final Pattern TEMP_FILE = Pattern.compile("\\.tmp[0-9a-f]{16}$");
 
   private final Path root;
 
@@ -66,7 +66,7 @@ public final class LocalFolder implements ObjectStorage {
     } catch (NoSuchFileException e) {
       throw noDirectory(parent(root));
     } catch (IOException e) {
-      throw translated(root.toString(), e);
+      throw translate(root.toString(), e);
     }
   }
 
@@ -89,7 +89,7 @@ public final class LocalFolder implements ObjectStorage {
   }
 
   /** Resolves a name in a directory, and rejects one that would escape it. */
-  public static Path inside(Path folder, String name) {
+  public static Path resolveInside(Path folder, String name) {
     Path root = folder.toAbsolutePath().normalize();
     try {
       Path path = root.resolve(name).normalize();
@@ -104,20 +104,20 @@ public final class LocalFolder implements ObjectStorage {
 
   /** A file operation that may fail. */
   @FunctionalInterface
-  private interface Work<T> {
+  private interface FileOperation<T> {
     T run(Path object) throws IOException;
   }
 
-  private <T> T with(String name, Work<T> work) {
+  private <T> T withFile(String name, FileOperation<T> operation) {
     requireRoot();
     try {
-      return work.run(inside(root, name));
+      return operation.run(resolveInside(root, name));
     } catch (IOException | UncheckedIOException | ReadOnlyFileSystemException e) {
-      throw translated(name, e);
+      throw translate(name, e);
     }
   }
 
-  private static StorageException translated(String name, Exception e) {
+  private static StorageException translate(String name, Exception e) {
     Throwable cause =
         e instanceof UncheckedIOException wrapped ? Objects.requireNonNull(wrapped.getCause()) : e;
     return switch (cause) {
@@ -133,34 +133,34 @@ public final class LocalFolder implements ObjectStorage {
 
   @Override
   public void write(String name, Path file) {
-    with(
+    withFile(
         name,
         object -> {
-          Path draft = draft(object);
+          Path tempFile = newTempFile(object);
           try {
             try {
-              Files.move(file, draft, StandardCopyOption.ATOMIC_MOVE);
+              Files.move(file, tempFile, StandardCopyOption.ATOMIC_MOVE);
             } catch (AtomicMoveNotSupportedException e) {
-              Files.copy(file, draft);
+              Files.copy(file, tempFile);
             }
-            return publish(draft, object);
+            return publish(tempFile, object);
           } finally {
-            Files.deleteIfExists(draft);
+            Files.deleteIfExists(tempFile);
           }
         });
   }
 
   @Override
   public void write(String name, byte[] content) {
-    with(
+    withFile(
         name,
         object -> {
-          Path draft = draft(object);
+          Path tempFile = newTempFile(object);
           try {
-            Files.write(draft, content);
-            return publish(draft, object);
+            Files.write(tempFile, content);
+            return publish(tempFile, object);
           } finally {
-            Files.deleteIfExists(draft);
+            Files.deleteIfExists(tempFile);
           }
         });
   }
@@ -172,41 +172,41 @@ public final class LocalFolder implements ObjectStorage {
     }
   }
 
-  private Path draft(Path object) throws IOException {
+  private Path newTempFile(Path object) throws IOException {
     createBelowRoot(parent(object));
-    byte[] mark = new byte[MARK_BYTES];
-    Randoms.secure().nextBytes(mark);
-    return object.resolveSibling(object.getFileName() + ".tmp" + HexFormat.of().formatHex(mark));
+    byte[] suffix = new byte[SUFFIX_BYTES];
+    Randoms.secure().nextBytes(suffix);
+    return object.resolveSibling(object.getFileName() + ".tmp" + HexFormat.of().formatHex(suffix));
   }
 
-  private static Path publish(Path draft, Path object) throws IOException {
-    try (FileChannel channel = FileChannel.open(draft, StandardOpenOption.WRITE)) {
+  private static Path publish(Path tempFile, Path object) throws IOException {
+    try (FileChannel channel = FileChannel.open(tempFile, StandardOpenOption.WRITE)) {
       channel.force(true);
     }
-    Files.move(draft, object, StandardCopyOption.ATOMIC_MOVE);
+    Files.move(tempFile, object, StandardCopyOption.ATOMIC_MOVE);
     Directories.force(parent(object));
     return object;
   }
 
   @Override
   public InputStream read(String name, long offset) {
-    return with(
+    return withFile(
         name, object -> Channels.newInputStream(Files.newByteChannel(object).position(offset)));
   }
 
   @Override
   public byte[] read(String name) {
-    return with(name, Files::readAllBytes);
+    return withFile(name, Files::readAllBytes);
   }
 
   @Override
   public long size(String name) {
-    return with(name, Files::size);
+    return withFile(name, Files::size);
   }
 
   @Override
   public boolean exists(String name) {
-    return with(name, object -> attributes(object) != null);
+    return withFile(name, object -> attributes(object) != null);
   }
 
   /**
@@ -224,9 +224,10 @@ public final class LocalFolder implements ObjectStorage {
   @Override
   public List<String> list(String prefix) {
     int slash = prefix.lastIndexOf('/');
-    List<String> names = with(slash < 0 ? "." : prefix.substring(0, slash), this::namesBelow);
+    List<String> names =
+        withFile(slash < 0 ? "." : prefix.substring(0, slash), this::listRecursively);
     return names.stream()
-        .filter(name -> name.startsWith(prefix) && !DRAFT.matcher(name).find())
+        .filter(name -> name.startsWith(prefix) && !TEMP_FILE.matcher(name).find())
         .sorted()
         .toList();
   }
@@ -235,7 +236,7 @@ public final class LocalFolder implements ObjectStorage {
    * Lists files recursively. Follows symbolic links, and skips files that vanish during the walk,
    * such as temporary files.
    */
-  private List<String> namesBelow(Path path) throws IOException {
+  private List<String> listRecursively(Path path) throws IOException {
     BasicFileAttributes attributes = attributes(path);
     if (attributes == null) {
       return List.of();
@@ -246,7 +247,7 @@ public final class LocalFolder implements ObjectStorage {
     List<String> names = new ArrayList<>();
     try (Stream<Path> children = Files.list(path)) {
       for (Path child : children.toList()) {
-        names.addAll(namesBelow(child));
+        names.addAll(listRecursively(child));
       }
     }
     return names;
@@ -254,7 +255,7 @@ public final class LocalFolder implements ObjectStorage {
 
   @Override
   public void delete(String name) {
-    boolean unused = with(name, Files::deleteIfExists);
+    boolean unused = withFile(name, Files::deleteIfExists);
   }
 
   @Override

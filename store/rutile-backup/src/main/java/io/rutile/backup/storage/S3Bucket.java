@@ -36,7 +36,7 @@ import software.amazon.awssdk.services.s3.model.UploadPartRequest;
  * upload. Uploads stream from the file, so their memory does not depend on the part size.
  */
 final class S3Bucket implements ObjectStorage {
-  private static final int PARTS_MAX = 10_000;
+  private static final int MAX_PARTS = 10_000;
 
   /** A body up to this size fits into the socket's buffers, whether or not the server reads it. */
   private static final int SMALL_BODY_BYTES = 16 << 10;
@@ -161,7 +161,7 @@ final class S3Bucket implements ObjectStorage {
   }
 
   private void putParts(String name, FileChannel file) throws IOException {
-    String what = "failed to put object " + name;
+    String errorPrefix = "failed to put object " + name;
     CreateMultipartUploadRequest create =
         CreateMultipartUploadRequest.builder()
             .bucket(s3.getBucket())
@@ -171,37 +171,37 @@ final class S3Bucket implements ObjectStorage {
             .ssekmsKeyId(emptyToNull(s3.getSseKmsKeyId()))
             .acl(emptyToNull(s3.getAcl()))
             .build();
-    String upload =
-        connection.call(what, client -> client.createMultipartUpload(create)).uploadId();
+    String uploadId =
+        connection.call(errorPrefix, client -> client.createMultipartUpload(create)).uploadId();
     try {
       long size = file.size();
-      long step = Math.max(partBytes, size / PARTS_MAX + 1);
+      long actualPartBytes = Math.max(partBytes, size / MAX_PARTS + 1);
       List<CompletedPart> parts = new ArrayList<>();
-      for (long offset = 0; offset < size; offset += step) {
-        long length = Math.min(step, size - offset);
-        parts.add(putPart(name, upload, parts.size() + 1, slice(file, offset, length), length));
+      for (long offset = 0; offset < size; offset += actualPartBytes) {
+        long length = Math.min(actualPartBytes, size - offset);
+        parts.add(putPart(name, uploadId, parts.size() + 1, slice(file, offset, length), length));
       }
       CompleteMultipartUploadRequest complete =
           CompleteMultipartUploadRequest.builder()
               .bucket(s3.getBucket())
               .key(folder + name)
-              .uploadId(upload)
+              .uploadId(uploadId)
               .multipartUpload(all -> all.parts(parts))
               .build();
-      connection.call(what, client -> client.completeMultipartUpload(complete));
+      connection.call(errorPrefix, client -> client.completeMultipartUpload(complete));
     } catch (IOException | RuntimeException e) {
-      abort(name, upload, e);
+      abort(name, uploadId, e);
       throw e;
     }
   }
 
   private CompletedPart putPart(
-      String name, String upload, int number, ContentStreamProvider content, long length) {
+      String name, String uploadId, int number, ContentStreamProvider content, long length) {
     UploadPartRequest request =
         UploadPartRequest.builder()
             .bucket(s3.getBucket())
             .key(folder + name)
-            .uploadId(upload)
+            .uploadId(uploadId)
             .partNumber(number)
             .contentMD5(md5(content))
             .build();
@@ -213,13 +213,13 @@ final class S3Bucket implements ObjectStorage {
   }
 
   /** Aborts a multipart upload, because its parts are billed until they are removed. */
-  private void abort(String name, String upload, Exception reason) {
+  private void abort(String name, String uploadId, Exception reason) {
     try {
       connection.call(
           "failed to abort the upload of object " + name,
           client ->
               client.abortMultipartUpload(
-                  request -> request.bucket(s3.getBucket()).key(folder + name).uploadId(upload)));
+                  request -> request.bucket(s3.getBucket()).key(folder + name).uploadId(uploadId)));
     } catch (StorageException e) {
       reason.addSuppressed(e);
     }

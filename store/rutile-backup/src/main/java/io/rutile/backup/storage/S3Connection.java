@@ -56,7 +56,7 @@ final class S3Connection implements AutoCloseable {
       this.credentials = new S3Credentials(s3, () -> tokenService(region));
       clients.add(newClient(region));
     } catch (RuntimeException e) {
-      throw StorageException.refused(
+      throw StorageException.invalidRequest(
           "invalid S3 options: " + S3Credentials.redact(String.valueOf(e.getMessage()), s3));
     }
   }
@@ -113,18 +113,18 @@ final class S3Connection implements AutoCloseable {
   /**
    * Sends a request that is safe to retry.
    *
-   * @param what the prefix of the error message
+   * @param errorPrefix the prefix of the error message
    */
-  <T> T call(String what, Function<S3Client, T> request) {
+  <T> T call(String errorPrefix, Function<S3Client, T> request) {
     try {
       S3Client client = clients.getLast();
       try {
         return request.apply(client);
       } catch (AwsServiceException e) {
-        return request.apply(inBucketRegion(client, e).orElseThrow(() -> e));
+        return request.apply(clientForBucketRegion(client, e).orElseThrow(() -> e));
       }
     } catch (RuntimeException e) {
-      throw translate(what, e);
+      throw translate(errorPrefix, e);
     }
   }
 
@@ -132,22 +132,23 @@ final class S3Connection implements AutoCloseable {
    * Returns a client for the bucket's region if the request failed because it was sent to the wrong
    * region.
    */
-  private Optional<S3Client> inBucketRegion(S3Client used, AwsServiceException failure) {
+  private Optional<S3Client> clientForBucketRegion(
+      S3Client failedClient, AwsServiceException failure) {
     // Other providers may report a region that they do not accept.
-    boolean discovers =
+    boolean canDiscoverRegion =
         s3.getRegion().isBlank() || s3.getProvider().isEmpty() || s3.getProvider().equals("aws");
-    if (!discovers || !MAYBE_WRONG_REGION.contains(failure.statusCode())) {
+    if (!canDiscoverRegion || !MAYBE_WRONG_REGION.contains(failure.statusCode())) {
       return Optional.empty();
     }
     return bucketRegion(failure)
-        .or(() -> lookUpRegion(used))
+        .or(() -> lookUpRegion(failedClient))
         .map(Region::of)
-        .filter(region -> !region.equals(used.serviceClientConfiguration().region()))
-        .map(region -> switchTo(region, used));
+        .filter(region -> !region.equals(failedClient.serviceClientConfiguration().region()))
+        .map(region -> switchTo(region, failedClient));
   }
 
-  private synchronized S3Client switchTo(Region region, S3Client used) {
-    if (clients.getLast() == used) {
+  private synchronized S3Client switchTo(Region region, S3Client failedClient) {
+    if (clients.getLast() == failedClient) {
       clients.add(newClient(region));
     }
     return clients.getLast();
@@ -168,18 +169,18 @@ final class S3Connection implements AutoCloseable {
         .flatMap(response -> response.firstMatchingHeader("x-amz-bucket-region"));
   }
 
-  private StorageException translate(String what, RuntimeException failure) {
-    String text = what + ": " + credentials.redact(String.valueOf(failure.getMessage()));
+  private StorageException translate(String errorPrefix, RuntimeException failure) {
+    String text = errorPrefix + ": " + credentials.redact(String.valueOf(failure.getMessage()));
     if (text.contains("service module must be on the class path")) {
       return StorageException.unsupported(
           "AWS profiles that use SSO or 'aws login' are not supported; set the variables that"
               + " 'aws configure export-credentials --format env' prints instead");
     }
     IOException cause = Secrets.withoutMessage(failure);
-    if (failure instanceof AwsServiceException answer) {
-      return isExpired(answer)
+    if (failure instanceof AwsServiceException serviceError) {
+      return isExpired(serviceError)
           ? StorageException.denied(text, cause)
-          : StorageException.ofStatus(answer.statusCode(), text, cause);
+          : StorageException.ofStatus(serviceError.statusCode(), text, cause);
     }
     return failure instanceof SdkException
         ? StorageException.transientFailure(text, cause)
@@ -187,9 +188,9 @@ final class S3Connection implements AutoCloseable {
   }
 
   /** S3 rejects an expired session token with status 400, not 403. */
-  private static boolean isExpired(AwsServiceException answer) {
-    return answer.awsErrorDetails() != null
-        && "ExpiredToken".equals(answer.awsErrorDetails().errorCode());
+  private static boolean isExpired(AwsServiceException serviceError) {
+    return serviceError.awsErrorDetails() != null
+        && "ExpiredToken".equals(serviceError.awsErrorDetails().errorCode());
   }
 
   @Override

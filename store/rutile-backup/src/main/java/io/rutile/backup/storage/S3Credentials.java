@@ -26,7 +26,7 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
   private final S3 s3;
   private final AwsCredentialsProvider base;
   private final AwsCredentialsProvider effective;
-  private final @Nullable StsClient tokens;
+  private final @Nullable StsClient stsClient;
   private volatile @Nullable AwsCredentials lastResolved;
 
   /**
@@ -36,14 +36,14 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
     this.s3 = s3;
     base = base(s3);
     if (s3.getRoleArn().isEmpty()) {
-      tokens = null;
+      stsClient = null;
       effective = base;
       return;
     }
-    tokens = tokenService.get().credentialsProvider(base).build();
+    stsClient = tokenService.get().credentialsProvider(base).build();
     effective =
         StsAssumeRoleCredentialsProvider.builder()
-            .stsClient(tokens)
+            .stsClient(stsClient)
             .refreshRequest(request ->
                 request
                     .roleArn(s3.getRoleArn())
@@ -96,9 +96,9 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
 
   @Override
   public void close() {
-    if (tokens != null) {
+    if (stsClient != null) {
       close(effective);
-      tokens.close();
+      stsClient.close();
     }
     close(base);
   }

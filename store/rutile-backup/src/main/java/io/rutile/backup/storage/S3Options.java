@@ -120,11 +120,11 @@ final class S3Options {
   }
 
   /** Parses a boolean option, accepting the spellings of Go's {@code strconv.ParseBool}. */
-  private boolean flag(String name, boolean byDefault) {
+  private boolean flag(String name, boolean defaultValue) {
     return switch (text(name).toLowerCase(Locale.ROOT)) {
       case "1", "t", "true" -> true;
       case "0", "f", "false" -> false;
-      default -> byDefault;
+      default -> defaultValue;
     };
   }
 }

@@ -13,10 +13,10 @@ import java.util.concurrent.atomic.AtomicInteger;
  * client for each would fetch a new access token, or repeat S3's region lookup. Thread-safe.
  */
 public final class StorageCache implements StorageOpener {
-  private static final int CLIENTS_MAX = 16;
+  private static final int MAX_CLIENTS = 16;
 
   /** Oldest first. */
-  private final SequencedMap<StorageBackend, Shared> clients = new LinkedHashMap<>();
+  private final SequencedMap<StorageBackend, SharedStorage> clients = new LinkedHashMap<>();
 
   @Override
   public ObjectStorage open(StorageBackend backend) {
@@ -24,9 +24,10 @@ public final class StorageCache implements StorageOpener {
   }
 
   private synchronized ObjectStorage retain(StorageBackend backend) {
-    Shared client = clients.computeIfAbsent(backend, key -> new Shared(Storages.open(key)));
-    client.users.incrementAndGet();
-    if (clients.size() > CLIENTS_MAX) {
+    SharedStorage client =
+        clients.computeIfAbsent(backend, key -> new SharedStorage(Storages.open(key)));
+    client.refCount.incrementAndGet();
+    if (clients.size() > MAX_CLIENTS) {
       clients.pollFirstEntry().getValue().close();
     }
     return client;
@@ -36,18 +37,18 @@ public final class StorageCache implements StorageOpener {
    * Drops the clients and their credentials. A client that is in use is closed by its last user.
    */
   public synchronized void clear() {
-    clients.values().forEach(Shared::close);
+    clients.values().forEach(SharedStorage::close);
     clients.clear();
   }
 
   /**
    * A reference-counted storage, which each user closes once. The cache holds the first reference.
    */
-  private static final class Shared implements ObjectStorage {
+  private static final class SharedStorage implements ObjectStorage {
     private final ObjectStorage storage;
-    private final AtomicInteger users = new AtomicInteger(1);
+    private final AtomicInteger refCount = new AtomicInteger(1);
 
-    Shared(ObjectStorage storage) {
+    SharedStorage(ObjectStorage storage) {
       this.storage = storage;
     }
 
@@ -98,7 +99,7 @@ public final class StorageCache implements StorageOpener {
 
     @Override
     public void close() {
-      if (users.decrementAndGet() == 0) {
+      if (refCount.decrementAndGet() == 0) {
         storage.close();
       }
     }

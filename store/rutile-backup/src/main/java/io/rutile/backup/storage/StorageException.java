@@ -20,27 +20,28 @@ public final class StorageException extends RutileException {
   private static final int HTTP_TOO_MANY_REQUESTS = 429;
   private static final String NOT_FOUND = "Io(Custom { kind: NotFound, error: \"%s\" })";
 
-  private final String what;
+  private final String description;
   private final boolean notFound;
 
   /**
-   * @param form the message format that BR expects
+   * @param format the message format that BR expects
    */
-  private StorageException(ErrorCategory category, String form, String what, Throwable cause) {
-    super("KV:Io:Io", category, String.format(Locale.ROOT, form, what), cause);
-    this.what = what;
-    this.notFound = form.equals(NOT_FOUND);
+  private StorageException(
+      ErrorCategory category, String format, String description, Throwable cause) {
+    super("KV:Io:Io", category, String.format(Locale.ROOT, format, description), cause);
+    this.description = description;
+    this.notFound = format.equals(NOT_FOUND);
   }
 
   private StorageException(String message) {
     super("KV:Io:Io", ErrorCategory.CALLER, message);
-    this.what = message;
+    this.description = message;
     this.notFound = false;
   }
 
   /** Returns the human-readable description, without BR's format around it. */
-  public String what() {
-    return what;
+  public String description() {
+    return description;
   }
 
   /** Returns whether the object, or the whole storage, does not exist. */
@@ -48,32 +49,36 @@ public final class StorageException extends RutileException {
     return notFound;
   }
 
-  public static StorageException notFound(String what, Throwable cause) {
-    return new StorageException(ErrorCategory.CALLER, NOT_FOUND, what, cause);
+  public static StorageException notFound(String description, Throwable cause) {
+    return new StorageException(ErrorCategory.CALLER, NOT_FOUND, description, cause);
   }
 
-  static StorageException denied(String what, Throwable cause) {
+  static StorageException denied(String description, Throwable cause) {
     return new StorageException(
-        ErrorCategory.CALLER, "Io(Custom { kind: PermissionDenied, error: \"%s\" })", what, cause);
+        ErrorCategory.CALLER,
+        "Io(Custom { kind: PermissionDenied, error: \"%s\" })",
+        description,
+        cause);
   }
 
   /** A permanent failure. */
-  static StorageException failed(String what, Throwable cause) {
-    return new StorageException(ErrorCategory.CALLER, "Io(\"%s\")", what, cause);
+  static StorageException failed(String description, Throwable cause) {
+    return new StorageException(ErrorCategory.CALLER, "Io(\"%s\")", description, cause);
   }
 
   /** A transient failure. */
-  public static StorageException transientFailure(String what, Throwable cause) {
+  public static StorageException transientFailure(String description, Throwable cause) {
     return new StorageException(
-        ErrorCategory.RETRY_LATER, "Io(\"error during dispatch: %s\")", what, cause);
+        ErrorCategory.RETRY_LATER, "Io(\"error during dispatch: %s\")", description, cause);
   }
 
   /** Returns the exception for an HTTP error status from an object store. */
-  static StorageException ofStatus(int status, String what, Throwable cause) {
+  static StorageException ofStatus(int status, String description, Throwable cause) {
     return switch (status) {
-      case HTTP_NOT_FOUND -> notFound(what, cause);
-      case HTTP_UNAUTHORIZED, HTTP_FORBIDDEN -> denied(what, cause);
-      default -> isTransient(status) ? transientFailure(what, cause) : failed(what, cause);
+      case HTTP_NOT_FOUND -> notFound(description, cause);
+      case HTTP_UNAUTHORIZED, HTTP_FORBIDDEN -> denied(description, cause);
+      default ->
+          isTransient(status) ? transientFailure(description, cause) : failed(description, cause);
     };
   }
 
@@ -84,8 +89,8 @@ public final class StorageException extends RutileException {
         || status >= HTTP_INTERNAL_ERROR;
   }
 
-  static StorageException unsupported(String what) {
-    return new StorageException("bad storage backend: " + what);
+  static StorageException unsupported(String description) {
+    return new StorageException("bad storage backend: " + description);
   }
 
   /** A read that failed partway through an object. */
@@ -94,8 +99,8 @@ public final class StorageException extends RutileException {
   }
 
   /** An invalid request. */
-  public static StorageException refused(String why) {
-    return new StorageException(why);
+  public static StorageException invalidRequest(String reason) {
+    return new StorageException(reason);
   }
 
   /** A name that escapes the storage's root. */

@@ -85,7 +85,7 @@ public final class StorageUrl {
             .build();
       }
       default ->
-          throw StorageException.refused(
+          throw StorageException.invalidRequest(
               "storage "
                   + scheme
                   + ":// is not supported; use a directory, s3://, gcs:// or azure://");
@@ -97,13 +97,13 @@ public final class StorageUrl {
    * environment, so they are left out and each machine uses its own credentials.
    */
   public static StorageBackend parseForTask(String text, Map<String, String> environment) {
-    Map<String, String> lasting = new HashMap<>(environment);
+    Map<String, String> taskEnvironment = new HashMap<>(environment);
     if (!environment.getOrDefault("AWS_SESSION_TOKEN", "").isEmpty()) {
-      lasting
+      taskEnvironment
           .keySet()
           .removeAll(Set.of("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"));
     }
-    return parse(text, lasting);
+    return parse(text, taskEnvironment);
   }
 
   /** Names a storage for messages and logs, without options or credentials. */
@@ -178,6 +178,6 @@ public final class StorageUrl {
   }
 
   static StorageException invalid(String reason) {
-    return StorageException.refused("invalid storage URL: " + reason);
+    return StorageException.invalidRequest("invalid storage URL: " + reason);
   }
 }

@@ -14,9 +14,9 @@ import java.util.Map;
  */
 final class UrlOptions {
   /** Any shorter word is within two edits of {@code acl} or {@code sse}. */
-  private static final int TYPO_LENGTH_MIN = 5;
+  private static final int MIN_TYPO_LENGTH = 5;
 
-  private final Map<String, String> given = new HashMap<>();
+  private final Map<String, String> values = new HashMap<>();
 
   UrlOptions(String query, List<String> names) {
     for (String pair : query.split("&", -1)) {
@@ -24,21 +24,21 @@ final class UrlOptions {
       String name =
           StorageUrl.unescape(parts[0], "an option").toLowerCase(Locale.ROOT).replace('_', '-');
       if (names.contains(name)) {
-        given.putIfAbsent(name, parts.length < 2 ? "" : StorageUrl.unescape(parts[1], name));
-      } else if (name.length() >= TYPO_LENGTH_MIN
-          && SpellingSuggestions.closestMatch(name, names) instanceof String meant) {
-        throw StorageUrl.invalid("unknown option " + name + "; did you mean " + meant + "?");
+        values.putIfAbsent(name, parts.length < 2 ? "" : StorageUrl.unescape(parts[1], name));
+      } else if (name.length() >= MIN_TYPO_LENGTH
+          && SpellingSuggestions.closestMatch(name, names) instanceof String suggestion) {
+        throw StorageUrl.invalid("unknown option " + name + "; did you mean " + suggestion + "?");
       }
     }
   }
 
   boolean has(String name) {
-    return given.containsKey(name);
+    return values.containsKey(name);
   }
 
   /** Returns the option's value, or an empty string if it is missing. */
   String text(String name) {
-    return given.getOrDefault(name, "");
+    return values.getOrDefault(name, "");
   }
 
   /**

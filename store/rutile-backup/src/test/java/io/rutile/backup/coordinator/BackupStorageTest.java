@@ -13,7 +13,7 @@ class BackupStorageTest {
   @Test
   void aBackupResumesAndFinishesUnderARetentionPolicy() {
     FakeStorage objects = new FakeStorage();
-    objects.retain();
+    objects.enableRetentionPolicy();
     BackupStorage storage =
         new BackupStorage(
             objects, StorageBackend.getDefaultInstance(), CipherInfo.getDefaultInstance());

@@ -68,14 +68,14 @@ class KeyRangesTest {
 
   @Test
   void regionWalkRetriesWhenTheRegionMapHasAHole() {
-    Iterator<List<RegionInfo>> answers =
+    Iterator<List<RegionInfo>> responses =
         List.of(
                 List.of(region("", "c"), region("f", "")),
                 List.of(region("c", "f"), region("f", "")))
             .iterator();
     List<KeyRange> visited = new ArrayList<>();
     Optional<String> failure =
-        new RegionWalk((_, _, _) -> answers.next(), Clock.system(), Duration.ofMinutes(1))
+        new RegionWalk((_, _, _) -> responses.next(), Clock.system(), Duration.ofMinutes(1))
             .run(
                 new byte[] {'a'},
                 new byte[] {'x'},

@@ -107,7 +107,7 @@ class LogChecksumTest {
               .get(random.nextInt(4));
       byte[] value = new byte[type == WriteType.PUT ? random.nextInt(500) : 0];
       random.nextBytes(value);
-      boolean isLong = value.length > Lock.SHORT_VALUE_MAX;
+      boolean isLong = value.length > Lock.MAX_SHORT_VALUE_BYTES;
       commits.add(commit(key, ts, type, type == WriteType.PUT && !isLong ? value : null));
       if (isLong) {
         values.add(new LogEvent(KeyCodec.encode(key, ts - 1), value));

@@ -31,14 +31,14 @@ class RestorePlanTest {
 
   @TempDir Path directory;
 
-  private int stored;
+  private int backendCount;
 
-  private static BackupMeta.Builder txn(long since, long at) {
+  private static BackupMeta.Builder txn(long baseTs, long backupTs) {
     return BackupMeta.newBuilder()
         .setClusterId(CLUSTER)
         .setIsTxnKv(true)
-        .setStartVersion(since)
-        .setEndVersion(at);
+        .setStartVersion(baseTs)
+        .setEndVersion(backupTs);
   }
 
   private static BackupMeta.Builder raw(String start, String end) {
@@ -56,7 +56,7 @@ class RestorePlanTest {
 
   private StorageBackend store(BackupMeta.Builder meta) {
     StorageBackend backend =
-        StorageUrl.parse(directory.resolve("s" + stored++).toString(), Map.of());
+        StorageUrl.parse(directory.resolve("s" + backendCount++).toString(), Map.of());
     put(backend, "backupmeta", meta.build().toByteArray());
     return backend;
   }
@@ -94,33 +94,33 @@ class RestorePlanTest {
     return RestorePlan.of(spec, StorageOpener.REAL);
   }
 
-  private static void assertRefused(RestoreSpec spec, Kind kind, String words) {
+  private static void assertRejected(RestoreSpec spec, Kind kind, String expectedMessage) {
     assertThatThrownBy(() -> plan(spec))
-        .hasMessageContaining(words)
+        .hasMessageContaining(expectedMessage)
         .isInstanceOfSatisfying(BackupException.class, e -> assertThat(e.kind()).isEqualTo(kind));
   }
 
   @Test
   void backupsMustFormAChain() {
     assertThat(plan(chain(txn(0, 10), txn(10, 20), txn(20, 30))).restoreTs()).isEqualTo(30);
-    assertRefused(chain(txn(10, 20)), Kind.INCOMPATIBLE, "is incremental");
-    assertRefused(chain(txn(0, 10), txn(0, 20)), Kind.INCOMPATIBLE, "must come first");
-    assertRefused(chain(txn(0, 10), txn(20, 30)), Kind.INCOMPATIBLE, "holds the changes since");
-    assertRefused(chain(txn(0, 10), txn(10, 5)), Kind.INCOMPATIBLE, "is older than");
-    assertRefused(chain(txn(0, 10), txn(10, 20).setClusterId(8)), Kind.INCOMPATIBLE, "cluster 8");
-    assertRefused(
+    assertRejected(chain(txn(10, 20)), Kind.INCOMPATIBLE, "is incremental");
+    assertRejected(chain(txn(0, 10), txn(0, 20)), Kind.INCOMPATIBLE, "must come first");
+    assertRejected(chain(txn(0, 10), txn(20, 30)), Kind.INCOMPATIBLE, "holds the changes since");
+    assertRejected(chain(txn(0, 10), txn(10, 5)), Kind.INCOMPATIBLE, "is older than");
+    assertRejected(chain(txn(0, 10), txn(10, 20).setClusterId(8)), Kind.INCOMPATIBLE, "cluster 8");
+    assertRejected(
         chain(txn(0, 10), txn(10, 20).addRawRanges(range("a", "b"))),
         Kind.INCOMPATIBLE,
         "covers keys");
-    assertRefused(chain(txn(0, 10).setIsTxnKv(false)), Kind.INCOMPATIBLE, "with BR");
+    assertRejected(chain(txn(0, 10).setIsTxnKv(false)), Kind.INCOMPATIBLE, "with BR");
   }
 
   @Test
   void rawBackupCombinesOnlyWithDisjointRawBackups() {
     assertThat(plan(chain(raw("a", "b"), raw("b", ""))).fullBackups()).hasSize(2);
-    assertRefused(chain(raw("a", "c"), raw("b", "")), Kind.INCOMPATIBLE, "overlap");
-    assertRefused(chain(raw("a", "b"), txn(0, 10)), Kind.INCOMPATIBLE, "raw and transactional");
-    assertRefused(
+    assertRejected(chain(raw("a", "c"), raw("b", "")), Kind.INCOMPATIBLE, "overlap");
+    assertRejected(chain(raw("a", "b"), txn(0, 10)), Kind.INCOMPATIBLE, "raw and transactional");
+    assertRejected(
         withLog(chain(raw("a", "b")), log(CLUSTER, 1, 30), OptionalLong.empty()),
         Kind.INCOMPATIBLE,
         "is a raw backup");
@@ -133,19 +133,19 @@ class RestorePlanTest {
     StorageBackend log = log(CLUSTER, 5, 30);
     assertThat(plan(withLog(base, log, latest)).restoreTs()).isEqualTo(30);
     assertThat(plan(withLog(base, log, OptionalLong.of(10))).restoreTs()).isEqualTo(10);
-    assertRefused(withLog(base, log, OptionalLong.of(31)), Kind.BEYOND_CHECKPOINT, "only up to");
-    assertRefused(withLog(base, log, OptionalLong.of(9)), Kind.INCOMPATIBLE, "is before");
-    assertRefused(withLog(base, log(CLUSTER, 5, 9), latest), Kind.BEYOND_CHECKPOINT, "only up to");
-    assertRefused(withLog(base, log(CLUSTER, 11, 30), latest), Kind.LOG_TRUNCATED, "starts at");
-    assertRefused(withLog(base, log(8, 5, 30), latest), Kind.INCOMPATIBLE, "cluster 8");
+    assertRejected(withLog(base, log, OptionalLong.of(31)), Kind.BEYOND_CHECKPOINT, "only up to");
+    assertRejected(withLog(base, log, OptionalLong.of(9)), Kind.INCOMPATIBLE, "is before");
+    assertRejected(withLog(base, log(CLUSTER, 5, 9), latest), Kind.BEYOND_CHECKPOINT, "only up to");
+    assertRejected(withLog(base, log(CLUSTER, 11, 30), latest), Kind.LOG_TRUNCATED, "starts at");
+    assertRejected(withLog(base, log(8, 5, 30), latest), Kind.INCOMPATIBLE, "cluster 8");
     put(log, "v1_stream_trancate_safepoint.txt", "11".getBytes(StandardCharsets.UTF_8));
-    assertRefused(withLog(base, log, latest), Kind.LOG_TRUNCATED, "is truncated until");
+    assertRejected(withLog(base, log, latest), Kind.LOG_TRUNCATED, "is truncated until");
   }
 
   @Test
   void aLogAndABackupCannotBeSwapped() {
-    assertRefused(spec(List.of(log(CLUSTER, 5, 30))), Kind.INVALID_ARGUMENT, "log backup");
-    assertRefused(
+    assertRejected(spec(List.of(log(CLUSTER, 5, 30))), Kind.INVALID_ARGUMENT, "log backup");
+    assertRejected(
         withLog(chain(txn(0, 10)), store(txn(0, 5)), OptionalLong.empty()),
         Kind.INVALID_ARGUMENT,
         "not a log");
@@ -153,6 +153,6 @@ class RestorePlanTest {
 
   @Test
   void emptyMetadataIsCorrupt() {
-    assertRefused(chain(BackupMeta.newBuilder()), Kind.CORRUPT, "backupmeta");
+    assertRejected(chain(BackupMeta.newBuilder()), Kind.CORRUPT, "backupmeta");
   }
 }

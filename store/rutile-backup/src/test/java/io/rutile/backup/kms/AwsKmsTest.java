@@ -69,7 +69,7 @@ class AwsKmsTest {
   @CsvSource({"IncorrectKeyException", "AccessDeniedException"})
   void repointedAliasStillUnwrapsOldDataKeys(String code) throws IOException {
     wrongKeyCode = code;
-    try (MockService service = new MockService(this::answer)) {
+    try (MockService service = new MockService(this::handle)) {
       Kms kms = new CloudKms(settings(service.url()));
       Kms.GeneratedKey old = kms.generate();
       aliasTarget = "new";
@@ -83,7 +83,7 @@ class AwsKmsTest {
   }
 
   @Test
-  void aFailedCredentialLookupIsRepeated() throws IOException {
+  void aFailedCredentialLookupIsRetried() throws IOException {
     AtomicInteger lookups = new AtomicInteger();
     AwsCredentialsProvider flaky =
         () -> {
@@ -92,7 +92,7 @@ class AwsKmsTest {
           }
           return AwsBasicCredentials.create("id", "key");
         };
-    try (MockService service = new MockService(this::answer)) {
+    try (MockService service = new MockService(this::handle)) {
       Kms kms = new AwsKms(settings(service.url(), "old", MasterKeySettings.Aws.NONE), flaky);
 
       assertThat(kms.generate().plaintext()).hasSize(32);
@@ -104,7 +104,7 @@ class AwsKmsTest {
    * The mock's ciphertext is just the key ID. Decrypt checks that ID only if the request names a
    * key.
    */
-  private Response answer(MockService.Request request) {
+  private Response handle(MockService.Request request) {
     String key = request.json().path("KeyId").asString("").replace("alias/test", aliasTarget);
     String ciphertext = Base64.getEncoder().encodeToString(key.getBytes(UTF_8));
     String given = request.json().path("CiphertextBlob").asString(ciphertext);

@@ -114,12 +114,12 @@ class AzureKmsTest {
       return new Response(503, Map.of("error", "temporarily_unavailable"));
     }
     String form = URLDecoder.decode(request.body(), UTF_8);
-    boolean known =
+    boolean authorized =
         request.path().equals("/tenant/oauth2/v2.0/token")
             && form.contains("https://vault.localhost/.default")
             && (form.contains("client_secret=" + WITH_SECRET.clientSecret())
                 || form.contains("client_assertion="));
-    return known
+    return authorized
         ? new Response(200, Map.of("access_token", TOKEN, "expires_in", 3600))
         : new Response(
             401, Map.of("error", "invalid_client", "error_description", "AADSTS7000215: " + form));
@@ -169,11 +169,11 @@ class AzureKmsTest {
             azure);
     return new CloudKms(
         settings,
-        new AzureKms(settings, ToMock::new, "https://login.localhost"),
+        new AzureKms(settings, RedirectingClient::new, "https://login.localhost"),
         Duration.ofMinutes(2));
   }
 
-  private final class ToMock implements HttpClient {
+  private final class RedirectingClient implements HttpClient {
     private final HttpClient jdk = AzureKms.jdkTransport();
 
     @Override

@@ -43,7 +43,7 @@ class GcpKmsTest {
 
   @BeforeEach
   void start(@TempDir Path directory) throws IOException, GeneralSecurityException {
-    service = new MockService(this::answer);
+    service = new MockService(this::handle);
     KeyPairGenerator rsa = KeyPairGenerator.getInstance("RSA");
     rsa.initialize(2048);
     String key =
@@ -105,7 +105,7 @@ class GcpKmsTest {
     assertFails(Kind.MISCONFIGURED, kms("a")::generate).hasMessageContaining("no such file");
   }
 
-  private Response answer(Request request) {
+  private Response handle(Request request) {
     if (request.path().equals("/token")) {
       return accountDisabled
           ? new Response(400, Map.of("error", "invalid_grant"))

@@ -16,21 +16,21 @@ public final class FakeStorage implements ObjectStorage {
   Consumer<String> beforeChange = name -> {};
 
   /** Makes all further writes and deletes under the prefix fail. */
-  void refuse(String prefix, String message) {
+  void failChanges(String prefix, String message) {
     beforeChange =
         name -> {
           if (name.startsWith(prefix)) {
-            throw StorageException.refused(message);
+            throw StorageException.invalidRequest(message);
           }
         };
   }
 
   /** Makes all further overwrites and deletes fail, as under a retention policy. */
-  public void retain() {
+  public void enableRetentionPolicy() {
     beforeChange =
         name -> {
           if (exists(name)) {
-            throw StorageException.refused("retentionPolicyNotMet: " + name);
+            throw StorageException.invalidRequest("retentionPolicyNotMet: " + name);
           }
         };
   }
@@ -60,7 +60,7 @@ public final class FakeStorage implements ObjectStorage {
   public byte[] read(String name) {
     byte[] content = objects.get(name);
     if (content == null) {
-      throw StorageException.refused(name + " does not exist");
+      throw StorageException.invalidRequest(name + " does not exist");
     }
     return content;
   }

@@ -30,7 +30,7 @@ class GapRecorderTest {
   private final LogFixture store = new LogFixture();
   private final List<LogGap> announced = new ArrayList<>();
   private final GapRecorder recorder =
-      new GapRecorder(store.board, store, store, Runnable::run, announced::add);
+      new GapRecorder(store.metaStore, store, store, Runnable::run, announced::add);
   private final CompletableFuture<String> ingest = new CompletableFuture<>();
 
   private CompletableFuture<String> begin() {
@@ -52,7 +52,7 @@ class GapRecorderTest {
     assertThat(log.gaps(during, end)).hasSize(1);
     assertThat(log.gaps(store.startTs, before)).isEmpty();
     assertThat(log.gaps(after, end)).isEmpty();
-    assertThat(store.board.get(GapRecord.PENDING)).isEmpty();
+    assertThat(store.metaStore.get(GapRecord.PENDING)).isEmpty();
   }
 
   @Test
@@ -89,10 +89,10 @@ class GapRecorderTest {
   void corruptTaskDoesNotBlockADeletion() {
     long before = store.round();
     String key = store.task().keys().lastErrorPrefix() + LogFixture.STORE;
-    store.board.pairs.put(key, ByteString.copyFromUtf8("?"));
+    store.metaStore.entries.put(key, ByteString.copyFromUtf8("?"));
     recorder.runBlocking(LogGap.Kind.DELETE_RANGE, ALL_KEYS, () -> {});
     long after = store.timestamp();
-    store.board.pairs.remove(key);
+    store.metaStore.entries.remove(key);
     long end = store.round();
 
     assertThat(store.archive().gaps(before, after)).hasSize(1);
@@ -106,19 +106,19 @@ class GapRecorderTest {
     assertThat(store.archive().gaps(store.startTs, soon)).hasSize(1);
 
     assertThat(history(soon)).hasSize(1);
-    store.pass(GapRecord.LEASE);
+    store.advanceClock(GapRecord.LEASE);
     long later = store.round();
     assertThat(store.archive().gaps(soon, later)).hasSize(1);
     assertThat(store.archive().gaps(later - 1, later)).isEmpty();
     assertThat(history(later)).isEmpty();
-    assertThat(store.board.get(GapRecord.PENDING)).isEmpty();
+    assertThat(store.metaStore.get(GapRecord.PENDING)).isEmpty();
   }
 
   @Test
   void checkpointWaitsUntilTheGapIsInTheLog() {
     long before = store.round();
     recorder.runBlocking(LogGap.Kind.DELETE_RANGE, ALL_KEYS, () -> {});
-    store.storage.refuse(LogLayout.GAPS, "access denied");
+    store.storage.failChanges(LogLayout.GAPS, "access denied");
     store.round();
     assertThat(store.archive().checkpoint()).isEqualTo(before);
 
@@ -131,7 +131,7 @@ class GapRecorderTest {
   void taskStartedDuringAnIngestRecordsTheGap() {
     store.admin.stop();
     CompletableFuture<String> result = begin();
-    assertThat(store.board.get(GapRecord.PENDING)).isEmpty();
+    assertThat(store.metaStore.get(GapRecord.PENDING)).isEmpty();
     store.startTask();
     store.watch();
     long backup = store.timestamp();
@@ -143,8 +143,8 @@ class GapRecorderTest {
   }
 
   @Test
-  void writeThatCannotBeRecordedIsRefused() {
-    store.board.down = true;
+  void writeThatCannotBeRecordedIsRejected() {
+    store.metaStore.down = true;
     List<String> applied = new ArrayList<>();
     assertThatThrownBy(
             () -> recorder.runBlocking(LogGap.Kind.LOG_RESTORE, ALL_KEYS, () -> applied.add("a")))
@@ -156,9 +156,9 @@ class GapRecorderTest {
   @Test
   void gapEndsOnceAnUnreachablePdIsBack() {
     List<Runnable> background = new ArrayList<>();
-    new GapRecorder(store.board, store, store, background::add, announced::add)
-        .runBlocking(LogGap.Kind.INGEST, ALL_KEYS, () -> store.board.down = true);
-    store.board.down = false;
+    new GapRecorder(store.metaStore, store, store, background::add, announced::add)
+        .runBlocking(LogGap.Kind.INGEST, ALL_KEYS, () -> store.metaStore.down = true);
+    store.metaStore.down = false;
     assertThat(history(store.timestamp())).hasSize(1);
 
     announced.clear();
@@ -188,11 +188,11 @@ class GapRecorderTest {
 
           @Override
           public boolean awaitMonotonic(long nanos) {
-            store.pass(Duration.ofNanos(nanos - monotonicNanos()));
+            store.advanceClock(Duration.ofNanos(nanos - monotonicNanos()));
             return nanos < deadline;
           }
         };
-    new GapRecorder(store.board, store, untilDeadline, Runnable::run, _ -> {})
+    new GapRecorder(store.metaStore, store, untilDeadline, Runnable::run, _ -> {})
         .runBlocking(
             LogGap.Kind.INGEST,
             ALL_KEYS,
@@ -209,7 +209,7 @@ class GapRecorderTest {
   @Test
   void writeThatOutlivesItsLeaseReopensItsGap() {
     assertThat(begin()).isNotDone();
-    store.pass(GapRecord.LEASE.multipliedBy(2));
+    store.advanceClock(GapRecord.LEASE.multipliedBy(2));
     long lapsed = store.round();
     announced.clear();
     ingest.complete("applied");
@@ -221,12 +221,12 @@ class GapRecorderTest {
 
   @Test
   void lateRenewalDoesNotReopenAFinishedGap() {
-    GapBoard board = new GapBoard(store.board);
+    GapBoard board = new GapBoard(store.metaStore);
     GapRecord record = GapRecord.begun(store.timestamp(), LogGap.Kind.INGEST, 1, ALL_KEYS);
     board.put(record, false);
-    store.board.afterRead = () -> board.put(record.finishedAt(record.id()), false);
+    store.metaStore.afterRead = () -> board.put(record.finishedAt(record.id()), false);
     board.renew(record.renewedAt(store.timestamp()), false);
-    store.board.afterRead = () -> {};
+    store.metaStore.afterRead = () -> {};
     board.renew(record.renewedAt(store.timestamp()), false);
 
     assertThat(history(store.timestamp())).isEmpty();
@@ -252,7 +252,7 @@ class GapRecorderTest {
   void deletionGapBeginsAtTheCheckpointIfTheLogCannotCatchUp() {
     long checkpoint = store.round();
     store.put("a");
-    store.storage.refuse("v1/", "access denied");
+    store.storage.failChanges("v1/", "access denied");
     recorder.runBlocking(LogGap.Kind.DELETE_RANGE, ALL_KEYS, () -> {});
     store.storage.recover();
     long end = store.round();
@@ -274,7 +274,7 @@ class GapRecorderTest {
     recorder.runBlocking(LogGap.Kind.DELETE_RANGE, ALL_KEYS, () -> {});
     assertThat(store.task().globalCheckpoint()).isEqualTo(caughtUp).isGreaterThan(checkpoint);
 
-    store.pass(Duration.ofSeconds(10));
+    store.advanceClock(Duration.ofSeconds(10));
     recorder.runBlocking(LogGap.Kind.DELETE_RANGE, ALL_KEYS, () -> {});
     assertThat(store.task().globalCheckpoint()).isGreaterThan(caughtUp);
   }
@@ -285,7 +285,7 @@ class GapRecorderTest {
     store.admin.stop();
     recorder.runBlocking(LogGap.Kind.DELETE_RANGE, ALL_KEYS, () -> {});
 
-    new LogTasks(store.board).create(past);
+    new LogTasks(store.metaStore).create(past);
     long end = store.round();
 
     assertThat(store.archive().gaps(store.startTs, end))
@@ -299,10 +299,10 @@ class GapRecorderTest {
     long before = store.round();
     GapRecord record = GapRecord.begun(store.timestamp(), LogGap.Kind.INGEST, before, ALL_KEYS);
     for (String prefix : List.of(GapRecord.HISTORY, GapRecord.PENDING)) {
-      store.board.pairs.put(record.key(prefix), ByteString.copyFromUtf8(value));
-      store.board.pairs.put(prefix + "stray", ByteString.copyFromUtf8(value));
+      store.metaStore.entries.put(record.key(prefix), ByteString.copyFromUtf8(value));
+      store.metaStore.entries.put(prefix + "stray", ByteString.copyFromUtf8(value));
     }
-    store.pass(Duration.ofMinutes(11));
+    store.advanceClock(Duration.ofMinutes(11));
     long end = store.round();
 
     assertThat(history(before)).extracting(LogGap::kind).containsExactly(LogGap.Kind.UNKNOWN);
@@ -318,7 +318,7 @@ class GapRecorderTest {
     recorder.runBlocking(LogGap.Kind.INGEST, ALL_KEYS, () -> {});
     recorder.runBlocking(LogGap.Kind.DROPPED_TABLE, ALL_KEYS, () -> {});
 
-    new LogTasks(store.board).create(past);
+    new LogTasks(store.metaStore).create(past);
     long end = store.round();
 
     assertThat(store.archive().gaps(store.startTs, end))

@@ -117,7 +117,7 @@ class LogArchiveTest {
   void truncationKeepsValuesOfAnOpenPipelinedTransaction() {
     long start = store.prewrite("b", new byte[300], 1);
     store.round();
-    store.pass(Duration.ofHours(1));
+    store.advanceClock(Duration.ofHours(1));
     long until = store.round();
     LogTruncation.run(store.storage, until);
 
@@ -131,18 +131,18 @@ class LogArchiveTest {
     long until = store.round();
     store.put("b");
     store.round();
-    Map<String, byte[]> whole = Map.copyOf(objects);
+    Map<String, byte[]> original = Map.copyOf(objects);
     LogTruncation.run(store.storage, until);
     List<String> truncated = List.copyOf(objects.keySet());
 
-    for (int steps = 0; steps < whole.size() + 2 - truncated.size(); steps++) {
+    for (int steps = 0; steps < original.size() + 2 - truncated.size(); steps++) {
       objects.clear();
-      objects.putAll(whole);
-      int[] left = {steps};
+      objects.putAll(original);
+      int[] stepsLeft = {steps};
       store.storage.beforeChange =
           name -> {
-            if (left[0]-- == 0) {
-              throw StorageException.refused("connection reset");
+            if (stepsLeft[0]-- == 0) {
+              throw StorageException.invalidRequest("connection reset");
             }
           };
       assertThatThrownBy(() -> LogTruncation.run(store.storage, until))

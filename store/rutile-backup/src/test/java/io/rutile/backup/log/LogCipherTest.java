@@ -69,7 +69,7 @@ class LogCipherTest {
   }
 
   @Test
-  void aTaskWithAKeyButNoMethodIsRefused() {
+  void aTaskWithAKeyButNoMethodIsRejected() {
     StreamBackupTaskSecurityConfig task =
         StreamBackupTaskSecurityConfig.newBuilder()
             .setPlaintextDataKey(CipherInfo.newBuilder().setCipherKey(hex("07".repeat(16))))
@@ -80,29 +80,29 @@ class LogCipherTest {
 
   @Test
   void onlyTheSealingMasterKeyDecryptsAFile() throws IOException {
-    MasterKey right = inAFile("11".repeat(32));
-    MasterKey wrong = inAFile("22".repeat(32));
+    MasterKey right = fileKey("11".repeat(32));
+    MasterKey wrong = fileKey("22".repeat(32));
 
-    byte[] stored = cipher(under(INCOMPLETE, right)).encrypt(FILE, description);
+    byte[] stored = cipher(taskConfig(INCOMPLETE, right)).encrypt(FILE, description);
 
     FileEncryptionInfo encryption = description.getFileEncryptionInfo();
     assertThat(stored).isNotEqualTo(FILE);
-    assertThat(decrypt(stored, encryption, having(wrong, right))).isEqualTo(FILE);
-    assertThatThrownBy(() -> decrypt(stored, encryption, having(wrong)))
+    assertThat(decrypt(stored, encryption, requestWithKeys(wrong, right))).isEqualTo(FILE);
+    assertThatThrownBy(() -> decrypt(stored, encryption, requestWithKeys(wrong)))
         .hasMessageContaining("a different master key");
   }
 
   @Test
-  void aTaskWithAnUnavailableMasterKeyIsRefused() {
-    assertThatThrownBy(() -> cipher(under(INCOMPLETE))).hasMessageContaining("needs key-id");
-    assertThatThrownBy(() -> cipher(under(at(directory.resolve("missing")))))
+  void aTaskWithAnUnavailableMasterKeyIsRejected() {
+    assertThatThrownBy(() -> cipher(taskConfig(INCOMPLETE))).hasMessageContaining("needs key-id");
+    assertThatThrownBy(() -> cipher(taskConfig(keyAtPath(directory.resolve("missing")))))
         .hasMessageContaining("failed to read the master key");
   }
 
   /** The key, nonce and texts are a NIST test vector for AES-GCM; the field names are TiKV's. */
   @Test
   void keysAreSealedInTikvsFormat() throws IOException {
-    MasterKey master = inAFile("c3d99825f2181f4808acd2068eac7441a65bd428f14d2aab43fefc0129091139");
+    MasterKey master = fileKey("c3d99825f2181f4808acd2068eac7441a65bd428f14d2aab43fefc0129091139");
     EncryptedContent sealed =
         EncryptedContent.newBuilder()
             .putMetadata("iv", hex("cafabd9672ca6c79a2fbdc22"))
@@ -133,64 +133,65 @@ class LogCipherTest {
             .setContent(hex("84e5f23f95648fa247cb28eef53abec947dbf05ac953734618111583840bd980"))
             .build();
 
-    ByteString dataKey = sealer.open(List.of(sealed), List.of(inKms("a")));
+    ByteString dataKey = sealer.open(List.of(sealed), List.of(kmsKey("a")));
 
     assertThat(dataKey)
         .isEqualTo(hex("25431587e9ecffc7c37f8d6d52a9bc3310651d46fb0e3bad2726c8f2db653749"));
-    assertThat(sealer.seal(dataKey, List.of(inKms("a"))).getMetadataMap().keySet())
+    assertThat(sealer.seal(dataKey, List.of(kmsKey("a"))).getMetadataMap().keySet())
         .containsAll(sealed.getMetadataMap().keySet())
         .contains("method");
   }
 
   @Test
   void aKmsIsNeededOnlyForTheFirstFile() throws IOException {
-    byte[] first = cipher(under(inKms("a"))).encrypt(FILE, description);
+    byte[] first = cipher(taskConfig(kmsKey("a"))).encrypt(FILE, description);
     FileEncryptionInfo encryption = description.getFileEncryptionInfo();
-    assertThat(decrypt(first, encryption, having(inKms("b"), inKms("a")))).isEqualTo(FILE);
+    assertThat(decrypt(first, encryption, requestWithKeys(kmsKey("b"), kmsKey("a"))))
+        .isEqualTo(FILE);
     kms.down = true;
 
-    byte[] second = cipher(under(inKms("a"))).encrypt(FILE, description);
+    byte[] second = cipher(taskConfig(kmsKey("a"))).encrypt(FILE, description);
 
-    assertThat(decrypt(second, description.getFileEncryptionInfo(), having(inKms("a"))))
+    assertThat(decrypt(second, description.getFileEncryptionInfo(), requestWithKeys(kmsKey("a"))))
         .isEqualTo(FILE);
   }
 
   @Test
   void anOutageIsRetriedAndAWrongKeyIsNot() {
-    byte[] stored = cipher(under(inKms("a"))).encrypt(FILE, description);
+    byte[] stored = cipher(taskConfig(kmsKey("a"))).encrypt(FILE, description);
     FileEncryptionInfo encryption = description.getFileEncryptionInfo();
 
-    assertThatThrownBy(() -> decrypt(stored, encryption, having(inKms("b"))))
+    assertThatThrownBy(() -> decrypt(stored, encryption, requestWithKeys(kmsKey("b"))))
         .hasMessageContaining("incorrect key b")
         .hasMessageNotContaining("error during dispatch");
     kms.down = true;
-    assertThatThrownBy(() -> decrypt(stored, encryption, having(inKms("a"))))
+    assertThatThrownBy(() -> decrypt(stored, encryption, requestWithKeys(kmsKey("a"))))
         .hasMessageContainingAll("error during dispatch", "the KMS is unavailable");
   }
 
   @Test
   void newFilesFollowARotationAndAreNotSealedByADestroyedKey() throws IOException {
-    cipher(under(inKms("a")));
+    cipher(taskConfig(kmsKey("a")));
     kms.version = "v2";
     kms.destroyedVersions.add("v1");
     sealer.refresh();
     kms.down = true;
     sealer.refresh();
-    byte[] stored = cipher(under(inKms("a"))).encrypt(FILE, description);
+    byte[] stored = cipher(taskConfig(kmsKey("a"))).encrypt(FILE, description);
     kms.down = false;
-    assertThat(decrypt(stored, description.getFileEncryptionInfo(), having(inKms("a"))))
+    assertThat(decrypt(stored, description.getFileEncryptionInfo(), requestWithKeys(kmsKey("a"))))
         .isEqualTo(FILE);
 
     kms.destroyedVersions.add("v2");
     sealer.refresh();
-    assertThatThrownBy(() -> cipher(under(inKms("a")))).hasMessageContaining("destroyed");
+    assertThatThrownBy(() -> cipher(taskConfig(kmsKey("a")))).hasMessageContaining("destroyed");
   }
 
   private LogCipher cipher(StreamBackupTaskSecurityConfig task) {
     return LogCipher.of(task, sealer);
   }
 
-  private static MasterKey inKms(String id) {
+  private static MasterKey kmsKey(String id) {
     return MasterKey.newBuilder()
         .setKms(MasterKeyKms.newBuilder().setVendor("aws").setKeyId(id))
         .build();
@@ -202,24 +203,25 @@ class LogCipherTest {
         .readAllBytes();
   }
 
-  private static StreamBackupTaskSecurityConfig under(MasterKey... masters) {
+  private static StreamBackupTaskSecurityConfig taskConfig(MasterKey... masterKeys) {
     return StreamBackupTaskSecurityConfig.newBuilder()
         .setMasterKeyConfig(
             MasterKeyConfig.newBuilder()
                 .setEncryptionType(EncryptionMethod.AES256_CTR)
-                .addAllMasterKeys(List.of(masters)))
+                .addAllMasterKeys(List.of(masterKeys)))
         .build();
   }
 
-  private static ApplyRequest having(MasterKey... masters) {
-    return ApplyRequest.newBuilder().addAllMasterKeys(List.of(masters)).build();
+  private static ApplyRequest requestWithKeys(MasterKey... masterKeys) {
+    return ApplyRequest.newBuilder().addAllMasterKeys(List.of(masterKeys)).build();
   }
 
-  private MasterKey inAFile(String digits) throws IOException {
-    return at(Files.writeString(Files.createTempFile(directory, "master", ""), digits + "\n"));
+  private MasterKey fileKey(String digits) throws IOException {
+    return keyAtPath(
+        Files.writeString(Files.createTempFile(directory, "master", ""), digits + "\n"));
   }
 
-  private static MasterKey at(Path file) {
+  private static MasterKey keyAtPath(Path file) {
     return MasterKey.newBuilder()
         .setFile(MasterKeyFile.newBuilder().setPath(file.toString()))
         .build();

@@ -68,11 +68,11 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
 
   private static final Duration SHORTEST_TICK = Duration.ofMillis(100);
 
-  final FakeBoard board = new FakeBoard();
+  final FakeLogMetaStore metaStore = new FakeLogMetaStore();
   final Map<String, Long> serviceSafePoints = new TreeMap<>();
   final Set<Long> unknownToPd = new HashSet<>();
   final Set<Long> unreadable = new HashSet<>();
-  final LogAdmin admin = new LogAdmin(board, this, this::open);
+  final LogAdmin admin = new LogAdmin(metaStore, this, this::open);
   final LogBackup log =
       new LogBackup(
           new LogSettings(true, Duration.ofSeconds(1), LIMIT_BYTES, Duration.ofSeconds(1)));
@@ -81,7 +81,7 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
   long startTs;
   long gcSafePoint;
   Runnable whileScanWaits = this::flush;
-  Runnable afterAnswer = () -> {};
+  Runnable afterCheckpointResponse = () -> {};
   Predicate<LockInfo> resolver = lock -> false;
 
   final OpenCursors cursors = new OpenCursors();
@@ -100,8 +100,17 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
   LogFixture(APIVersion api) {
     StorageOpener storages = this::open;
     log.start(
-        new LogBackup.Parts(
-            STORE, this, api, board, this, storages, this, jobs::add, () -> {}, this::resolveNow));
+        new LogBackup.Dependencies(
+            STORE,
+            this,
+            api,
+            metaStore,
+            this,
+            storages,
+            this,
+            jobs::add,
+            () -> {},
+            this::resolveNow));
     lead(1, 1, "", "");
     startTask();
     watch();
@@ -155,7 +164,7 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
   }
 
   private void step(int fromLast, Duration after) {
-    pass(after);
+    advanceClock(after);
     jobs.get(jobs.size() - fromLast).run();
   }
 
@@ -299,9 +308,11 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
     modifies.addAll(List.of(rest));
     Region region =
         regions.values().stream()
-            .filter(one ->
+            .filter(candidate ->
                 Bytes.inRange(
-                    first.key(), one.getStartKey().toByteArray(), one.getEndKey().toByteArray()))
+                    first.key(),
+                    candidate.getStartKey().toByteArray(),
+                    candidate.getEndKey().toByteArray()))
             .findFirst()
             .orElseThrow();
     RegionContext context =
@@ -340,7 +351,7 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
 
   // Time.
 
-  void pass(Duration time) {
+  void advanceClock(Duration time) {
     millis += time.toMillis();
   }
 
@@ -403,10 +414,10 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
   }
 
   @Override
-  public List<RegionCheckpoint> checkpoints(long storeId, List<RegionIdentity> asked) {
-    List<RegionCheckpoint> answers = log.checkpoints(asked);
-    afterAnswer.run();
-    return answers;
+  public List<RegionCheckpoint> checkpoints(long storeId, List<RegionIdentity> requested) {
+    List<RegionCheckpoint> results = log.checkpoints(requested);
+    afterCheckpointResponse.run();
+    return results;
   }
 
   @Override

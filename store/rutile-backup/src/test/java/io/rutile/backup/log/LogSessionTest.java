@@ -115,7 +115,7 @@ class LogSessionTest {
   void failedFlushIsRetriedAfterItsRegionOverflowedAndMoved() {
     long before = store.round();
     write(3);
-    store.storage.refuse(LogLayout.METADATA, "disk full");
+    store.storage.failChanges(LogLayout.METADATA, "disk full");
     store.round();
     write(40);
     store.reelect();
@@ -126,7 +126,7 @@ class LogSessionTest {
 
     store.storage.recover();
     assertCatchesUp();
-    assertThat(store.board.get(ROOT + "last-error/")).isEmpty();
+    assertThat(store.metaStore.get(ROOT + "last-error/")).isEmpty();
     assertThat(metrics()).containsEntry("task_status", 0.0).containsEntry("observed_region", 1.0);
   }
 
@@ -278,7 +278,7 @@ class LogSessionTest {
     store.lead(2, 2, "g", "p");
     store.lead(3, 2, "p", "");
     store.unknownToPd.add(2L);
-    store.pass(Duration.ofMinutes(1));
+    store.advanceClock(Duration.ofMinutes(1));
     store.round();
     assertThat(store.task().globalCheckpoint()).isEqualTo(store.startTs);
     assertThat(errors()).contains("PD has no region before region 3");
@@ -308,7 +308,7 @@ class LogSessionTest {
             Long.reverseBytes(
                 ByteString.copyFrom(store.storage.read(name)).asReadOnlyByteBuffer().getLong()))
         .containsOnly(store.startTs);
-    assertThat(store.board.get(ROOT + "storage-checkpoint/").values())
+    assertThat(store.metaStore.get(ROOT + "storage-checkpoint/").values())
         .extracting(value -> value.asReadOnlyByteBuffer().getLong())
         .containsOnly(store.startTs);
 
@@ -319,10 +319,10 @@ class LogSessionTest {
   @Test
   void gcIsHeldFromTheStartAndWhileFlushesFail() {
     assertThat(store.serviceSafePoints.values()).containsExactly(store.startTs);
-    store.storage.refuse("", "access denied");
+    store.storage.failChanges("", "access denied");
     store.round();
     store.serviceSafePoints.clear();
-    store.pass(Duration.ofHours(1));
+    store.advanceClock(Duration.ofHours(1));
     store.round();
     assertThat(store.serviceSafePoints.values()).containsExactly(store.startTs);
 
@@ -335,7 +335,7 @@ class LogSessionTest {
 
   @Test
   void theCheckpointAdvancesUnderARetentionPolicy() {
-    store.storage.retain();
+    store.storage.enableRetentionPolicy();
     for (int i = 0; i < 3; i++) {
       write(1);
       assertCatchesUp();
@@ -360,14 +360,14 @@ class LogSessionTest {
         .getKmsBuilder()
         .setVendor("azure");
     store.admin.stop();
-    new LogTasks(store.board).create(task.build());
+    new LogTasks(store.metaStore).create(task.build());
 
     assertThat(errors()).contains("BR cannot restore");
     assertThat(store.task().state()).isEqualTo(LogTask.State.FAILED);
   }
 
   @Test
-  void aTaskInAnArchiveTierIsRefused() {
+  void aTaskInAnArchiveTierIsRejected() {
     store.admin.stop();
     for (String url :
         List.of("azure://c?account-name=a&access-tier=Archive", "s3://b?storage-class=GLACIER")) {
@@ -434,10 +434,10 @@ class LogSessionTest {
     long end = store.round();
     store.resolve();
     store.flush();
-    store.afterAnswer = store.admin::stop;
+    store.afterCheckpointResponse = store.admin::stop;
     store.advance();
     assertThat(store.archive().checkpoint()).isEqualTo(end);
-    assertThat(store.board.pairs).isEmpty();
+    assertThat(store.metaStore.entries).isEmpty();
   }
 
   @Test
@@ -447,7 +447,8 @@ class LogSessionTest {
     long newest = store.round();
 
     LogLayout.raiseCheckpoint(store.storage, 9, stale.globalCheckpoint());
-    assertThat(new LogTasks(store.board).advance(stale, 9, stale.globalCheckpoint() + 1)).isFalse();
+    assertThat(new LogTasks(store.metaStore).advance(stale, 9, stale.globalCheckpoint() + 1))
+        .isFalse();
     assertThat(store.task().globalCheckpoint()).isEqualTo(newest);
     assertThat(store.archive().checkpoint()).isEqualTo(newest);
   }
@@ -456,15 +457,15 @@ class LogSessionTest {
   void pausedTaskKeepsItsSafePointAndResumesFromItsCheckpoint() {
     long checkpoint = store.round();
     write(2);
-    store.board.pairs.put(ROOT + "pause/rutile2", ByteString.EMPTY);
+    store.metaStore.entries.put(ROOT + "pause/rutile2", ByteString.EMPTY);
     assertThat(store.task().state()).isEqualTo(LogTask.State.RUNNING);
-    store.board.pairs.put(ROOT + "pause/rutile", ByteString.EMPTY);
+    store.metaStore.entries.put(ROOT + "pause/rutile", ByteString.EMPTY);
     store.watch();
     write(2);
     assertThat(store.serviceSafePoints.values()).containsExactly(checkpoint);
     assertThat(metrics()).containsEntry("task_status", 1.0).containsEntry("heap_memory", 0.0);
 
-    store.board.pairs.remove(ROOT + "pause/rutile");
+    store.metaStore.entries.remove(ROOT + "pause/rutile");
     store.watch();
     assertCatchesUp();
   }
@@ -473,7 +474,7 @@ class LogSessionTest {
   void liveTransactionIsReportedAndAbandonedOneIsResolved() {
     store.round();
     long start = store.prewrite("locked", new byte[300], 0);
-    store.pass(Duration.ofMinutes(1));
+    store.advanceClock(Duration.ofMinutes(1));
     store.sweepLocks();
     assertThat(errors()).contains("transaction " + start + " is still open");
     assertThat(store.task().currentErrors()).allMatch(LogTask::isStall);
@@ -491,10 +492,10 @@ class LogSessionTest {
 
   @Test
   void errorsDoNotRevealTheSecretKey() {
-    store.storage.refuse("", "signature mismatch for " + LogFixture.SECRET);
-    CompletableFuture<String> answer = store.log.flushNow();
+    store.storage.failChanges("", "signature mismatch for " + LogFixture.SECRET);
+    CompletableFuture<String> result = store.log.flushNow();
     store.flush();
-    assertThat(List.of(answer.join(), errors()))
+    assertThat(List.of(result.join(), errors()))
         .allSatisfy(text ->
             assertThat(text).contains("signature mismatch").doesNotContain(LogFixture.SECRET));
   }
@@ -503,25 +504,25 @@ class LogSessionTest {
   void outageIsNotReportedAgainForEveryRetry() {
     store.storage.beforeChange =
         name -> {
-          throw StorageException.refused(name);
+          throw StorageException.invalidRequest(name);
         };
     store.flush();
     String first = errors();
     store.flush();
     assertThat(errors()).contains("flush failed").isEqualTo(first);
-    store.pass(Duration.ofMinutes(1));
+    store.advanceClock(Duration.ofMinutes(1));
     store.flush();
     assertThat(errors()).isNotEqualTo(first);
   }
 
   @Test
   void flushRequestedDuringAFlushWaitsForTheNext() {
-    List<CompletableFuture<String>> answers = new ArrayList<>();
-    store.storage.beforeChange = name -> answers.add(store.log.flushNow());
+    List<CompletableFuture<String>> results = new ArrayList<>();
+    store.storage.beforeChange = name -> results.add(store.log.flushNow());
     store.flush();
-    assertThat(answers.getFirst()).isNotDone();
+    assertThat(results.getFirst()).isNotDone();
     store.flush();
-    assertThat(answers.getFirst()).isCompletedWithValue("");
+    assertThat(results.getFirst()).isCompletedWithValue("");
   }
 
   @Test
@@ -533,9 +534,9 @@ class LogSessionTest {
     assertThat(idle).isCompletedWithValue(LogBackup.NO_TASK);
 
     List<CompletableFuture<String>> duringPoll = new ArrayList<>();
-    store.board.afterRead =
+    store.metaStore.afterRead =
         () -> {
-          store.board.afterRead = () -> {};
+          store.metaStore.afterRead = () -> {};
           store.startTask();
           duringPoll.add(store.log.flushNow());
         };
@@ -551,10 +552,10 @@ class LogSessionTest {
     store.admin.stop();
     store.watch();
     store.startTask();
-    store.board.down = true;
-    CompletableFuture<String> answer = store.log.flushNow();
+    store.metaStore.down = true;
+    CompletableFuture<String> result = store.log.flushNow();
     store.watch();
-    assertThat(answer.getNow("")).contains("PD is down");
+    assertThat(result.getNow("")).contains("PD is down");
   }
 
   @Test

@@ -73,7 +73,7 @@ class AzureContractTest extends RemoteStorageContract {
     return "sas-token=" + URLEncoder.encode(token, StandardCharsets.UTF_8);
   }
 
-  private static StorageBackend at(String path, String options) {
+  private static StorageBackend backendAt(String path, String options) {
     String endpoint = proxy.url() + "/" + ACCOUNT;
     return StorageUrl.parse(
         "azure://" + path + "?account-name=" + ACCOUNT + "&endpoint=" + endpoint + "&" + options,
@@ -82,12 +82,12 @@ class AzureContractTest extends RemoteStorageContract {
 
   @Override
   StorageBackend backend(String prefix) {
-    return at("backups/" + prefix, sasOption(sas));
+    return backendAt("backups/" + prefix, sasOption(sas));
   }
 
   @Override
   StorageBackend missingBackend() {
-    return at("missing", sasOption("?" + sas));
+    return backendAt("missing", sasOption("?" + sas));
   }
 
   @Override
@@ -96,7 +96,7 @@ class AzureContractTest extends RemoteStorageContract {
   }
 
   private static Fault error(int status, String code, String message) {
-    return new Fault.Answer(
+    return new Fault.Response(
         status,
         "Content-Type: application/xml\r\nx-ms-error-code: " + code + "\r\n",
         "<Error><Code>" + code + "</Code><Message>" + message + "</Message></Error>");
@@ -120,7 +120,7 @@ class AzureContractTest extends RemoteStorageContract {
   @Test
   void uploadsWithAnAccountKeyUseTheAccessTier() throws Exception {
     try (ObjectStorage cool =
-        Storages.open(at("backups/cool", "access-tier=cool&account-key=" + KEY))) {
+        Storages.open(backendAt("backups/cool", "access-tier=cool&account-key=" + KEY))) {
       cool.write("a b+é", new byte[1]);
       cool.write("large", file(randomBytes(LARGE_BYTES)));
       assertThat(cool.read("a b+é")).hasSize(1);
@@ -134,7 +134,7 @@ class AzureContractTest extends RemoteStorageContract {
   @Test
   void theServerRejectsAWrongKeyAndAnExpiredSas() {
     for (String option : new String[] {"account-key=d3Jvbmc=", sasOption(sas(2001))}) {
-      try (ObjectStorage rejected = Storages.open(at("backups", option))) {
+      try (ObjectStorage rejected = Storages.open(backendAt("backups", option))) {
         assertThatThrownBy(() -> rejected.exists("meta"))
             .hasMessageContainingAll("PermissionDenied", "403");
       }

@@ -38,18 +38,18 @@ class AzureRequestsTest {
 
   private final List<String> tokenRequests = new CopyOnWriteArrayList<>();
   private final List<HttpRequest> uploads = new CopyOnWriteArrayList<>();
-  private volatile boolean refusing;
+  private volatile boolean rejectTokenRequests;
 
   private ObjectStorage open(String options, Map<String, String> environment) {
     String url = "azure://backups/daily?account-name=tester" + options;
     return new AzureContainer(
         StorageUrl.parse(url, Map.of()).getAzureBlobStorage(),
         environment,
-        request -> Mono.fromCallable(() -> answer(request)),
+        request -> Mono.fromCallable(() -> handle(request)),
         Retries.DEFAULT);
   }
 
-  private HttpResponse answer(HttpRequest request) {
+  private HttpResponse handle(HttpRequest request) {
     if (request.getUrl().getPath().contains("/backups/")) {
       uploads.add(request);
       return new Response(request, 201, "");
@@ -57,7 +57,7 @@ class AzureRequestsTest {
     assertThat(request.getUrl().getPath()).endsWith("/token");
     String form = request.getBodyAsBinaryData().toString();
     tokenRequests.add(form);
-    return refusing
+    return rejectTokenRequests
         ? new Response(
             request,
             401,
@@ -91,7 +91,7 @@ class AzureRequestsTest {
 
   @Test
   void anExpiredClientSecretIsDeniedWithoutBeingQuoted() {
-    refusing = true;
+    rejectTokenRequests = true;
     try (ObjectStorage storage = open(ENDPOINT, identity("AZURE_CLIENT_SECRET", "TOPSECRET"))) {
       Throwable failure = catchThrowable(() -> storage.exists("meta"));
       assertThat(failure).hasMessageContainingAll("PermissionDenied", "expired");
@@ -134,7 +134,7 @@ class AzureRequestsTest {
     "&endpoint=https://tester.blob.example.test/path&account-key=a2V5, must have the form",
     "&access-tier=Warm&account-key=a2V5, access-tier",
   })
-  void unusableOptionsAreRefused(String options, String problem) {
+  void unusableOptionsAreRejected(String options, String problem) {
     assertThatThrownBy(() -> open(options, Map.of()))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining(problem);

@@ -36,7 +36,7 @@ final class FaultyProxy implements AutoCloseable {
      *
      * @param headers the header lines, each ending with CRLF
      */
-    record Answer(int status, String headers, String body) implements Fault {}
+    record Response(int status, String headers, String body) implements Fault {}
 
     record CutUpload() implements Fault {}
 
@@ -119,10 +119,16 @@ final class FaultyProxy implements AutoCloseable {
         send(out, "HTTP/1.1 100 Continue\r\n\r\n");
       }
       byte[] body = in.readNBytes(contentLength(head));
-      if (take(Fault.Answer.class) instanceof Fault.Answer answer) {
+      if (take(Fault.Response.class) instanceof Fault.Response injectedResponse) {
         String response = "HTTP/1.1 %d Injected\r\n%sContent-Length: %d\r\n\r\n";
-        send(out, closing(response.formatted(answer.status, answer.headers, answer.body.length())));
-        send(out, head.startsWith("HEAD") ? "" : answer.body);
+        send(
+            out,
+            withConnectionClose(
+                response.formatted(
+                    injectedResponse.status,
+                    injectedResponse.headers,
+                    injectedResponse.body.length())));
+        send(out, head.startsWith("HEAD") ? "" : injectedResponse.body);
       } else {
         forward(EXPECT.matcher(head).replaceFirst(""), body, out);
       }
@@ -136,7 +142,9 @@ final class FaultyProxy implements AutoCloseable {
       server.setTcpNoDelay(true);
       String[] words = head.split(" ", 3);
       OutputStream out = server.getOutputStream();
-      send(out, closing(words[0] + " " + rewriteTarget.apply(words[1]) + " " + words[2]));
+      send(
+          out,
+          withConnectionClose(words[0] + " " + rewriteTarget.apply(words[1]) + " " + words[2]));
       if (body.length > CUT_AT_BYTES && take(Fault.CutUpload.class) != null) {
         out.write(body, 0, CUT_AT_BYTES);
         return;
@@ -144,7 +152,7 @@ final class FaultyProxy implements AutoCloseable {
       out.write(body);
       InputStream in = new BufferedInputStream(server.getInputStream());
       String response = readHead(in);
-      send(client, closing(response));
+      send(client, withConnectionClose(response));
       if (contentLength(response) > CUT_AT_BYTES
           && !head.startsWith("HEAD")
           && take(Fault.CutDownload.class) != null) {
@@ -155,7 +163,7 @@ final class FaultyProxy implements AutoCloseable {
     }
   }
 
-  private static String closing(String head) {
+  private static String withConnectionClose(String head) {
     return CONNECTION
         .matcher(head)
         .replaceAll("")

@@ -37,19 +37,19 @@ class GcsContractTest extends RemoteStorageContract {
     credentials = Files.writeString(home.resolve("key.json"), tokens.serviceAccount());
   }
 
-  private static StorageBackend at(String path, String options) {
+  private static StorageBackend backendAt(String path, String options) {
     return StorageUrl.parse(
         "gcs://" + path + "?endpoint=" + proxy.url() + "/storage/v1/&" + options, Map.of());
   }
 
   @Override
   StorageBackend backend(String prefix) {
-    return at("backups/" + prefix, "credentials-file=" + credentials);
+    return backendAt("backups/" + prefix, "credentials-file=" + credentials);
   }
 
   @Override
   StorageBackend missingBackend() {
-    return at("missing", "credentials-file=" + credentials);
+    return backendAt("missing", "credentials-file=" + credentials);
   }
 
   @Override
@@ -58,7 +58,7 @@ class GcsContractTest extends RemoteStorageContract {
   }
 
   private static Fault error(int status, String message) {
-    return new Fault.Answer(
+    return new Fault.Response(
         status,
         JSON,
         "{\"error\": {\"code\": %d, \"message\": \"%s\"}}".formatted(status, message));
@@ -96,7 +96,7 @@ class GcsContractTest extends RemoteStorageContract {
   @Test
   void anonymousUploadAppliesStorageClassAndAcl() throws Exception {
     String options = "storage-class=COLDLINE&predefined-acl=projectPrivate";
-    try (ObjectStorage cold = Storages.open(at("backups", options))) {
+    try (ObjectStorage cold = Storages.open(backendAt("backups", options))) {
       cold.write("cold", new byte[1]);
     }
     assertThat(proxy.requests().getLast())
@@ -107,14 +107,14 @@ class GcsContractTest extends RemoteStorageContract {
 
   @Test
   void uploadIsRetriedOnChecksumMismatch() {
-    proxy.inject(0, 1, new Fault.Answer(200, JSON, "{\"crc32c\": \"AAAAAA==\"}"));
+    proxy.inject(0, 1, new Fault.Response(200, JSON, "{\"crc32c\": \"AAAAAA==\"}"));
     storage.write("meta", new byte[] {1});
     assertThat(storage.read("meta")).containsExactly(1);
   }
 
   @Test
   void rangeReadFailsIfTheServerIgnoresTheRange() {
-    proxy.inject(0, 1, new Fault.Answer(200, "", "whole"));
+    proxy.inject(0, 1, new Fault.Response(200, "", "whole"));
     assertThatThrownBy(() -> storage.read("log", 2, 2)).hasMessageContaining("ignored the range");
   }
 }

@@ -70,7 +70,7 @@ class GcsCredentialsTest {
   @Test
   void rejectedKeyErrorDoesNotLeakTheAssertion() throws Exception {
     GcsCredentials credentials = credentials(service.serviceAccount());
-    service.refuse();
+    service.rejectRequests();
     Throwable failure = catchThrowable(() -> credentials.authorization(false));
     assertThat(failure).hasMessageContainingAll("PermissionDenied", "invalid_grant");
     assertThat(service.requests().getFirst()).contains("assertion=eyJ");

@@ -27,18 +27,18 @@ final class GoogleTokenService implements AutoCloseable {
   private final HttpServer server =
       HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
   private final List<String> requests = new CopyOnWriteArrayList<>();
-  private volatile boolean refusing;
+  private volatile boolean rejecting;
 
   GoogleTokenService() throws IOException {
-    server.createContext("/token", this::answer);
+    server.createContext("/token", this::handle);
     server.start();
   }
 
-  private void answer(HttpExchange exchange) throws IOException {
+  private void handle(HttpExchange exchange) throws IOException {
     String request = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
     requests.add(request);
     String body =
-        refusing
+        rejecting
             ? """
             {"error": "invalid_grant", "error_description": "expired: %s"}
             """
@@ -49,14 +49,14 @@ final class GoogleTokenService implements AutoCloseable {
             """
                 .formatted(TOKEN, requests.size());
     exchange.getResponseHeaders().add("Content-Type", "application/json");
-    exchange.sendResponseHeaders(refusing ? 400 : 200, 0);
+    exchange.sendResponseHeaders(rejecting ? 400 : 200, 0);
     exchange.getResponseBody().write(body.getBytes(StandardCharsets.UTF_8));
     exchange.close();
   }
 
   /** Rejects all further requests, and quotes each one in its response. */
-  void refuse() {
-    refusing = true;
+  void rejectRequests() {
+    rejecting = true;
   }
 
   /** Returns the form body of each request. */

@@ -141,14 +141,14 @@ class ObjectStorageTest {
     server.start();
     try (HttpClient http = HttpClient.newHttpClient();
         ObjectStorage storage = Storages.open(bucket(server.getPort()))) {
-      URI place = URI.create("http://127.0.0.1:" + server.getPort() + "/backups");
+      URI url = URI.create("http://127.0.0.1:" + server.getPort() + "/backups");
       http.send(
-          HttpRequest.newBuilder(place).PUT(HttpRequest.BodyPublishers.noBody()).build(),
+          HttpRequest.newBuilder(url).PUT(HttpRequest.BodyPublishers.noBody()).build(),
           HttpResponse.BodyHandlers.discarding());
       assertBasicOperations(storage);
       assertThat(
               http.send(
-                      HttpRequest.newBuilder(URI.create(place + "/daily/meta")).build(),
+                      HttpRequest.newBuilder(URI.create(url + "/daily/meta")).build(),
                       HttpResponse.BodyHandlers.ofByteArray())
                   .body())
           .containsExactly(4, 5);
@@ -162,8 +162,8 @@ class ObjectStorageTest {
       throws Exception {
     return serve(exchange -> {
       exchange.getRequestBody().readAllBytes();
-      int answer = calls.getAndIncrement() < times ? status : 200;
-      exchange.sendResponseHeaders(answer, -1);
+      int responseStatus = calls.getAndIncrement() < times ? status : 200;
+      exchange.sendResponseHeaders(responseStatus, -1);
       exchange.close();
     });
   }
@@ -211,12 +211,12 @@ class ObjectStorageTest {
         serve(exchange -> {
           exchange.getRequestBody().readAllBytes();
           String signature = String.valueOf(exchange.getRequestHeaders().getFirst("Authorization"));
-          boolean right = signature.contains("/eu-west-3/s3/");
-          if (!right && exchange.getRequestMethod().equals("HEAD")) {
+          boolean correctRegion = signature.contains("/eu-west-3/s3/");
+          if (!correctRegion && exchange.getRequestMethod().equals("HEAD")) {
             redirects.incrementAndGet();
             exchange.getResponseHeaders().add("x-amz-bucket-region", "eu-west-3");
           }
-          exchange.sendResponseHeaders(right ? 200 : 301, -1);
+          exchange.sendResponseHeaders(correctRegion ? 200 : 301, -1);
           exchange.close();
         });
     try (ObjectStorage storage = Storages.open(bucket(server.getAddress().getPort()))) {
@@ -257,14 +257,14 @@ class ObjectStorageTest {
   @Test
   void aRoleIsAssumedOnceAndItsKeysSignRequests() throws Exception {
     List<String> requests = new CopyOnWriteArrayList<>();
-    HttpServer server = serve(exchange -> answerAsTokenServiceAndBucket(exchange, requests));
-    String here = "http://127.0.0.1:" + server.getAddress().getPort();
-    String place =
+    HttpServer server = serve(exchange -> handleStsOrS3Request(exchange, requests));
+    String endpoint = "http://127.0.0.1:" + server.getAddress().getPort();
+    String url =
         "s3://backups/daily?access-key=own&secret-access-key=secret&external-id=ticket"
             + "&role-arn=arn:aws:iam::123456789012:role/backup&endpoint="
-            + here;
-    System.setProperty(TOKEN_SERVICE, here);
-    try (ObjectStorage storage = Storages.open(StorageUrl.parse(place, Map.of()))) {
+            + endpoint;
+    System.setProperty(TOKEN_SERVICE, endpoint);
+    try (ObjectStorage storage = Storages.open(StorageUrl.parse(url, Map.of()))) {
       storage.write("one", new byte[1]);
       storage.write("two", new byte[1]);
     } finally {
@@ -277,7 +277,7 @@ class ObjectStorageTest {
     assertThat(requests.subList(1, 3)).allMatch(request -> request.contains("Credential=lent/"));
   }
 
-  private static void answerAsTokenServiceAndBucket(HttpExchange exchange, List<String> requests)
+  private static void handleStsOrS3Request(HttpExchange exchange, List<String> requests)
       throws IOException {
     String body = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
     requests.add(exchange.getRequestHeaders().getFirst("Authorization") + " " + body);

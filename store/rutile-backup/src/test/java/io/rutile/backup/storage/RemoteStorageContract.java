@@ -50,7 +50,7 @@ abstract class RemoteStorageContract extends StorageContract {
   }
 
   @Test
-  void aListingFailsWithItsSecondPage() {
+  void aListingFailsIfItsSecondPageFails() {
     for (int i = 0; i <= PAGE_SIZE; i++) {
       storage.write("object" + i, new byte[1]);
     }
@@ -68,7 +68,7 @@ abstract class RemoteStorageContract extends StorageContract {
   }
 
   @Test
-  void throttledRequestsAreRepeated() {
+  void throttledRequestsAreRetried() {
     proxy().inject(0, 1, throttled());
     storage.write("meta", new byte[] {1, 2});
     proxy().inject(0, 1, throttled());
@@ -78,19 +78,19 @@ abstract class RemoteStorageContract extends StorageContract {
 
   @Test
   void anOutageIsAFailureThatTheCallerMayRetry() {
-    proxy().inject(0, Integer.MAX_VALUE, new Fault.Answer(500, "", ""));
+    proxy().inject(0, Integer.MAX_VALUE, new Fault.Response(500, "", ""));
     assertThatThrownBy(() -> storage.exists("meta"))
         .hasMessageContainingAll(RETRYABLE, "meta", "500");
     assertThat(proxy().injected()).isEqualTo(10);
   }
 
   @Test
-  void anInterruptedUploadIsRepeated() throws IOException {
+  void anInterruptedUploadIsRetried() throws IOException {
     byte[] large = randomBytes(LARGE_BYTES);
     proxy().inject(0, 1, new Fault.CutUpload());
     storage.write("sst", file(large));
     assertThat(proxy().injected()).isOne();
-    assertSame(storage.read("sst"), large);
+    assertSameBytes(storage.read("sst"), large);
   }
 
   @Test
@@ -105,11 +105,11 @@ abstract class RemoteStorageContract extends StorageContract {
   }
 
   @Test
-  void anInterruptedDownloadIsNeverAShorterObject() {
+  void anInterruptedDownloadNeverReturnsTruncatedData() {
     byte[] content = randomBytes(FaultyProxy.CUT_AT_BYTES * 2);
     storage.write("sst", content);
     proxy().inject(0, 1, new Fault.CutDownload());
-    assertSame(storage.read("sst"), content);
+    assertSameBytes(storage.read("sst"), content);
     assertThat(proxy().injected()).isOne();
 
     // Azure's SDK resumes an interrupted download, so the object must be large enough to exhaust

@@ -30,7 +30,7 @@ class S3ContractTest extends RemoteStorageContract {
             target -> target.contains("list-type=2") ? target + "&max-keys=" + PAGE_SIZE : target);
   }
 
-  private StorageBackend at(String path) {
+  private StorageBackend backendAt(String path) {
     String keys = "&access-key=tester&secret-access-key=password&session-token=" + secret();
     return StorageUrl.parse(
         "s3://" + path + "?region=us-east-1&endpoint=" + proxy.url() + keys, Map.of());
@@ -38,12 +38,12 @@ class S3ContractTest extends RemoteStorageContract {
 
   @Override
   StorageBackend backend(String prefix) {
-    return at("backups/" + prefix);
+    return backendAt("backups/" + prefix);
   }
 
   @Override
   StorageBackend missingBackend() {
-    return at("missing");
+    return backendAt("missing");
   }
 
   @Override
@@ -52,7 +52,7 @@ class S3ContractTest extends RemoteStorageContract {
   }
 
   private static Fault error(int status, String code, String message) {
-    return new Fault.Answer(
+    return new Fault.Response(
         status, "", "<Error><Code>" + code + "</Code><Message>" + message + "</Message></Error>");
   }
 

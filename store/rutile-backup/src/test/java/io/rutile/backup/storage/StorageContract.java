@@ -62,7 +62,7 @@ abstract class StorageContract {
     return bytes;
   }
 
-  static void assertSame(byte[] actual, byte[] expected) {
+  static void assertSameBytes(byte[] actual, byte[] expected) {
     assertThat(Arrays.mismatch(actual, expected))
         .as("first difference, seed %d", FirstSeed.get())
         .isEqualTo(-1);
@@ -81,7 +81,7 @@ abstract class StorageContract {
   private static void assertNotFound(ThrowingCallable call) {
     assertThatThrownBy(call)
         .isInstanceOfSatisfying(
-            StorageException.class, e -> assertThat(e.isNotFound()).as(e.what()).isTrue());
+            StorageException.class, e -> assertThat(e.isNotFound()).as(e.description()).isTrue());
   }
 
   @Test
@@ -113,13 +113,15 @@ abstract class StorageContract {
     byte[] large = randomBytes(LARGE_BYTES);
     storage.write("1/large.sst", file(large));
     assertThat(storage.size("1/large.sst")).isEqualTo(LARGE_BYTES);
-    assertSame(drain(storage.read("1/large.sst", 0)), large);
+    assertSameBytes(drain(storage.read("1/large.sst", 0)), large);
     int end = LARGE_BYTES - 5;
-    assertSame(drain(storage.read("1/large.sst", end)), Arrays.copyOfRange(large, end, end + 5));
-    assertSame(
+    assertSameBytes(
+        drain(storage.read("1/large.sst", end)), Arrays.copyOfRange(large, end, end + 5));
+    assertSameBytes(
         drain(storage.read("1/large.sst", end, 100)), Arrays.copyOfRange(large, end, end + 5));
-    assertSame(drain(storage.read("1/large.sst", 0, 1)), Arrays.copyOf(large, 1));
-    assertSame(drain(storage.read("1/large.sst", 3, end - 3)), Arrays.copyOfRange(large, 3, end));
+    assertSameBytes(drain(storage.read("1/large.sst", 0, 1)), Arrays.copyOf(large, 1));
+    assertSameBytes(
+        drain(storage.read("1/large.sst", 3, end - 3)), Arrays.copyOfRange(large, 3, end));
     assertThat(drain(storage.read("1/large.sst", 3, 0))).isEmpty();
   }
 

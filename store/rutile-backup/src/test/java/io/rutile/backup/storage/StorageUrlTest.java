@@ -107,7 +107,7 @@ class StorageUrlTest {
   }
 
   @Test
-  void rolesOfOtherCloudsAreRefused() {
+  void rolesOfOtherCloudsAreRejected() {
     assertThatThrownBy(() -> s3("oss://b?region=r&role-arn=r")).hasMessageContaining("role-arn");
     assertThatThrownBy(() -> s3("ks3://b?endpoint=http://h&role-arn=r"))
         .hasMessageContaining("role-arn");

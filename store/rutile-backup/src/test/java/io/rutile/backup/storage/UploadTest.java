@@ -138,7 +138,7 @@ class UploadTest {
 
   /** The profile has no start URL or region, so there is nothing that the SDK could contact. */
   @Test
-  void anSsoProfileIsRefusedWithAnAlternative(@TempDir Path home) throws IOException {
+  void anSsoProfileErrorSuggestsAnAlternative(@TempDir Path home) throws IOException {
     Path config =
         Files.writeString(
             home.resolve("config"),

@@ -103,7 +103,7 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
           Status.UNIMPLEMENTED
               .withDescription("unknown CDC feature " + unknown.get())
               .asRuntimeException());
-      return new Ignored();
+      return new DiscardingObserver();
     }
     return new EventStream(
         HEADERS.get().containsKey(WATCH) ? Connection.Kind.WATCH : Connection.Kind.MULTIPLEXED,
@@ -140,7 +140,7 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
     }
 
     @Override
-    public void onError(Throwable cancelled) {
+    public void onError(Throwable error) {
       close();
     }
 
@@ -208,12 +208,12 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
   }
 
   /** Discards the requests of a rejected call. */
-  private static final class Ignored implements StreamObserver<ChangeDataRequest> {
+  private static final class DiscardingObserver implements StreamObserver<ChangeDataRequest> {
     @Override
     public void onNext(ChangeDataRequest request) {}
 
     @Override
-    public void onError(Throwable cancelled) {}
+    public void onError(Throwable error) {}
 
     @Override
     public void onCompleted() {}

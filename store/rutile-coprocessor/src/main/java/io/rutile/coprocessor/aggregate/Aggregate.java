@@ -11,7 +11,7 @@ import io.rutile.coprocessor.vector.Column;
  */
 public interface Aggregate {
   /** Initializes an empty group. */
-  void open(int group);
+  void initGroup(int group);
 
   /**
    * Accumulates the values of the first {@code rows} rows.
@@ -21,8 +21,8 @@ public interface Aggregate {
   void update(EvalContext context, int[] groups, int rows, Column values);
 
   /** Moves the state of group {@code from} to the earlier group {@code to}. */
-  void move(int from, int to);
+  void moveGroup(int from, int to);
 
-  /** Appends the group's results, one per column, starting at {@code first}. */
-  void write(int group, Column[] columns, int first);
+  /** Appends the group's results, one per column, starting at {@code firstColumn}. */
+  void write(int group, Column[] columns, int firstColumn);
 }

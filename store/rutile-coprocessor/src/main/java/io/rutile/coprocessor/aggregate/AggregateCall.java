@@ -22,24 +22,26 @@ import java.util.List;
  * @param states the function's per-group state
  */
 public record AggregateCall(Expression argument, List<FieldType> results, Aggregate states) {
-  private static final int BINARY = 63;
-  private static final int DECIMAL_DIGITS_MAX = 65;
+  private static final int BINARY_COLLATION = 63;
+  private static final int MAX_DECIMAL_DIGITS = 65;
   private static final int REAL_WIDTH = 23;
 
-  private static final FieldType COUNT = number(MysqlType.LONG_LONG, MysqlType.UNSIGNED_FLAG, 0, 0);
-  private static final FieldType INTEGER = number(MysqlType.LONG_LONG, 0, 0, 0);
-  private static final FieldType REAL = number(MysqlType.DOUBLE, 0, REAL_WIDTH, -1);
-  private static final FieldType DECIMAL = number(MysqlType.NEW_DECIMAL, 0, DECIMAL_DIGITS_MAX, 0);
+  private static final FieldType COUNT =
+      numericType(MysqlType.LONG_LONG, MysqlType.UNSIGNED_FLAG, 0, 0);
+  private static final FieldType INTEGER = numericType(MysqlType.LONG_LONG, 0, 0, 0);
+  private static final FieldType REAL = numericType(MysqlType.DOUBLE, 0, REAL_WIDTH, -1);
+  private static final FieldType DECIMAL =
+      numericType(MysqlType.NEW_DECIMAL, 0, MAX_DECIMAL_DIGITS, 0);
 
-  private static FieldType number(int tp, int flag, int flen, int decimal) {
-    return new FieldType(tp, flag, flen, decimal, BINARY, "", List.of());
+  private static FieldType numericType(int tp, int flag, int flen, int decimal) {
+    return new FieldType(tp, flag, flen, decimal, BINARY_COLLATION, "", List.of());
   }
 
   /** Throws {@link PlanException} if the function is not a supported aggregate. */
   public static AggregateCall compile(
       ExpressionCompiler compiler, EvalContext context, Expr call, List<FieldType> schema) {
     ExprType function = call.getTp();
-    if (!isKnown(function)) {
+    if (!isSupported(function)) {
       throw new PlanException("Aggregation function meet blacklist aggr function " + function);
     }
     if (call.getChildrenCount() != 1) {
@@ -53,16 +55,18 @@ public record AggregateCall(Expression argument, List<FieldType> results, Aggreg
       case SumInt -> integerSum(argument, type);
       case VarPop, Variance, VarSamp ->
           variance(compiler, argument, type, function == ExprType.VarSamp);
-      case Agg_BitAnd -> bits(compiler, argument, type, new Bits(-1, (a, b) -> a & b));
-      case Agg_BitOr -> bits(compiler, argument, type, new Bits(0, (a, b) -> a | b));
-      case Agg_BitXor -> bits(compiler, argument, type, new Bits(0, (a, b) -> a ^ b));
-      case Min -> extreme(argument, type, -1);
-      case Max -> extreme(argument, type, 1);
+      case Agg_BitAnd ->
+          bitwise(compiler, argument, type, new BitwiseAggregate(-1, (a, b) -> a & b));
+      case Agg_BitOr -> bitwise(compiler, argument, type, new BitwiseAggregate(0, (a, b) -> a | b));
+      case Agg_BitXor ->
+          bitwise(compiler, argument, type, new BitwiseAggregate(0, (a, b) -> a ^ b));
+      case Min -> minOrMax(argument, type, -1);
+      case Max -> minOrMax(argument, type, 1);
       default -> first(argument, type);
     };
   }
 
-  private static boolean isKnown(ExprType function) {
+  private static boolean isSupported(ExprType function) {
     return switch (function) {
       case Count,
           Sum,
@@ -84,8 +88,8 @@ public record AggregateCall(Expression argument, List<FieldType> results, Aggreg
 
   private static AggregateCall sum(
       ExpressionCompiler compiler, Expression argument, FieldType type, boolean average) {
-    Expression number = summable(compiler, argument);
-    checkResult(type, number.type().evalType());
+    Expression number = castToSummable(compiler, argument);
+    checkResultType(type, number.type().evalType());
     return new AggregateCall(
         number,
         average ? List.of(COUNT, type) : List.of(type),
@@ -94,15 +98,15 @@ public record AggregateCall(Expression argument, List<FieldType> results, Aggreg
 
   private static AggregateCall variance(
       ExpressionCompiler compiler, Expression argument, FieldType type, boolean sample) {
-    Expression number = summable(compiler, argument);
-    checkResult(type, number.type().evalType());
+    Expression number = castToSummable(compiler, argument);
+    checkResultType(type, number.type().evalType());
     return new AggregateCall(
         number,
         List.of(COUNT, type, type),
         type.evalType() == EvalType.REAL ? new Variance(sample) : new DecimalVariance(sample));
   }
 
-  private static Expression summable(ExpressionCompiler compiler, Expression argument) {
+  private static Expression castToSummable(ExpressionCompiler compiler, Expression argument) {
     return switch (argument.type().evalType()) {
       case DECIMAL, REAL -> argument;
       case INT ->
@@ -113,11 +117,11 @@ public record AggregateCall(Expression argument, List<FieldType> results, Aggreg
       case DATETIME -> cast(compiler, ScalarFuncSig.CastTimeAsReal, REAL, argument);
       case DURATION -> cast(compiler, ScalarFuncSig.CastDurationAsReal, REAL, argument);
       case JSON -> cast(compiler, ScalarFuncSig.CastJsonAsReal, REAL, argument);
-      case VECTOR, SET -> throw noCast(argument);
+      case VECTOR, SET -> throw unsupportedCast(argument);
     };
   }
 
-  private static AggregateCall bits(
+  private static AggregateCall bitwise(
       ExpressionCompiler compiler, Expression argument, FieldType type, Aggregate states) {
     Expression integer =
         switch (argument.type().evalType()) {
@@ -128,9 +132,9 @@ public record AggregateCall(Expression argument, List<FieldType> results, Aggreg
           case DATETIME -> cast(compiler, ScalarFuncSig.CastTimeAsInt, INTEGER, argument);
           case DURATION -> cast(compiler, ScalarFuncSig.CastDurationAsInt, INTEGER, argument);
           case JSON -> cast(compiler, ScalarFuncSig.CastJsonAsInt, INTEGER, argument);
-          case VECTOR, SET -> throw noCast(argument);
+          case VECTOR, SET -> throw unsupportedCast(argument);
         };
-    checkResult(type, EvalType.INT);
+    checkResultType(type, EvalType.INT);
     return new AggregateCall(integer, List.of(type), states);
   }
 
@@ -139,11 +143,11 @@ public record AggregateCall(Expression argument, List<FieldType> results, Aggreg
     return compiler.call(function, type, List.of(argument), new byte[0]);
   }
 
-  private static PlanException noCast(Expression argument) {
+  private static PlanException unsupportedCast(Expression argument) {
     return new PlanException("Unsupported cast from " + argument.type().evalType());
   }
 
-  private static void checkResult(FieldType type, EvalType expected) {
+  private static void checkResultType(FieldType type, EvalType expected) {
     if (type.evalType() != expected) {
       throw new PlanException("Unexpected return field type " + MysqlType.name(type.tp()));
     }
@@ -166,35 +170,37 @@ public record AggregateCall(Expression argument, List<FieldType> results, Aggreg
   }
 
   /** Compiles MIN or MAX. Strings are compared in the result's collation, and ENUMs by name. */
-  private static AggregateCall extreme(Expression argument, FieldType type, int sign) {
+  private static AggregateCall minOrMax(Expression argument, FieldType type, int sign) {
     EvalType evalType = argument.type().evalType();
-    checkResult(type, evalType);
-    SelectedValue.Choice choice;
+    checkResultType(type, evalType);
+    SelectedValue.Selector selector;
     if (evalType == EvalType.ENUM) {
-      choice =
-          (values, row, chosen, place) ->
+      selector =
+          (values, row, selected, selectedRow) ->
               sign
                       * Arrays.compareUnsigned(
                           values.bytes(),
                           values.startAt(row),
                           values.endAt(row),
-                          chosen.bytes(),
-                          chosen.startAt(place),
-                          chosen.endAt(place))
+                          selected.bytes(),
+                          selected.startAt(selectedRow),
+                          selected.endAt(selectedRow))
                   > 0;
     } else {
       ValueOrder order = new ValueOrder(evalType == EvalType.BYTES ? type : argument.type());
-      choice = (values, row, chosen, place) -> sign * order.compare(values, row, chosen, place) > 0;
+      selector =
+          (values, row, selected, selectedRow) ->
+              sign * order.compare(values, row, selected, selectedRow) > 0;
     }
-    return new AggregateCall(argument, List.of(type), new SelectedValue(evalType, false, choice));
+    return new AggregateCall(argument, List.of(type), new SelectedValue(evalType, false, selector));
   }
 
   private static AggregateCall first(Expression argument, FieldType type) {
     EvalType evalType = argument.type().evalType();
-    checkResult(type, evalType);
+    checkResultType(type, evalType);
     return new AggregateCall(
         argument,
         List.of(type),
-        new SelectedValue(evalType, true, (values, row, chosen, place) -> false));
+        new SelectedValue(evalType, true, (values, row, selected, selectedRow) -> false));
   }
 }

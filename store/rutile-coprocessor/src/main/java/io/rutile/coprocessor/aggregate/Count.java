@@ -9,7 +9,7 @@ final class Count implements Aggregate {
   private long[] counts = new long[1];
 
   @Override
-  public void open(int group) {
+  public void initGroup(int group) {
     if (group == counts.length) {
       counts = Arrays.copyOf(counts, group * 2);
     }
@@ -19,9 +19,9 @@ final class Count implements Aggregate {
   @Override
   public void update(EvalContext context, int[] groups, int rows, Column values) {
     if (values.isConstant()) {
-      int one = values.isNull(0) ? 0 : 1;
+      int increment = values.isNull(0) ? 0 : 1;
       for (int row = 0; row < rows; row++) {
-        counts[groups[row]] += one;
+        counts[groups[row]] += increment;
       }
       return;
     }
@@ -32,12 +32,12 @@ final class Count implements Aggregate {
   }
 
   @Override
-  public void move(int from, int to) {
+  public void moveGroup(int from, int to) {
     counts[to] = counts[from];
   }
 
   @Override
-  public void write(int group, Column[] columns, int first) {
-    columns[first].appendLong(counts[group]);
+  public void write(int group, Column[] columns, int firstColumn) {
+    columns[firstColumn].appendLong(counts[group]);
   }
 }

@@ -16,7 +16,7 @@ final class DecimalSum implements Aggregate {
   }
 
   @Override
-  public void open(int group) {
+  public void initGroup(int group) {
     if (group == counts.length) {
       counts = Arrays.copyOf(counts, group * 2);
       sums = Arrays.copyOf(sums, group * 2);
@@ -31,27 +31,27 @@ final class DecimalSum implements Aggregate {
       if (!values.isNull(row)) {
         int group = groups[row];
         counts[group]++;
-        sums[group] = Decimals.exact(sums[group].plus(values.decimalAt(row)));
+        sums[group] = Decimals.requireExact(sums[group].plus(values.decimalAt(row)));
       }
     }
   }
 
   @Override
-  public void move(int from, int to) {
+  public void moveGroup(int from, int to) {
     counts[to] = counts[from];
     sums[to] = sums[from];
   }
 
   @Override
-  public void write(int group, Column[] columns, int first) {
-    int at = first;
+  public void write(int group, Column[] columns, int firstColumn) {
+    int column = firstColumn;
     if (average) {
-      columns[at++].appendLong(counts[group]);
+      columns[column++].appendLong(counts[group]);
     }
     if (counts[group] == 0) {
-      columns[at].appendNull();
+      columns[column].appendNull();
     } else {
-      columns[at].appendDecimal(sums[group]);
+      columns[column].appendDecimal(sums[group]);
     }
   }
 }

@@ -1,6 +1,6 @@
 package io.rutile.coprocessor.aggregate;
 
-import static io.rutile.coprocessor.aggregate.Decimals.exact;
+import static io.rutile.coprocessor.aggregate.Decimals.requireExact;
 
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.type.Decimal;
@@ -10,27 +10,27 @@ import java.util.Arrays;
 /** {@link Variance} of decimals. */
 final class DecimalVariance implements Aggregate {
   /** Digits that a division adds to the fraction. */
-  private static final int INCREMENT = 4;
+  private static final int DIV_PRECISION_INCREMENT = 4;
 
   private final boolean sample;
   private long[] counts = new long[1];
   private Decimal[] sums = {Decimal.ZERO};
-  private Decimal[] squares = {Decimal.ZERO};
+  private Decimal[] squaredDeviations = {Decimal.ZERO};
 
   DecimalVariance(boolean sample) {
     this.sample = sample;
   }
 
   @Override
-  public void open(int group) {
+  public void initGroup(int group) {
     if (group == counts.length) {
       counts = Arrays.copyOf(counts, group * 2);
       sums = Arrays.copyOf(sums, group * 2);
-      squares = Arrays.copyOf(squares, group * 2);
+      squaredDeviations = Arrays.copyOf(squaredDeviations, group * 2);
     }
     counts[group] = 0;
     sums[group] = Decimal.ZERO;
-    squares[group] = Decimal.ZERO;
+    squaredDeviations[group] = Decimal.ZERO;
   }
 
   @Override
@@ -44,37 +44,42 @@ final class DecimalVariance implements Aggregate {
 
   private void add(int group, Decimal value) {
     long count = ++counts[group];
-    sums[group] = exact(sums[group].plus(value));
+    sums[group] = requireExact(sums[group].plus(value));
     if (count > 1) {
-      Decimal distance = exact(exact(value.times(Decimal.of(count))).minus(sums[group]));
-      Decimal square = exact(distance.times(distance));
+      Decimal distance =
+          requireExact(requireExact(value.times(Decimal.of(count))).minus(sums[group]));
+      Decimal square = requireExact(distance.times(distance));
       Decimal divisor = Decimal.of(count * (count - 1));
-      squares[group] = exact(squares[group].plus(exact(square.dividedBy(divisor, INCREMENT))));
+      squaredDeviations[group] =
+          requireExact(
+              squaredDeviations[group].plus(
+                  requireExact(square.dividedBy(divisor, DIV_PRECISION_INCREMENT))));
     }
   }
 
   @Override
-  public void move(int from, int to) {
+  public void moveGroup(int from, int to) {
     counts[to] = counts[from];
     sums[to] = sums[from];
-    squares[to] = squares[from];
+    squaredDeviations[to] = squaredDeviations[from];
   }
 
   @Override
-  public void write(int group, Column[] columns, int first) {
+  public void write(int group, Column[] columns, int firstColumn) {
     long count = counts[group];
-    columns[first].appendLong(count);
+    columns[firstColumn].appendLong(count);
     if (count == 0) {
-      columns[first + 1].appendNull();
+      columns[firstColumn + 1].appendNull();
     } else {
-      columns[first + 1].appendDecimal(sums[group]);
+      columns[firstColumn + 1].appendDecimal(sums[group]);
     }
     long divisor = sample ? count - 1 : count;
     if (divisor <= 0) {
-      columns[first + 2].appendNull();
+      columns[firstColumn + 2].appendNull();
     } else {
-      columns[first + 2].appendDecimal(
-          exact(squares[group].dividedBy(Decimal.of(divisor), INCREMENT)));
+      columns[firstColumn + 2].appendDecimal(
+          requireExact(
+              squaredDeviations[group].dividedBy(Decimal.of(divisor), DIV_PRECISION_INCREMENT)));
     }
   }
 }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 final class Decimals {
   private Decimals() {}
 
-  static Decimal exact(@Nullable Decimal result) {
+  static Decimal requireExact(@Nullable Decimal result) {
     if (result == null) {
       throw new EvalException(EvalException.DIVISION_BY_ZERO, "Division by 0");
     }

@@ -16,7 +16,7 @@ final class IntegerSum implements Aggregate {
   }
 
   @Override
-  public void open(int group) {
+  public void initGroup(int group) {
     if (group == hasValue.length) {
       hasValue = Arrays.copyOf(hasValue, group * 2);
       sums = Arrays.copyOf(sums, group * 2);
@@ -50,17 +50,17 @@ final class IntegerSum implements Aggregate {
   }
 
   @Override
-  public void move(int from, int to) {
+  public void moveGroup(int from, int to) {
     hasValue[to] = hasValue[from];
     sums[to] = sums[from];
   }
 
   @Override
-  public void write(int group, Column[] columns, int first) {
+  public void write(int group, Column[] columns, int firstColumn) {
     if (hasValue[group]) {
-      columns[first].appendLong(sums[group]);
+      columns[firstColumn].appendLong(sums[group]);
     } else {
-      columns[first].appendNull();
+      columns[firstColumn].appendNull();
     }
   }
 }

@@ -11,7 +11,7 @@ final class RealSum implements Aggregate {
   /** The number of values in each group. Maintained only for AVG. */
   private long[] counts = new long[1];
 
-  private boolean[] filled = new boolean[1];
+  private boolean[] hasValue = new boolean[1];
 
   private double[] sums = new double[1];
 
@@ -20,27 +20,27 @@ final class RealSum implements Aggregate {
   }
 
   @Override
-  public void open(int group) {
+  public void initGroup(int group) {
     if (group == sums.length) {
       counts = average ? Arrays.copyOf(counts, group * 2) : counts;
-      filled = Arrays.copyOf(filled, group * 2);
+      hasValue = Arrays.copyOf(hasValue, group * 2);
       sums = Arrays.copyOf(sums, group * 2);
     }
     if (average) {
       counts[group] = 0;
     }
-    filled[group] = false;
+    hasValue[group] = false;
     sums[group] = 0;
   }
 
   @Override
   public void update(EvalContext context, int[] groups, int rows, Column values) {
-    values.spread(rows);
+    values.broadcast(rows);
     boolean[] nulls = values.nulls();
     double[] doubles = values.doubles();
     for (int row = 0; row < rows; row++) {
       if (!nulls[row]) {
-        filled[groups[row]] = true;
+        hasValue[groups[row]] = true;
         sums[groups[row]] += doubles[row];
       }
     }
@@ -52,24 +52,24 @@ final class RealSum implements Aggregate {
   }
 
   @Override
-  public void move(int from, int to) {
+  public void moveGroup(int from, int to) {
     if (average) {
       counts[to] = counts[from];
     }
-    filled[to] = filled[from];
+    hasValue[to] = hasValue[from];
     sums[to] = sums[from];
   }
 
   @Override
-  public void write(int group, Column[] columns, int first) {
-    int at = first;
+  public void write(int group, Column[] columns, int firstColumn) {
+    int column = firstColumn;
     if (average) {
-      columns[at++].appendLong(counts[group]);
+      columns[column++].appendLong(counts[group]);
     }
-    if (!filled[group]) {
-      columns[at].appendNull();
+    if (!hasValue[group]) {
+      columns[column].appendNull();
     } else {
-      columns[at].appendDouble(sums[group]);
+      columns[column].appendDouble(sums[group]);
     }
   }
 }

@@ -12,86 +12,87 @@ import java.util.Arrays;
  */
 final class SelectedValue implements Aggregate {
   private static final int NONE = -1;
-  private static final int GARBAGE_MIN = Threshold.of(1024);
-  private static final int GARBAGE_BYTES_MIN = Threshold.of(1 << 20);
+  private static final int MIN_GARBAGE = Threshold.of(1024);
+  private static final int MIN_GARBAGE_BYTES = Threshold.of(1 << 20);
 
   /** Decides whether a value replaces the group's current one. */
   @FunctionalInterface
-  interface Choice {
-    boolean replaces(Column values, int row, Column chosen, int place);
+  interface Selector {
+    boolean replaces(Column values, int row, Column selected, int selectedRow);
   }
 
-  private final Choice choice;
-  private final boolean nulls;
-  private Column chosen;
+  private final Selector selector;
+  private final boolean acceptsNull;
+  private Column selected;
 
-  private int[] places = new int[1];
+  private int[] selectedRows = new int[1];
   private int groupCount;
 
   /** The total size of the selected values after the last compaction. */
   private long liveBytes;
 
   /**
-   * @param nulls whether NULL can be selected
+   * @param acceptsNull whether NULL can be selected
    */
-  SelectedValue(EvalType type, boolean nulls, Choice choice) {
-    this.choice = choice;
-    this.nulls = nulls;
-    this.chosen = Column.retained(type);
+  SelectedValue(EvalType type, boolean acceptsNull, Selector selector) {
+    this.selector = selector;
+    this.acceptsNull = acceptsNull;
+    this.selected = Column.retained(type);
   }
 
   @Override
-  public void open(int group) {
-    if (group == places.length) {
-      places = Arrays.copyOf(places, group * 2);
+  public void initGroup(int group) {
+    if (group == selectedRows.length) {
+      selectedRows = Arrays.copyOf(selectedRows, group * 2);
     }
-    places[group] = NONE;
+    selectedRows[group] = NONE;
     groupCount = group + 1;
   }
 
   @Override
   public void update(EvalContext context, int[] groups, int rows, Column values) {
     for (int row = 0; row < rows; row++) {
-      if (values.isNull(row) && !nulls) {
+      if (values.isNull(row) && !acceptsNull) {
         continue;
       }
       int group = groups[row];
-      if (places[group] == NONE || choice.replaces(values, row, chosen, places[group])) {
-        places[group] = chosen.size();
-        chosen.appendFrom(values, row);
+      if (selectedRows[group] == NONE
+          || selector.replaces(values, row, selected, selectedRows[group])) {
+        selectedRows[group] = selected.size();
+        selected.appendFrom(values, row);
       }
     }
-    if (chosen.size() > 2 * groupCount + GARBAGE_MIN
-        || chosen.valueBytes() > 2 * liveBytes + GARBAGE_BYTES_MIN) {
-      rewrite();
+    if (selected.size() > 2 * groupCount + MIN_GARBAGE
+        || selected.valueBytes() > 2 * liveBytes + MIN_GARBAGE_BYTES) {
+      compact();
     }
   }
 
-  private void rewrite() {
-    Column kept = Column.retained(chosen.type());
+  private void compact() {
+    Column compacted = Column.retained(selected.type());
     for (int group = 0; group < groupCount; group++) {
-      if (places[group] != NONE) {
-        kept.appendFrom(chosen, places[group]);
-        places[group] = kept.size() - 1;
+      if (selectedRows[group] != NONE) {
+        compacted.appendFrom(selected, selectedRows[group]);
+        selectedRows[group] = compacted.size() - 1;
       }
     }
-    chosen.free();
-    chosen = kept;
-    liveBytes = kept.valueBytes();
+    selected.free();
+    selected = compacted;
+    liveBytes = compacted.valueBytes();
   }
 
   @Override
-  public void move(int from, int to) {
-    places[to] = places[from];
+  public void moveGroup(int from, int to) {
+    selectedRows[to] = selectedRows[from];
     groupCount = to + 1;
   }
 
   @Override
-  public void write(int group, Column[] columns, int first) {
-    if (places[group] == NONE) {
-      columns[first].appendNull();
+  public void write(int group, Column[] columns, int firstColumn) {
+    if (selectedRows[group] == NONE) {
+      columns[firstColumn].appendNull();
     } else {
-      columns[first].appendFrom(chosen, places[group]);
+      columns[firstColumn].appendFrom(selected, selectedRows[group]);
     }
   }
 }

@@ -12,22 +12,22 @@ final class Variance implements Aggregate {
   private final boolean sample;
   private long[] counts = new long[1];
   private double[] sums = new double[1];
-  private double[] squares = new double[1];
+  private double[] squaredDeviations = new double[1];
 
   Variance(boolean sample) {
     this.sample = sample;
   }
 
   @Override
-  public void open(int group) {
+  public void initGroup(int group) {
     if (group == counts.length) {
       counts = Arrays.copyOf(counts, group * 2);
       sums = Arrays.copyOf(sums, group * 2);
-      squares = Arrays.copyOf(squares, group * 2);
+      squaredDeviations = Arrays.copyOf(squaredDeviations, group * 2);
     }
     counts[group] = 0;
     sums[group] = 0;
-    squares[group] = 0;
+    squaredDeviations[group] = 0;
   }
 
   @Override
@@ -44,31 +44,31 @@ final class Variance implements Aggregate {
     sums[group] += value;
     if (count > 1) {
       double distance = value * count - sums[group];
-      squares[group] += distance * distance / (count * (count - 1));
+      squaredDeviations[group] += distance * distance / (count * (count - 1));
     }
   }
 
   @Override
-  public void move(int from, int to) {
+  public void moveGroup(int from, int to) {
     counts[to] = counts[from];
     sums[to] = sums[from];
-    squares[to] = squares[from];
+    squaredDeviations[to] = squaredDeviations[from];
   }
 
   @Override
-  public void write(int group, Column[] columns, int first) {
+  public void write(int group, Column[] columns, int firstColumn) {
     long count = counts[group];
-    columns[first].appendLong(count);
+    columns[firstColumn].appendLong(count);
     if (count == 0) {
-      columns[first + 1].appendNull();
+      columns[firstColumn + 1].appendNull();
     } else {
-      columns[first + 1].appendDouble(sums[group]);
+      columns[firstColumn + 1].appendDouble(sums[group]);
     }
     long divisor = sample ? count - 1 : count;
     if (divisor <= 0) {
-      columns[first + 2].appendNull();
+      columns[firstColumn + 2].appendNull();
     } else {
-      columns[first + 2].appendDouble(squares[group] / divisor);
+      columns[firstColumn + 2].appendDouble(squaredDeviations[group] / divisor);
     }
   }
 }

@@ -24,8 +24,8 @@ public final class ChunkWriter {
   /** Writes the column's first {@code rows} values. */
   public static void write(FieldType type, Column column, int rows, ByteWriter out) {
     int nulls = countNulls(column, rows);
-    int32(out, rows);
-    int32(out, nulls);
+    writeInt32(out, rows);
+    writeInt32(out, nulls);
     if (nulls > 0) {
       writeNulls(column, rows, out);
     }
@@ -40,7 +40,7 @@ public final class ChunkWriter {
       case DATETIME -> writeLongs(column, rows, out);
       case DURATION -> {
         for (int row = 0; row < rows; row++) {
-          int64(out, column.isNull(row) ? 0 : Durations.nanos(column.longAt(row)));
+          writeInt64(out, column.isNull(row) ? 0 : Durations.nanos(column.longAt(row)));
         }
       }
       case REAL -> writeReals(type, column, rows, out);
@@ -70,22 +70,22 @@ public final class ChunkWriter {
   }
 
   private static void writeLongs(Column column, int rows, ByteWriter out) {
-    int at = out.reserve(rows * Long.BYTES);
+    int pos = out.reserve(rows * Long.BYTES);
     byte[] bytes = out.array();
-    for (int row = 0; row < rows; row++, at += Long.BYTES) {
-      put(bytes, at, column.isNull(row) ? 0 : column.longAt(row));
+    for (int row = 0; row < rows; row++, pos += Long.BYTES) {
+      putInt64(bytes, pos, column.isNull(row) ? 0 : column.longAt(row));
     }
   }
 
   /** A BIT is written as a big-endian string, just long enough for its declared width. */
   private static void writeBits(FieldType type, Column column, int rows, ByteWriter out) {
-    int skipped = Math.clamp((Long.SIZE - type.flen()) / Byte.SIZE, 0, Long.BYTES);
-    int length = Long.BYTES - skipped;
+    int unusedBytes = Math.clamp((Long.SIZE - type.flen()) / Byte.SIZE, 0, Long.BYTES);
+    int length = Long.BYTES - unusedBytes;
     long end = 0;
-    int64(out, 0);
+    writeInt64(out, 0);
     for (int row = 0; row < rows; row++) {
       end += column.isNull(row) ? 0 : length;
-      int64(out, end);
+      writeInt64(out, end);
     }
     for (int row = 0; row < rows; row++) {
       if (!column.isNull(row)) {
@@ -97,13 +97,13 @@ public final class ChunkWriter {
   }
 
   private static void writeReals(FieldType type, Column column, int rows, ByteWriter out) {
-    boolean single = type.tp() == MysqlType.FLOAT;
+    boolean singlePrecision = type.tp() == MysqlType.FLOAT;
     for (int row = 0; row < rows; row++) {
       double value = column.isNull(row) ? 0 : column.doubleAt(row);
-      if (single) {
-        int32(out, Float.floatToRawIntBits((float) value));
+      if (singlePrecision) {
+        writeInt32(out, Float.floatToRawIntBits((float) value));
       } else {
-        int64(out, Double.doubleToRawLongBits(value));
+        writeInt64(out, Double.doubleToRawLongBits(value));
       }
     }
   }
@@ -121,14 +121,14 @@ public final class ChunkWriter {
   }
 
   private static void writeBytes(Column column, int rows, ByteWriter out) {
-    int at = out.reserve((rows + 1) * Long.BYTES);
+    int pos = out.reserve((rows + 1) * Long.BYTES);
     byte[] bytes = out.array();
     long end = 0;
-    put(bytes, at, 0);
+    putInt64(bytes, pos, 0);
     for (int row = 0; row < rows; row++) {
-      at += Long.BYTES;
+      pos += Long.BYTES;
       end += column.isNull(row) ? 0 : column.endAt(row) - column.startAt(row);
-      put(bytes, at, end);
+      putInt64(bytes, pos, end);
     }
     if (!column.isConstant() && rows > 0 && column.endAt(rows - 1) - column.startAt(0) == end) {
       // The values are already contiguous.
@@ -150,28 +150,28 @@ public final class ChunkWriter {
   /** Writes each ENUM as its element number (8 bytes) followed by its name. */
   private static void writeEnums(Column column, int rows, ByteWriter out) {
     long end = 0;
-    int64(out, 0);
+    writeInt64(out, 0);
     for (int row = 0; row < rows; row++) {
       end += column.isNull(row) ? 0 : Long.BYTES + column.endAt(row) - column.startAt(row);
-      int64(out, end);
+      writeInt64(out, end);
     }
     for (int row = 0; row < rows; row++) {
       if (!column.isNull(row)) {
-        int64(out, column.longAt(row));
+        writeInt64(out, column.longAt(row));
         writeBytesAt(column, row, out);
       }
     }
   }
 
-  private static void int32(ByteWriter out, int value) {
+  private static void writeInt32(ByteWriter out, int value) {
     out.writeInt(Integer.reverseBytes(value));
   }
 
-  private static void put(byte[] bytes, int at, long value) {
-    Numbers.putLong(bytes, at, Long.reverseBytes(value));
+  private static void putInt64(byte[] bytes, int pos, long value) {
+    Numbers.putLong(bytes, pos, Long.reverseBytes(value));
   }
 
-  private static void int64(ByteWriter out, long value) {
+  private static void writeInt64(ByteWriter out, long value) {
     out.writeLong(Long.reverseBytes(value));
   }
 }

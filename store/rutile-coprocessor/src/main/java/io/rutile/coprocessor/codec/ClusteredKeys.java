@@ -35,10 +35,10 @@ public final class ClusteredKeys {
   }
 
   /** Appends the column's value from the encoded key at off-heap address {@code key}. */
-  public void append(EvalContext context, long key, int length, Column into) {
-    if (into.type() == EvalType.INT && startsWithIntegers(key, length)) {
+  public void append(EvalContext context, long key, int length, Column column) {
+    if (column.type() == EvalType.INT && startsWithIntegers(key, length)) {
       long bits = KeyCodec.longAt(key, offset + 1);
-      into.appendLong(KeyCodec.byteAt(key, offset) == Datums.INT ? bits ^ Long.MIN_VALUE : bits);
+      column.appendLong(KeyCodec.byteAt(key, offset) == Datums.INT ? bits ^ Long.MIN_VALUE : bits);
       return;
     }
     byte[] decoded = KeyCodec.decode(key, length);
@@ -46,15 +46,15 @@ public final class ClusteredKeys {
     for (int i = 0; i < index; i++) {
       Datums.skip(in);
     }
-    Datums.read(context, type, in, into);
+    Datums.read(context, type, in, column);
   }
 
   private boolean startsWithIntegers(long key, int length) {
     if (KeyCodec.decodedLength(key, length) < offset + INTEGER_DATUM_BYTES) {
       return false;
     }
-    for (int at = firstOffset; at <= offset; at += INTEGER_DATUM_BYTES) {
-      byte flag = KeyCodec.byteAt(key, at);
+    for (int pos = firstOffset; pos <= offset; pos += INTEGER_DATUM_BYTES) {
+      byte flag = KeyCodec.byteAt(key, pos);
       if (flag != Datums.INT && flag != Datums.UINT) {
         return false;
       }

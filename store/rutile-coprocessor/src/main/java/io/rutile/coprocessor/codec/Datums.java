@@ -66,36 +66,36 @@ public final class Datums {
   }
 
   private static int vectorLength(ByteReader in) {
-    long dimensions = Integer.toUnsignedLong(Integer.reverseBytes(ahead(in).readInt()));
+    long dimensions = Integer.toUnsignedLong(Integer.reverseBytes(peekReader(in).readInt()));
     return (int) Math.min(Integer.MAX_VALUE, Integer.BYTES + dimensions * Float.BYTES);
   }
 
   /** The length of the next JSON document, including its type byte. */
   private static int jsonLength(ByteReader in) {
-    ByteReader ahead = ahead(in);
-    int from = ahead.position();
-    int type = ahead.readUnsignedByte();
+    ByteReader peek = peekReader(in);
+    int from = peek.position();
+    int type = peek.readUnsignedByte();
     switch (type) {
       case JSON_OBJECT, JSON_ARRAY -> {
-        ahead.readInt();
-        long size = Integer.toUnsignedLong(Integer.reverseBytes(ahead.readInt()));
+        peek.readInt();
+        long size = Integer.toUnsignedLong(Integer.reverseBytes(peek.readInt()));
         return (int) Math.min(Integer.MAX_VALUE, 1 + size);
       }
-      case JSON_LITERAL -> ahead.skip(1);
+      case JSON_LITERAL -> peek.skip(1);
       case JSON_LONG, JSON_ULONG, JSON_DOUBLE, JSON_DATE, JSON_DATETIME, JSON_TIMESTAMP ->
-          ahead.skip(Long.BYTES);
-      case JSON_DURATION -> ahead.skip(Long.BYTES + Integer.BYTES);
+          peek.skip(Long.BYTES);
+      case JSON_DURATION -> peek.skip(Long.BYTES + Integer.BYTES);
       case JSON_STRING, JSON_OPAQUE -> {
-        ahead.skip(type == JSON_OPAQUE ? 1 : 0);
-        long length = ahead.readVarint();
-        ahead.skip(Math.clamp(length, -1, Integer.MAX_VALUE));
+        peek.skip(type == JSON_OPAQUE ? 1 : 0);
+        long length = peek.readVarint();
+        peek.skip(Math.clamp(length, -1, Integer.MAX_VALUE));
       }
       default -> throw invalid("unsupported JSON type " + type);
     }
-    return ahead.position() - from;
+    return peek.position() - from;
   }
 
-  private static ByteReader ahead(ByteReader in) {
+  private static ByteReader peekReader(ByteReader in) {
     return new ByteReader(in.array(), in.position(), in.position() + in.remaining());
   }
 
@@ -107,29 +107,29 @@ public final class Datums {
       return;
     }
     switch (column.type()) {
-      case INT -> column.appendLong(integer(flag, in));
+      case INT -> column.appendLong(readInteger(flag, in));
       case REAL -> appendReal(type, in.readComparableDouble(), column, flag);
       case DECIMAL -> {
-        expect(flag == DECIMAL, flag, "Decimal");
+        checkFlag(flag == DECIMAL, flag, "Decimal");
         column.appendDecimal(DecimalCodec.read(in));
       }
       case BYTES -> readBytes(flag, in, column);
       case DATETIME -> {
-        expect(flag == UINT || flag == VAR_UINT, flag, "DateTime");
+        checkFlag(flag == UINT || flag == VAR_UINT, flag, "DateTime");
         appendTime(context, type, flag == UINT ? in.readLong() : in.readVarint(), column);
       }
       case DURATION -> {
-        expect(flag == DURATION || flag == VAR_INT, flag, "Duration");
+        checkFlag(flag == DURATION || flag == VAR_INT, flag, "Duration");
         appendDuration(
             type, flag == VAR_INT ? in.readSignedVarint() : in.readComparableLong(), column);
       }
       case JSON, VECTOR -> readDocument(flag, in, column);
-      case ENUM -> appendEnum(type, enumNumber(flag, in), column);
+      case ENUM -> appendEnum(type, readEnumNumber(flag, in), column);
       case SET -> throw invalid("Unsupported type: Set");
     }
   }
 
-  private static long integer(int flag, ByteReader in) {
+  private static long readInteger(int flag, ByteReader in) {
     return switch (flag) {
       case INT -> in.readComparableLong();
       case UINT -> in.readLong();
@@ -140,7 +140,7 @@ public final class Datums {
   }
 
   private static void appendReal(FieldType type, double value, Column column, int flag) {
-    expect(flag == FLOAT, flag, "Real");
+    checkFlag(flag == FLOAT, flag, "Real");
     appendReal(type, value, column);
   }
 
@@ -163,7 +163,7 @@ public final class Datums {
       column.appendBytes(in.readMemComparable());
       return;
     }
-    expect(flag == COMPACT_BYTES, flag, "Bytes");
+    checkFlag(flag == COMPACT_BYTES, flag, "Bytes");
     int length = in.readCompactLength();
     int from = in.position();
     in.skip(length);
@@ -171,7 +171,7 @@ public final class Datums {
   }
 
   private static void readDocument(int flag, ByteReader in, Column column) {
-    expect(flag == JSON || flag == VECTOR, flag, column.type().toString());
+    checkFlag(flag == JSON || flag == VECTOR, flag, column.type().toString());
     int from = in.position();
     in.skip(flag == JSON ? jsonLength(in) : vectorLength(in));
     column.appendBytes(in.array(), from, in.position());
@@ -193,7 +193,7 @@ public final class Datums {
     column.appendLong(duration);
   }
 
-  private static long enumNumber(int flag, ByteReader in) {
+  private static long readEnumNumber(int flag, ByteReader in) {
     return switch (flag) {
       case UINT -> in.readLong();
       case VAR_UINT -> in.readVarint();
@@ -207,8 +207,8 @@ public final class Datums {
 
   /** Appends an ENUM's number and name. The name is empty if the number is out of range. */
   public static void appendEnum(FieldType type, long number, Column column) {
-    boolean known = number > 0 && number <= type.elems().size();
-    String name = known ? type.elems().get((int) number - 1) : "";
+    boolean inRange = number > 0 && number <= type.elems().size();
+    String name = inRange ? type.elems().get((int) number - 1) : "";
     column.appendNamed(number, name.getBytes(StandardCharsets.UTF_8));
   }
 
@@ -245,7 +245,7 @@ public final class Datums {
   }
 
   /** Re-encodes the reader's datum as in row format v1, with integers and durations as varints. */
-  public static void writeShort(ByteReader in, ByteWriter out) {
+  public static void writeCompact(ByteReader in, ByteWriter out) {
     int start = in.position();
     int flag = in.readUnsignedByte();
     switch (flag) {
@@ -273,8 +273,8 @@ public final class Datums {
     out.writeByte(flag).write(column.bytes(), start, column.endAt(row) - start);
   }
 
-  private static void expect(boolean right, int flag, String type) {
-    if (!right) {
+  private static void checkFlag(boolean condition, int flag, String type) {
+    if (!condition) {
       throw unsupported(flag, type);
     }
   }
@@ -283,7 +283,7 @@ public final class Datums {
     return invalid("Unsupported datum flag " + flag + " for " + type + " vector");
   }
 
-  static EvalException invalid(String what) {
-    return new EvalException(EvalException.UNKNOWN, "invalid data type: " + what);
+  static EvalException invalid(String message) {
+    return new EvalException(EvalException.UNKNOWN, "invalid data type: " + message);
   }
 }

@@ -29,27 +29,27 @@ public final class PackedRow {
 
   public static final int NULL = -2;
 
-  private static final int BIG = 1;
+  private static final int BIG_FLAG = 1;
   private static final int HEADER_BYTES = 6;
-  private static final int SHAPES_MAX = Threshold.of(8);
+  private static final int MAX_LAYOUTS = Threshold.of(8);
 
   private final long[] ids;
-  private final Shape[] shapes = new Shape[SHAPES_MAX];
-  private int shapeCount;
-  private int nextShape;
+  private final Layout[] layouts = new Layout[MAX_LAYOUTS];
+  private int layoutCount;
+  private int nextLayout;
 
-  private Shape shape;
+  private Layout layout;
   private byte[] bytes = {};
-  private int ends;
-  private int values;
+  private int endsOffset;
+  private int valuesOffset;
   private int limit;
 
   /** The column layout of all rows with the same header. */
-  public static final class Shape {
+  public static final class Layout {
     private final byte[] header;
     private final boolean big;
     private final int count;
-    private final int[] places;
+    private final int[] valueIndexes;
 
     /** The header as 8-byte words. The last overlaps the one before. */
     private final long[] words;
@@ -57,19 +57,19 @@ public final class PackedRow {
     /** The significant bits of the last word, for a header shorter than 8 bytes. */
     private final long mask;
 
-    private Shape(byte[] header, boolean big, int count, int[] places) {
+    private Layout(byte[] header, boolean big, int count, int[] valueIndexes) {
       this.header = header;
       this.big = big;
       this.count = count;
-      this.places = places;
+      this.valueIndexes = valueIndexes;
       this.words = new long[header.length / Long.BYTES + 1];
-      byte[] whole = Arrays.copyOf(header, Math.max(header.length, Long.BYTES));
+      byte[] padded = Arrays.copyOf(header, Math.max(header.length, Long.BYTES));
       for (int i = 0; i < words.length; i++) {
-        int at = Math.min(i * Long.BYTES, whole.length - Long.BYTES);
-        words[i] = Long.reverseBytes(Numbers.getLong(whole, at));
+        int pos = Math.min(i * Long.BYTES, padded.length - Long.BYTES);
+        words[i] = Long.reverseBytes(Numbers.getLong(padded, pos));
       }
-      int unused = whole.length - header.length;
-      this.mask = -1L >>> unused * Byte.SIZE;
+      int paddingBytes = padded.length - header.length;
+      this.mask = -1L >>> paddingBytes * Byte.SIZE;
     }
 
     boolean isBig() {
@@ -89,13 +89,13 @@ public final class PackedRow {
      * Whether an off-heap row starts with this header and is long enough for its offsets. Always
      * false for a row shorter than 8 bytes.
      */
-    public boolean fits(long row, int length) {
+    public boolean matches(long row, int length) {
       if (length < Math.max(Long.BYTES, valuesOffset())) {
         return false;
       }
       int last = words.length - 1;
-      long ending = OffHeap.getLong(row + Math.max(0, header.length - Long.BYTES));
-      if (((ending ^ words[last]) & mask) != 0) {
+      long lastWord = OffHeap.getLong(row + Math.max(0, header.length - Long.BYTES));
+      if (((lastWord ^ words[last]) & mask) != 0) {
         return false;
       }
       for (int i = 0; i < last; i++) {
@@ -107,11 +107,11 @@ public final class PackedRow {
     }
 
     /** The index of the column's value, {@link #NULL} or {@link #MISSING}. */
-    public int place(int column) {
-      return places[column];
+    public int valueIndex(int column) {
+      return valueIndexes[column];
     }
 
-    private boolean fits(byte[] bytes, int from, int to) {
+    private boolean matches(byte[] bytes, int from, int to) {
       int last = header.length - Long.BYTES;
       if (to - from < header.length || last < 0) {
         return last < 0 && startsWith(bytes, from, to);
@@ -135,74 +135,74 @@ public final class PackedRow {
    */
   public PackedRow(long[] ids) {
     this.ids = ids.clone();
-    this.shape = new Shape(new byte[] {0}, false, 0, new int[ids.length]);
+    this.layout = new Layout(new byte[] {0}, false, 0, new int[ids.length]);
   }
 
   /** Returns the layout of the most recent row. */
-  public Shape shape() {
-    return shape;
+  public Layout layout() {
+    return layout;
   }
 
   /** Opens the row in {@code row[from, to)}. */
   public void open(byte[] row, int from, int to) {
-    open(shapeOf(row, from, to), row, from, to);
+    open(layoutOf(row, from, to), row, from, to);
   }
 
   /** Returns the layout of the row in {@code row[from, to)}. */
-  public Shape shapeOf(byte[] row, int from, int to) {
-    if (!shape.fits(row, from, to)) {
-      shape = findShape(row, from, to);
+  public Layout layoutOf(byte[] row, int from, int to) {
+    if (!layout.matches(row, from, to)) {
+      layout = findLayout(row, from, to);
     }
-    return shape;
+    return layout;
   }
 
   /** Returns the layout of an off-heap row. */
-  public Shape shapeOf(long row, int length) {
-    if (!shape.fits(row, length)) {
-      shape = findShape(row, length);
+  public Layout layoutOf(long row, int length) {
+    if (!layout.matches(row, length)) {
+      layout = findLayout(row, length);
     }
-    return shape;
+    return layout;
   }
 
-  private Shape findShape(long row, int length) {
-    for (int i = 0; i < shapeCount; i++) {
-      if (shapes[i].fits(row, length)) {
-        return shapes[i];
+  private Layout findLayout(long row, int length) {
+    for (int i = 0; i < layoutCount; i++) {
+      if (layouts[i].matches(row, length)) {
+        return layouts[i];
       }
     }
-    return findShape(OffHeap.toArray(row, length), 0, length);
+    return findLayout(OffHeap.toArray(row, length), 0, length);
   }
 
   /** Opens a row whose layout is known. */
-  public void open(Shape known, byte[] row, int from, int to) {
-    shape = known;
+  public void open(Layout rowLayout, byte[] row, int from, int to) {
+    layout = rowLayout;
     bytes = row;
     limit = to;
-    ends = from + shape.header.length;
-    values = ends + shape.count * (shape.big ? Integer.BYTES : Short.BYTES);
-    if (values > to) {
+    endsOffset = from + layout.header.length;
+    valuesOffset = endsOffset + layout.count * (layout.big ? Integer.BYTES : Short.BYTES);
+    if (valuesOffset > to) {
       throw corrupt("truncated before its values");
     }
   }
 
-  private Shape findShape(byte[] row, int from, int to) {
-    for (int i = 0; i < shapeCount; i++) {
-      if (shapes[i].fits(row, from, to)) {
-        return shapes[i];
+  private Layout findLayout(byte[] row, int from, int to) {
+    for (int i = 0; i < layoutCount; i++) {
+      if (layouts[i].matches(row, from, to)) {
+        return layouts[i];
       }
     }
-    Shape found = parse(row, from, to);
-    shapes[nextShape] = found;
-    nextShape = (nextShape + 1) % SHAPES_MAX;
-    shapeCount = Math.max(shapeCount, nextShape == 0 ? SHAPES_MAX : nextShape);
-    return found;
+    Layout parsed = parse(row, from, to);
+    layouts[nextLayout] = parsed;
+    nextLayout = (nextLayout + 1) % MAX_LAYOUTS;
+    layoutCount = Math.max(layoutCount, nextLayout == 0 ? MAX_LAYOUTS : nextLayout);
+    return parsed;
   }
 
-  private Shape parse(byte[] row, int from, int to) {
+  private Layout parse(byte[] row, int from, int to) {
     if (to - from < HEADER_BYTES || (row[from] & 0xff) != VERSION) {
       throw corrupt("missing header");
     }
-    boolean big = (row[from + 1] & BIG) != 0;
+    boolean big = (row[from + 1] & BIG_FLAG) != 0;
     int idBytes = big ? Integer.BYTES : 1;
     int count = PackedValues.unsignedShort(row, from + 2);
     int nulls = PackedValues.unsignedShort(row, from + 4);
@@ -210,16 +210,16 @@ public final class PackedRow {
     if (to - from < length) {
       throw corrupt("truncated in its column IDs");
     }
-    int[] places = new int[ids.length];
+    int[] valueIndexes = new int[ids.length];
     int first = from + HEADER_BYTES;
     for (int i = 0; i < ids.length; i++) {
-      places[i] = search(row, first, count, big, ids[i]);
-      if (places[i] == MISSING
+      valueIndexes[i] = search(row, first, count, big, ids[i]);
+      if (valueIndexes[i] == MISSING
           && search(row, first + count * idBytes, nulls, big, ids[i]) != MISSING) {
-        places[i] = NULL;
+        valueIndexes[i] = NULL;
       }
     }
-    return new Shape(Arrays.copyOfRange(row, from, from + length), big, count, places);
+    return new Layout(Arrays.copyOfRange(row, from, from + length), big, count, valueIndexes);
   }
 
   private static int search(byte[] row, int from, int count, boolean big, long id) {
@@ -227,14 +227,14 @@ public final class PackedRow {
     int high = count - 1;
     while (low <= high) {
       int middle = (low + high) >>> 1;
-      long found =
+      long middleId =
           big
               ? Integer.toUnsignedLong(PackedValues.intAt(row, from + middle * Integer.BYTES))
               : row[from + middle] & 0xff;
-      if (found == id) {
+      if (middleId == id) {
         return middle;
       }
-      if (found < id) {
+      if (middleId < id) {
         low = middle + 1;
       } else {
         high = middle - 1;
@@ -244,27 +244,27 @@ public final class PackedRow {
   }
 
   /** The index of the column's value, {@link #NULL} or {@link #MISSING}. */
-  public int place(int column) {
-    return shape.place(column);
+  public int valueIndex(int column) {
+    return layout.valueIndex(column);
   }
 
   /** The start of a value in the opened array. */
-  public int start(int place) {
-    return place == 0 ? values : end(place - 1);
+  public int start(int valueIndex) {
+    return valueIndex == 0 ? valuesOffset : end(valueIndex - 1);
   }
 
-  public int end(int place) {
+  public int end(int valueIndex) {
     int end =
-        shape.big
-            ? PackedValues.intAt(bytes, ends + place * Integer.BYTES)
-            : PackedValues.unsignedShort(bytes, ends + place * Short.BYTES);
-    if (end < 0 || end > limit - values) {
+        layout.big
+            ? PackedValues.intAt(bytes, endsOffset + valueIndex * Integer.BYTES)
+            : PackedValues.unsignedShort(bytes, endsOffset + valueIndex * Short.BYTES);
+    if (end < 0 || end > limit - valuesOffset) {
       throw corrupt("a value extends past the end of the row");
     }
-    return values + end;
+    return valuesOffset + end;
   }
 
-  static CorruptionException corrupt(String what) {
-    return new CorruptionException(ErrorCodes.CODEC_IO, "corrupt row data: " + what);
+  static CorruptionException corrupt(String reason) {
+    return new CorruptionException(ErrorCodes.CODEC_IO, "corrupt row data: " + reason);
   }
 }

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PackedRun {
   /** Holds any packed decimal, which is shorter than its chunk form. */
-  private final byte[] decimal = new byte[DecimalCodec.CHUNK_SIZE];
+  private final byte[] decimalBuffer = new byte[DecimalCodec.CHUNK_SIZE];
 
-  private PackedRow.@Nullable Shape shape;
+  private PackedRow.@Nullable Layout layout;
   private long[] rows = {};
   private int[] rowLengths = {};
   private int from;
@@ -30,11 +30,11 @@ public final class PackedRun {
   /**
    * Opens the rows [first, end).
    *
-   * @param common the layout that the rows share
+   * @param rowLayout the layout that the rows share
    * @param addresses the addresses of the rows
    */
-  public void open(PackedRow.Shape common, long[] addresses, int[] sizes, int first, int end) {
-    shape = common;
+  public void open(PackedRow.Layout rowLayout, long[] addresses, int[] sizes, int first, int end) {
+    layout = rowLayout;
     rows = addresses;
     rowLengths = sizes;
     from = first;
@@ -45,66 +45,70 @@ public final class PackedRun {
     }
   }
 
-  private void locate(int place) {
-    PackedRow.Shape common = Objects.requireNonNull(shape);
-    int ends = common.endsOffset();
-    int values = common.valuesOffset();
-    if (common.isBig()) {
-      locateBig(place, ends, values);
+  private void locate(int valueIndex) {
+    PackedRow.Layout rowLayout = Objects.requireNonNull(layout);
+    int endsOffset = rowLayout.endsOffset();
+    int valuesOffset = rowLayout.valuesOffset();
+    if (rowLayout.isBig()) {
+      locateBig(valueIndex, endsOffset, valuesOffset);
       return;
     }
-    int at = ends + place * Short.BYTES;
+    int pos = endsOffset + valueIndex * Short.BYTES;
     // The first value starts at 0, so mask out the header bytes that precede its end offset.
-    int before = place == 0 ? 0 : 0xffff;
+    int startMask = valueIndex == 0 ? 0 : 0xffff;
     for (int i = 0; i < count; i++) {
       long row = rows[from + i];
-      int start = OffHeap.getShort(row + at - Short.BYTES) & before;
-      int end = OffHeap.getShort(row + at) & 0xffff;
-      set(i, values, start, end);
+      int start = OffHeap.getShort(row + pos - Short.BYTES) & startMask;
+      int end = OffHeap.getShort(row + pos) & 0xffff;
+      setBounds(i, valuesOffset, start, end);
     }
   }
 
-  private void locateBig(int place, int ends, int values) {
+  private void locateBig(int valueIndex, int endsOffset, int valuesOffset) {
     for (int i = 0; i < count; i++) {
-      long at = rows[from + i] + ends + (long) place * Integer.BYTES;
-      set(i, values, place == 0 ? 0 : OffHeap.getInt(at - Integer.BYTES), OffHeap.getInt(at));
+      long pos = rows[from + i] + endsOffset + (long) valueIndex * Integer.BYTES;
+      setBounds(
+          i,
+          valuesOffset,
+          valueIndex == 0 ? 0 : OffHeap.getInt(pos - Integer.BYTES),
+          OffHeap.getInt(pos));
     }
   }
 
-  private void set(int i, int values, int start, int end) {
-    if (start < 0 || start > end || end > rowLengths[from + i] - values) {
+  private void setBounds(int i, int valuesOffset, int start, int end) {
+    if (start < 0 || start > end || end > rowLengths[from + i] - valuesOffset) {
       throw PackedRow.corrupt("a value extends past the end of the row");
     }
-    starts[i] = rows[from + i] + values + start;
+    starts[i] = rows[from + i] + valuesOffset + start;
     lengths[i] = end - start;
   }
 
   /** Appends each row's integer at this value index. */
-  public void appendIntegers(int place, boolean unsigned, Column into) {
-    locate(place);
-    int first = open(into);
-    long[] longs = into.longs();
+  public void appendIntegers(int valueIndex, boolean unsigned, Column column) {
+    locate(valueIndex);
+    int first = open(column);
+    long[] longs = column.longs();
     for (int i = 0; i < count; i++) {
       int length = lengths[i];
-      if (!PackedValues.isNumber(0, length)) {
-        throw PackedValues.notANumber(unsigned);
+      if (!PackedValues.hasIntegerLength(0, length)) {
+        throw PackedValues.invalidInteger(unsigned);
       }
       // More than 8 bytes of the row precede any value, so this read stays in bounds.
-      long ending = OffHeap.getLong(starts[i] + length - Long.BYTES);
-      int others = Long.SIZE - length * Byte.SIZE;
-      longs[first + i] = unsigned ? ending >>> others : ending >> others;
+      long lastWord = OffHeap.getLong(starts[i] + length - Long.BYTES);
+      int unusedBits = Long.SIZE - length * Byte.SIZE;
+      longs[first + i] = unsigned ? lastWord >>> unusedBits : lastWord >> unusedBits;
     }
   }
 
   /** Appends each row's double at this value index. */
-  public void appendDoubles(int place, Column into) {
-    locate(place);
-    int first = open(into);
-    double[] doubles = into.doubles();
-    boolean[] nulls = into.nulls();
+  public void appendDoubles(int valueIndex, Column column) {
+    locate(valueIndex);
+    int first = open(column);
+    double[] doubles = column.doubles();
+    boolean[] nulls = column.nulls();
     for (int i = 0; i < count; i++) {
       if (lengths[i] != Double.BYTES) {
-        throw PackedValues.notADouble();
+        throw PackedValues.invalidDouble();
       }
       double value = Numbers.comparableToDouble(OffHeap.getBigEndianLong(starts[i]));
       doubles[first + i] = value;
@@ -113,25 +117,25 @@ public final class PackedRun {
   }
 
   /** Appends each row's decimal at this value index. */
-  public void appendDecimals(int place, Column into) {
-    locate(place);
+  public void appendDecimals(int valueIndex, Column column) {
+    locate(valueIndex);
     for (int i = 0; i < count; i++) {
-      int length = Math.min(lengths[i], decimal.length);
-      OffHeap.copyTo(starts[i], length, decimal, 0);
-      into.appendDecimal(DecimalCodec.read(new ByteReader(decimal, 0, length)));
+      int length = Math.min(lengths[i], decimalBuffer.length);
+      OffHeap.copyTo(starts[i], length, decimalBuffer, 0);
+      column.appendDecimal(DecimalCodec.read(new ByteReader(decimalBuffer, 0, length)));
     }
   }
 
   /** Appends each row's bytes at this value index. */
-  public void appendBytes(int place, Column into) {
-    locate(place);
-    into.appendBytes(starts, lengths, count);
+  public void appendBytes(int valueIndex, Column column) {
+    locate(valueIndex);
+    column.appendBytes(starts, lengths, count);
   }
 
-  private int open(Column into) {
-    int first = into.size();
-    into.resize(first + count);
-    Arrays.fill(into.nulls(), first, first + count, false);
+  private int open(Column column) {
+    int first = column.size();
+    column.resize(first + count);
+    Arrays.fill(column.nulls(), first, first + count, false);
     return first;
   }
 }

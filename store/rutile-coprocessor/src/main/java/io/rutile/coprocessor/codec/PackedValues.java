@@ -27,47 +27,49 @@ public final class PackedValues {
 
   private PackedValues() {}
 
-  static int unsignedShort(byte[] bytes, int at) {
-    return (short) SHORT.get(bytes, at) & 0xffff;
+  static int unsignedShort(byte[] bytes, int pos) {
+    return (short) SHORT.get(bytes, pos) & 0xffff;
   }
 
-  static int intAt(byte[] bytes, int at) {
-    return (int) INT.get(bytes, at);
+  static int intAt(byte[] bytes, int pos) {
+    return (int) INT.get(bytes, pos);
   }
 
   /** A signed number of 1, 2, 4 or 8 bytes. */
-  public static long signed(byte[] bytes, int from, int to) {
+  public static long readSigned(byte[] bytes, int from, int to) {
     return switch (to - from) {
       case 1 -> bytes[from];
       case 2 -> (short) SHORT.get(bytes, from);
       case 4 -> (int) INT.get(bytes, from);
       case 8 -> (long) LONG.get(bytes, from);
-      default -> throw notANumber(false);
+      default -> throw invalidInteger(false);
     };
   }
 
   /** An unsigned number of 1, 2, 4 or 8 bytes. */
-  public static long unsigned(byte[] bytes, int from, int to) {
+  public static long readUnsigned(byte[] bytes, int from, int to) {
     return switch (to - from) {
       case 1 -> bytes[from] & 0xff;
       case 2 -> (short) SHORT.get(bytes, from) & 0xffff;
       case 4 -> (int) INT.get(bytes, from) & 0xffff_ffffL;
       case 8 -> (long) LONG.get(bytes, from);
-      default -> throw notANumber(true);
+      default -> throw invalidInteger(true);
     };
   }
 
-  /** Whether the length is 1, 2, 4 or 8, so that {@link #number} can read it without a branch. */
-  public static boolean isNumber(int from, int to) {
+  /**
+   * Whether the length is 1, 2, 4 or 8, so that {@link #readInteger} can read it without a branch.
+   */
+  public static boolean hasIntegerLength(int from, int to) {
     int length = to - from;
     return length > 0 && length <= Long.BYTES && (length & length - 1) == 0;
   }
 
   /** Reads the integer that ends at {@code to}. More than 8 bytes of its row must precede it. */
-  public static long number(byte[] bytes, int from, int to, boolean unsigned) {
-    long ending = (long) LONG.get(bytes, to - Long.BYTES);
-    int others = Long.SIZE - (to - from) * Byte.SIZE;
-    return unsigned ? ending >>> others : ending >> others;
+  public static long readInteger(byte[] bytes, int from, int to, boolean unsigned) {
+    long lastWord = (long) LONG.get(bytes, to - Long.BYTES);
+    int unusedBits = Long.SIZE - (to - from) * Byte.SIZE;
+    return unsigned ? lastWord >>> unusedBits : lastWord >> unusedBits;
   }
 
   /** Whether numbers of this type are stored without a sign. */
@@ -84,29 +86,30 @@ public final class PackedValues {
       EvalContext context, FieldType type, byte[] bytes, int from, int to, Column column) {
     switch (column.type()) {
       case INT ->
-          column.appendLong(isUnsigned(type) ? unsigned(bytes, from, to) : signed(bytes, from, to));
-      case REAL -> Datums.appendReal(type, real(bytes, from, to), column);
+          column.appendLong(
+              isUnsigned(type) ? readUnsigned(bytes, from, to) : readSigned(bytes, from, to));
+      case REAL -> Datums.appendReal(type, readReal(bytes, from, to), column);
       case DECIMAL -> column.appendDecimal(DecimalCodec.read(new ByteReader(bytes, from, to)));
       case BYTES, JSON, VECTOR -> column.appendBytes(bytes, from, to);
-      case DATETIME -> Datums.appendTime(context, type, unsigned(bytes, from, to), column);
-      case DURATION -> Datums.appendDuration(type, signed(bytes, from, to), column);
-      case ENUM -> Datums.appendEnum(type, unsigned(bytes, from, to), column);
+      case DATETIME -> Datums.appendTime(context, type, readUnsigned(bytes, from, to), column);
+      case DURATION -> Datums.appendDuration(type, readSigned(bytes, from, to), column);
+      case ENUM -> Datums.appendEnum(type, readUnsigned(bytes, from, to), column);
       case SET -> throw Datums.invalid("Unsupported type: Set");
     }
   }
 
-  private static double real(byte[] bytes, int from, int to) {
+  private static double readReal(byte[] bytes, int from, int to) {
     if (to - from != Double.BYTES) {
-      throw notADouble();
+      throw invalidDouble();
     }
     return Numbers.comparableToDouble(Numbers.getLong(bytes, from));
   }
 
-  static EvalException notANumber(boolean unsigned) {
+  static EvalException invalidInteger(boolean unsigned) {
     return Datums.invalid("Failed to decode row v2 data as " + (unsigned ? "u64" : "i64"));
   }
 
-  static EvalException notADouble() {
+  static EvalException invalidDouble() {
     return Datums.invalid("Failed to decode datum payload as f64");
   }
 
@@ -120,9 +123,9 @@ public final class PackedValues {
           MysqlType.LONG_LONG,
           MysqlType.YEAR -> {
         if (isUnsigned(type)) {
-          out.writeByte(Datums.UINT).writeLong(unsigned(bytes, from, to));
+          out.writeByte(Datums.UINT).writeLong(readUnsigned(bytes, from, to));
         } else {
-          out.writeByte(Datums.INT).writeComparableLong(signed(bytes, from, to));
+          out.writeByte(Datums.INT).writeComparableLong(readSigned(bytes, from, to));
         }
       }
       case MysqlType.DATE,
@@ -131,9 +134,9 @@ public final class PackedValues {
           MysqlType.ENUM,
           MysqlType.BIT,
           MysqlType.SET ->
-          out.writeByte(Datums.UINT).writeLong(unsigned(bytes, from, to));
+          out.writeByte(Datums.UINT).writeLong(readUnsigned(bytes, from, to));
       case MysqlType.DURATION ->
-          out.writeByte(Datums.DURATION).writeComparableLong(signed(bytes, from, to));
+          out.writeByte(Datums.DURATION).writeComparableLong(readSigned(bytes, from, to));
       case MysqlType.FLOAT, MysqlType.DOUBLE -> copy(Datums.FLOAT, bytes, from, to, out);
       case MysqlType.NEW_DECIMAL -> copy(Datums.DECIMAL, bytes, from, to, out);
       case MysqlType.JSON -> copy(Datums.JSON, bytes, from, to, out);

@@ -27,7 +27,7 @@ public final class TableKeys {
     if (to - from < TABLE_BYTES || keys[from] != 't') {
       throw Datums.invalid("record key expected, but got " + hex(keys, from, to));
     }
-    return number(keys, from + 1);
+    return readComparableLong(keys, from + 1);
   }
 
   public static void checkRecord(byte[] keys, int from, int to) {
@@ -61,18 +61,18 @@ public final class TableKeys {
     if (to - from < PREFIX_BYTES + Long.BYTES) {
       throw Datums.invalid("the key " + hex(keys, from, to) + " does not have an integer handle");
     }
-    return number(keys, from + PREFIX_BYTES);
+    return readComparableLong(keys, from + PREFIX_BYTES);
   }
 
   /** The key of a row. */
-  public static byte[] record(long tableId, long handle) {
-    byte[] key = Arrays.copyOf(records(tableId), PREFIX_BYTES + Long.BYTES);
+  public static byte[] recordKey(long tableId, long handle) {
+    byte[] key = Arrays.copyOf(recordPrefix(tableId), PREFIX_BYTES + Long.BYTES);
     Numbers.putLong(key, PREFIX_BYTES, handle ^ Long.MIN_VALUE);
     return key;
   }
 
   /** The prefix of a table's row keys. */
-  public static byte[] records(long tableId) {
+  public static byte[] recordPrefix(long tableId) {
     byte[] key = new byte[PREFIX_BYTES];
     key[0] = 't';
     Numbers.putLong(key, 1, tableId ^ Long.MIN_VALUE);
@@ -82,14 +82,14 @@ public final class TableKeys {
   }
 
   /** The exclusive upper bound of a table's row keys. */
-  public static byte[] recordsEnd(long tableId) {
-    byte[] key = records(tableId);
+  public static byte[] recordPrefixEnd(long tableId) {
+    byte[] key = recordPrefix(tableId);
     key[PREFIX_BYTES - 1]++;
     return key;
   }
 
-  private static long number(byte[] keys, int at) {
-    return Numbers.getLong(keys, at) ^ Long.MIN_VALUE;
+  private static long readComparableLong(byte[] keys, int pos) {
+    return Numbers.getLong(keys, pos) ^ Long.MIN_VALUE;
   }
 
   private static String hex(byte[] keys, int from, int to) {

@@ -15,15 +15,15 @@ final class BinaryCollation extends Collation {
 
   private static final VarHandle LONGS =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
-  private static final long FACTOR = 0x9E3779B97F4A7C15L;
+  private static final long HASH_MULTIPLIER = 0x9E3779B97F4A7C15L;
 
   private final boolean padded;
-  private final boolean anyBytes;
+  private final boolean acceptsAnyBytes;
 
-  private BinaryCollation(Characters characters, boolean padded, boolean anyBytes) {
+  private BinaryCollation(Characters characters, boolean padded, boolean acceptsAnyBytes) {
     super(characters);
     this.padded = padded;
-    this.anyBytes = anyBytes;
+    this.acceptsAnyBytes = acceptsAnyBytes;
   }
 
   @Override
@@ -50,29 +50,29 @@ final class BinaryCollation extends Collation {
 
   @Override
   boolean acceptsAnyBytes() {
-    return anyBytes;
+    return acceptsAnyBytes;
   }
 
   private int end(byte[] text, int from, int to) {
-    return padded ? withoutPadding(text, from, to) : to;
+    return padded ? unpaddedEnd(text, from, to) : to;
   }
 
   /** Hashes eight bytes at a time. */
   private static int hashBytes(byte[] text, int from, int to) {
     long hash = (long) to - from;
-    int at = from;
-    for (; at <= to - Long.BYTES; at += Long.BYTES) {
-      hash = mix(hash ^ (long) LONGS.get(text, at));
+    int pos = from;
+    for (; pos <= to - Long.BYTES; pos += Long.BYTES) {
+      hash = mix(hash ^ (long) LONGS.get(text, pos));
     }
     long rest = 0;
-    for (; at < to; at++) {
-      rest = rest << 8 | text[at] & 0xFF;
+    for (; pos < to; pos++) {
+      rest = rest << 8 | text[pos] & 0xFF;
     }
     return Long.hashCode(mix(hash ^ rest));
   }
 
   private static long mix(long value) {
-    long product = value * FACTOR;
+    long product = value * HASH_MULTIPLIER;
     return product ^ product >>> 32;
   }
 }

@@ -17,92 +17,93 @@ final class CharacterCollation extends Collation {
   }
 
   /** How invalid UTF-8 is treated: as the end of the string, or as one question mark per byte. */
-  enum Malformed {
+  enum MalformedPolicy {
     ENDS_TEXT,
     QUESTION_MARK
   }
 
   private final Weights weights;
-  private final Malformed malformed;
+  private final MalformedPolicy malformedPolicy;
 
   /** The minimum bytes per weight in a sort key. */
   private final int minWidth;
 
-  private final int[] ascii = new int[ASCII];
+  private final int[] asciiWeights = new int[ASCII];
 
-  CharacterCollation(Characters characters, Weights weights, Malformed malformed, int minWidth) {
+  CharacterCollation(
+      Characters characters, Weights weights, MalformedPolicy malformedPolicy, int minWidth) {
     super(characters);
     this.weights = weights;
-    this.malformed = malformed;
+    this.malformedPolicy = malformedPolicy;
     this.minWidth = minWidth;
-    Arrays.setAll(ascii, weights::of);
+    Arrays.setAll(asciiWeights, weights::of);
   }
 
   @Override
   public int compare(
       byte[] left, int leftFrom, int leftTo, byte[] right, int rightFrom, int rightTo) {
-    int leftEnd = withoutPadding(left, leftFrom, leftTo);
-    int rightEnd = withoutPadding(right, rightFrom, rightTo);
-    int leftAt = leftFrom;
-    int rightAt = rightFrom;
-    while (leftAt < leftEnd && rightAt < rightEnd) {
-      int one = left[leftAt];
-      int other = right[rightAt];
-      if ((one | other) >= 0) {
-        if (ascii[one] != ascii[other]) {
-          return Integer.compareUnsigned(ascii[one], ascii[other]);
+    int leftEnd = unpaddedEnd(left, leftFrom, leftTo);
+    int rightEnd = unpaddedEnd(right, rightFrom, rightTo);
+    int leftPos = leftFrom;
+    int rightPos = rightFrom;
+    while (leftPos < leftEnd && rightPos < rightEnd) {
+      int leftChar = left[leftPos];
+      int rightChar = right[rightPos];
+      if ((leftChar | rightChar) >= 0) {
+        if (asciiWeights[leftChar] != asciiWeights[rightChar]) {
+          return Integer.compareUnsigned(asciiWeights[leftChar], asciiWeights[rightChar]);
         }
-        leftAt++;
-        rightAt++;
+        leftPos++;
+        rightPos++;
         continue;
       }
-      one = Utf8.codePoint(left, leftAt, leftEnd);
-      other = Utf8.codePoint(right, rightAt, rightEnd);
-      if ((one | other) < 0 && malformed == Malformed.ENDS_TEXT) {
+      leftChar = Utf8.codePoint(left, leftPos, leftEnd);
+      rightChar = Utf8.codePoint(right, rightPos, rightEnd);
+      if ((leftChar | rightChar) < 0 && malformedPolicy == MalformedPolicy.ENDS_TEXT) {
         return 0;
       }
-      int order = Integer.compareUnsigned(weight(one), weight(other));
+      int order = Integer.compareUnsigned(weight(leftChar), weight(rightChar));
       if (order != 0) {
         return order;
       }
-      leftAt += width(one);
-      rightAt += width(other);
+      leftPos += width(leftChar);
+      rightPos += width(rightChar);
     }
-    return Integer.compare(leftEnd - leftAt, rightEnd - rightAt);
+    return Integer.compare(leftEnd - leftPos, rightEnd - rightPos);
   }
 
   @Override
   public int hash(byte[] text, int from, int to) {
-    int end = withoutPadding(text, from, to);
+    int end = unpaddedEnd(text, from, to);
     int hash = 0;
-    int at = from;
-    while (at < end) {
-      int character = text[at];
+    int pos = from;
+    while (pos < end) {
+      int character = text[pos];
       if (character < 0) {
-        character = Utf8.codePoint(text, at, end);
-        if (character < 0 && malformed == Malformed.ENDS_TEXT) {
+        character = Utf8.codePoint(text, pos, end);
+        if (character < 0 && malformedPolicy == MalformedPolicy.ENDS_TEXT) {
           break;
         }
       }
       hash = hash * 31 + weight(character);
-      at += width(character);
+      pos += width(character);
     }
     return hash;
   }
 
   @Override
   public byte[] sortKey(byte[] text, int from, int to) {
-    int end = withoutPadding(text, from, to);
+    int end = unpaddedEnd(text, from, to);
     byte[] key = new byte[(end - from) * 2];
     int length = 0;
-    int at = from;
-    while (at < end) {
-      int character = Utf8.codePoint(text, at, end);
-      if (character < 0 && malformed == Malformed.ENDS_TEXT) {
+    int pos = from;
+    while (pos < end) {
+      int character = Utf8.codePoint(text, pos, end);
+      if (character < 0 && malformedPolicy == MalformedPolicy.ENDS_TEXT) {
         break;
       }
       int weight = character < 0 ? '?' : weight(character);
-      at += width(character);
+      pos += width(character);
       int bits = Math.max(minWidth * 8, weight >>> 16 != 0 ? 32 : weight > 0xFF ? 16 : 8);
       while (bits > 0) {
         bits -= 8;
@@ -119,9 +120,9 @@ final class CharacterCollation extends Collation {
 
   private int weight(int character) {
     if (character < 0) {
-      return ascii['?'];
+      return asciiWeights['?'];
     }
-    return character < ASCII ? ascii[character] : weights.of(character);
+    return character < ASCII ? asciiWeights[character] : weights.of(character);
   }
 
   private static int width(int character) {

@@ -33,7 +33,7 @@ public enum CharacterSet {
   /** Throws {@link PlanException} for a name that TiKV does not support. */
   public static CharacterSet of(String name) {
     for (CharacterSet set : values()) {
-      if (set.lowerCase().equals(name)) {
+      if (set.lowerCaseName().equals(name)) {
         return set;
       }
     }
@@ -50,13 +50,13 @@ public enum CharacterSet {
       return Arrays.copyOfRange(text, from, to);
     }
     ByteArrayOutputStream bytes = new ByteArrayOutputStream(to - from);
-    int at = from;
-    while (at < to) {
-      int character = Utf8.codePoint(text, at, to);
+    int pos = from;
+    while (pos < to) {
+      int character = Utf8.codePoint(text, pos, to);
       if (character == Utf8.INVALID) {
         throw new EvalException(EvalException.UNKNOWN, "encoding failed");
       }
-      at += Utf8.width(character);
+      pos += Utf8.width(character);
       int code = this == GBK ? GbCodes.gbk(character) : GbCodes.gb18030(character);
       if (code == 0 && character != 0) {
         bytes.writeBytes(("&#" + character + ";").getBytes(UTF_8));
@@ -73,14 +73,14 @@ public enum CharacterSet {
   public byte[] decode(byte[] bytes, int from, int to) {
     return switch (this) {
       case BINARY -> Arrays.copyOfRange(bytes, from, to);
-      case UTF8, UTF8MB4, LATIN1 -> checked(Utf8.isValid(bytes, from, to), bytes, from, to);
-      case ASCII -> checked(isAscii(bytes, from, to), bytes, from, to);
+      case UTF8, UTF8MB4, LATIN1 -> copyIfValid(Utf8.isValid(bytes, from, to), bytes, from, to);
+      case ASCII -> copyIfValid(isAscii(bytes, from, to), bytes, from, to);
       case GBK -> decodeGbk(bytes, from, to);
       case GB18030 -> decodeGb18030(bytes, from, to, bytes, from, to).toString().getBytes(UTF_8);
     };
   }
 
-  private byte[] checked(boolean valid, byte[] bytes, int from, int to) {
+  private byte[] copyIfValid(boolean valid, byte[] bytes, int from, int to) {
     if (!valid) {
       throw cannotConvert(bytes, from, to);
     }
@@ -98,33 +98,36 @@ public enum CharacterSet {
 
   private byte[] decodeGbk(byte[] bytes, int from, int to) {
     StringBuilder text = new StringBuilder(to - from);
-    int at = from;
-    while (at < to) {
-      if (bytes[at] >= 0) {
-        text.append((char) bytes[at++]);
+    int pos = from;
+    while (pos < to) {
+      if (bytes[pos] >= 0) {
+        text.append((char) bytes[pos++]);
         continue;
       }
-      if (at + 1 == to) {
+      if (pos + 1 == to) {
         throw cannotConvert(bytes, from, to);
       }
-      if (bytes[at + 1] >= '0' && bytes[at + 1] <= '9') {
-        text.append(decodeGb18030(bytes, at, Math.min(at + 4, to), bytes, from, to));
-        at += 4;
+      if (bytes[pos + 1] >= '0' && bytes[pos + 1] <= '9') {
+        text.append(decodeGb18030(bytes, pos, Math.min(pos + 4, to), bytes, from, to));
+        pos += 4;
         continue;
       }
-      char character = GbCodes.fromGbk((bytes[at] & 0xFF) << 8 | bytes[at + 1] & 0xFF);
+      char character = GbCodes.fromGbk((bytes[pos] & 0xFF) << 8 | bytes[pos + 1] & 0xFF);
       if (character == 0) {
         throw cannotConvert(bytes, from, to);
       }
       text.append(character);
-      at += 2;
+      pos += 2;
     }
     return text.toString().getBytes(UTF_8);
   }
 
-  /** Decodes {@code bytes[from, to)}. On failure, the error quotes {@code all[allFrom, allTo)}. */
+  /**
+   * Decodes {@code bytes[from, to)}. On failure, the error quotes {@code input[inputFrom,
+   * inputTo)}.
+   */
   private CharBuffer decodeGb18030(
-      byte[] bytes, int from, int to, byte[] all, int allFrom, int allTo) {
+      byte[] bytes, int from, int to, byte[] input, int inputFrom, int inputTo) {
     try {
       return GbCodes.GB18030
           .newDecoder()
@@ -132,27 +135,27 @@ public enum CharacterSet {
           .onUnmappableCharacter(CodingErrorAction.REPORT)
           .decode(ByteBuffer.wrap(bytes, from, to - from));
     } catch (CharacterCodingException e) {
-      throw cannotConvert(all, allFrom, allTo);
+      throw cannotConvert(input, inputFrom, inputTo);
     }
   }
 
   private EvalException cannotConvert(byte[] bytes, int from, int to) {
-    StringBuilder shown = new StringBuilder("'");
+    StringBuilder quoted = new StringBuilder("'");
     for (int i = from; i < to; i++) {
       if (i == from + MAX_QUOTED_BYTES) {
-        shown.append("...");
+        quoted.append("...");
         break;
       }
-      shown.append(
+      quoted.append(
           bytes[i] >= 0
               ? String.valueOf((char) bytes[i])
               : String.format(Locale.ROOT, "\\x%02X", bytes[i]));
     }
     return new EvalException(
-        CANNOT_CONVERT, "Cannot convert string " + shown + "' from binary to " + lowerCase());
+        CANNOT_CONVERT, "Cannot convert string " + quoted + "' from binary to " + lowerCaseName());
   }
 
-  private String lowerCase() {
+  private String lowerCaseName() {
     return name().toLowerCase(Locale.ROOT);
   }
 }

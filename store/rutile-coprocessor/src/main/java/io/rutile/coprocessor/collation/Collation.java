@@ -86,21 +86,21 @@ public abstract class Collation {
     return false;
   }
 
-  /** The length in bytes of the character at {@code at}, or 1 if it is invalid. */
-  public final int width(byte[] text, int at, int end) {
-    int character = acceptsAnyBytes() ? 0 : Utf8.codePoint(text, at, end);
+  /** The length in bytes of the character at {@code pos}, or 1 if it is invalid. */
+  public final int width(byte[] text, int pos, int end) {
+    int character = acceptsAnyBytes() ? 0 : Utf8.codePoint(text, pos, end);
     return character == Utf8.INVALID ? 1 : Utf8.width(character);
   }
 
   /** Throws if the bytes are invalid in this collation's character set. */
   public final void validate(byte[] text, int from, int to) {
     if (!acceptsAnyBytes()) {
-      Utf8.require(text, from, to);
+      Utf8.requireValid(text, from, to);
     }
   }
 
   /** The end of the string, excluding trailing spaces. */
-  static int withoutPadding(byte[] text, int from, int to) {
+  static int unpaddedEnd(byte[] text, int from, int to) {
     int end = to;
     while (end > from && text[end - 1] == ' ') {
       end--;

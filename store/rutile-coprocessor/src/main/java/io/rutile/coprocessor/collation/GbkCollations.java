@@ -1,6 +1,6 @@
 package io.rutile.coprocessor.collation;
 
-import io.rutile.coprocessor.collation.CharacterCollation.Malformed;
+import io.rutile.coprocessor.collation.CharacterCollation.MalformedPolicy;
 import java.util.Arrays;
 
 /**
@@ -26,7 +26,7 @@ final class GbkCollations {
   private static final class Binary {
     static final Collation COLLATION =
         new CharacterCollation(
-            Collation.Characters.RUNES, GbkCollations::code, Malformed.QUESTION_MARK, 1);
+            Collation.Characters.RUNES, GbkCollations::code, MalformedPolicy.QUESTION_MARK, 1);
   }
 
   private static final class Chinese {
@@ -43,7 +43,7 @@ final class GbkCollations {
       return new CharacterCollation(
           Collation.Characters.WEIGHTED,
           character -> character < weights.length ? weights[character] : '?',
-          Malformed.ENDS_TEXT,
+          MalformedPolicy.ENDS_TEXT,
           1);
     }
 

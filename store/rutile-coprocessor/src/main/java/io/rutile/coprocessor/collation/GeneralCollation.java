@@ -1,6 +1,6 @@
 package io.rutile.coprocessor.collation;
 
-import io.rutile.coprocessor.collation.CharacterCollation.Malformed;
+import io.rutile.coprocessor.collation.CharacterCollation.MalformedPolicy;
 import java.util.HexFormat;
 
 /** The weights of {@code utf8mb4_general_ci}: mostly the upper-case letter without its accent. */
@@ -19,16 +19,16 @@ final class GeneralCollation {
     WeightFile.readRanges(
         "general-ci.txt",
         (first, last, rule) -> {
-          int grows = rule.startsWith("+") ? 1 : 0;
-          int weight = HexFormat.fromHexDigits(rule, grows, rule.length());
+          int step = rule.startsWith("+") ? 1 : 0;
+          int weight = HexFormat.fromHexDigits(rule, step, rule.length());
           for (int character = first; character <= last; character++) {
-            weights[character] = (char) (weight + grows * (character - first));
+            weights[character] = (char) (weight + step * (character - first));
           }
         });
     return new CharacterCollation(
         Collation.Characters.WEIGHTED,
         character -> character < weights.length ? weights[character] : SUPPLEMENTARY_WEIGHT,
-        Malformed.ENDS_TEXT,
+        MalformedPolicy.ENDS_TEXT,
         2);
   }
 }

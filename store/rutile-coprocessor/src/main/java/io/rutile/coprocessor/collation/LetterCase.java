@@ -49,24 +49,24 @@ public enum LetterCase {
       if (converted[i] < 0) {
         return convertCharacters(set, text, from, to);
       }
-      converted[i] = (byte) ascii(converted[i]);
+      converted[i] = (byte) convertAscii(converted[i]);
     }
     return converted;
   }
 
   private byte[] convertCharacters(CharacterSet set, byte[] text, int from, int to) {
-    Utf8.require(text, from, to);
+    Utf8.requireValid(text, from, to);
     StringBuilder converted = new StringBuilder(to - from);
-    int at = from;
-    while (at < to) {
-      int character = Utf8.codePoint(text, at, to);
-      at += Utf8.width(character);
+    int pos = from;
+    while (pos < to) {
+      int character = Utf8.codePoint(text, pos, to);
+      pos += Utf8.width(character);
       converted.appendCodePoint(convert(set, character));
     }
     return converted.toString().getBytes(UTF_8);
   }
 
-  private int ascii(int character) {
+  private int convertAscii(int character) {
     return this == UPPER
         ? character >= 'a' && character <= 'z' ? character - 'a' + 'A' : character
         : character >= 'A' && character <= 'Z' ? character - 'A' + 'a' : character;
@@ -74,34 +74,34 @@ public enum LetterCase {
 
   int convert(CharacterSet set, int character) {
     if (character < 0x80) {
-      return ascii(character);
+      return convertAscii(character);
     }
-    if (isNew(character)) {
+    if (isAddedInUnicode16(character)) {
       return character;
     }
     if (set == CharacterSet.GBK) {
-      String only = this == UPPER ? GBK_LOWER_ONLY : GBK_UPPER_ONLY;
-      return only.indexOf(character) >= 0 ? character : unicode.applyAsInt(character);
+      String unchanged = this == UPPER ? GBK_LOWER_ONLY : GBK_UPPER_ONLY;
+      return unchanged.indexOf(character) >= 0 ? character : unicode.applyAsInt(character);
     }
     if (set == CharacterSet.GB18030) {
       if (GB18030_VARIANTS.indexOf(character) >= 0) {
         return this == UPPER ? character : Character.toLowerCase(Character.toUpperCase(character));
       }
-      if (isWithoutCase(character)) {
+      if (isCaselessInGb18030(character)) {
         return character;
       }
     }
     return unicode.applyAsInt(character);
   }
 
-  private static boolean isWithoutCase(int character) {
-    int place = Arrays.binarySearch(GB18030_WITHOUT_CASE, character);
+  private static boolean isCaselessInGb18030(int character) {
+    int index = Arrays.binarySearch(GB18030_WITHOUT_CASE, character);
     // An odd insertion point is inside a range.
-    return place >= 0 || (-place - 1) % 2 == 1;
+    return index >= 0 || (-index - 1) % 2 == 1;
   }
 
   /** Letters whose case mappings were added in Unicode 16, which TiDB does not support yet. */
-  private static boolean isNew(int character) {
+  private static boolean isAddedInUnicode16(int character) {
     return character == 0x19B
         || character == 0x264
         || character >= 0x1C89 && character <= 0x1C8A

@@ -24,14 +24,14 @@ final class UnicodeCollation extends Collation {
   private final boolean bmpOnly;
 
   /** The weight of each ASCII character; 0 when it has none. */
-  private final char[] ascii = new char[ASCII];
+  private final char[] asciiWeights = new char[ASCII];
 
   private UnicodeCollation(UnicodeWeights weights, boolean bmpOnly) {
     super(Characters.WEIGHTED);
     this.weights = weights;
     this.bmpOnly = bmpOnly;
     for (int character = 0; character < ASCII; character++) {
-      ascii[character] = (char) weights.of(character);
+      asciiWeights[character] = (char) weights.of(character);
     }
   }
 
@@ -58,39 +58,41 @@ final class UnicodeCollation extends Collation {
       byte[] left, int leftFrom, int leftTo, byte[] right, int rightFrom, int rightTo) {
     int leftEnd = end(left, leftFrom, leftTo);
     int rightEnd = end(right, rightFrom, rightTo);
-    int leftAt = leftFrom;
-    int rightAt = rightFrom;
-    while (leftAt < leftEnd && rightAt < rightEnd) {
-      int one = left[leftAt];
-      int other = right[rightAt];
-      if ((one | other) < 0 || ascii[one] == 0 || ascii[other] == 0) {
+    int leftPos = leftFrom;
+    int rightPos = rightFrom;
+    while (leftPos < leftEnd && rightPos < rightEnd) {
+      int leftValue = left[leftPos];
+      int rightValue = right[rightPos];
+      if ((leftValue | rightValue) < 0
+          || asciiWeights[leftValue] == 0
+          || asciiWeights[rightValue] == 0) {
         break;
       }
-      if (ascii[one] != ascii[other]) {
-        return ascii[one] - ascii[other];
+      if (asciiWeights[leftValue] != asciiWeights[rightValue]) {
+        return asciiWeights[leftValue] - asciiWeights[rightValue];
       }
-      leftAt++;
-      rightAt++;
+      leftPos++;
+      rightPos++;
     }
-    if (leftAt == leftEnd && rightAt == rightEnd) {
+    if (leftPos == leftEnd && rightPos == rightEnd) {
       return 0;
     }
-    return compare(new Cursor(left, leftAt, leftEnd), new Cursor(right, rightAt, rightEnd));
+    return compare(new Cursor(left, leftPos, leftEnd), new Cursor(right, rightPos, rightEnd));
   }
 
   /** Returns 0 if either string has invalid UTF-8 before the first difference. */
   private static int compare(Cursor left, Cursor right) {
     while (true) {
-      int one = left.next();
-      if (one == INVALID) {
+      int leftValue = left.next();
+      if (leftValue == INVALID) {
         return 0;
       }
-      int other = right.next();
-      if (other == INVALID) {
+      int rightValue = right.next();
+      if (rightValue == INVALID) {
         return 0;
       }
-      if (one != other || one == END) {
-        return Integer.compare(one, other);
+      if (leftValue != rightValue || leftValue == END) {
+        return Integer.compare(leftValue, rightValue);
       }
     }
   }
@@ -124,57 +126,57 @@ final class UnicodeCollation extends Collation {
   @Override
   public int fold(int character) {
     if (character < ASCII) {
-      return ascii[character];
+      return asciiWeights[character];
     }
     // A character that matches only itself folds to its complement, which is negative.
     if (bmpOnly && character > 0xFFFF) {
       return ~character;
     }
-    int all = weights.of(character);
+    int packed = weights.of(character);
     return bmpOnly
-            && UnicodeWeights.moreThanOne(all)
-            && weights.extra(all) > MAX_EXTRA_WEIGHTS_IN_LIKE
+            && UnicodeWeights.hasTail(packed)
+            && weights.extra(packed) > MAX_EXTRA_WEIGHTS_IN_LIKE
         ? ~character
-        : all;
+        : packed;
   }
 
   private int end(byte[] text, int from, int to) {
-    return bmpOnly ? withoutPadding(text, from, to) : to;
+    return bmpOnly ? unpaddedEnd(text, from, to) : to;
   }
 
   /** Iterates over the weights of a string. */
   private final class Cursor {
     private final byte[] text;
     private final int end;
-    private int at;
+    private int pos;
     private int current;
-    private int extra;
-    private int taken;
+    private int tailLength;
+    private int tailIndex;
 
-    Cursor(byte[] text, int at, int end) {
+    Cursor(byte[] text, int pos, int end) {
       this.text = text;
-      this.at = at;
+      this.pos = pos;
       this.end = end;
     }
 
     int next() {
-      if (taken < extra) {
-        return weights.extra(current, ++taken);
+      if (tailIndex < tailLength) {
+        return weights.extra(current, ++tailIndex);
       }
-      while (at < end) {
-        int character = Utf8.codePoint(text, at, end);
+      while (pos < end) {
+        int character = Utf8.codePoint(text, pos, end);
         if (character == Utf8.INVALID) {
           return INVALID;
         }
-        at += Utf8.width(character);
+        pos += Utf8.width(character);
         if (bmpOnly && character > 0xFFFF) {
-          extra = 0;
-          taken = 0;
+          tailLength = 0;
+          tailIndex = 0;
           return SUPPLEMENTARY_WEIGHT;
         }
         current = weights.of(character);
-        extra = UnicodeWeights.moreThanOne(current) ? weights.extra(current) : 0;
-        taken = 0;
+        tailLength = UnicodeWeights.hasTail(current) ? weights.extra(current) : 0;
+        tailIndex = 0;
         if (current != 0) {
           return UnicodeWeights.first(current);
         }

@@ -15,7 +15,7 @@ import java.util.Map;
  * character has two implicit weights, which are computed. Immutable.
  */
 final class UnicodeWeights {
-  private static final int PAGE = 256;
+  private static final int PAGE_SIZE = 256;
   private static final int NO_OFFSET = 0;
 
   /**
@@ -24,10 +24,10 @@ final class UnicodeWeights {
    */
   private static final int UNLISTED = 0xFFFF0000;
 
-  private static final int USUAL_BASE = 0xFBC0;
-  private static final int LEAST_BASE = 0xFB00;
+  private static final int DEFAULT_BASE = 0xFBC0;
+  private static final int MIN_BASE = 0xFB00;
 
-  /** A range of characters whose implicit weights do not start at {@link #USUAL_BASE}. */
+  /** A range of characters whose implicit weights do not start at {@link #DEFAULT_BASE}. */
   private record BaseRange(int first, int last, int base) {}
 
   private final int[][] pages;
@@ -37,7 +37,7 @@ final class UnicodeWeights {
   private final char[] tails;
 
   private UnicodeWeights(String file, int characters) {
-    pages = new int[characters / PAGE][];
+    pages = new int[characters / PAGE_SIZE][];
     Map<String, Integer> offsets = new HashMap<>();
     StringBuilder builder = new StringBuilder("\0");
     WeightFile.readRanges(
@@ -48,11 +48,11 @@ final class UnicodeWeights {
                 new BaseRange(first, last, HexFormat.fromHexDigits(rule, 1, rule.length())));
             return;
           }
-          boolean grows = rule.indexOf('+') >= 0;
-          char[] weights = weights(rule);
+          boolean incrementing = rule.indexOf('+') >= 0;
+          char[] weights = parseWeights(rule);
           for (int character = first; character <= last; character++) {
             put(character, weights, offsets, builder);
-            if (grows) {
+            if (incrementing) {
               weights[weights.length - 1]++;
             }
           }
@@ -69,7 +69,7 @@ final class UnicodeWeights {
     return new UnicodeWeights("unicode-9.0.0.txt", 0x2CF00);
   }
 
-  private static char[] weights(String rule) {
+  private static char[] parseWeights(String rule) {
     if (rule.isEmpty()) {
       return new char[0];
     }
@@ -83,11 +83,11 @@ final class UnicodeWeights {
 
   private void put(
       int character, char[] weights, Map<String, Integer> offsets, StringBuilder builder) {
-    int[] page = pages[character / PAGE];
+    int[] page = pages[character / PAGE_SIZE];
     if (page == null) {
-      page = new int[PAGE];
+      page = new int[PAGE_SIZE];
       Arrays.fill(page, UNLISTED);
-      pages[character / PAGE] = page;
+      pages[character / PAGE_SIZE] = page;
     }
     int offset = NO_OFFSET;
     if (weights.length > 1) {
@@ -96,28 +96,28 @@ final class UnicodeWeights {
           offsets.computeIfAbsent(
               tail,
               key -> {
-                int at = builder.length();
+                int pos = builder.length();
                 builder.append(key);
-                return at;
+                return pos;
               });
     }
-    page[character % PAGE] = offset << 16 | (weights.length == 0 ? 0 : weights[0]);
+    page[character % PAGE_SIZE] = offset << 16 | (weights.length == 0 ? 0 : weights[0]);
   }
 
   /**
    * Returns an int that encodes the character's weights, so characters with equal weights get equal
-   * values. Its high half determines {@link #moreThanOne}.
+   * values. Its high half determines {@link #hasTail}.
    */
   int of(int character) {
-    int page = character / PAGE;
+    int page = character / PAGE_SIZE;
     int entry =
-        page < pages.length && pages[page] != null ? pages[page][character % PAGE] : UNLISTED;
+        page < pages.length && pages[page] != null ? pages[page][character % PAGE_SIZE] : UNLISTED;
     if (entry == UNLISTED) {
       return implicitWeights(character);
     }
     int tail = entry >>> 16;
     // Some characters are listed with the implicit weights of an unlisted one.
-    return tail != NO_OFFSET && (entry & 0xFFFF) >= LEAST_BASE && tails[tail] == 1
+    return tail != NO_OFFSET && (entry & 0xFFFF) >= MIN_BASE && tails[tail] == 1
         ? entry << 16 | tails[tail + 1]
         : entry;
   }
@@ -127,7 +127,7 @@ final class UnicodeWeights {
     return isImplicit(weights) ? weights >>> 16 : weights & 0xFFFF;
   }
 
-  static boolean moreThanOne(int weights) {
+  static boolean hasTail(int weights) {
     return weights >>> 16 != NO_OFFSET;
   }
 
@@ -143,11 +143,11 @@ final class UnicodeWeights {
 
   /** Implicit weights are stored inline. The first is larger than any tail offset. */
   private static boolean isImplicit(int weights) {
-    return weights >>> 16 >= LEAST_BASE;
+    return weights >>> 16 >= MIN_BASE;
   }
 
   private int implicitWeights(int character) {
-    int base = USUAL_BASE;
+    int base = DEFAULT_BASE;
     for (BaseRange range : baseRanges) {
       if (character >= range.first && character <= range.last) {
         base = range.base;

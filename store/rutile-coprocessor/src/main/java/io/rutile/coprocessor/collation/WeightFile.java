@@ -16,7 +16,7 @@ import java.util.List;
 final class WeightFile {
   /** Receives one line: a range of characters and its rule. */
   @FunctionalInterface
-  interface Lines {
+  interface RangeConsumer {
     void accept(int first, int last, String rule);
   }
 
@@ -43,24 +43,24 @@ final class WeightFile {
   }
 
   /** Reads a file whose lines begin with the weight of their first character. */
-  static void readOrder(String name, WeightConsumer characters) {
+  static void readOrder(String name, WeightConsumer consumer) {
     for (String line : read(name)) {
       int space = line.indexOf(' ');
       int weight = HexFormat.fromHexDigits(line, 0, space);
       for (int character : line.substring(space + 1).codePoints().toArray()) {
-        characters.accept(character, weight++);
+        consumer.accept(character, weight++);
       }
     }
   }
 
-  static void readRanges(String name, Lines lines) {
+  static void readRanges(String name, RangeConsumer consumer) {
     for (String line : read(name)) {
       int space = line.indexOf(' ');
       int end = space < 0 ? line.length() : space;
       int dash = line.indexOf('-');
       int first = HexFormat.fromHexDigits(line, 0, dash < 0 ? end : dash);
       int last = dash < 0 ? first : HexFormat.fromHexDigits(line, dash + 1, end);
-      lines.accept(first, last, space < 0 ? "" : line.substring(space + 1));
+      consumer.accept(first, last, space < 0 ? "" : line.substring(space + 1));
     }
   }
 }

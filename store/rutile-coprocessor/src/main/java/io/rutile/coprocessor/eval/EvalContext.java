@@ -33,7 +33,7 @@ public final class EvalContext {
    * The maximum total length of the listed warnings, which can quote whole values. Further warnings
    * are only counted.
    */
-  private static final int WARNING_CHARS_MAX = 1 << 20;
+  private static final int MAX_WARNING_CHARS = 1 << 20;
 
   /** A warning to return to TiDB. */
   public record Warning(int code, String message) {}
@@ -64,7 +64,7 @@ public final class EvalContext {
     this(flags, sqlMode, Zone.of(zone), divPrecisionIncrement, maxWarnings);
   }
 
-  public boolean has(long flag) {
+  public boolean hasFlag(long flag) {
     return (flags & flag) != 0;
   }
 
@@ -98,8 +98,8 @@ public final class EvalContext {
   }
 
   /** Replaces the clock. */
-  public EvalContext withClock(InstantSource other) {
-    clock = other;
+  public EvalContext withClock(InstantSource newClock) {
+    clock = newClock;
     return this;
   }
 
@@ -118,15 +118,15 @@ public final class EvalContext {
 
   public void warn(int code, String message) {
     warningCount++;
-    if (warnings.size() < maxWarnings && warningChars < WARNING_CHARS_MAX) {
+    if (warnings.size() < maxWarnings && warningChars < MAX_WARNING_CHARS) {
       warningChars += message.length();
       warnings.add(new Warning(code, message));
     }
   }
 
   /** Increases the warning count without listing new warnings. */
-  public void countAgain(long given) {
-    warningCount += given;
+  public void addWarningCount(long count) {
+    warningCount += count;
   }
 
   /** Records an error as a warning. */
@@ -144,19 +144,19 @@ public final class EvalContext {
   }
 
   /** Handles a truncated value: ignores it, warns or throws, depending on the flags. */
-  public void truncated(EvalException error) {
-    if (has(IGNORE_TRUNCATE)) {
+  public void handleTruncation(EvalException error) {
+    if (hasFlag(IGNORE_TRUNCATE)) {
       return;
     }
-    if (!has(TRUNCATE_AS_WARNING)) {
+    if (!hasFlag(TRUNCATE_AS_WARNING)) {
       throw error;
     }
     warn(error);
   }
 
   /** Handles an overflow: warns or throws, depending on the flags. */
-  public void overflowed(EvalException error) {
-    if (!has(OVERFLOW_AS_WARNING)) {
+  public void handleOverflow(EvalException error) {
+    if (!hasFlag(OVERFLOW_AS_WARNING)) {
       throw error;
     }
     warn(error);
@@ -166,21 +166,21 @@ public final class EvalContext {
    * Handles an invalid time: throws for a write in strict mode, and otherwise warns. The caller
    * returns NULL.
    */
-  public void invalidTime(EvalException error) {
-    if (isStrict() && has(IN_INSERT | IN_UPDATE_OR_DELETE)) {
+  public void handleInvalidTime(EvalException error) {
+    if (isStrict() && hasFlag(IN_INSERT | IN_UPDATE_OR_DELETE)) {
       throw error;
     }
     warn(error);
   }
 
   /** Handles a division by zero: ignores it, warns or throws. The caller returns NULL. */
-  public void dividedByZero() {
+  public void handleDivisionByZero() {
     EvalException error = new EvalException(EvalException.DIVISION_BY_ZERO, "Division by 0");
-    if (has(IN_INSERT | IN_UPDATE_OR_DELETE)) {
+    if (hasFlag(IN_INSERT | IN_UPDATE_OR_DELETE)) {
       if (!hasMode(ERROR_FOR_DIVISION_BY_ZERO)) {
         return;
       }
-      if (isStrict() && !has(DIVISION_BY_ZERO_AS_WARNING)) {
+      if (isStrict() && !hasFlag(DIVISION_BY_ZERO_AS_WARNING)) {
         throw error;
       }
     }

@@ -32,25 +32,25 @@ public final class TimeZones {
   public static Zone of(String name, long offsetSeconds) {
     if (name.isEmpty()) {
       if (Math.abs(offsetSeconds) >= DAY_SECONDS) {
-        throw unknown("offset " + offsetSeconds + "s");
+        throw unknownZone("offset " + offsetSeconds + "s");
       }
       return Zone.ofOffset((int) offsetSeconds);
     }
     if (name.equalsIgnoreCase("System")) {
       return Zone.of(ZoneId.systemDefault());
     }
-    return BY_NAME.computeIfAbsent(name, TimeZones::named);
+    return BY_NAME.computeIfAbsent(name, TimeZones::load);
   }
 
-  private static Zone named(String name) {
+  private static Zone load(String name) {
     String id = ALIASES.getOrDefault(name, name);
     if (!ZoneRulesProvider.getAvailableZoneIds().contains(id)) {
-      throw unknown(name);
+      throw unknownZone(name);
     }
     return Zone.of(ZoneId.of(id));
   }
 
-  private static PlanException unknown(String zone) {
+  private static PlanException unknownZone(String zone) {
     return new PlanException("evaluation failed: unknown or incorrect time zone: " + zone);
   }
 }

@@ -18,11 +18,11 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class Zone {
   /** Returned by {@link #toEpochSecond} for a local time in a gap, such as the start of DST. */
-  public static final long SKIPPED = Long.MIN_VALUE;
+  public static final long IN_GAP = Long.MIN_VALUE;
 
   public static final Zone UTC = ofOffset(0);
 
-  private static final Map<ZoneId, Zone> KNOWN = new ConcurrentHashMap<>();
+  private static final Map<ZoneId, Zone> CACHE = new ConcurrentHashMap<>();
 
   private static final int LAST_YEAR = 2099;
   private static final long MAX_OFFSET = 24 * 3600;
@@ -43,7 +43,7 @@ public final class Zone {
   }
 
   public static Zone of(ZoneId zone) {
-    return KNOWN.computeIfAbsent(zone, Zone::build);
+    return CACHE.computeIfAbsent(zone, Zone::build);
   }
 
   private static Zone build(ZoneId zone) {
@@ -78,22 +78,22 @@ public final class Zone {
     return offsets[spanAt(epochSecond)];
   }
 
-  /** The earliest epoch second whose local time is {@code localSecond}, or {@link #SKIPPED}. */
+  /** The earliest epoch second whose local time is {@code localSecond}, or {@link #IN_GAP}. */
   public long toEpochSecond(long localSecond) {
     for (int i = spanAt(localSecond - MAX_OFFSET); i < starts.length; i++) {
       long second = localSecond - offsets[i];
       if (second < starts[i]) {
-        return SKIPPED;
+        return IN_GAP;
       }
       if (i + 1 == starts.length || second < starts[i + 1]) {
         return second;
       }
     }
-    return SKIPPED;
+    return IN_GAP;
   }
 
   /** The epoch second of the transition that skipped {@code localSecond}. */
-  public long skippedAt(long localSecond) {
+  public long gapTransition(long localSecond) {
     int i = spanAt(localSecond - MAX_OFFSET);
     while (i + 1 < starts.length && localSecond - offsets[i] >= starts[i + 1]) {
       i++;

@@ -32,10 +32,10 @@ abstract class Aggregation extends Executor {
    * The compiled keys and functions, and the output schema. They are built before the constructor
    * runs, because it needs the schema.
    */
-  record Parts(Term[] keys, AggregateCall[] calls, List<FieldType> schema) {
-    static Parts of(
+  record CompiledExprs(Term[] keys, AggregateCall[] calls, List<FieldType> schema) {
+    static CompiledExprs of(
         Execution execution, Executor source, List<Expr> groupBy, List<Expr> functions) {
-      Term[] keys = execution.terms(groupBy, source.schema());
+      Term[] keys = execution.compileTerms(groupBy, source.schema());
       List<AggregateCall> calls = new ArrayList<>();
       List<FieldType> schema = new ArrayList<>();
       for (Expr function : functions) {
@@ -48,16 +48,16 @@ abstract class Aggregation extends Executor {
       for (Term key : keys) {
         schema.add(key.type());
       }
-      return new Parts(keys, calls.toArray(AggregateCall[]::new), List.copyOf(schema));
+      return new CompiledExprs(keys, calls.toArray(AggregateCall[]::new), List.copyOf(schema));
     }
   }
 
-  Aggregation(Execution execution, Executor source, Parts parts) {
-    super(execution, parts.schema());
+  Aggregation(Execution execution, Executor source, CompiledExprs exprs) {
+    super(execution, exprs.schema());
     this.source = source;
     this.memory = execution.memory().retained();
-    this.keys = parts.keys();
-    this.calls = parts.calls();
+    this.keys = exprs.keys();
+    this.calls = exprs.calls();
     this.arguments = new Term[calls.length];
     for (int i = 0; i < calls.length; i++) {
       arguments[i] = new Term(calls[i].argument());
@@ -68,7 +68,7 @@ abstract class Aggregation extends Executor {
   }
 
   /** Grows {@link #groups} to hold this many rows. */
-  final void reserve(int rows) {
+  final void ensureRowCapacity(int rows) {
     if (groups.length < rows) {
       groups = new int[rows];
     }
@@ -82,19 +82,19 @@ abstract class Aggregation extends Executor {
     return values;
   }
 
-  final void openGroup(int group) {
+  final void initGroup(int group) {
     if (group == reservedGroups) {
       memory.reserve((long) STATE_BYTES * calls.length);
       reservedGroups++;
     }
     for (AggregateCall call : calls) {
-      call.states().open(group);
+      call.states().initGroup(group);
     }
   }
 
   final void moveGroup(int from, int to) {
     for (AggregateCall call : calls) {
-      call.states().move(from, to);
+      call.states().moveGroup(from, to);
     }
   }
 
@@ -109,7 +109,7 @@ abstract class Aggregation extends Executor {
 
   /** Outputs the results of the first {@code count} groups. The batch shares the key columns. */
   final Batch write(int count, Column[] keyColumns, Batch.End end) {
-    output.open(count, end);
+    output.reset(count, end);
     for (int i = 0; i < results.length; i++) {
       results[i].clear();
       output.setColumn(i, results[i]);

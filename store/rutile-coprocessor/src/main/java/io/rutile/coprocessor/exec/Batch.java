@@ -50,17 +50,17 @@ public final class Batch {
   }
 
   /** Resets the batch. The caller then sets each column. */
-  void open(int rows, End next) {
+  void reset(int rows, End batchEnd) {
     Arrays.fill(columns, null);
     size = rows;
     reader = null;
-    end = next;
+    end = batchEnd;
     failure = null;
   }
 
   /** Resets the batch to the first {@code rows} rows of a scan. */
-  void open(RowReader source, int rows, End next) {
-    open(rows, next);
+  void reset(RowReader source, int rows, End batchEnd) {
+    reset(rows, batchEnd);
     reader = source;
     if (storedRows.length < rows) {
       storedRows = new int[Math.max(rows, storedRows.length * 2)];
@@ -74,22 +74,22 @@ public final class Batch {
   }
 
   /** Resets the batch to the given rows of a reader, in any order. */
-  void open(RowReader source, int[] rows, int[] columnsOfReader, int count, End next) {
-    open(count, next);
+  void reset(RowReader source, int[] rows, int[] readerColumns, int count, End batchEnd) {
+    reset(count, batchEnd);
     reader = source;
     storedRows = rows;
-    System.arraycopy(columnsOfReader, 0, storedColumns, 0, storedColumns.length);
+    System.arraycopy(readerColumns, 0, storedColumns, 0, storedColumns.length);
   }
 
   /** Resets the batch to distinct columns of another batch, decoded or not. */
-  void open(Batch source, int[] places) {
-    open(source.size, source.end);
+  void reset(Batch source, int[] sourceColumns) {
+    reset(source.size, source.end);
     failure = source.failure;
     reader = source.reader;
     storedRows = source.storedRows;
-    for (int column = 0; column < places.length; column++) {
-      columns[column] = source.columns[places[column]];
-      storedColumns[column] = source.storedColumns[places[column]];
+    for (int column = 0; column < sourceColumns.length; column++) {
+      columns[column] = source.columns[sourceColumns[column]];
+      storedColumns[column] = source.storedColumns[sourceColumns[column]];
     }
   }
 
@@ -105,8 +105,8 @@ public final class Batch {
     return end;
   }
 
-  void setEnd(End next) {
-    end = next;
+  void setEnd(End batchEnd) {
+    end = batchEnd;
   }
 
   /** The error that ended the batch, if any. The rows before it are valid. */
@@ -119,13 +119,13 @@ public final class Batch {
   }
 
   /** Throws the failure, if any. For consumers that need all rows. */
-  public void check() {
+  public void throwIfFailed() {
     if (failure != null) {
       throw failure;
     }
   }
 
-  boolean isStored(int column) {
+  boolean isUndecoded(int column) {
     return columns[column] == null;
   }
 
@@ -168,8 +168,8 @@ public final class Batch {
    * Decodes the required columns, and returns the array of all columns. The other elements may be
    * null.
    */
-  Column[] columns(EvalContext context, int[] wanted) {
-    for (int column : wanted) {
+  Column[] columns(EvalContext context, int[] required) {
+    for (int column : required) {
       column(context, column);
     }
     return columns;
@@ -190,14 +190,14 @@ public final class Batch {
    *
    * @param rows the ascending indexes of the rows to keep; only the first {@code count} are used
    */
-  void keep(int[] rows, int count) {
+  void retainRows(int[] rows, int count) {
     if (count == size) {
       return;
     }
     for (int column = 0; column < columns.length; column++) {
       Column values = columns[column];
       if (values != null && !isShared(column)) {
-        values.keep(rows, count);
+        values.retainRows(rows, count);
       }
     }
     if (reader != null) {

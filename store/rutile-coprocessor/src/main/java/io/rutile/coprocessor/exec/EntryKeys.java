@@ -21,10 +21,10 @@ final class EntryKeys {
   private final Execution execution;
   private final RowStore store;
   private final long tableId;
-  private final boolean isCommon;
+  private final boolean isCommonHandle;
   private final int handleColumn;
   private final byte[] keyspace;
-  private final KeyRange table;
+  private final KeyRange tableRange;
 
   private record Entry(byte[] key, int row) {}
 
@@ -42,12 +42,12 @@ final class EntryKeys {
     this.execution = execution;
     this.store = store;
     this.tableId = scan.getTableId();
-    this.isCommon = scan.getPrimaryColumnIdsCount() > 0;
+    this.isCommonHandle = scan.getPrimaryColumnIdsCount() > 0;
     this.keyspace = keyspace;
-    this.table =
+    this.tableRange =
         new KeyRange(
-            Bytes.concat(keyspace, TableKeys.records(tableId)),
-            Bytes.concat(keyspace, TableKeys.recordsEnd(tableId)));
+            Bytes.concat(keyspace, TableKeys.recordPrefix(tableId)),
+            Bytes.concat(keyspace, TableKeys.recordPrefixEnd(tableId)));
     for (int column : plan.getIndexHandleOffsetsList()) {
       if (column < 0 || column >= source.schema().size()) {
         throw new PlanException(
@@ -57,10 +57,10 @@ final class EntryKeys {
                 + source.schema().size());
       }
     }
-    this.handleColumn = isCommon ? -1 : number(plan, source);
+    this.handleColumn = isCommonHandle ? -1 : intHandleColumn(plan, source);
   }
 
-  private static int number(IndexLookUp plan, Executor source) {
+  private static int intHandleColumn(IndexLookUp plan, Executor source) {
     if (plan.getIndexHandleOffsetsCount() != 1
         || source.schema().get(plan.getIndexHandleOffsets(0)).evalType() != EvalType.INT) {
       throw new PlanException("The row handle must be a single integer column");
@@ -69,28 +69,28 @@ final class EntryKeys {
   }
 
   /** Returns the keys of the rows that can be read locally. The other entries stay in the batch. */
-  List<RowsByKey.Group> take(Batch entries) {
-    List<Entry> order = inOrder(entries);
+  List<RowsByKey.Group> extractLocalKeys(Batch entries) {
+    List<Entry> sorted = sortByRowKey(entries);
     List<RowsByKey.Group> groups = new ArrayList<>();
-    int[] left = new int[entries.size()];
-    int leftCount = 0;
-    RowStore.Place place = null;
-    for (Entry entry : order) {
-      if (place == null || !place.has(entry.key())) {
-        place = store.placeOf(entry.key(), table);
-        if (place != null) {
-          groups.add(new RowsByKey.Group(place, new ArrayList<>()));
+    int[] remainingRows = new int[entries.size()];
+    int remainingCount = 0;
+    RowStore.Location location = null;
+    for (Entry entry : sorted) {
+      if (location == null || !location.contains(entry.key())) {
+        location = store.locate(entry.key(), tableRange);
+        if (location != null) {
+          groups.add(new RowsByKey.Group(location, new ArrayList<>()));
         }
       }
-      if (place == null) {
-        left[leftCount++] = entry.row();
+      if (location == null) {
+        remainingRows[remainingCount++] = entry.row();
       } else {
         groups.getLast().keys().add(entry.key());
       }
     }
-    if (order.size() == entries.size()) {
-      Arrays.sort(left, 0, leftCount);
-      entries.keep(left, leftCount);
+    if (sorted.size() == entries.size()) {
+      Arrays.sort(remainingRows, 0, remainingCount);
+      entries.retainRows(remainingRows, remainingCount);
     }
     return groups;
   }
@@ -99,30 +99,32 @@ final class EntryKeys {
    * Returns the entries sorted by row key, or an empty list if a key is unavailable, for example
    * after an executor that computes new columns.
    */
-  private List<Entry> inOrder(Batch entries) {
-    List<Entry> order = new ArrayList<>(entries.size());
-    Column numbers =
-        isCommon || entries.size() == 0 ? null : entries.column(execution.context(), handleColumn);
+  private List<Entry> sortByRowKey(Batch entries) {
+    List<Entry> sorted = new ArrayList<>(entries.size());
+    Column handles =
+        isCommonHandle || entries.size() == 0
+            ? null
+            : entries.column(execution.context(), handleColumn);
     for (int row = 0; row < entries.size(); row++) {
-      byte[] key = numbers == null ? commonKey(entries, row) : key(numbers, row);
+      byte[] key = handles == null ? commonHandleKey(entries, row) : key(handles, row);
       if (key == null) {
         return List.of();
       }
-      order.add(new Entry(Bytes.concat(keyspace, key), row));
+      sorted.add(new Entry(Bytes.concat(keyspace, key), row));
     }
-    order.sort(Comparator.comparing(Entry::key, Bytes.ORDER));
-    return order;
+    sorted.sort(Comparator.comparing(Entry::key, Bytes.ORDER));
+    return sorted;
   }
 
-  private byte @Nullable [] key(Column numbers, int row) {
-    return numbers.isNull(row) ? null : TableKeys.record(tableId, numbers.longAt(row));
+  private byte @Nullable [] key(Column handles, int row) {
+    return handles.isNull(row) ? null : TableKeys.recordKey(tableId, handles.longAt(row));
   }
 
-  private byte @Nullable [] commonKey(Batch entries, int row) {
+  private byte @Nullable [] commonHandleKey(Batch entries, int row) {
     byte[] handle =
         entries.reader() instanceof IndexRows index
             ? index.commonHandle(entries.storedRow(row))
             : null;
-    return handle == null ? null : Bytes.concat(TableKeys.records(tableId), handle);
+    return handle == null ? null : Bytes.concat(TableKeys.recordPrefix(tableId), handle);
   }
 }

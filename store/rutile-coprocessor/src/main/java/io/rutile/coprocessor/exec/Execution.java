@@ -16,11 +16,12 @@ import java.util.List;
  *
  * @param context the context for evaluating expressions
  * @param clock the clock that times the executors
- * @param page the approximate maximum number of rows in the response; 0 for no limit
+ * @param pageRows the approximate maximum number of rows in the response; 0 for no limit
  * @param paged whether the client requests the remainder of a response that ends early
  * @param keyLimit the number of keys after which the scan ends the page; 0 for no limit
  */
-public record Execution(EvalContext context, Clock clock, long page, boolean paged, long keyLimit) {
+public record Execution(
+    EvalContext context, Clock clock, long pageRows, boolean paged, long keyLimit) {
   private static final ExpressionCompiler COMPILER = new ExpressionCompiler(Functions.all());
 
   /** Initializes the compiler and the function table ahead of the first query. */
@@ -40,14 +41,14 @@ public record Execution(EvalContext context, Clock clock, long page, boolean pag
     return COMPILER.compile(context, tree, schema);
   }
 
-  Term term(Expr tree, List<FieldType> schema) {
+  Term compileTerm(Expr tree, List<FieldType> schema) {
     return new Term(compile(tree, schema));
   }
 
-  Term[] terms(List<Expr> trees, List<FieldType> schema) {
+  Term[] compileTerms(List<Expr> trees, List<FieldType> schema) {
     List<Term> terms = new ArrayList<>(trees.size());
     for (Expr tree : trees) {
-      terms.add(term(tree, schema));
+      terms.add(compileTerm(tree, schema));
     }
     return terms.toArray(Term[]::new);
   }

@@ -11,12 +11,12 @@ import java.util.List;
  */
 public abstract class Executor {
   /** The maximum rows per batch, except from executors that buffer their output. */
-  public static final int ROWS_MAX = Threshold.of(1024);
+  public static final int MAX_ROWS = Threshold.of(1024);
 
   private final Execution execution;
   private final List<FieldType> schema;
-  private long nanos;
-  private long produced;
+  private long elapsedNanos;
+  private long producedRows;
   private long iterations;
 
   Executor(Execution execution, List<FieldType> schema) {
@@ -42,8 +42,8 @@ public abstract class Executor {
   public final Batch next(int rows) {
     long start = execution.clock().monotonicNanos();
     Batch batch = produce(rows);
-    nanos += execution.clock().monotonicNanos() - start;
-    produced += batch.size();
+    elapsedNanos += execution.clock().monotonicNanos() - start;
+    producedRows += batch.size();
     iterations++;
     return batch;
   }
@@ -51,13 +51,13 @@ public abstract class Executor {
   abstract Batch produce(int rows);
 
   /** Time spent here and in the executors below. */
-  public final long nanos() {
-    return nanos;
+  public final long elapsedNanos() {
+    return elapsedNanos;
   }
 
   /** Rows produced so far. */
-  public final long produced() {
-    return produced;
+  public final long producedRows() {
+    return producedRows;
   }
 
   /** Batches produced so far. */

@@ -7,18 +7,18 @@ import io.rutile.coprocessor.eval.EvalContext;
  * later batch, but not listed again.
  */
 final class ExecutorWarnings {
-  private long given;
-  private long before;
+  private long previousWarnings;
+  private long countAtBatchStart;
 
   /** Call before evaluating a batch. */
   void begin(EvalContext context) {
-    before = context.warningCount();
+    countAtBatchStart = context.warningCount();
   }
 
   /** Call after evaluating a batch. */
   void end(EvalContext context) {
-    long added = context.warningCount() - before;
-    context.countAgain(given);
-    given += added;
+    long added = context.warningCount() - countAtBatchStart;
+    context.addWarningCount(previousWarnings);
+    previousWarnings += added;
   }
 }

@@ -16,31 +16,33 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the thread that runs the request.
  */
 final class Groups {
-  private static final int FIRST_SLOTS = 256;
+  private static final int INITIAL_SLOTS = 256;
 
   private final ValueOrder[] orders;
   private final Column[] keys;
-  private int[] hashes = new int[FIRST_SLOTS / 2];
+  private int[] hashes = new int[INITIAL_SLOTS / 2];
 
   /** The group number plus 1, or 0 for an empty slot. */
-  private int[] slots = new int[FIRST_SLOTS];
+  private int[] slots = new int[INITIAL_SLOTS];
 
   private int[] rowHashes = {};
   private int count;
 
   /** Replaces hashes and slots in the common case of a single integer key. */
-  private final @Nullable NumberTable numbers;
+  private final @Nullable IntGroupTable intTable;
 
   Groups(List<FieldType> types) {
-    List<ValueOrder> all = new ArrayList<>();
+    List<ValueOrder> keyOrders = new ArrayList<>();
     for (FieldType type : types) {
-      all.add(new ValueOrder(type));
+      keyOrders.add(new ValueOrder(type));
     }
-    this.orders = all.toArray(ValueOrder[]::new);
+    this.orders = keyOrders.toArray(ValueOrder[]::new);
     this.keys = new Column[types.size()];
     Arrays.setAll(keys, i -> Column.retained(types.get(i).evalType()));
-    this.numbers =
-        types.size() == 1 && types.getFirst().evalType() == EvalType.INT ? new NumberTable() : null;
+    this.intTable =
+        types.size() == 1 && types.getFirst().evalType() == EvalType.INT
+            ? new IntGroupTable()
+            : null;
   }
 
   int count() {
@@ -58,8 +60,8 @@ final class Groups {
    * @param groups receives the group numbers
    */
   void find(Column[] values, int rows, int[] groups) {
-    if (numbers != null) {
-      findNumbers(numbers, values[0], rows, groups);
+    if (intTable != null) {
+      findByIntKey(intTable, values[0], rows, groups);
       return;
     }
     if (rowHashes.length < rows) {
@@ -69,7 +71,7 @@ final class Groups {
     // TiKV rejects an invalid string only if it is the sole GROUP BY key.
     if (values.length == 1) {
       for (int row = 0; row < rows; row++) {
-        orders[0].check(values[0], row);
+        orders[0].validate(values[0], row);
       }
     }
     for (int i = 0; i < values.length; i++) {
@@ -80,8 +82,8 @@ final class Groups {
     }
   }
 
-  private void findNumbers(NumberTable table, Column values, int rows, int[] groups) {
-    values.spread(rows);
+  private void findByIntKey(IntGroupTable table, Column values, int rows, int[] groups) {
+    values.broadcast(rows);
     long[] longs = values.longs();
     boolean[] nulls = values.nulls();
     table.probe(longs, rows, groups);
@@ -102,7 +104,7 @@ final class Groups {
     int slot = hash & mask;
     while (slots[slot] != 0) {
       int group = slots[slot] - 1;
-      if (hashes[group] == hash && isKey(group, values, row)) {
+      if (hashes[group] == hash && keyEquals(group, values, row)) {
         return group;
       }
       slot = (slot + 1) & mask;
@@ -111,9 +113,9 @@ final class Groups {
     return add(values, row, hash);
   }
 
-  private boolean isKey(int group, Column[] values, int row) {
+  private boolean keyEquals(int group, Column[] values, int row) {
     for (int i = 0; i < values.length; i++) {
-      if (!orders[i].same(keys[i], group, values[i], row)) {
+      if (!orders[i].isSameGroup(keys[i], group, values[i], row)) {
         return false;
       }
     }

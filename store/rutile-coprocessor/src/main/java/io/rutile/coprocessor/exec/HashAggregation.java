@@ -12,42 +12,43 @@ final class HashAggregation extends Aggregation {
   private static final Column[] NO_KEYS = {};
 
   private final Groups table;
-  private int count;
+  private int groupCount;
 
   HashAggregation(Execution execution, Executor source, List<Expr> groupBy, List<Expr> functions) {
-    super(execution, source, Parts.of(execution, source, groupBy, functions));
+    super(execution, source, CompiledExprs.of(execution, source, groupBy, functions));
     this.table = new Groups(Term.types(keys));
   }
 
   @Override
   Batch produce(int rows) {
     // All rows are needed, so small batches would not help.
-    Batch batch = source.next(ROWS_MAX);
-    batch.check();
+    Batch batch = source.next(MAX_ROWS);
+    batch.throwIfFailed();
     if (batch.size() > 0) {
-      reserve(batch.size());
+      ensureRowCapacity(batch.size());
       if (keys.length == 0) {
-        openGroups(1);
+        ensureGroups(1);
       } else {
         table.find(evaluateKeys(batch), batch.size(), groups);
-        openGroups(table.count());
+        ensureGroups(table.count());
       }
       update(batch);
     }
     Batch.End end = batch.end();
-    long page = execution().page();
-    if (page > 0 && count >= page) {
+    long pageRows = execution().pageRows();
+    if (pageRows > 0 && groupCount >= pageRows) {
       end = Batch.End.PAGE;
     }
     if (end != Batch.End.MORE) {
-      execution().memory().beginGatheredBatch();
+      execution().memory().beginAggregatedBatch();
     }
-    return write(end == Batch.End.MORE ? 0 : count, keys.length == 0 ? NO_KEYS : table.keys(), end);
+    return write(
+        end == Batch.End.MORE ? 0 : groupCount, keys.length == 0 ? NO_KEYS : table.keys(), end);
   }
 
-  private void openGroups(int wanted) {
-    while (count < wanted) {
-      openGroup(count++);
+  private void ensureGroups(int count) {
+    while (groupCount < count) {
+      initGroup(groupCount++);
     }
   }
 }

@@ -12,7 +12,7 @@ final class IndexLookUp extends Executor {
   private final Executor source;
   private final RowsByKey rows;
   private final EntryKeys keys;
-  private @Nullable Consumer<Batch> unresolved;
+  private @Nullable Consumer<Batch> unresolvedConsumer;
   private Batch.End end = Batch.End.MORE;
   private @Nullable RuntimeException failure;
 
@@ -43,33 +43,33 @@ final class IndexLookUp extends Executor {
    * Sets the consumer of the entries that are not looked up. A batch is valid only during the call.
    */
   void setUnresolvedConsumer(Consumer<Batch> consumer) {
-    if (unresolved != null) {
+    if (unresolvedConsumer != null) {
       throw new PlanException(
           "IndexLookup should have exactly one intermediate output channel, but got 2");
     }
-    unresolved = consumer;
+    unresolvedConsumer = consumer;
   }
 
   boolean hasUnresolvedConsumer() {
-    return unresolved != null;
+    return unresolvedConsumer != null;
   }
 
   @Override
-  Batch produce(int wanted) {
+  Batch produce(int maxRows) {
     if (!rows.hasMore()) {
-      Batch entries = source.next(wanted);
+      Batch entries = source.next(maxRows);
       end = entries.end();
       failure = entries.failure();
-      rows.enqueue(keys.take(entries));
-      if (entries.size() > 0 && unresolved != null) {
-        unresolved.accept(entries);
+      rows.enqueue(keys.extractLocalKeys(entries));
+      if (entries.size() > 0 && unresolvedConsumer != null) {
+        unresolvedConsumer.accept(entries);
       }
     }
-    Batch found = rows.next(wanted);
-    if (!rows.hasMore() && found.failure() == null) {
-      found.setEnd(end);
-      found.setFailure(failure);
+    Batch batch = rows.next(maxRows);
+    if (!rows.hasMore() && batch.failure() == null) {
+      batch.setEnd(end);
+      batch.setFailure(failure);
     }
-    return found;
+    return batch;
   }
 }

@@ -21,23 +21,28 @@ final class Output {
    * The size from which a chunk wraps the buffer instead of copying it. A full buffer is also
    * wrapped.
    */
-  private static final int HAND_OVER_BYTES = Threshold.of(2 << 20);
+  private static final int ZERO_COPY_BYTES = Threshold.of(2 << 20);
 
   private final QueryMemory memory = QueryMemory.current();
   private final EvalContext context;
   private final List<FieldType> schema;
   private final int[] offsets;
-  private final boolean chunks;
+  private final boolean chunkEncoding;
   private ByteWriter out = new ByteWriter(memory.batch());
 
   /**
-   * @param wanted the offsets of the output columns
-   * @param chunks whether to use the chunk encoding, provided that it supports all their types
+   * @param outputOffsets the offsets of the output columns
+   * @param chunkEncoding whether to use the chunk encoding, provided that it supports all their
+   *     types
    */
-  Output(EvalContext context, List<FieldType> schema, List<Integer> wanted, boolean chunks) {
+  Output(
+      EvalContext context,
+      List<FieldType> schema,
+      List<Integer> outputOffsets,
+      boolean chunkEncoding) {
     this.context = context;
     this.schema = schema;
-    for (int offset : wanted) {
+    for (int offset : outputOffsets) {
       if (offset < 0 || offset >= schema.size()) {
         throw new PlanException(
             "Invalid output offset (schema has "
@@ -47,17 +52,17 @@ final class Output {
                 + ")");
       }
     }
-    this.offsets = new int[wanted.size()];
-    boolean typed = true;
+    this.offsets = new int[outputOffsets.size()];
+    boolean allTypesSupported = true;
     for (int i = 0; i < offsets.length; i++) {
-      offsets[i] = wanted.get(i);
-      typed &= schema.get(offsets[i]).hasEvalType();
+      offsets[i] = outputOffsets.get(i);
+      allTypesSupported &= schema.get(offsets[i]).hasEvalType();
     }
-    this.chunks = chunks && typed;
+    this.chunkEncoding = chunkEncoding && allTypesSupported;
   }
 
   EncodeType encoding() {
-    return chunks ? EncodeType.TypeChunk : EncodeType.TypeDefault;
+    return chunkEncoding ? EncodeType.TypeChunk : EncodeType.TypeDefault;
   }
 
   /** Encodes a batch as a response chunk. The chunk's memory stays reserved. */
@@ -65,7 +70,7 @@ final class Output {
     out.clear();
     write(batch);
     ByteString rows;
-    if (out.size() < Math.min(out.array().length, HAND_OVER_BYTES)) {
+    if (out.size() < Math.min(out.array().length, ZERO_COPY_BYTES)) {
       memory.retained().reserve(out.size());
       rows = ByteString.copyFrom(out.array(), 0, out.size());
     } else {
@@ -78,7 +83,7 @@ final class Output {
   }
 
   private void write(Batch batch) {
-    if (chunks) {
+    if (chunkEncoding) {
       for (int offset : offsets) {
         ChunkWriter.write(schema.get(offset), batch.column(context, offset), batch.size(), out);
       }

@@ -16,9 +16,9 @@ final class PartitionTopN extends Executor {
   private final long limit;
   private final Term[] partition;
   private final ValueOrder[] orders;
-  private final Column[] last;
+  private final Column[] currentKey;
   private final Column[] values;
-  private final TopNHeap first;
+  private final TopNHeap heap;
   private final Batch output;
 
   PartitionTopN(
@@ -31,79 +31,81 @@ final class PartitionTopN extends Executor {
     this.source = source;
     this.limit = limit;
     this.partition =
-        execution.terms(partition.stream().map(ByItem::getExpr).toList(), source.schema());
+        execution.compileTerms(partition.stream().map(ByItem::getExpr).toList(), source.schema());
     this.orders =
         Arrays.stream(this.partition)
             .map(term -> new ValueOrder(term.type()))
             .toArray(ValueOrder[]::new);
-    this.last =
+    this.currentKey =
         Arrays.stream(this.partition)
             .map(term -> Column.of(term.type().evalType()))
             .toArray(Column[]::new);
-    this.values = new Column[last.length];
-    this.first = new TopNHeap(execution, source.schema(), order, limit);
+    this.values = new Column[currentKey.length];
+    this.heap = new TopNHeap(execution, source.schema(), order, limit);
     this.output = new Batch(source.schema());
   }
 
   @Override
   Batch produce(int rows) {
     if (limit == 0) {
-      output.open(0, Batch.End.LAST);
+      output.reset(0, Batch.End.LAST);
       return output;
     }
-    long page = execution().page();
-    if (page > 0 && limit > page / 2) {
+    long pageRows = execution().pageRows();
+    if (pageRows > 0 && limit > pageRows / 2) {
       return source.next(rows);
     }
-    if (first.finished() > 0) {
-      first.dropFinished();
+    if (heap.finishedCount() > 0) {
+      heap.dropFinished();
     }
-    Batch batch = source.next(ROWS_MAX);
-    batch.check();
+    Batch batch = source.next(MAX_ROWS);
+    batch.throwIfFailed();
     if (batch.size() > 0) {
       EvalContext context = execution().context();
-      first.open(context, batch);
+      heap.evaluateKeys(context, batch);
       for (int i = 0; i < partition.length; i++) {
         values[i] = partition[i].evaluate(context, batch);
       }
       for (int row = 0; row < batch.size(); row++) {
-        if (!isLast(row)) {
-          first.finish();
-          setLast(row);
+        if (!isInCurrentPartition(row)) {
+          heap.finish();
+          setCurrentKey(row);
         }
-        first.offer(batch, row);
+        heap.offer(batch, row);
       }
     }
     Batch.End end = batch.end();
-    if (end == Batch.End.MORE && page > 0 && produced() + first.finished() >= page) {
+    if (end == Batch.End.MORE
+        && pageRows > 0
+        && producedRows() + heap.finishedCount() >= pageRows) {
       // The next request resumes after the rows read from the current partition.
       end = Batch.End.PAGE;
     }
     if (end != Batch.End.MORE) {
-      first.finish();
+      heap.finish();
     }
-    if (first.finished() > 0) {
-      execution().memory().beginGatheredBatch();
-      first.write(output, end);
+    if (heap.finishedCount() > 0) {
+      execution().memory().beginAggregatedBatch();
+      heap.write(output, end);
     } else {
-      output.open(0, end);
+      output.reset(0, end);
     }
     return output;
   }
 
-  private boolean isLast(int row) {
-    for (int i = 0; i < last.length; i++) {
-      if (last[i].size() == 0 || orders[i].compare(last[i], 0, values[i], row) != 0) {
+  private boolean isInCurrentPartition(int row) {
+    for (int i = 0; i < currentKey.length; i++) {
+      if (currentKey[i].size() == 0 || orders[i].compare(currentKey[i], 0, values[i], row) != 0) {
         return false;
       }
     }
     return true;
   }
 
-  private void setLast(int row) {
-    for (int i = 0; i < last.length; i++) {
-      last[i].clear();
-      last[i].appendFrom(values[i], row);
+  private void setCurrentKey(int row) {
+    for (int i = 0; i < currentKey.length; i++) {
+      currentKey[i].clear();
+      currentKey[i].appendFrom(values[i], row);
     }
   }
 }

@@ -29,17 +29,21 @@ final class PlanBuilder {
   private final RowStore store;
   private final List<KeyRange> ranges;
   private final boolean paged;
-  private final boolean chunks;
+  private final boolean chunkEncoding;
   private final List<@Nullable Executor> executors = new ArrayList<>();
   private @Nullable Executor root;
 
   /**
    * @param paged whether the response may end early
-   * @param chunks whether the response uses the chunk encoding rather than datums
+   * @param chunkEncoding whether the response uses the chunk encoding rather than datums
    */
   PlanBuilder(
-      Execution execution, RowStore store, List<KeyRange> ranges, boolean paged, boolean chunks) {
-    this.chunks = chunks;
+      Execution execution,
+      RowStore store,
+      List<KeyRange> ranges,
+      boolean paged,
+      boolean chunkEncoding) {
+    this.chunkEncoding = chunkEncoding;
     this.execution = execution;
     this.paged = paged;
     this.store = store;
@@ -65,7 +69,7 @@ final class PlanBuilder {
       last =
           plan.get(i).getTp() == ExecType.TypeIndexLookUp
               ? lookUp(plan, i, last)
-              : step(plan.get(i), last);
+              : buildExecutor(plan.get(i), last);
       execution.memory().fixed().reserve(EXECUTOR_BYTES + COLUMN_BYTES * last.schema().size());
       executors.add(last);
       parent = parent(plan, i);
@@ -137,16 +141,16 @@ final class PlanBuilder {
     TableRows rows = new TableRows(scan, store.keyPrefix());
     ranges.forEach(range -> TableRanges.check(range, store.keyPrefix()));
     // Keys with an integer handle all have the same length.
-    boolean oneLength = scan.getPrimaryColumnIdsCount() == 0;
+    boolean fixedLengthKeys = scan.getPrimaryColumnIdsCount() == 0;
     return new Scan(
         execution,
         new RangeScan(
             store.open(scan.getDesc(), rows.isKeyOnly(), rows.needsCommitTs()),
             ranges,
             scan.getDesc(),
-            oneLength),
+            fixedLengthKeys),
         rows,
-        chunks ? rows.direct(execution.context()) : null);
+        chunkEncoding ? rows.direct(execution.context()) : null);
   }
 
   private Scan indexScan(IndexScan scan) {
@@ -159,24 +163,26 @@ final class PlanBuilder {
         rows);
   }
 
-  private Executor step(io.rutile.proto.tipb.Executor step, Executor source) {
-    return switch (step.getTp()) {
+  private Executor buildExecutor(io.rutile.proto.tipb.Executor descriptor, Executor source) {
+    return switch (descriptor.getTp()) {
       case TypeSelection ->
-          new Selection(execution, source, step.getSelection().getConditionsList());
-      case TypeProjection -> Projection.of(execution, source, step.getProjection().getExprsList());
-      case TypeAggregation, TypeStreamAgg -> aggregation(step, source);
-      case TypeLimit -> limit(step.getLimit(), source);
-      case TypeTopN -> topN(step.getTopN(), source);
+          new Selection(execution, source, descriptor.getSelection().getConditionsList());
+      case TypeProjection ->
+          Projection.of(execution, source, descriptor.getProjection().getExprsList());
+      case TypeAggregation, TypeStreamAgg -> aggregation(descriptor, source);
+      case TypeLimit -> limit(descriptor.getLimit(), source);
+      case TypeTopN -> topN(descriptor.getTopN(), source);
       case TypeTableScan, TypeIndexScan ->
-          throw new PlanException("Unexpected non-first executor " + step.getTp());
-      default -> throw new PlanException(step.getTp() + " executor not implemented");
+          throw new PlanException("Unexpected non-first executor " + descriptor.getTp());
+      default -> throw new PlanException(descriptor.getTp() + " executor not implemented");
     };
   }
 
-  private Executor aggregation(io.rutile.proto.tipb.Executor step, Executor source) {
-    Aggregation aggregation = step.getAggregation();
-    boolean inOrder = step.getTp() == ExecType.TypeStreamAgg && aggregation.getGroupByCount() > 0;
-    return inOrder
+  private Executor aggregation(io.rutile.proto.tipb.Executor descriptor, Executor source) {
+    Aggregation aggregation = descriptor.getAggregation();
+    boolean streaming =
+        descriptor.getTp() == ExecType.TypeStreamAgg && aggregation.getGroupByCount() > 0;
+    return streaming
         ? new StreamAggregation(
             execution, source, aggregation.getGroupByList(), aggregation.getAggFuncList())
         : new HashAggregation(
@@ -186,15 +192,16 @@ final class PlanBuilder {
   private Executor limit(io.rutile.proto.tipb.Limit limit, Executor source) {
     if (limit.getPartitionByCount() > 0) {
       return new PartitionTopN(
-          execution, source, limit.getPartitionByList(), List.of(), rows(limit.getLimit()));
+          execution, source, limit.getPartitionByList(), List.of(), rowLimit(limit.getLimit()));
     }
     return limit.getTruncateKeyExprCount() > 0
-        ? new RankLimit(execution, source, rows(limit.getLimit()), limit.getTruncateKeyExprList())
-        : new Limit(execution, source, rows(limit.getLimit()));
+        ? new RankLimit(
+            execution, source, rowLimit(limit.getLimit()), limit.getTruncateKeyExprList())
+        : new Limit(execution, source, rowLimit(limit.getLimit()));
   }
 
   /** A limit is unsigned. Values of 2^63 and above mean no limit. */
-  private static long rows(long unsigned) {
+  private static long rowLimit(long unsigned) {
     return unsigned < 0 ? Long.MAX_VALUE : unsigned;
   }
 
@@ -205,7 +212,7 @@ final class PlanBuilder {
             source,
             topN.getPartitionByList(),
             topN.getOrderByList(),
-            rows(topN.getLimit()))
-        : new TopN(execution, source, topN.getOrderByList(), rows(topN.getLimit()));
+            rowLimit(topN.getLimit()))
+        : new TopN(execution, source, topN.getOrderByList(), rowLimit(topN.getLimit()));
   }
 }

@@ -25,10 +25,10 @@ final class Projection extends Executor {
     this.source = source;
     this.terms = terms;
     this.output = new Batch(schema);
-    this.columns = columns(terms);
+    this.columns = referencedColumns(terms);
   }
 
-  private static int[] columns(Term[] terms) {
+  private static int[] referencedColumns(Term[] terms) {
     int[] columns = new int[terms.length];
     BitSet seen = new BitSet();
     for (int i = 0; i < terms.length; i++) {
@@ -43,7 +43,7 @@ final class Projection extends Executor {
   }
 
   static Projection of(Execution execution, Executor source, List<Expr> expressions) {
-    Term[] terms = execution.terms(expressions, source.schema());
+    Term[] terms = execution.compileTerms(expressions, source.schema());
     return new Projection(execution, source, terms, Term.types(terms));
   }
 
@@ -51,10 +51,10 @@ final class Projection extends Executor {
   Batch produce(int rows) {
     Batch batch = source.next(rows);
     if (columns.length > 0) {
-      output.open(batch, columns);
+      output.reset(batch, columns);
       return output;
     }
-    output.open(batch.size(), batch.end());
+    output.reset(batch.size(), batch.end());
     output.setFailure(batch.failure());
     EvalContext context = execution().context();
     warnings.begin(context);

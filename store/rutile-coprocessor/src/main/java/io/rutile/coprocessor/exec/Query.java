@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the thread that runs the request.
  */
 public final class Query {
-  private static final int FIRST_ROWS = Threshold.of(32);
-  private static final int WARNINGS_MAX = 64;
+  private static final int INITIAL_BATCH_ROWS = Threshold.of(32);
+  private static final int MAX_WARNINGS = 64;
   private static final int DIV_PRECISION_INCREMENT = 4;
 
   /**
@@ -45,19 +45,19 @@ public final class Query {
     public static final Page ALL = new Page(0, 0, 0);
 
     /** Whether the client asks for the rest of a response that ends early. */
-    boolean isContinued() {
+    boolean isPaging() {
       return rows > 0 || bytes > 0;
     }
 
     boolean isLimited() {
-      return isContinued() || keys > 0;
+      return isPaging() || keys > 0;
     }
   }
 
   /** Called between batches and function calls. May suspend the request, or throw to end it. */
   @FunctionalInterface
   public interface Checkpoint {
-    void pass();
+    void check();
   }
 
   /**
@@ -99,16 +99,16 @@ public final class Query {
   /** Throws {@link PlanException} if the plan is invalid or unsupported. */
   public Query(DAGRequest request, List<KeyRange> ranges, RowStore store, Page page, Clock clock) {
     this.request = request;
-    this.page = resumes(request) ? page : new Page(page.rows(), 0, page.keys());
-    this.context = context(request);
-    boolean chunks = request.getEncodeType() == EncodeType.TypeChunk;
+    this.page = isResumable(request) ? page : new Page(page.rows(), 0, page.keys());
+    this.context = createContext(request);
+    boolean chunkEncoding = request.getEncodeType() == EncodeType.TypeChunk;
     PlanBuilder plan =
         new PlanBuilder(
-            new Execution(context, clock, page.rows(), this.page.isContinued(), page.keys()),
+            new Execution(context, clock, page.rows(), this.page.isPaging(), page.keys()),
             store,
             ranges,
             this.page.isLimited(),
-            chunks);
+            chunkEncoding);
     try {
       plan.build(request.getExecutorsList());
     } catch (EvalException e) {
@@ -117,9 +117,9 @@ public final class Query {
     this.executors = plan.executors();
     this.root = plan.root();
     this.scan = plan.scan();
-    this.output = new Output(context, root.schema(), request.getOutputOffsetsList(), chunks);
+    this.output = new Output(context, root.schema(), request.getOutputOffsetsList(), chunkEncoding);
     for (IntermediateOutputChannel channel : request.getIntermediateOutputChannelsList()) {
-      channels.add(channel(channel, chunks));
+      channels.add(createChannel(channel, chunkEncoding));
     }
     for (Executor executor : executors) {
       if (executor instanceof IndexLookUp lookUp && !lookUp.hasUnresolvedConsumer()) {
@@ -133,7 +133,7 @@ public final class Query {
    * Whether another request can resume after any scanned row, as the byte limit requires. Executors
    * that buffer rows would lose some. They handle the other limits themselves.
    */
-  private static boolean resumes(DAGRequest request) {
+  private static boolean isResumable(DAGRequest request) {
     for (int i = 1; i < request.getExecutorsCount(); i++) {
       ExecType type = request.getExecutors(i).getTp();
       if (type != ExecType.TypeSelection && type != ExecType.TypeProjection) {
@@ -143,7 +143,7 @@ public final class Query {
     return true;
   }
 
-  private Channel channel(IntermediateOutputChannel channel, boolean chunks) {
+  private Channel createChannel(IntermediateOutputChannel channel, boolean chunkEncoding) {
     int index = channel.getExecutorIdx();
     if (!channel.hasExecutorIdx()
         || index < 0
@@ -153,13 +153,14 @@ public final class Query {
           "Invalid intermediate output channel idx: " + Integer.toUnsignedString(index));
     }
     Output entries =
-        new Output(context, source.source().schema(), channel.getOutputOffsetsList(), chunks);
-    Channel made = new Channel(entries);
-    source.setUnresolvedConsumer(made::write);
-    return made;
+        new Output(
+            context, source.source().schema(), channel.getOutputOffsetsList(), chunkEncoding);
+    Channel created = new Channel(entries);
+    source.setUnresolvedConsumer(created::write);
+    return created;
   }
 
-  private static EvalContext context(DAGRequest request) {
+  private static EvalContext createContext(DAGRequest request) {
     return new EvalContext(
         request.getFlags(),
         request.getSqlMode(),
@@ -169,20 +170,20 @@ public final class Query {
             : DIV_PRECISION_INCREMENT,
         request.hasMaxWarningCount()
             ? Math.clamp(request.getMaxWarningCount(), 0, Integer.MAX_VALUE)
-            : WARNINGS_MAX);
+            : MAX_WARNINGS);
   }
 
   /**
    * Runs the query to its end or to the end of the page. Evaluation errors go into the response.
    */
   public Result run(Checkpoint checkpoint) {
-    context.setCheckpoint(checkpoint::pass);
+    context.setCheckpoint(checkpoint::check);
     try {
       return buildResponse(checkpoint);
     } catch (EvalException e) {
-      return failed(e.mysqlCode(), e);
+      return errorResult(e.mysqlCode(), e);
     } catch (CorruptionException e) {
-      return failed(EvalException.UNKNOWN, e);
+      return errorResult(EvalException.UNKNOWN, e);
     }
   }
 
@@ -194,14 +195,14 @@ public final class Query {
     return scan.bytes();
   }
 
-  private Result failed(int code, Exception failure) {
+  private Result errorResult(int code, Exception failure) {
     Error error =
         Error.newBuilder().setCode(code).setMsg(String.valueOf(failure.getMessage())).build();
     return result(SelectResponse.newBuilder().setError(error), null);
   }
 
   private Result result(SelectResponse.Builder response, @Nullable KeyRange scanned) {
-    long scanNanos = Objects.requireNonNull(executors.getFirst()).nanos();
+    long scanNanos = Objects.requireNonNull(executors.getFirst()).elapsedNanos();
     return new Result(
         response.build(), scanned, !response.hasError() && isCacheable(scanned != null), scanNanos);
   }
@@ -212,7 +213,7 @@ public final class Query {
    * not cacheable, because rows in other regions have their own data versions.
    */
   private boolean isCacheable(boolean partial) {
-    return (!partial || page.isContinued())
+    return (!partial || page.isPaging())
         && !scan.sawUnsettled()
         && !context.isNondeterministic()
         && channels.isEmpty();
@@ -221,10 +222,10 @@ public final class Query {
   private Result buildResponse(Checkpoint checkpoint) {
     SelectResponse.Builder response = SelectResponse.newBuilder();
     long returnedRows = 0;
-    for (int rows = FIRST_ROWS; ; rows = Math.min(rows * 2, Executor.ROWS_MAX)) {
-      checkpoint.pass();
+    for (int rows = INITIAL_BATCH_ROWS; ; rows = Math.min(rows * 2, Executor.MAX_ROWS)) {
+      checkpoint.check();
       Batch batch = root.next(rows);
-      batch.check();
+      batch.throwIfFailed();
       if (batch.size() > 0) {
         response.addChunks(output.encode(batch));
         returnedRows += batch.size();
@@ -258,8 +259,8 @@ public final class Query {
       for (Executor executor : executors) {
         response.addExecutionSummaries(
             ExecutorExecutionSummary.newBuilder()
-                .setTimeProcessedNs(executor == null ? 0 : executor.nanos())
-                .setNumProducedRows(executor == null ? 0 : executor.produced())
+                .setTimeProcessedNs(executor == null ? 0 : executor.elapsedNanos())
+                .setNumProducedRows(executor == null ? 0 : executor.producedRows())
                 .setNumIterations(executor == null ? 0 : executor.iterations()));
       }
     }

@@ -14,31 +14,32 @@ final class RankLimit extends Executor {
   private final Executor source;
   private final Term[] keys;
   private final ValueOrder[] orders;
-  private final Column[] last;
+  private final Column[] lastKey;
   private final Column[] values;
-  private long left;
+  private long remaining;
 
   RankLimit(Execution execution, Executor source, long limit, List<Expr> keys) {
     super(execution, source.schema());
     this.source = source;
-    this.left = limit;
-    this.keys = execution.terms(keys, source.schema());
+    this.remaining = limit;
+    this.keys = execution.compileTerms(keys, source.schema());
     this.orders =
         Arrays.stream(this.keys).map(key -> new ValueOrder(key.type())).toArray(ValueOrder[]::new);
-    this.last =
+    this.lastKey =
         Arrays.stream(this.keys)
             .map(key -> Column.of(key.type().evalType()))
             .toArray(Column[]::new);
-    this.values = new Column[last.length];
+    this.values = new Column[lastKey.length];
   }
 
   @Override
   Batch produce(int rows) {
-    boolean full = left == 0;
+    boolean limitReached = remaining == 0;
     Batch batch =
-        source.next(full || !(source instanceof Scan) ? rows : (int) Math.min(left, rows));
-    if (batch.size() < left) {
-      left -= batch.size();
+        source.next(
+            limitReached || !(source instanceof Scan) ? rows : (int) Math.min(remaining, rows));
+    if (batch.size() < remaining) {
+      remaining -= batch.size();
       return batch;
     }
     if (batch.size() == 0) {
@@ -48,33 +49,33 @@ final class RankLimit extends Executor {
     for (int i = 0; i < keys.length; i++) {
       values[i] = keys[i].evaluate(context, batch);
     }
-    int kept = (int) left;
-    if (left > 0) {
-      setLast(kept - 1);
-      left = 0;
+    int rowCount = (int) remaining;
+    if (remaining > 0) {
+      setLastKey(rowCount - 1);
+      remaining = 0;
     }
-    while (kept < batch.size() && isLast(kept)) {
-      kept++;
+    while (rowCount < batch.size() && tiesWithLastKey(rowCount)) {
+      rowCount++;
     }
-    if (kept < batch.size()) {
-      batch.truncate(kept);
+    if (rowCount < batch.size()) {
+      batch.truncate(rowCount);
       batch.setEnd(Batch.End.LAST);
       batch.setFailure(null);
     }
     return batch;
   }
 
-  private void setLast(int row) {
-    for (int i = 0; i < last.length; i++) {
-      last[i].clear();
-      last[i].appendFrom(values[i], row);
+  private void setLastKey(int row) {
+    for (int i = 0; i < lastKey.length; i++) {
+      lastKey[i].clear();
+      lastKey[i].appendFrom(values[i], row);
     }
   }
 
   /** With a limit of 0 there is no last row, so nothing ties with it. */
-  private boolean isLast(int row) {
-    for (int i = 0; i < last.length; i++) {
-      if (last[i].size() == 0 || orders[i].compare(last[i], 0, values[i], row) != 0) {
+  private boolean tiesWithLastKey(int row) {
+    for (int i = 0; i < lastKey.length; i++) {
+      if (lastKey[i].size() == 0 || orders[i].compare(lastKey[i], 0, values[i], row) != 0) {
         return false;
       }
     }

@@ -21,7 +21,7 @@ final class RowsByKey extends Executor {
   private final Batch output;
 
   /** The keys, in ascending order, of rows that are read from the same location. */
-  record Group(RowStore.Place place, List<byte[]> keys) {}
+  record Group(RowStore.Location location, List<byte[]> keys) {}
 
   RowsByKey(Execution execution, TableRows reader) {
     super(execution, reader.schema());
@@ -34,7 +34,7 @@ final class RowsByKey extends Executor {
     for (Group group : groups) {
       scans.add(
           new RangeScan(
-              group.place().open(reader.isKeyOnly(), reader.needsCommitTs()),
+              group.location().open(reader.isKeyOnly(), reader.needsCommitTs()),
               ranges(group.keys()),
               false,
               true));
@@ -72,8 +72,8 @@ final class RowsByKey extends Executor {
   }
 
   @Override
-  Batch produce(int wanted) {
-    int rows = memory.beginBatch(wanted);
+  Batch produce(int maxRows) {
+    int rows = memory.beginBatch(maxRows);
     block.clear();
     RuntimeException failure = null;
     try {
@@ -83,14 +83,14 @@ final class RowsByKey extends Executor {
         }
       }
     } catch (RuntimeException e) {
-      if (memory.hasRefused()) {
+      if (memory.hasFailedReservation()) {
         throw e;
       }
       failure = e;
     }
-    memory.batchHas(block.size());
+    memory.recordBatchRows(block.size());
     reader.locate(block);
-    output.open(reader, schema().isEmpty() ? 0 : block.size(), Batch.End.MORE);
+    output.reset(reader, schema().isEmpty() ? 0 : block.size(), Batch.End.MORE);
     output.setFailure(failure);
     return output;
   }

@@ -46,18 +46,18 @@ public final class Scan extends Executor {
   @Override
   Batch produce(int rows) {
     if (execution().paged() && memory.isPageFull() && source.rows() > 0) {
-      output.open(0, Batch.End.PAGE);
+      output.reset(0, Batch.End.PAGE);
       return output;
     }
-    return direct == null ? produceStored(rows) : produceDirect(direct, rows);
+    return direct == null ? produceUndecoded(rows) : produceDirect(direct, rows);
   }
 
-  private Batch produceStored(int rows) {
+  private Batch produceUndecoded(int rows) {
     block.clear();
     RuntimeException failure = fill(block, rows);
     reader.locate(block);
     // A scan without columns returns no rows, as in TiKV.
-    output.open(reader, schema().isEmpty() ? 0 : block.size(), end);
+    output.reset(reader, schema().isEmpty() ? 0 : block.size(), end);
     output.setFailure(failure);
     return output;
   }
@@ -65,7 +65,7 @@ public final class Scan extends Executor {
   private Batch produceDirect(DirectColumns columns, int rows) {
     columns.clear();
     RuntimeException failure = fill(columns, rows);
-    output.open(columns.size(), end);
+    output.reset(columns.size(), end);
     for (int column = 0; column < schema().size(); column++) {
       output.setColumn(column, columns.column(column));
     }
@@ -74,18 +74,18 @@ public final class Scan extends Executor {
   }
 
   /** Returns the error that stopped the scan, if any. */
-  private @Nullable RuntimeException fill(RowSink rows, int wanted) {
+  private @Nullable RuntimeException fill(RowSink rows, int maxRows) {
     end = Batch.End.MORE;
     try {
-      if (!source.fill(rows, memory.beginBatch(wanted))) {
+      if (!source.fill(rows, memory.beginBatch(maxRows))) {
         end = Batch.End.LAST;
       } else if (execution().keyLimit() > 0 && source.rows() >= execution().keyLimit()) {
         end = Batch.End.PAGE;
       }
-      memory.batchHas(rows.size());
+      memory.recordBatchRows(rows.size());
       return null;
     } catch (RuntimeException e) {
-      if (memory.hasRefused()) {
+      if (memory.hasFailedReservation()) {
         throw e;
       }
       return e;

@@ -13,20 +13,20 @@ final class Selection extends Executor {
   private final Executor source;
   private final Term[] conditions;
   private final ExecutorWarnings warnings = new ExecutorWarnings();
-  private int[] kept = {};
+  private int[] selectedRows = {};
 
   Selection(Execution execution, Executor source, List<Expr> conditions) {
     super(execution, source.schema());
     this.source = source;
-    this.conditions = execution.terms(conditions, source.schema());
+    this.conditions = execution.compileTerms(conditions, source.schema());
   }
 
   @Override
   Batch produce(int rows) {
     Batch batch = source.next(rows);
     EvalContext context = execution().context();
-    if (kept.length < batch.size()) {
-      kept = new int[batch.size()];
+    if (selectedRows.length < batch.size()) {
+      selectedRows = new int[batch.size()];
     }
     warnings.begin(context);
     for (Term condition : conditions) {
@@ -34,7 +34,8 @@ final class Selection extends Executor {
         break;
       }
       Column value = condition.evaluate(context, batch);
-      batch.keep(kept, Truth.select(context, condition.type(), value, batch.size(), kept));
+      batch.retainRows(
+          selectedRows, Truth.select(context, condition.type(), value, batch.size(), selectedRows));
     }
     warnings.end(context);
     return batch;

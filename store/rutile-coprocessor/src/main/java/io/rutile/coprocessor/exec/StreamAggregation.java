@@ -9,84 +9,84 @@ import java.util.List;
 /** Aggregates input that is sorted by group, so a group is complete when the next one starts. */
 final class StreamAggregation extends Aggregation {
   private final ValueOrder[] orders;
-  private Column[] current;
-  private Column[] spare;
-  private int count;
-  private long wanted;
+  private Column[] groupKeys;
+  private Column[] spareKeys;
+  private int groupCount;
+  private long remainingPageRows;
 
   StreamAggregation(
       Execution execution, Executor source, List<Expr> groupBy, List<Expr> functions) {
-    super(execution, source, Parts.of(execution, source, groupBy, functions));
+    super(execution, source, CompiledExprs.of(execution, source, groupBy, functions));
     this.orders =
         Arrays.stream(keys).map(key -> new ValueOrder(key.type())).toArray(ValueOrder[]::new);
-    this.current = columns();
-    this.spare = columns();
-    this.wanted = execution.page();
+    this.groupKeys = newKeyColumns();
+    this.spareKeys = newKeyColumns();
+    this.remainingPageRows = execution.pageRows();
   }
 
-  private Column[] columns() {
+  private Column[] newKeyColumns() {
     return Arrays.stream(keys).map(key -> Column.of(key.type().evalType())).toArray(Column[]::new);
   }
 
   @Override
   Batch produce(int rows) {
-    Batch batch = source.next(ROWS_MAX);
-    batch.check();
+    Batch batch = source.next(MAX_ROWS);
+    batch.throwIfFailed();
     if (batch.size() > 0) {
-      reserve(batch.size());
-      assign(evaluateKeys(batch), batch.size());
+      ensureRowCapacity(batch.size());
+      assignGroups(evaluateKeys(batch), batch.size());
       update(batch);
     }
     Batch.End end = batch.end();
-    if (execution().page() > 0) {
-      if (count >= wanted) {
+    if (execution().pageRows() > 0) {
+      if (groupCount >= remainingPageRows) {
         end = Batch.End.PAGE;
-      } else if (end == Batch.End.MORE && count > 1) {
-        wanted += 1 - count;
+      } else if (end == Batch.End.MORE && groupCount > 1) {
+        remainingPageRows += 1 - groupCount;
       }
     }
     if (end != Batch.End.MORE) {
-      return write(count, current, end);
+      return write(groupCount, groupKeys, end);
     }
-    int done = Math.max(0, count - 1);
-    Batch results = write(done, current, end);
-    if (done > 0) {
-      keepLast();
+    int completeGroups = Math.max(0, groupCount - 1);
+    Batch results = write(completeGroups, groupKeys, end);
+    if (completeGroups > 0) {
+      retainLastGroup();
     }
     return results;
   }
 
   /** Assigns rows to groups, opening a new group whenever the key changes. */
-  private void assign(Column[] values, int rows) {
+  private void assignGroups(Column[] values, int rows) {
     for (int row = 0; row < rows; row++) {
-      if (count == 0 || !isLast(values, row)) {
+      if (groupCount == 0 || !isInLastGroup(values, row)) {
         for (int i = 0; i < values.length; i++) {
-          current[i].appendFrom(values[i], row);
+          groupKeys[i].appendFrom(values[i], row);
         }
-        openGroup(count++);
+        initGroup(groupCount++);
       }
-      groups[row] = count - 1;
+      groups[row] = groupCount - 1;
     }
   }
 
-  private boolean isLast(Column[] values, int row) {
+  private boolean isInLastGroup(Column[] values, int row) {
     for (int i = 0; i < values.length; i++) {
-      if (orders[i].compare(current[i], count - 1, values[i], row) != 0) {
+      if (orders[i].compare(groupKeys[i], groupCount - 1, values[i], row) != 0) {
         return false;
       }
     }
     return true;
   }
 
-  private void keepLast() {
-    for (int i = 0; i < current.length; i++) {
-      spare[i].clear();
-      spare[i].appendFrom(current[i], count - 1);
+  private void retainLastGroup() {
+    for (int i = 0; i < groupKeys.length; i++) {
+      spareKeys[i].clear();
+      spareKeys[i].appendFrom(groupKeys[i], groupCount - 1);
     }
-    Column[] old = current;
-    current = spare;
-    spare = old;
-    moveGroup(count - 1, 0);
-    count = 1;
+    Column[] old = groupKeys;
+    groupKeys = spareKeys;
+    spareKeys = old;
+    moveGroup(groupCount - 1, 0);
+    groupCount = 1;
   }
 }

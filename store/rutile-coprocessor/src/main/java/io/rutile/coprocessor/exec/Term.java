@@ -17,7 +17,7 @@ final class Term {
   Term(Expression expression) {
     this.expression = expression;
     BitSet references = new BitSet();
-    expression.references(references);
+    expression.collectReferences(references);
     this.columns = new int[references.cardinality()];
     for (int i = 0; i < columns.length; i++) {
       columns[i] = references.nextSetBit(i == 0 ? 0 : columns[i - 1] + 1);

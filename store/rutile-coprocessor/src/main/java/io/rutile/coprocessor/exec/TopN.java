@@ -7,42 +7,42 @@ import java.util.List;
 final class TopN extends Executor {
   private final Executor source;
   private final long limit;
-  private final TopNHeap first;
+  private final TopNHeap heap;
   private final Batch output;
 
   TopN(Execution execution, Executor source, List<ByItem> order, long limit) {
     super(execution, source.schema());
     this.source = source;
     this.limit = limit;
-    this.first = new TopNHeap(execution, source.schema(), order, limit);
+    this.heap = new TopNHeap(execution, source.schema(), order, limit);
     this.output = new Batch(source.schema());
   }
 
   @Override
   Batch produce(int rows) {
     if (limit == 0) {
-      output.open(0, Batch.End.LAST);
+      output.reset(0, Batch.End.LAST);
       return output;
     }
     // A page smaller than the limit cannot hold the result, so leave the sorting to the client.
-    long page = execution().page();
-    if (page > 0 && limit > page) {
+    long pageRows = execution().pageRows();
+    if (pageRows > 0 && limit > pageRows) {
       return source.next(rows);
     }
-    Batch batch = source.next(ROWS_MAX);
-    batch.check();
+    Batch batch = source.next(MAX_ROWS);
+    batch.throwIfFailed();
     if (batch.size() > 0) {
-      first.open(execution().context(), batch);
+      heap.evaluateKeys(execution().context(), batch);
       for (int row = 0; row < batch.size(); row++) {
-        first.offer(batch, row);
+        heap.offer(batch, row);
       }
     }
     if (batch.end() == Batch.End.MORE) {
-      output.open(0, Batch.End.MORE);
+      output.reset(0, Batch.End.MORE);
     } else {
-      first.finish();
-      execution().memory().beginGatheredBatch();
-      first.write(output, batch.end());
+      heap.finish();
+      execution().memory().beginAggregatedBatch();
+      heap.write(output, batch.end());
     }
     return output;
   }

@@ -16,22 +16,25 @@ import java.util.List;
  * <p>Owned by: the thread that runs the request.
  */
 final class TopNHeap {
-  private static final int GARBAGE_MIN = Threshold.of(1024);
+  private static final int MIN_GARBAGE = Threshold.of(1024);
 
-  private static final int GARBAGE_BYTES_MIN = Threshold.of(1 << 20);
+  private static final int MIN_GARBAGE_BYTES = Threshold.of(1 << 20);
 
   private final long limit;
   private final Term[] terms;
   private final boolean[] descending;
   private final ValueOrder[] orders;
-  private final KeptRows rows;
-  private final Column[] offered;
-  private final Column[] values;
+  private final RetainedRows rows;
+  private final Column[] batchKeys;
+  private final Column[] sortKeys;
 
-  /** Indexes of the kept rows. The first {@code done} are finished and no longer in the heap. */
-  private int[] places = new int[32];
+  /**
+   * Indexes of the kept rows. The first {@code finishedCount} are finished and no longer in the
+   * heap.
+   */
+  private int[] rowIndexes = new int[32];
 
-  private int done;
+  private int finishedCount;
   private int count;
 
   /** {@link #valueBytes} after the last compaction. */
@@ -39,92 +42,92 @@ final class TopNHeap {
 
   TopNHeap(Execution execution, List<FieldType> schema, List<ByItem> order, long limit) {
     this.limit = limit;
-    this.terms = execution.terms(order.stream().map(ByItem::getExpr).toList(), schema);
+    this.terms = execution.compileTerms(order.stream().map(ByItem::getExpr).toList(), schema);
     this.descending = new boolean[terms.length];
     this.orders = new ValueOrder[terms.length];
     for (int i = 0; i < terms.length; i++) {
       descending[i] = order.get(i).getDesc();
       orders[i] = new ValueOrder(terms[i].type());
     }
-    this.rows = new KeptRows(execution.context(), schema);
-    this.offered = new Column[terms.length];
-    this.values =
+    this.rows = new RetainedRows(execution.context(), schema);
+    this.batchKeys = new Column[terms.length];
+    this.sortKeys =
         Arrays.stream(terms)
             .map(term -> Column.retained(term.type().evalType()))
             .toArray(Column[]::new);
   }
 
   /** Evaluates the sort keys of the batch. */
-  void open(EvalContext context, Batch batch) {
+  void evaluateKeys(EvalContext context, Batch batch) {
     for (int i = 0; i < terms.length; i++) {
-      offered[i] = terms[i].evaluate(context, batch);
+      batchKeys[i] = terms[i].evaluate(context, batch);
     }
   }
 
   /** Keeps the row if it is among the first N so far. */
   void offer(Batch batch, int row) {
-    if (count - done < limit) {
-      if (count == places.length) {
-        places = Arrays.copyOf(places, count * 2);
+    if (count - finishedCount < limit) {
+      if (count == rowIndexes.length) {
+        rowIndexes = Arrays.copyOf(rowIndexes, count * 2);
       }
-      places[count++] = add(batch, row);
-      siftUp(count - 1 - done);
-    } else if (limit > 0 && compare(offered, row, values, places[done]) < 0) {
-      places[done] = add(batch, row);
-      siftDown(0, count - done);
-      if (rows.size() > 2 * count + GARBAGE_MIN
-          || valueBytes() > 2 * liveBytes + GARBAGE_BYTES_MIN) {
+      rowIndexes[count++] = add(batch, row);
+      siftUp(count - 1 - finishedCount);
+    } else if (limit > 0 && compare(batchKeys, row, sortKeys, rowIndexes[finishedCount]) < 0) {
+      rowIndexes[finishedCount] = add(batch, row);
+      siftDown(0, count - finishedCount);
+      if (rows.size() > 2 * count + MIN_GARBAGE
+          || valueBytes() > 2 * liveBytes + MIN_GARBAGE_BYTES) {
         dropEvicted();
       }
     }
   }
 
   private int add(Batch batch, int row) {
-    for (int i = 0; i < values.length; i++) {
-      values[i].appendFrom(offered[i], row);
+    for (int i = 0; i < sortKeys.length; i++) {
+      sortKeys[i].appendFrom(batchKeys[i], row);
     }
     return rows.add(batch, row);
   }
 
   private void dropEvicted() {
-    for (int i = 0; i < values.length; i++) {
-      values[i] = values[i].compact(places, count);
+    for (int i = 0; i < sortKeys.length; i++) {
+      sortKeys[i] = sortKeys[i].compact(rowIndexes, count);
     }
-    rows.keep(places, count);
+    rows.retainRows(rowIndexes, count);
     liveBytes = valueBytes();
-    for (int at = 0; at < count; at++) {
-      places[at] = at;
+    for (int index = 0; index < count; index++) {
+      rowIndexes[index] = index;
     }
   }
 
   /** Sorts the rows in the heap, marks them finished, and starts an empty heap. */
   void finish() {
-    for (int left = count - done; left > 1; ) {
-      left--;
-      swap(0, left);
-      siftDown(0, left);
+    for (int heapSize = count - finishedCount; heapSize > 1; ) {
+      heapSize--;
+      swap(0, heapSize);
+      siftDown(0, heapSize);
     }
-    done = count;
+    finishedCount = count;
   }
 
   private long valueBytes() {
-    return rows.valueBytes() + KeptRows.valueBytes(values);
+    return rows.valueBytes() + RetainedRows.valueBytes(sortKeys);
   }
 
   /** How many rows are finished. */
-  int finished() {
-    return done;
+  int finishedCount() {
+    return finishedCount;
   }
 
   /** Outputs the finished rows. The batch is valid until {@link #dropFinished}. */
   void write(Batch output, Batch.End end) {
-    rows.write(Arrays.copyOf(places, done), done, output, end);
+    rows.write(Arrays.copyOf(rowIndexes, finishedCount), finishedCount, output, end);
   }
 
   void dropFinished() {
-    System.arraycopy(places, done, places, 0, count - done);
-    count -= done;
-    done = 0;
+    System.arraycopy(rowIndexes, finishedCount, rowIndexes, 0, count - finishedCount);
+    count -= finishedCount;
+    finishedCount = 0;
     dropEvicted();
   }
 
@@ -139,36 +142,37 @@ final class TopNHeap {
   }
 
   private int compareAt(int left, int right) {
-    return compare(values, places[done + left], values, places[done + right]);
+    return compare(
+        sortKeys, rowIndexes[finishedCount + left], sortKeys, rowIndexes[finishedCount + right]);
   }
 
   private void siftUp(int from) {
-    int at = from;
-    while (at > 0 && compareAt(at, (at - 1) / 2) > 0) {
-      swap(at, (at - 1) / 2);
-      at = (at - 1) / 2;
+    int index = from;
+    while (index > 0 && compareAt(index, (index - 1) / 2) > 0) {
+      swap(index, (index - 1) / 2);
+      index = (index - 1) / 2;
     }
   }
 
   private void siftDown(int from, int size) {
-    int at = from;
-    while (2 * at + 1 < size) {
-      int child = 2 * at + 1;
+    int index = from;
+    while (2 * index + 1 < size) {
+      int child = 2 * index + 1;
       // Prefer the right child on a tie, so that equal rows come out in TiKV's order.
       if (child + 1 < size && compareAt(child + 1, child) >= 0) {
         child++;
       }
-      if (compareAt(child, at) <= 0) {
+      if (compareAt(child, index) <= 0) {
         return;
       }
-      swap(at, child);
-      at = child;
+      swap(index, child);
+      index = child;
     }
   }
 
   private void swap(int left, int right) {
-    int place = places[done + left];
-    places[done + left] = places[done + right];
-    places[done + right] = place;
+    int rowIndex = rowIndexes[finishedCount + left];
+    rowIndexes[finishedCount + left] = rowIndexes[finishedCount + right];
+    rowIndexes[finishedCount + right] = rowIndex;
   }
 }

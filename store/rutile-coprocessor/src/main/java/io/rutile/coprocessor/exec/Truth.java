@@ -21,17 +21,17 @@ final class Truth {
 
   private Truth() {}
 
-  /** Writes the indexes of the true rows to {@code into}, and returns their count. */
-  static int select(EvalContext context, FieldType type, Column values, int rows, int[] into) {
+  /** Writes the indexes of the true rows to {@code selected}, and returns their count. */
+  static int select(EvalContext context, FieldType type, Column values, int rows, int[] selected) {
     if (values.type() == EvalType.INT && !values.isConstant()) {
-      return selectLongs(values.longs(), values.nulls(), rows, into);
+      return selectLongs(values.longs(), values.nulls(), rows, selected);
     }
     Column numbers =
-        values.type() == EvalType.BYTES ? numbers(context, type, values, rows) : values;
+        values.type() == EvalType.BYTES ? castToReal(context, type, values, rows) : values;
     int count = 0;
     for (int row = 0; row < rows; row++) {
       if (!numbers.isNull(row) && isTrue(numbers, row)) {
-        into[count++] = row;
+        selected[count++] = row;
       }
     }
     if (numbers != values) {
@@ -41,10 +41,10 @@ final class Truth {
   }
 
   /** Branch-free, to avoid mispredictions. */
-  private static int selectLongs(long[] longs, boolean[] nulls, int rows, int[] into) {
+  private static int selectLongs(long[] longs, boolean[] nulls, int rows, int[] selected) {
     int count = 0;
     for (int row = 0; row < rows; row++) {
-      into[count] = row;
+      selected[count] = row;
       count += longs[row] != 0 & !nulls[row] ? 1 : 0;
     }
     return count;
@@ -70,7 +70,7 @@ final class Truth {
    * Casts each string to its numeric prefix. An empty string becomes NULL, which is false, without
    * a warning.
    */
-  private static Column numbers(EvalContext context, FieldType type, Column text, int rows) {
+  private static Column castToReal(EvalContext context, FieldType type, Column text, int rows) {
     Expression cast =
         Execution.compiler()
             .call(
@@ -78,18 +78,18 @@ final class Truth {
                 DOUBLE,
                 List.of(new Expression.Reference(type, 0)),
                 new byte[0]);
-    Column one = Column.of(EvalType.BYTES);
+    Column singleValue = Column.of(EvalType.BYTES);
     Column numbers = Column.of(EvalType.REAL);
     for (int row = 0; row < rows; row++) {
       if (text.isNull(row) || text.startAt(row) == text.endAt(row)) {
         numbers.appendNull();
       } else {
-        one.clear();
-        one.appendFrom(text, row);
-        numbers.appendFrom(cast.evaluate(context, new Column[] {one}, 1), 0);
+        singleValue.clear();
+        singleValue.appendFrom(text, row);
+        numbers.appendFrom(cast.evaluate(context, new Column[] {singleValue}, 1), 0);
       }
     }
-    one.free();
+    singleValue.free();
     return numbers;
   }
 }

@@ -15,22 +15,22 @@ import java.util.stream.Collectors;
 final class CastChoice {
   private static final Map<String, ScalarFuncSig> CASTS =
       Arrays.stream(ScalarFuncSig.values())
-          .filter(name -> name.name().startsWith("Cast"))
-          .collect(Collectors.toUnmodifiableMap(ScalarFuncSig::name, name -> name));
+          .filter(signature -> signature.name().startsWith("Cast"))
+          .collect(Collectors.toUnmodifiableMap(ScalarFuncSig::name, signature -> signature));
 
   private CastChoice() {}
 
-  static ScalarFuncSig of(ScalarFuncSig name, FieldType result, List<Expression> arguments) {
-    if (!CASTS.containsKey(name.name()) || arguments.size() != 1) {
-      return name;
+  static ScalarFuncSig of(ScalarFuncSig signature, FieldType result, List<Expression> arguments) {
+    if (!CASTS.containsKey(signature.name()) || arguments.size() != 1) {
+      return signature;
     }
-    String from = word(arguments.getFirst().type().evalType());
-    String to = word(result.evalType());
-    return CASTS.getOrDefault("Cast" + from + "As" + to, name);
+    String from = typeName(arguments.getFirst().type().evalType());
+    String to = typeName(result.evalType());
+    return CASTS.getOrDefault("Cast" + from + "As" + to, signature);
   }
 
   /** The type's name in cast signatures. Empty for ENUM and SET, which the stated cast handles. */
-  private static String word(EvalType type) {
+  private static String typeName(EvalType type) {
     return switch (type) {
       case INT -> "Int";
       case REAL -> "Real";

@@ -35,20 +35,21 @@ final class Constants {
     switch (tree.getTp()) {
       case Null -> column.appendNull();
       case Int64 -> {
-        expect(tree, evalType, EvalType.INT);
-        column.appendLong(comparableLong(fixed(value, "int64")));
+        checkType(tree, evalType, EvalType.INT);
+        column.appendLong(comparableLong(requireEightBytes(value, "int64")));
       }
       case Uint64 -> {
-        expect(tree, evalType, EvalType.INT);
-        column.appendLong(Numbers.getLong(fixed(value, "uint64"), 0));
+        checkType(tree, evalType, EvalType.INT);
+        column.appendLong(Numbers.getLong(requireEightBytes(value, "uint64"), 0));
       }
       case MysqlBit -> {
-        expect(tree, evalType, EvalType.INT);
-        column.appendLong(bits(value));
+        checkType(tree, evalType, EvalType.INT);
+        column.appendLong(decodeBits(value));
       }
       case Float32, Float64 -> {
-        expect(tree, evalType, EvalType.REAL);
-        double real = Numbers.comparableToDouble(Numbers.getLong(fixed(value, "float"), 0));
+        checkType(tree, evalType, EvalType.REAL);
+        double real =
+            Numbers.comparableToDouble(Numbers.getLong(requireEightBytes(value, "float"), 0));
         if (Double.isNaN(real)) {
           column.appendNull();
         } else {
@@ -56,47 +57,47 @@ final class Constants {
         }
       }
       case String, Bytes -> {
-        expect(tree, evalType, EvalType.BYTES);
+        checkType(tree, evalType, EvalType.BYTES);
         column.appendBytes(value);
       }
       case MysqlDecimal -> {
-        expect(tree, evalType, EvalType.DECIMAL);
+        checkType(tree, evalType, EvalType.DECIMAL);
         column.appendDecimal(DecimalCodec.read(new ByteReader(value)));
       }
       case MysqlJson -> {
-        expect(tree, evalType, EvalType.JSON);
+        checkType(tree, evalType, EvalType.JSON);
         column.appendBytes(value);
       }
       case TiDBVectorFloat32 -> {
-        expect(tree, evalType, EvalType.VECTOR);
+        checkType(tree, evalType, EvalType.VECTOR);
         column.appendBytes(value);
       }
       case MysqlTime -> {
-        expect(tree, evalType, EvalType.DATETIME);
-        long packed = Numbers.getLong(fixed(value, "date time"), 0);
+        checkType(tree, evalType, EvalType.DATETIME);
+        long packed = Numbers.getLong(requireEightBytes(value, "date time"), 0);
         column.appendLong(
-            valid(
+            requireValid(
                 Times.fromPacked(context, packed, type.tp(), type.decimal()),
                 Times.INVALID,
                 "date time"));
       }
       case MysqlDuration -> {
-        expect(tree, evalType, EvalType.DURATION);
-        long nanos = comparableLong(fixed(value, "duration"));
+        checkType(tree, evalType, EvalType.DURATION);
+        long nanos = comparableLong(requireEightBytes(value, "duration"));
         column.appendLong(
-            valid(Durations.ofNanos(nanos, Times.MAX_FSP), Durations.INVALID, "duration"));
+            requireValid(Durations.ofNanos(nanos, Times.MAX_FSP), Durations.INVALID, "duration"));
       }
       case MysqlEnum -> {
-        expect(tree, evalType, EvalType.ENUM);
-        Datums.appendEnum(type, Numbers.getLong(fixed(value, "enum"), 0), column);
+        checkType(tree, evalType, EvalType.ENUM);
+        Datums.appendEnum(type, Numbers.getLong(requireEightBytes(value, "enum"), 0), column);
       }
       default -> throw unexpected(tree, evalType);
     }
   }
 
-  private static long valid(long value, long invalid, String what) {
+  private static long requireValid(long value, long invalid, String typeName) {
     if (value == invalid) {
-      throw new PlanException("Unable to decode " + what + " from the request");
+      throw new PlanException("Unable to decode " + typeName + " from the request");
     }
     return value;
   }
@@ -106,7 +107,7 @@ final class Constants {
     return Numbers.getLong(value, 0) ^ Long.MIN_VALUE;
   }
 
-  private static long bits(byte[] value) {
+  private static long decodeBits(byte[] value) {
     long bits = 0;
     for (byte b : value) {
       bits = bits << 8 | (b & 0xff);
@@ -114,14 +115,14 @@ final class Constants {
     return bits;
   }
 
-  private static byte[] fixed(byte[] value, String what) {
+  private static byte[] requireEightBytes(byte[] value, String typeName) {
     if (value.length < Long.BYTES) {
-      throw new PlanException("Unable to decode " + what + " from the request");
+      throw new PlanException("Unable to decode " + typeName + " from the request");
     }
     return value;
   }
 
-  private static void expect(Expr tree, EvalType type, EvalType expected) {
+  private static void checkType(Expr tree, EvalType type, EvalType expected) {
     if (type != expected) {
       throw unexpected(tree, type);
     }

@@ -33,7 +33,7 @@ public abstract sealed class Expression {
   public abstract Column evaluate(EvalContext context, Column[] input, int rows);
 
   /** Adds the offsets of the columns that it reads. */
-  public abstract void references(BitSet columns);
+  public abstract void collectReferences(BitSet columns);
 
   /** A constant. */
   public static final class Constant extends Expression {
@@ -49,7 +49,7 @@ public abstract sealed class Expression {
     }
 
     @Override
-    public void references(BitSet columns) {
+    public void collectReferences(BitSet columns) {
       // A constant reads no columns.
     }
 
@@ -73,7 +73,7 @@ public abstract sealed class Expression {
     }
 
     @Override
-    public void references(BitSet columns) {
+    public void collectReferences(BitSet columns) {
       columns.set(offset);
     }
 
@@ -103,9 +103,9 @@ public abstract sealed class Expression {
     }
 
     @Override
-    public void references(BitSet columns) {
+    public void collectReferences(BitSet columns) {
       for (Expression argument : arguments) {
-        argument.references(columns);
+        argument.collectReferences(columns);
       }
     }
 
@@ -128,7 +128,7 @@ public abstract sealed class Expression {
     private static void reserveScratch(Column argument) {
       if (argument.valueBytes() > LARGE_BYTES) {
         long copies = argument.type() == EvalType.JSON ? JSON_COPIES : COPIES;
-        QueryMemory.reserveScratch(copies * argument.longestValue());
+        QueryMemory.reserveScratch(copies * argument.maxValueLength());
       }
     }
   }

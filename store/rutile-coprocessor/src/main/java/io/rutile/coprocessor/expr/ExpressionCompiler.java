@@ -70,8 +70,8 @@ public final class ExpressionCompiler {
 
   /** Compiles a function call, checking the number and types of its arguments. */
   public Expression.Call call(
-      ScalarFuncSig stated, FieldType type, List<Expression> arguments, byte[] metadata) {
-    ScalarFuncSig name = CastChoice.of(stated, type, arguments);
+      ScalarFuncSig requested, FieldType type, List<Expression> arguments, byte[] metadata) {
+    ScalarFuncSig name = CastChoice.of(requested, type, arguments);
     Signature signature = functions.find(name);
     if (signature == null) {
       throw new PlanException("ScalarFunction " + name + " is not supported in batch mode");

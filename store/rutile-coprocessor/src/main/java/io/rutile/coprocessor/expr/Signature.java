@@ -39,7 +39,8 @@ public record Signature(
   }
 
   /** A function of at least {@code minimum} arguments of one type. */
-  public static Signature many(EvalType result, EvalType argument, int minimum, Factory factory) {
+  public static Signature variadic(
+      EvalType result, EvalType argument, int minimum, Factory factory) {
     return new Signature(result, List.of(argument), 1, minimum, factory);
   }
 
@@ -80,32 +81,32 @@ public record Signature(
   }
 
   /** Throws {@link PlanException} if a call has the wrong number or types of arguments. */
-  void check(FieldType type, List<FieldType> given) {
+  void check(FieldType type, List<FieldType> actual) {
     checkType(result, type);
-    if (repeated == 0 && given.size() != arguments.size()) {
+    if (repeated == 0 && actual.size() != arguments.size()) {
       throw new PlanException(
-          "Expect " + arguments.size() + " arguments, received " + given.size());
+          "Expect " + arguments.size() + " arguments, received " + actual.size());
     }
-    if (given.size() < minimum) {
+    if (actual.size() < minimum) {
       throw new PlanException(
-          "Expect at least " + minimum + " arguments, received " + given.size());
+          "Expect at least " + minimum + " arguments, received " + actual.size());
     }
     if (repeated < 0) {
       return;
     }
     int fixed = arguments.size() - repeated;
-    for (int i = 0; i < given.size(); i++) {
-      int place = i < arguments.size() ? i : fixed + (i - fixed) % repeated;
-      checkType(arguments.get(place), given.get(i));
+    for (int i = 0; i < actual.size(); i++) {
+      int index = i < arguments.size() ? i : fixed + (i - fixed) % repeated;
+      checkType(arguments.get(index), actual.get(i));
     }
   }
 
   /** Throws {@link PlanException} unless values of {@code type} can be read as {@code expected}. */
   public static void checkType(EvalType expected, FieldType type) {
     EvalType received = type.evalType();
-    boolean named =
+    boolean isEnumAsIntOrString =
         received == EvalType.ENUM && (expected == EvalType.INT || expected == EvalType.BYTES);
-    if (received != expected && !named) {
+    if (received != expected && !isEnumAsIntOrString) {
       throw new PlanException("Expect `" + expected + "`, received `" + received + "`");
     }
   }

@@ -11,7 +11,7 @@ import java.util.Arrays;
  * and NULL first. Immutable.
  */
 public final class ValueOrder {
-  private static final long MIX = 0x9E37_79B9_7F4A_7C15L;
+  private static final long HASH_MULTIPLIER = 0x9E37_79B9_7F4A_7C15L;
 
   private final EvalType type;
   private final Order order;
@@ -29,7 +29,7 @@ public final class ValueOrder {
   }
 
   /** Throws if the value is a string that is invalid in its collation. */
-  public void check(Column column, int row) {
+  public void validate(Column column, int row) {
     if (type == EvalType.BYTES && !column.isNull(row)) {
       collation.validate(column.bytes(), column.startAt(row), column.endAt(row));
     }
@@ -44,7 +44,7 @@ public final class ValueOrder {
   }
 
   /** Whether both values belong to one group. NULL equals NULL. */
-  public boolean same(Column left, int leftRow, Column right, int rightRow) {
+  public boolean isSameGroup(Column left, int leftRow, Column right, int rightRow) {
     if (type != EvalType.JSON || left.isNull(leftRow) || right.isNull(rightRow)) {
       return compare(left, leftRow, right, rightRow) == 0;
     }
@@ -59,12 +59,12 @@ public final class ValueOrder {
 
   /**
    * Mixes the values of the first {@code rows} rows into their hashes, consistently with {@link
-   * #same}.
+   * #isSameGroup}.
    */
   public void hash(Column column, int rows, int[] hashes) {
     for (int row = 0; row < rows; row++) {
       long value = column.isNull(row) ? 1 : hash(column, row);
-      long mixed = (hashes[row] ^ value) * MIX;
+      long mixed = (hashes[row] ^ value) * HASH_MULTIPLIER;
       hashes[row] = (int) (mixed ^ mixed >>> 32);
     }
   }

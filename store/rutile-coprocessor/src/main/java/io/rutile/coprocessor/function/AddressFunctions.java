@@ -20,15 +20,14 @@ import org.jspecify.annotations.Nullable;
 
 /** IP address and UUID functions. */
 public final class AddressFunctions {
-  private static final long LARGEST_V4 = 0xFFFF_FFFFL;
+  private static final long MAX_IPV4 = 0xFFFF_FFFFL;
 
   private AddressFunctions() {}
 
   public static void define(FunctionTable table) {
-    table.define(ScalarFuncSig.InetAton, ofText(INT, AddressFunctions::toNumber));
+    table.define(ScalarFuncSig.InetAton, ofText(INT, AddressFunctions::inetAton));
     table.define(
-        ScalarFuncSig.InetNtoa,
-        Signature.strict(BYTES, List.of(INT), AddressFunctions::fromNumber));
+        ScalarFuncSig.InetNtoa, Signature.strict(BYTES, List.of(INT), AddressFunctions::inetNtoa));
     table.define(
         ScalarFuncSig.Inet6Aton,
         ofText(
@@ -42,22 +41,22 @@ public final class AddressFunctions {
         ofText(
             BYTES,
             (text, from, to, result) -> {
-              String address = IpAddress.print(Arrays.copyOfRange(text, from, to));
+              String address = IpAddress.format(Arrays.copyOfRange(text, from, to));
               append(address == null ? null : address.getBytes(ISO_8859_1), result);
             }));
     table.define(
-        ScalarFuncSig.IsIPv4, test(text -> IpAddress.parseV4(text, 0, text.length) != null));
+        ScalarFuncSig.IsIPv4, predicate(text -> IpAddress.parseV4(text, 0, text.length) != null));
     table.define(
-        ScalarFuncSig.IsIPv6, test(text -> IpAddress.parseV6(text, 0, text.length) != null));
-    table.define(ScalarFuncSig.IsIPv4Compat, test(IpAddress::isCompatible));
-    table.define(ScalarFuncSig.IsIPv4Mapped, test(IpAddress::isMapped));
-    table.define(ScalarFuncSig.UUID, Signature.of(BYTES, List.of(), site -> Uuids::generate));
+        ScalarFuncSig.IsIPv6, predicate(text -> IpAddress.parseV6(text, 0, text.length) != null));
+    table.define(ScalarFuncSig.IsIPv4Compat, predicate(IpAddress::isCompatible));
+    table.define(ScalarFuncSig.IsIPv4Mapped, predicate(IpAddress::isMapped));
+    table.define(ScalarFuncSig.UUID, Signature.of(BYTES, List.of(), site -> ParsedUuid::generate));
     table.define(
         ScalarFuncSig.UUIDVersion,
         ofText(
             INT,
             (text, from, to, result) -> {
-              Uuids uuid = Uuids.parse(text, from, to);
+              ParsedUuid uuid = ParsedUuid.parse(text, from, to);
               if (uuid == null) {
                 result.appendNull();
               } else {
@@ -76,7 +75,7 @@ public final class AddressFunctions {
   }
 
   /** A predicate that returns 0 for NULL. */
-  private static Signature test(Predicate<byte[]> test) {
+  private static Signature predicate(Predicate<byte[]> condition) {
     return Signature.of(
         INT,
         List.of(BYTES),
@@ -84,50 +83,50 @@ public final class AddressFunctions {
             (context, arguments, rows, result) -> {
               for (int row = 0; row < rows; row++) {
                 result.appendBoolean(
-                    !arguments[0].isNull(row) && test.test(arguments[0].bytesAt(row)));
+                    !arguments[0].isNull(row) && condition.test(arguments[0].bytesAt(row)));
               }
             });
   }
 
   /** INET_ATON. Short forms are allowed: {@code 127.1} is {@code 127.0.0.1}. */
-  private static void toNumber(byte[] text, int from, int to, Column result) {
+  private static void inetAton(byte[] text, int from, int to, Column result) {
     long number = 0;
-    int part = 0;
+    int octet = 0;
     int dots = 0;
     boolean valid = from < to && text[to - 1] != '.';
     for (int i = from; i < to && valid; i++) {
       if (text[i] >= '0' && text[i] <= '9') {
-        part = part * 10 + text[i] - '0';
-        valid = part <= 0xFF;
+        octet = octet * 10 + text[i] - '0';
+        valid = octet <= 0xFF;
       } else {
-        number = number << 8 | part;
-        part = 0;
+        number = number << 8 | octet;
+        octet = 0;
         valid = text[i] == '.' && ++dots <= 3;
       }
     }
     if (valid) {
-      int missing = dots == 1 ? 16 : dots == 2 ? 8 : 0;
-      result.appendLong(number << missing + 8 | part);
+      int missingBits = dots == 1 ? 16 : dots == 2 ? 8 : 0;
+      result.appendLong(number << missingBits + 8 | octet);
     } else {
       result.appendNull();
     }
   }
 
-  private static void fromNumber(EvalContext context, Column[] arguments, int row, Column result) {
+  private static void inetNtoa(EvalContext context, Column[] arguments, int row, Column result) {
     long number = arguments[0].longAt(row);
-    if (number < 0 || number > LARGEST_V4) {
+    if (number < 0 || number > MAX_IPV4) {
       result.appendNull();
       return;
     }
     byte[] address = {
       (byte) (number >> 24), (byte) (number >> 16), (byte) (number >> 8), (byte) number
     };
-    append(String.valueOf(IpAddress.print(address)).getBytes(ISO_8859_1), result);
+    append(String.valueOf(IpAddress.format(address)).getBytes(ISO_8859_1), result);
   }
 
   /** Unix time in seconds, with six fractional digits. */
   private static void timestamp(byte[] text, int from, int to, Column result) {
-    Uuids uuid = Uuids.parse(text, from, to);
+    ParsedUuid uuid = ParsedUuid.parse(text, from, to);
     Long micros = uuid == null ? null : uuid.micros();
     if (micros == null) {
       result.appendNull();

@@ -37,9 +37,9 @@ public final class ArithmeticFunctions {
 
   public static void define(FunctionTable table) {
     defineInts(table);
-    table.define(ScalarFuncSig.PlusReal, two(REAL, ArithmeticLoops::plusReal));
-    table.define(ScalarFuncSig.MinusReal, two(REAL, ArithmeticLoops::minusReal));
-    table.define(ScalarFuncSig.MultiplyReal, two(REAL, ArithmeticLoops::multiplyReal));
+    table.define(ScalarFuncSig.PlusReal, binaryOperator(REAL, ArithmeticLoops::plusReal));
+    table.define(ScalarFuncSig.MinusReal, binaryOperator(REAL, ArithmeticLoops::minusReal));
+    table.define(ScalarFuncSig.MultiplyReal, binaryOperator(REAL, ArithmeticLoops::multiplyReal));
     table.define(
         ScalarFuncSig.DivideReal,
         Signature.strict(REAL, List.of(REAL, REAL), ArithmeticFunctions::divideReal));
@@ -56,11 +56,13 @@ public final class ArithmeticFunctions {
                 result.appendDouble(arguments[0].doubleAt(row) % divisor);
               }
             }));
-    table.define(ScalarFuncSig.PlusDecimal, two(DECIMAL, ArithmeticLoops::plusDecimal));
-    table.define(ScalarFuncSig.MinusDecimal, two(DECIMAL, ArithmeticLoops::minusDecimal));
-    table.define(ScalarFuncSig.MultiplyDecimal, two(DECIMAL, ArithmeticLoops::multiplyDecimal));
-    table.define(ScalarFuncSig.DivideDecimal, decimals(ArithmeticFunctions::divide));
-    table.define(ScalarFuncSig.ModDecimal, decimals(ArithmeticFunctions::remainder));
+    table.define(ScalarFuncSig.PlusDecimal, binaryOperator(DECIMAL, ArithmeticLoops::plusDecimal));
+    table.define(
+        ScalarFuncSig.MinusDecimal, binaryOperator(DECIMAL, ArithmeticLoops::minusDecimal));
+    table.define(
+        ScalarFuncSig.MultiplyDecimal, binaryOperator(DECIMAL, ArithmeticLoops::multiplyDecimal));
+    table.define(ScalarFuncSig.DivideDecimal, decimalOperator(ArithmeticFunctions::divide));
+    table.define(ScalarFuncSig.ModDecimal, decimalOperator(ArithmeticFunctions::remainder));
     table.define(
         ScalarFuncSig.IntDivideDecimal,
         Signature.of(INT, List.of(DECIMAL, DECIMAL), ArithmeticFunctions::intDivideDecimal));
@@ -68,67 +70,71 @@ public final class ArithmeticFunctions {
 
   private static void defineInts(FunctionTable table) {
     Signature.Factory signedPlus = site -> ArithmeticLoops::plusInt;
-    Signature.Factory mixedPlus = each((a, b, result) -> result.appendLong(plusMixed(a, b)));
-    Signature.Factory mixedPlusSwapped = each((a, b, result) -> result.appendLong(plusMixed(b, a)));
-    Signature.Factory unsignedPlus = each((a, b, result) -> result.appendLong(plusUnsigned(a, b)));
+    Signature.Factory mixedPlus = perRow((a, b, result) -> result.appendLong(plusMixed(a, b)));
+    Signature.Factory mixedPlusSwapped =
+        perRow((a, b, result) -> result.appendLong(plusMixed(b, a)));
+    Signature.Factory unsignedPlus =
+        perRow((a, b, result) -> result.appendLong(plusUnsigned(a, b)));
     table.define(
         ScalarFuncSig.PlusInt,
-        ints(bySigns(signedPlus, mixedPlus, mixedPlusSwapped, unsignedPlus)));
-    table.define(ScalarFuncSig.PlusIntSignedSigned, ints(signedPlus));
-    table.define(ScalarFuncSig.PlusIntSignedUnsigned, ints(mixedPlus));
-    table.define(ScalarFuncSig.PlusIntUnsignedSigned, ints(mixedPlusSwapped));
-    table.define(ScalarFuncSig.PlusIntUnsignedUnsigned, ints(unsignedPlus));
+        intOperator(bySignedness(signedPlus, mixedPlus, mixedPlusSwapped, unsignedPlus)));
+    table.define(ScalarFuncSig.PlusIntSignedSigned, intOperator(signedPlus));
+    table.define(ScalarFuncSig.PlusIntSignedUnsigned, intOperator(mixedPlus));
+    table.define(ScalarFuncSig.PlusIntUnsignedSigned, intOperator(mixedPlusSwapped));
+    table.define(ScalarFuncSig.PlusIntUnsignedUnsigned, intOperator(unsignedPlus));
 
     table.define(
         ScalarFuncSig.MinusInt,
-        ints(
-            bySigns(
+        intOperator(
+            bySignedness(
                 site -> ArithmeticLoops::minusInt,
-                each((a, b, result) -> result.appendLong(minusUnsigned(a, b, SIGNED, a < 0))),
-                each(ArithmeticFunctions::unsignedMinusSigned),
-                each((a, b, result) -> result.appendLong(minusUnsigned(a, b, UNSIGNED, false))))));
+                perRow((a, b, result) -> result.appendLong(minusUnsigned(a, b, SIGNED, a < 0))),
+                perRow(ArithmeticFunctions::unsignedMinusSigned),
+                perRow(
+                    (a, b, result) -> result.appendLong(minusUnsigned(a, b, UNSIGNED, false))))));
 
     Signature.Factory unsignedTimes =
-        each((a, b, result) -> result.appendLong(timesUnsigned(a, b, false)));
+        perRow((a, b, result) -> result.appendLong(timesUnsigned(a, b, false)));
     table.define(
         ScalarFuncSig.MultiplyInt,
-        ints(
-            bySigns(
+        intOperator(
+            bySignedness(
                 site -> ArithmeticLoops::multiplyInt,
-                each((a, b, result) -> result.appendLong(timesUnsigned(a, b, a < 0))),
-                each((a, b, result) -> result.appendLong(timesUnsigned(b, a, b < 0))),
+                perRow((a, b, result) -> result.appendLong(timesUnsigned(a, b, a < 0))),
+                perRow((a, b, result) -> result.appendLong(timesUnsigned(b, a, b < 0))),
                 unsignedTimes)));
-    table.define(ScalarFuncSig.MultiplyIntUnsigned, ints(unsignedTimes));
+    table.define(ScalarFuncSig.MultiplyIntUnsigned, intOperator(unsignedTimes));
 
     table.define(
         ScalarFuncSig.IntDivideInt,
-        ints(
-            bySigns(
-                divisor(ArithmeticFunctions::divideSigned),
-                divisor(ArithmeticFunctions::divideSignedByUnsigned),
-                divisor(ArithmeticFunctions::divideUnsignedBySigned),
-                divisor(Long::divideUnsigned))));
+        intOperator(
+            bySignedness(
+                division(ArithmeticFunctions::divideSigned),
+                division(ArithmeticFunctions::divideSignedByUnsigned),
+                division(ArithmeticFunctions::divideUnsignedBySigned),
+                division(Long::divideUnsigned))));
 
-    Signature.Factory signedMod = divisor((a, b) -> a % b);
+    Signature.Factory signedMod = division((a, b) -> a % b);
     Signature.Factory mixedMod =
-        divisor((a, b) ->
+        division((a, b) ->
             a > 0 ? Long.remainderUnsigned(a, b) : -Long.remainderUnsigned(Math.abs(a), b));
-    Signature.Factory mixedModSwapped = divisor((a, b) -> Long.remainderUnsigned(a, Math.abs(b)));
-    Signature.Factory unsignedMod = divisor(Long::remainderUnsigned);
+    Signature.Factory mixedModSwapped = division((a, b) -> Long.remainderUnsigned(a, Math.abs(b)));
+    Signature.Factory unsignedMod = division(Long::remainderUnsigned);
     table.define(
-        ScalarFuncSig.ModInt, ints(bySigns(signedMod, mixedMod, mixedModSwapped, unsignedMod)));
-    table.define(ScalarFuncSig.ModIntSignedSigned, ints(signedMod));
-    table.define(ScalarFuncSig.ModIntSignedUnsigned, ints(mixedMod));
-    table.define(ScalarFuncSig.ModIntUnsignedSigned, ints(mixedModSwapped));
-    table.define(ScalarFuncSig.ModIntUnsignedUnsigned, ints(unsignedMod));
+        ScalarFuncSig.ModInt,
+        intOperator(bySignedness(signedMod, mixedMod, mixedModSwapped, unsignedMod)));
+    table.define(ScalarFuncSig.ModIntSignedSigned, intOperator(signedMod));
+    table.define(ScalarFuncSig.ModIntSignedUnsigned, intOperator(mixedMod));
+    table.define(ScalarFuncSig.ModIntUnsignedSigned, intOperator(mixedModSwapped));
+    table.define(ScalarFuncSig.ModIntUnsignedUnsigned, intOperator(unsignedMod));
   }
 
-  private static Signature ints(Signature.Factory factory) {
+  private static Signature intOperator(Signature.Factory factory) {
     return Signature.of(INT, List.of(INT, INT), factory);
   }
 
   /** Selects a variant by the signedness of the two arguments. */
-  private static Signature.Factory bySigns(
+  private static Signature.Factory bySignedness(
       Signature.Factory signed,
       Signature.Factory unsignedRight,
       Signature.Factory unsignedLeft,
@@ -136,21 +142,21 @@ public final class ArithmeticFunctions {
     return site -> {
       boolean left = site.arguments().get(0).isUnsigned();
       boolean right = site.arguments().get(1).isUnsigned();
-      Signature.Factory chosen =
+      Signature.Factory variant =
           left ? (right ? unsigned : unsignedLeft) : right ? unsignedRight : signed;
-      return chosen.prepare(site);
+      return variant.prepare(site);
     };
   }
 
-  private static Signature.Factory each(IntOperation operation) {
+  private static Signature.Factory perRow(IntOperation operation) {
     return site ->
         Signature.strict((context, arguments, row, result) ->
             operation.apply(arguments[0].longAt(row), arguments[1].longAt(row), result));
   }
 
   /** A division by zero gives NULL, without a warning for integers. */
-  private static Signature.Factory divisor(java.util.function.LongBinaryOperator operation) {
-    return each((a, b, result) -> {
+  private static Signature.Factory division(java.util.function.LongBinaryOperator operation) {
+    return perRow((a, b, result) -> {
       if (b == 0) {
         result.appendNull();
       } else {
@@ -182,8 +188,8 @@ public final class ArithmeticFunctions {
     return a + b;
   }
 
-  private static long minusUnsigned(long a, long b, String type, boolean below) {
-    if (below || Long.compareUnsigned(a, b) < 0) {
+  private static long minusUnsigned(long a, long b, String type, boolean negativeOperand) {
+    if (negativeOperand || Long.compareUnsigned(a, b) < 0) {
       throw outOfRange(type, a, '-', b);
     }
     return a - b;
@@ -197,8 +203,8 @@ public final class ArithmeticFunctions {
     result.appendLong(a - b);
   }
 
-  private static long timesUnsigned(long a, long b, boolean below) {
-    if (below || Math.unsignedMultiplyHigh(a, b) != 0) {
+  private static long timesUnsigned(long a, long b, boolean negativeOperand) {
+    if (negativeOperand || Math.unsignedMultiplyHigh(a, b) != 0) {
       throw outOfRange(UNSIGNED, a, '*', b);
     }
     return a * b;
@@ -233,7 +239,7 @@ public final class ArithmeticFunctions {
     return 0;
   }
 
-  private static Signature two(EvalType type, Function function) {
+  private static Signature binaryOperator(EvalType type, Function function) {
     return Signature.of(type, List.of(type, type), site -> function);
   }
 
@@ -241,13 +247,13 @@ public final class ArithmeticFunctions {
     double left = arguments[0].doubleAt(row);
     double right = arguments[1].doubleAt(row);
     if (right == 0) {
-      context.dividedByZero();
+      context.handleDivisionByZero();
       result.appendNull();
       return;
     }
     double quotient = left / right;
     if (Double.isInfinite(quotient)) {
-      context.overflowed(
+      context.handleOverflow(
           EvalException.outOfRange("DOUBLE", Reals.toText(left) + " / " + Reals.toText(right)));
       result.appendNull();
     } else {
@@ -261,7 +267,7 @@ public final class ArithmeticFunctions {
     @Nullable Decimal apply(EvalContext context, Decimal left, Decimal right);
   }
 
-  private static Signature decimals(DecimalOperation operation) {
+  private static Signature decimalOperator(DecimalOperation operation) {
     return Signature.strict(
         DECIMAL,
         List.of(DECIMAL, DECIMAL),
@@ -277,25 +283,25 @@ public final class ArithmeticFunctions {
   }
 
   private static @Nullable Decimal divide(EvalContext context, Decimal left, Decimal right) {
-    return checked(
+    return checkResult(
         context, left, '/', right, left.dividedBy(right, context.divPrecisionIncrement()));
   }
 
   private static @Nullable Decimal remainder(EvalContext context, Decimal left, Decimal right) {
-    return checked(context, left, '%', right, left.remainder(right));
+    return checkResult(context, left, '%', right, left.remainder(right));
   }
 
-  private static @Nullable Decimal checked(
+  private static @Nullable Decimal checkResult(
       EvalContext context, Decimal left, char operator, Decimal right, @Nullable Decimal value) {
     if (value == null) {
-      context.dividedByZero();
+      context.handleDivisionByZero();
       return null;
     }
     return switch (value.outcome()) {
       case EXACT -> value;
-      case TRUNCATED -> Decimals.settle(context, value, "");
+      case TRUNCATED -> Decimals.handleOutcome(context, value, "");
       case OVERFLOWED ->
-          Decimals.settle(context, value, "(" + left + " " + operator + " " + right + ")");
+          Decimals.handleOutcome(context, value, "(" + left + " " + operator + " " + right + ")");
     };
   }
 

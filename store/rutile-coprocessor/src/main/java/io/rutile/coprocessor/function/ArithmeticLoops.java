@@ -17,12 +17,12 @@ final class ArithmeticLoops {
 
   /** Throws if the result for a non-NULL row is out of range. */
   @FunctionalInterface
-  private interface Check {
-    void row(Column left, Column right, int row);
+  private interface OverflowCheck {
+    void checkRow(Column left, Column right, int row);
   }
 
   static void plusInt(EvalContext context, Column[] arguments, int rows, Column result) {
-    nulls(arguments, rows, result);
+    prepareResult(arguments, rows, result);
     long[] left = arguments[0].longs();
     long[] right = arguments[1].longs();
     long[] sums = result.longs();
@@ -35,7 +35,7 @@ final class ArithmeticLoops {
       overflow |= (a ^ sum) & (b ^ sum);
     }
     if (overflow < 0) {
-      check(
+      checkRows(
           arguments,
           rows,
           (l, r, row) -> {
@@ -49,7 +49,7 @@ final class ArithmeticLoops {
   }
 
   static void minusInt(EvalContext context, Column[] arguments, int rows, Column result) {
-    nulls(arguments, rows, result);
+    prepareResult(arguments, rows, result);
     long[] left = arguments[0].longs();
     long[] right = arguments[1].longs();
     long[] differences = result.longs();
@@ -62,7 +62,7 @@ final class ArithmeticLoops {
       overflow |= (a ^ b) & (a ^ difference);
     }
     if (overflow < 0) {
-      check(
+      checkRows(
           arguments,
           rows,
           (l, r, row) -> {
@@ -76,7 +76,7 @@ final class ArithmeticLoops {
   }
 
   static void multiplyInt(EvalContext context, Column[] arguments, int rows, Column result) {
-    nulls(arguments, rows, result);
+    prepareResult(arguments, rows, result);
     long[] left = arguments[0].longs();
     long[] right = arguments[1].longs();
     long[] products = result.longs();
@@ -89,7 +89,7 @@ final class ArithmeticLoops {
       overflow |= Math.multiplyHigh(a, b) ^ (product >> 63);
     }
     if (overflow != 0) {
-      check(
+      checkRows(
           arguments,
           rows,
           (l, r, row) -> {
@@ -103,7 +103,7 @@ final class ArithmeticLoops {
   }
 
   static void plusReal(EvalContext context, Column[] arguments, int rows, Column result) {
-    nulls(arguments, rows, result);
+    prepareResult(arguments, rows, result);
     double[] left = arguments[0].doubles();
     double[] right = arguments[1].doubles();
     double[] sums = result.doubles();
@@ -119,7 +119,7 @@ final class ArithmeticLoops {
   }
 
   static void minusReal(EvalContext context, Column[] arguments, int rows, Column result) {
-    nulls(arguments, rows, result);
+    prepareResult(arguments, rows, result);
     double[] left = arguments[0].doubles();
     double[] right = arguments[1].doubles();
     double[] differences = result.doubles();
@@ -135,7 +135,7 @@ final class ArithmeticLoops {
   }
 
   static void multiplyReal(EvalContext context, Column[] arguments, int rows, Column result) {
-    nulls(arguments, rows, result);
+    prepareResult(arguments, rows, result);
     double[] left = arguments[0].doubles();
     double[] right = arguments[1].doubles();
     double[] products = result.doubles();
@@ -151,19 +151,20 @@ final class ArithmeticLoops {
   }
 
   static void plusDecimal(EvalContext context, Column[] arguments, int rows, Column result) {
-    decimals('+', arguments, rows, result);
+    applyDecimalOperator('+', arguments, rows, result);
   }
 
   static void minusDecimal(EvalContext context, Column[] arguments, int rows, Column result) {
-    decimals('-', arguments, rows, result);
+    applyDecimalOperator('-', arguments, rows, result);
   }
 
   static void multiplyDecimal(EvalContext context, Column[] arguments, int rows, Column result) {
-    decimals('*', arguments, rows, result);
+    applyDecimalOperator('*', arguments, rows, result);
   }
 
-  private static void decimals(char operator, Column[] arguments, int rows, Column result) {
-    nulls(arguments, rows, result);
+  private static void applyDecimalOperator(
+      char operator, Column[] arguments, int rows, Column result) {
+    prepareResult(arguments, rows, result);
     boolean[] nulls = result.nulls();
     @Nullable Decimal[] left = arguments[0].decimals();
     @Nullable Decimal[] right = arguments[1].decimals();
@@ -174,9 +175,9 @@ final class ArithmeticLoops {
       if (!nulls[row] && a != null && b != null) {
         values[row] =
             switch (operator) {
-              case '+' -> Decimals.exact(a.plus(b));
-              case '-' -> Decimals.exact(a.minus(b));
-              default -> Decimals.inRange(a.times(b));
+              case '+' -> Decimals.requireExact(a.plus(b));
+              case '-' -> Decimals.requireExact(a.minus(b));
+              default -> Decimals.requireInRange(a.times(b));
             };
       }
     }
@@ -184,7 +185,7 @@ final class ArithmeticLoops {
 
   private static void checkReals(
       String type, char operator, Column[] arguments, int rows, Column result) {
-    check(
+    checkRows(
         arguments,
         rows,
         (left, right, row) -> {
@@ -202,18 +203,18 @@ final class ArithmeticLoops {
         });
   }
 
-  private static void check(Column[] arguments, int rows, Check check) {
+  private static void checkRows(Column[] arguments, int rows, OverflowCheck check) {
     for (int row = 0; row < rows; row++) {
       if (!arguments[0].isNull(row) && !arguments[1].isNull(row)) {
-        check.row(arguments[0], arguments[1], row);
+        check.checkRow(arguments[0], arguments[1], row);
       }
     }
   }
 
   /** Expands constant arguments, sizes the result, and sets it to NULL where either argument is. */
-  static void nulls(Column[] arguments, int rows, Column result) {
-    arguments[0].spread(rows);
-    arguments[1].spread(rows);
+  static void prepareResult(Column[] arguments, int rows, Column result) {
+    arguments[0].broadcast(rows);
+    arguments[1].broadcast(rows);
     result.resize(rows);
     boolean[] left = arguments[0].nulls();
     boolean[] right = arguments[1].nulls();

@@ -65,7 +65,7 @@ final class Casts {
     return value < 0x1p64 ? (long) (value - 0x1p63) ^ Long.MIN_VALUE : -1;
   }
 
-  static EvalException overflows(String value, String type) {
+  static EvalException overflowError(String value, String type) {
     return new EvalException(
         EvalException.DATA_OUT_OF_RANGE, "constant " + value + " overflows " + type);
   }

@@ -58,14 +58,14 @@ public final class CompareFunctions {
       COMPARISONS.forEach((comparison, outcomes) ->
           table.define(
               ScalarFuncSig.valueOf(comparison + name),
-              of(type, site -> compare(type, site, outcomes))));
+              signature(type, site -> compare(type, site, outcomes))));
       table.define(
           ScalarFuncSig.valueOf("NullEQ" + name),
-          of(type, site -> equalOrBothNull(order(type, site))));
+          signature(type, site -> equalOrBothNull(order(type, site))));
     });
   }
 
-  private static Signature of(EvalType type, Signature.Factory factory) {
+  private static Signature signature(EvalType type, Signature.Factory factory) {
     return Signature.of(EvalType.INT, List.of(type, type), factory);
   }
 
@@ -92,7 +92,7 @@ public final class CompareFunctions {
 
   private static void compareLongs(
       Column[] arguments, int rows, Column result, int outcomes, Order.OfLongs order) {
-    ArithmeticLoops.nulls(arguments, rows, result);
+    ArithmeticLoops.prepareResult(arguments, rows, result);
     long[] left = arguments[0].longs();
     long[] right = arguments[1].longs();
     long[] values = result.longs();
@@ -104,7 +104,7 @@ public final class CompareFunctions {
   }
 
   private static void compareReals(Column[] arguments, int rows, Column result, int outcomes) {
-    ArithmeticLoops.nulls(arguments, rows, result);
+    ArithmeticLoops.prepareResult(arguments, rows, result);
     double[] left = arguments[0].doubles();
     double[] right = arguments[1].doubles();
     long[] values = result.longs();

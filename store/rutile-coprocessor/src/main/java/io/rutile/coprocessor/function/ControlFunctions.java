@@ -22,24 +22,24 @@ final class ControlFunctions {
   private ControlFunctions() {}
 
   static void define(FunctionTable table) {
-    ifs(table);
-    ifNulls(table);
-    cases(table);
-    coalesces(table);
-    anyValues(table);
+    defineIf(table);
+    defineIfNull(table);
+    defineCaseWhen(table);
+    defineCoalesce(table);
+    defineAnyValue(table);
   }
 
-  private static void ifs(FunctionTable table) {
-    table.define(ScalarFuncSig.IfInt, choice(INT));
-    table.define(ScalarFuncSig.IfReal, choice(REAL));
-    table.define(ScalarFuncSig.IfDecimal, choice(DECIMAL));
-    table.define(ScalarFuncSig.IfString, choice(BYTES));
-    table.define(ScalarFuncSig.IfTime, choice(DATETIME));
-    table.define(ScalarFuncSig.IfDuration, choice(DURATION));
-    table.define(ScalarFuncSig.IfJson, choice(JSON));
+  private static void defineIf(FunctionTable table) {
+    table.define(ScalarFuncSig.IfInt, ifFunction(INT));
+    table.define(ScalarFuncSig.IfReal, ifFunction(REAL));
+    table.define(ScalarFuncSig.IfDecimal, ifFunction(DECIMAL));
+    table.define(ScalarFuncSig.IfString, ifFunction(BYTES));
+    table.define(ScalarFuncSig.IfTime, ifFunction(DATETIME));
+    table.define(ScalarFuncSig.IfDuration, ifFunction(DURATION));
+    table.define(ScalarFuncSig.IfJson, ifFunction(JSON));
   }
 
-  private static void ifNulls(FunctionTable table) {
+  private static void defineIfNull(FunctionTable table) {
     table.define(ScalarFuncSig.IfNullInt, ifNull(INT));
     table.define(ScalarFuncSig.IfNullReal, ifNull(REAL));
     table.define(ScalarFuncSig.IfNullDecimal, ifNull(DECIMAL));
@@ -49,7 +49,7 @@ final class ControlFunctions {
     table.define(ScalarFuncSig.IfNullJson, ifNull(JSON));
   }
 
-  private static void cases(FunctionTable table) {
+  private static void defineCaseWhen(FunctionTable table) {
     table.define(ScalarFuncSig.CaseWhenInt, caseWhen(INT));
     table.define(ScalarFuncSig.CaseWhenReal, caseWhen(REAL));
     table.define(ScalarFuncSig.CaseWhenDecimal, caseWhen(DECIMAL));
@@ -59,7 +59,7 @@ final class ControlFunctions {
     table.define(ScalarFuncSig.CaseWhenJson, caseWhen(JSON));
   }
 
-  private static void coalesces(FunctionTable table) {
+  private static void defineCoalesce(FunctionTable table) {
     table.define(ScalarFuncSig.CoalesceInt, coalesce(INT));
     table.define(ScalarFuncSig.CoalesceReal, coalesce(REAL));
     table.define(ScalarFuncSig.CoalesceDecimal, coalesce(DECIMAL));
@@ -69,7 +69,7 @@ final class ControlFunctions {
     table.define(ScalarFuncSig.CoalesceJson, coalesce(JSON));
   }
 
-  private static void anyValues(FunctionTable table) {
+  private static void defineAnyValue(FunctionTable table) {
     table.define(ScalarFuncSig.IntAnyValue, anyValue(INT));
     table.define(ScalarFuncSig.RealAnyValue, anyValue(REAL));
     table.define(ScalarFuncSig.DecimalAnyValue, anyValue(DECIMAL));
@@ -80,15 +80,15 @@ final class ControlFunctions {
     table.define(ScalarFuncSig.VectorFloat32AnyValue, anyValue(VECTOR));
   }
 
-  private static Signature choice(EvalType type) {
+  private static Signature ifFunction(EvalType type) {
     return Signature.of(
         type,
         List.of(INT, type, type),
         site ->
             (context, arguments, rows, result) -> {
               for (int row = 0; row < rows; row++) {
-                Column chosen = isTrue(arguments[0], row) ? arguments[1] : arguments[2];
-                result.appendFrom(chosen, row);
+                Column branch = isTrue(arguments[0], row) ? arguments[1] : arguments[2];
+                result.appendFrom(branch, row);
               }
             });
   }
@@ -98,11 +98,11 @@ final class ControlFunctions {
   }
 
   private static Signature coalesce(EvalType type) {
-    return Signature.many(type, type, 0, site -> ControlFunctions::firstNotNull);
+    return Signature.variadic(type, type, 0, site -> ControlFunctions::firstNotNull);
   }
 
   private static Signature anyValue(EvalType type) {
-    return Signature.many(
+    return Signature.variadic(
         type,
         type,
         0,

@@ -24,7 +24,7 @@ import java.util.List;
  * (months written as YYYYMM).
  */
 public final class DateConstructorFunctions {
-  private static final double NANOS = 1e9;
+  private static final double NANOS_PER_SECOND = 1e9;
 
   private DateConstructorFunctions() {}
 
@@ -90,21 +90,21 @@ public final class DateConstructorFunctions {
       long hour = arguments[0].longAt(row);
       long minute = arguments[1].longAt(row);
       double second = arguments[2].doubleAt(row);
-      double whole = second < 0 ? Math.ceil(second) : Math.floor(second);
-      if (minute < 0 || minute > 59 || !(whole >= 0 && whole <= 59)) {
+      double wholeSeconds = second < 0 ? Math.ceil(second) : Math.floor(second);
+      if (minute < 0 || minute > 59 || !(wholeSeconds >= 0 && wholeSeconds <= 59)) {
         result.appendNull();
         return;
       }
       boolean negative = hour < 0 && !unsigned;
       long hours = negative ? -hour : hour;
-      long nanos = (long) (Math.abs(second - whole) * NANOS);
+      long nanos = (long) (Math.abs(second - wholeSeconds) * NANOS_PER_SECOND);
       boolean tooLong =
           Long.compareUnsigned(hours, Durations.MAX_HOURS) > 0
-              || (hours == Durations.MAX_HOURS && minute == 59 && whole == 59 && nanos > 0);
+              || (hours == Durations.MAX_HOURS && minute == 59 && wholeSeconds == 59 && nanos > 0);
       result.appendLong(
           tooLong
-              ? Durations.longest(negative, fsp)
-              : Durations.of(negative, hours, minute, (long) whole, nanos, fsp));
+              ? Durations.maxValue(negative, fsp)
+              : Durations.of(negative, hours, minute, (long) wholeSeconds, nanos, fsp));
     });
   }
 
@@ -116,7 +116,7 @@ public final class DateConstructorFunctions {
     if (sum == 0) {
       return 0;
     }
-    return century(sum / 12) * 100 + sum % 12 + 1;
+    return toFourDigitYear(sum / 12) * 100 + sum % 12 + 1;
   }
 
   /** Months since year 0. */
@@ -124,10 +124,12 @@ public final class DateConstructorFunctions {
     if (period == 0) {
       return 0;
     }
-    return century(Long.divideUnsigned(period, 100)) * 12 + Long.remainderUnsigned(period, 100) - 1;
+    return toFourDigitYear(Long.divideUnsigned(period, 100)) * 12
+        + Long.remainderUnsigned(period, 100)
+        - 1;
   }
 
-  private static long century(long year) {
+  private static long toFourDigitYear(long year) {
     return year < 70 ? year + 2000 : year < 100 ? year + 1900 : year;
   }
 }

@@ -30,31 +30,31 @@ public final class DateFunctions {
   private DateFunctions() {}
 
   public static void define(FunctionTable table) {
-    parts(table);
-    days(table);
-    weeks(table);
-    differences(table);
-    currentTime(table);
+    defineFields(table);
+    defineDayFunctions(table);
+    defineWeekFunctions(table);
+    defineDifferences(table);
+    defineCurrentTime(table);
   }
 
-  private static void parts(FunctionTable table) {
-    part(table, ScalarFuncSig.Hour, DURATION, Durations::hour);
-    part(table, ScalarFuncSig.Minute, DURATION, Durations::minute);
-    part(table, ScalarFuncSig.Second, DURATION, Durations::second);
-    part(table, ScalarFuncSig.MicroSecond, DURATION, Durations::micro);
-    part(table, ScalarFuncSig.TimeToSec, DURATION, Durations::seconds);
-    part(table, ScalarFuncSig.Month, DATETIME, Times::month);
-    part(table, ScalarFuncSig.Quarter, DATETIME, time -> (Times.month(time) + 2) / 3);
-    partOfDate(table, ScalarFuncSig.Year, Times::year);
-    partOfDate(table, ScalarFuncSig.DayOfMonth, Times::day);
+  private static void defineFields(FunctionTable table) {
+    defineField(table, ScalarFuncSig.Hour, DURATION, Durations::hour);
+    defineField(table, ScalarFuncSig.Minute, DURATION, Durations::minute);
+    defineField(table, ScalarFuncSig.Second, DURATION, Durations::second);
+    defineField(table, ScalarFuncSig.MicroSecond, DURATION, Durations::micro);
+    defineField(table, ScalarFuncSig.TimeToSec, DURATION, Durations::seconds);
+    defineField(table, ScalarFuncSig.Month, DATETIME, Times::month);
+    defineField(table, ScalarFuncSig.Quarter, DATETIME, time -> (Times.month(time) + 2) / 3);
+    defineDateField(table, ScalarFuncSig.Year, Times::year);
+    defineDateField(table, ScalarFuncSig.DayOfMonth, Times::day);
   }
 
   /**
    * Defines a function that extracts a field. The extractor must accept any bit pattern, because it
    * also runs on NULL rows.
    */
-  private static void part(
-      FunctionTable table, ScalarFuncSig name, EvalType type, LongUnaryOperator part) {
+  private static void defineField(
+      FunctionTable table, ScalarFuncSig name, EvalType type, LongUnaryOperator extractor) {
     table.define(
         name,
         Signature.of(
@@ -62,13 +62,13 @@ public final class DateFunctions {
             List.of(type),
             site ->
                 (context, arguments, rows, result) -> {
-                  arguments[0].spread(rows);
+                  arguments[0].broadcast(rows);
                   result.resize(rows);
                   long[] from = arguments[0].longs();
                   long[] to = result.longs();
                   System.arraycopy(arguments[0].nulls(), 0, result.nulls(), 0, rows);
                   for (int row = 0; row < rows; row++) {
-                    to[row] = part.applyAsLong(from[row]);
+                    to[row] = extractor.applyAsLong(from[row]);
                   }
                 }));
   }
@@ -77,7 +77,8 @@ public final class DateFunctions {
    * Defines a function that extracts a date field. It returns 0 for the zero date, unless the SQL
    * mode forbids that date.
    */
-  private static void partOfDate(FunctionTable table, ScalarFuncSig name, LongUnaryOperator part) {
+  private static void defineDateField(
+      FunctionTable table, ScalarFuncSig name, LongUnaryOperator extractor) {
     table.define(
         name,
         Signature.strict(
@@ -89,26 +90,29 @@ public final class DateFunctions {
                 reportInvalid(context, time);
                 result.appendNull();
               } else {
-                result.appendLong(part.applyAsLong(time));
+                result.appendLong(extractor.applyAsLong(time));
               }
             }));
   }
 
-  private static void days(FunctionTable table) {
-    ofDay(table, ScalarFuncSig.WeekDay, time -> Calendar.weekday(TimeMath.epochDay(time)));
-    ofDay(table, ScalarFuncSig.DayOfWeek, time -> TimeMath.weekdayFromSunday(time) + 1);
-    ofDay(table, ScalarFuncSig.DayOfYear, TimeMath::dayOfYear);
-    ofDay(table, ScalarFuncSig.ToDays, TimeMath::dayNumber);
-    ofDay(
+  private static void defineDayFunctions(FunctionTable table) {
+    dateFunction(table, ScalarFuncSig.WeekDay, time -> Calendar.weekday(TimeMath.epochDay(time)));
+    dateFunction(table, ScalarFuncSig.DayOfWeek, time -> TimeMath.weekdayFromSunday(time) + 1);
+    dateFunction(table, ScalarFuncSig.DayOfYear, TimeMath::dayOfYear);
+    dateFunction(table, ScalarFuncSig.ToDays, TimeMath::dayNumber);
+    dateFunction(
         table,
         ScalarFuncSig.ToSeconds,
         time -> TimeMath.dayNumber(time) * 86_400 + Times.secondOfDay(time));
-    name(table, ScalarFuncSig.DayName, TimeFormat::dayName);
-    name(table, ScalarFuncSig.MonthName, time -> TimeFormat.MONTHS.get(Times.month(time) - 1));
+    defineName(table, ScalarFuncSig.DayName, TimeFormat::dayName);
+    defineName(
+        table, ScalarFuncSig.MonthName, time -> TimeFormat.MONTHS.get(Times.month(time) - 1));
     table.define(
         ScalarFuncSig.Date,
         Signature.strict(
-            DATETIME, List.of(DATETIME), ofDay(time -> Times.withType(time, MysqlType.DATE))));
+            DATETIME,
+            List.of(DATETIME),
+            dateFunction(time -> Times.withType(time, MysqlType.DATE))));
     table.define(
         ScalarFuncSig.LastDay,
         Signature.strict(
@@ -124,12 +128,13 @@ public final class DateFunctions {
             })));
   }
 
-  private static void ofDay(FunctionTable table, ScalarFuncSig name, LongUnaryOperator function) {
-    table.define(name, Signature.strict(INT, List.of(DATETIME), ofDay(function)));
+  private static void dateFunction(
+      FunctionTable table, ScalarFuncSig name, LongUnaryOperator function) {
+    table.define(name, Signature.strict(INT, List.of(DATETIME), dateFunction(function)));
   }
 
   /** Returns NULL with a warning if the month or day is 0. */
-  private static Signature.RowFunction ofDay(LongUnaryOperator function) {
+  private static Signature.RowFunction dateFunction(LongUnaryOperator function) {
     return (context, arguments, row, result) -> {
       long time = arguments[0].longAt(row);
       if (reportIfZeroInDate(context, time)) {
@@ -141,11 +146,11 @@ public final class DateFunctions {
   }
 
   /** Returns a date's day or month name. */
-  private interface Name {
+  private interface NameFunction {
     String of(long time);
   }
 
-  private static void name(FunctionTable table, ScalarFuncSig signature, Name name) {
+  private static void defineName(FunctionTable table, ScalarFuncSig signature, NameFunction name) {
     table.define(
         signature,
         Signature.strict(
@@ -159,27 +164,28 @@ public final class DateFunctions {
 
   /** Reports an invalid time and returns true if the month or day is 0. */
   static boolean reportIfZeroInDate(EvalContext context, long time) {
-    boolean reportIfZeroInDate = Times.hasNoDay(time);
-    if (reportIfZeroInDate) {
+    boolean zeroInDate = Times.hasZeroInDate(time);
+    if (zeroInDate) {
       reportInvalid(context, time);
     }
-    return reportIfZeroInDate;
+    return zeroInDate;
   }
 
   private static void reportInvalid(EvalContext context, long time) {
-    context.invalidTime(EvalException.incorrectTime(Times.toText(time)));
+    context.handleInvalidTime(EvalException.incorrectTime(Times.toText(time)));
   }
 
-  private static void weeks(FunctionTable table) {
-    ofDay(table, ScalarFuncSig.WeekWithoutMode, time -> TimeMath.week(time, 0));
-    ofDay(table, ScalarFuncSig.WeekOfYear, time -> TimeMath.week(time, 3));
-    ofDay(table, ScalarFuncSig.YearWeekWithoutMode, time -> TimeMath.yearWeek(time, 0));
-    byMode(table, ScalarFuncSig.WeekWithMode, TimeMath::week);
-    byMode(table, ScalarFuncSig.YearWeekWithMode, TimeMath::yearWeek);
+  private static void defineWeekFunctions(FunctionTable table) {
+    dateFunction(table, ScalarFuncSig.WeekWithoutMode, time -> TimeMath.week(time, 0));
+    dateFunction(table, ScalarFuncSig.WeekOfYear, time -> TimeMath.week(time, 3));
+    dateFunction(table, ScalarFuncSig.YearWeekWithoutMode, time -> TimeMath.yearWeek(time, 0));
+    defineWithWeekMode(table, ScalarFuncSig.WeekWithMode, TimeMath::week);
+    defineWithWeekMode(table, ScalarFuncSig.YearWeekWithMode, TimeMath::yearWeek);
   }
 
   /** A NULL mode is mode 0, as in TiDB. */
-  private static void byMode(FunctionTable table, ScalarFuncSig name, LongBinaryOperator function) {
+  private static void defineWithWeekMode(
+      FunctionTable table, ScalarFuncSig name, LongBinaryOperator function) {
     table.define(
         name,
         Signature.of(
@@ -199,7 +205,7 @@ public final class DateFunctions {
                 }));
   }
 
-  private static void differences(FunctionTable table) {
+  private static void defineDifferences(FunctionTable table) {
     table.define(
         ScalarFuncSig.DateDiff,
         Signature.strict(
@@ -208,7 +214,7 @@ public final class DateFunctions {
             (context, arguments, row, result) -> {
               long from = arguments[1].longAt(row);
               long to = arguments[0].longAt(row);
-              if (Times.isReal(from) && Times.isReal(to)) {
+              if (Times.isValidDatetime(from) && Times.isValidDatetime(to)) {
                 result.appendLong(TimeMath.epochDay(to) - TimeMath.epochDay(from));
               } else {
                 result.appendNull();
@@ -243,7 +249,7 @@ public final class DateFunctions {
     }
   }
 
-  private static void currentTime(FunctionTable table) {
+  private static void defineCurrentTime(FunctionTable table) {
     table.define(
         ScalarFuncSig.SysDateWithoutFsp,
         Signature.strict(
@@ -258,7 +264,7 @@ public final class DateFunctions {
             (context, arguments, row, result) -> {
               byte fsp = (byte) arguments[0].longAt(row);
               if (fsp < -1 || fsp > Times.MAX_FSP) {
-                context.invalidTime(EvalException.invalidFsp(fsp));
+                context.handleInvalidTime(EvalException.invalidFsp(fsp));
                 result.appendNull();
               } else {
                 result.appendLong(Times.now(context, Math.max(fsp, 0)));

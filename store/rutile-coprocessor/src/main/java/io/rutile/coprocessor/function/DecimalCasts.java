@@ -30,10 +30,10 @@ import org.jspecify.annotations.Nullable;
 /** Casts from all types to the result's {@code decimal(M, D)}. */
 public final class DecimalCasts {
   /** The maximum length of a value quoted in a message. Escaping can quadruple a value's length. */
-  private static final int QUOTED_CHARS_MAX = 16 << 10;
+  private static final int MAX_QUOTED_CHARS = 16 << 10;
 
   private static final int M_BIGGER_THAN_D = 1427;
-  private static final int OTHER = 1105;
+  private static final int ER_UNKNOWN_ERROR = 1105;
 
   private DecimalCasts() {}
 
@@ -55,17 +55,17 @@ public final class DecimalCasts {
         ScalarFuncSig.CastRealAsDecimal,
         REAL,
         site -> {
-          boolean clips = Casts.inUnion(site);
+          boolean clampNegative = Casts.inUnion(site);
           return (context, column, row) -> {
             double value = column.doubleAt(row);
-            return clips && value < 0 ? Decimal.ZERO : ofReal(value);
+            return clampNegative && value < 0 ? Decimal.ZERO : ofReal(value);
           };
         });
     define(
         table,
         ScalarFuncSig.CastDecimalAsDecimal,
         DECIMAL,
-        site -> clipped(site, (context, column, row) -> column.decimalAt(row)));
+        site -> clampNegativeInUnion(site, (context, column, row) -> column.decimalAt(row)));
     define(
         table,
         ScalarFuncSig.CastStringAsDecimal,
@@ -73,7 +73,7 @@ public final class DecimalCasts {
         site ->
             Casts.isEnum(site)
                 ? (context, column, row) -> Decimal.of(column.longAt(row))
-                : clipped(site, DecimalCasts::ofText));
+                : clampNegativeInUnion(site, DecimalCasts::ofText));
     define(
         table,
         ScalarFuncSig.CastTimeAsDecimal,
@@ -115,7 +115,7 @@ public final class DecimalCasts {
   }
 
   /** In a UNION with an unsigned result, a negative number becomes 0. */
-  private static ToDecimal clipped(CallSite site, ToDecimal conversion) {
+  private static ToDecimal clampNegativeInUnion(CallSite site, ToDecimal conversion) {
     if (!site.type().isUnsigned() || !Casts.inUnion(site)) {
       return conversion;
     }
@@ -130,10 +130,10 @@ public final class DecimalCasts {
     if (!unsigned && !site.type().isUnsigned()) {
       return (context, column, row) -> Decimal.of(column.longAt(row));
     }
-    boolean clips = !unsigned && Casts.inUnion(site);
+    boolean clampNegative = !unsigned && Casts.inUnion(site);
     return (context, column, row) -> {
       long value = column.longAt(row);
-      return clips && value < 0 ? Decimal.ZERO : Decimal.ofUnsigned(value);
+      return clampNegative && value < 0 ? Decimal.ZERO : Decimal.ofUnsigned(value);
     };
   }
 
@@ -143,24 +143,24 @@ public final class DecimalCasts {
       throw new EvalException(
           EvalException.UNKNOWN, Reals.toText(value) + " can't be convert to decimal'");
     }
-    return whole(decimal, Reals.toText(value));
+    return requireExact(decimal, Reals.toText(value));
   }
 
-  private static Decimal whole(Decimal value, String text) {
+  private static Decimal requireExact(Decimal value, String text) {
     if (value.outcome() != Outcome.EXACT) {
-      throw new EvalException(EvalException.UNKNOWN, lost(value, text));
+      throw new EvalException(EvalException.UNKNOWN, inexactMessage(value, text));
     }
     return value;
   }
 
-  private static String lost(Decimal value, String text) {
-    String what = value.outcome() == Outcome.OVERFLOWED ? "overflow" : "truncated";
-    return "parsing " + text + " will " + what;
+  private static String inexactMessage(Decimal value, String text) {
+    String outcome = value.outcome() == Outcome.OVERFLOWED ? "overflow" : "truncated";
+    return "parsing " + text + " will " + outcome;
   }
 
   private static Decimal ofText(EvalContext context, Column column, int row) {
     Decimal value = Decimal.parse(column.bytes(), column.startAt(row), column.endAt(row));
-    return value == null ? Decimal.ZERO : Decimals.settle(context, value, "");
+    return value == null ? Decimal.ZERO : Decimals.handleOutcome(context, value, "");
   }
 
   private static Decimal ofJson(EvalContext context, Json json) {
@@ -172,43 +172,44 @@ public final class DecimalCasts {
     if (value != null && value.outcome() == Outcome.EXACT) {
       return value;
     }
-    String message = value == null ? noNumber(text) : lost(value, new String(text, UTF_8));
-    if (context.has(EvalContext.IGNORE_TRUNCATE)) {
+    String message =
+        value == null ? invalidNumberMessage(text) : inexactMessage(value, new String(text, UTF_8));
+    if (context.hasFlag(EvalContext.IGNORE_TRUNCATE)) {
       return Decimal.ZERO;
     }
-    if (!context.has(EvalContext.TRUNCATE_AS_WARNING)) {
+    if (!context.hasFlag(EvalContext.TRUNCATE_AS_WARNING)) {
       throw new EvalException(EvalException.UNKNOWN, message);
     }
-    context.warn(OTHER, message);
+    context.warn(ER_UNKNOWN_ERROR, message);
     return Decimal.ZERO;
   }
 
-  private static String noNumber(byte[] text) {
-    StringBuilder shown = new StringBuilder("\"");
+  private static String invalidNumberMessage(byte[] text) {
+    StringBuilder quoted = new StringBuilder("\"");
     boolean empty = true;
     for (byte b : text) {
       empty &= b == ' ' || (b >= '\t' && b <= '\r' && b != 0x0B);
-      if (shown.length() >= QUOTED_CHARS_MAX) {
+      if (quoted.length() >= MAX_QUOTED_CHARS) {
         continue;
       }
       if (b == '"' || b == '\\') {
-        shown.append('\\').append((char) b);
+        quoted.append('\\').append((char) b);
       } else if (b >= ' ' && b < 0x7F) {
-        shown.append((char) b);
+        quoted.append((char) b);
       } else {
-        shown.append(Texts.format("\\%03o", b & 0xFF));
+        quoted.append(Texts.format("\\%03o", b & 0xFF));
       }
     }
-    return shown.append(empty ? "\" is empty" : "\" is invalid number").toString();
+    return quoted.append(empty ? "\" is empty" : "\" is invalid number").toString();
   }
 
   /** Rounds the value to the type's scale, and clamps it to the type's range. */
   static Decimal fit(EvalContext context, Decimal value, FieldType type) {
-    Decimal fitting =
+    Decimal fitted =
         type.flen() >= 0 && type.decimal() >= 0
             ? fit(context, value, type.flen(), type.decimal())
             : value;
-    return type.isUnsigned() && fitting.isNegative() ? Decimal.ZERO : fitting;
+    return type.isUnsigned() && fitted.isNegative() ? Decimal.ZERO : fitted;
   }
 
   private static Decimal fit(EvalContext context, Decimal value, int precision, int fraction) {
@@ -219,20 +220,20 @@ public final class DecimalCasts {
     }
     int digits = value.fractionDigits();
     if (!value.isZero() && value.precision() - digits > precision - fraction) {
-      context.overflowed(outOfRange(precision, fraction));
+      context.handleOverflow(outOfRange(precision, fraction));
       return Decimal.limit(value.isNegative(), precision, fraction);
     }
     if (digits == fraction) {
       return value;
     }
     Decimal rounded =
-        Decimals.settle(
+        Decimals.handleOutcome(
             context, value.round(fraction, Rounding.HALF_UP), outOfRange(precision, fraction));
     if (digits > fraction && !rounded.isZero() && !rounded.equals(value)) {
-      if (context.has(EvalContext.IN_INSERT | EvalContext.IN_UPDATE_OR_DELETE)) {
+      if (context.hasFlag(EvalContext.IN_INSERT | EvalContext.IN_UPDATE_OR_DELETE)) {
         context.warn(EvalException.truncated());
       } else {
-        context.truncated(EvalException.truncated());
+        context.handleTruncation(EvalException.truncated());
       }
     }
     return rounded;

@@ -10,15 +10,15 @@ final class Decimals {
   private Decimals() {}
 
   /** Throws if any digits were lost. */
-  static Decimal exact(Decimal value) {
+  static Decimal requireExact(Decimal value) {
     if (value.outcome() == Outcome.TRUNCATED) {
       throw EvalException.truncated();
     }
-    return inRange(value);
+    return requireInRange(value);
   }
 
   /** Throws on overflow, but allows truncation of the fraction. */
-  static Decimal inRange(Decimal value) {
+  static Decimal requireInRange(Decimal value) {
     if (value.outcome() == Outcome.OVERFLOWED) {
       throw EvalException.outOfRange("", "");
     }
@@ -27,18 +27,18 @@ final class Decimals {
 
   /**
    * Handles a truncated or overflowed value: ignores it, warns or throws, depending on the
-   * request's flags. An overflow error quotes {@code what}.
+   * request's flags. An overflow error quotes {@code expression}.
    */
-  static Decimal settle(EvalContext context, Decimal value, String what) {
-    return settle(context, value, EvalException.outOfRange("DECIMAL", what));
+  static Decimal handleOutcome(EvalContext context, Decimal value, String expression) {
+    return handleOutcome(context, value, EvalException.outOfRange("DECIMAL", expression));
   }
 
   /** Handles a truncated or overflowed value, using the given error for an overflow. */
-  static Decimal settle(EvalContext context, Decimal value, EvalException outOfRange) {
+  static Decimal handleOutcome(EvalContext context, Decimal value, EvalException outOfRange) {
     switch (value.outcome()) {
       case EXACT -> {}
-      case TRUNCATED -> context.truncated(EvalException.truncated());
-      case OVERFLOWED -> context.overflowed(outOfRange);
+      case TRUNCATED -> context.handleTruncation(EvalException.truncated());
+      case OVERFLOWED -> context.handleOverflow(outOfRange);
     }
     return value;
   }

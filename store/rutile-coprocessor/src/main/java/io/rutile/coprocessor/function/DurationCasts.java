@@ -44,7 +44,7 @@ public final class DurationCasts {
         ScalarFuncSig.CastStringAsDuration,
         BYTES,
         (context, values, row, fsp) ->
-            ofText(context, TimeColumns.anyTextAt(values, row), fsp, false));
+            ofText(context, TimeColumns.lossyTextAt(values, row), fsp, false));
     define(
         table,
         ScalarFuncSig.CastTimeAsDuration,
@@ -82,11 +82,11 @@ public final class DurationCasts {
     long number = values.longAt(row);
     long duration = Durations.fromNumber(context, number, fsp);
     if (duration == Durations.TOO_LARGE) {
-      context.overflowed(EvalException.outOfRange("Duration", number));
+      context.handleOverflow(EvalException.outOfRange("Duration", number));
       return Durations.INVALID;
     }
     if (duration == Durations.INVALID) {
-      context.truncated(EvalException.truncated("time", number));
+      context.handleTruncation(EvalException.truncated("time", number));
     }
     return duration;
   }
@@ -94,7 +94,7 @@ public final class DurationCasts {
   private static long ofText(EvalContext context, String text, int fsp, boolean tooLargeIsInvalid) {
     long duration = Durations.parse(context, text, fsp, tooLargeIsInvalid);
     if (duration == Durations.INVALID) {
-      context.truncated(EvalException.truncated("TIME", text));
+      context.handleTruncation(EvalException.truncated("TIME", text));
     }
     return duration;
   }
@@ -115,7 +115,7 @@ public final class DurationCasts {
       case STRING ->
           ofText(context, new String(json.stringBytes(), StandardCharsets.UTF_8), fsp, false);
       default -> {
-        context.truncated(EvalException.truncated("TIME", json));
+        context.handleTruncation(EvalException.truncated("TIME", json));
         yield Durations.INVALID;
       }
     };

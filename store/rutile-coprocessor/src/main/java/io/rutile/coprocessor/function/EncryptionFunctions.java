@@ -32,9 +32,9 @@ public final class EncryptionFunctions {
   private static final int MAX_RANDOM_BYTES = 1024;
 
   /** Compressed data starts with its uncompressed length. */
-  private static final int HEAD = 4;
+  private static final int HEADER_BYTES = 4;
 
-  private static final int PIECE = 8192;
+  private static final int BUFFER_BYTES = 8192;
   private static final SecureRandom RANDOM = Randoms.secure();
 
   private EncryptionFunctions() {}
@@ -112,9 +112,9 @@ public final class EncryptionFunctions {
         result.appendFrom(texts, row);
         continue;
       }
-      byte[] once = digest("SHA-1", texts.bytes(), texts.startAt(row), texts.endAt(row));
-      byte[] twice = digest("SHA-1", once, 0, once.length);
-      result.appendBytes(("*" + new String(twice, ISO_8859_1)).getBytes(ISO_8859_1));
+      byte[] firstDigest = digest("SHA-1", texts.bytes(), texts.startAt(row), texts.endAt(row));
+      byte[] secondDigest = digest("SHA-1", firstDigest, 0, firstDigest.length);
+      result.appendBytes(("*" + new String(secondDigest, ISO_8859_1)).getBytes(ISO_8859_1));
     }
   }
 
@@ -130,14 +130,14 @@ public final class EncryptionFunctions {
     try (Deflater deflater = new Deflater()) {
       deflater.setInput(text, from, to - from);
       deflater.finish();
-      byte[] piece = new byte[PIECE];
-      int last = 0;
+      byte[] buffer = new byte[BUFFER_BYTES];
+      int lastByte = 0;
       while (!deflater.finished()) {
-        int length = deflater.deflate(piece);
-        compressed.write(piece, 0, length);
-        last = length > 0 ? piece[length - 1] : last;
+        int length = deflater.deflate(buffer);
+        compressed.write(buffer, 0, length);
+        lastByte = length > 0 ? buffer[length - 1] : lastByte;
       }
-      if (last == ' ') {
+      if (lastByte == ' ') {
         // A CHAR column would strip a trailing space.
         compressed.write('.');
       }
@@ -145,9 +145,9 @@ public final class EncryptionFunctions {
     result.appendBytes(compressed.toByteArray());
   }
 
-  private static long length(Column text, int row) {
+  private static long declaredLength(Column text, int row) {
     long length = 0;
-    for (int i = HEAD - 1; i >= 0; i--) {
+    for (int i = HEADER_BYTES - 1; i >= 0; i--) {
       length = length << Byte.SIZE | text.bytes()[text.startAt(row) + i] & 0xFF;
     }
     return length;
@@ -160,14 +160,14 @@ public final class EncryptionFunctions {
       result.appendFrom(text, row);
       return;
     }
-    long length = size <= HEAD ? 0 : length(text, row);
-    ByteWriter all = QueryMemory.scratchBuffer();
+    long length = size <= HEADER_BYTES ? 0 : declaredLength(text, row);
+    ByteWriter out = QueryMemory.scratchBuffer();
     long inflated =
-        size <= HEAD
+        size <= HEADER_BYTES
             ? 0
-            : inflate(text.bytes(), text.startAt(row) + HEAD, text.endAt(row), length, all);
+            : inflate(text.bytes(), text.startAt(row) + HEADER_BYTES, text.endAt(row), length, out);
     if (inflated > 0 && inflated <= length) {
-      result.appendBytes(all.array(), 0, all.size());
+      result.appendBytes(out.array(), 0, out.size());
       return;
     }
     if (inflated > length) {
@@ -177,7 +177,7 @@ public final class EncryptionFunctions {
               "ZLIB: Not enough room in the output buffer (probably, length of uncompressed data"
                   + " was corrupted)"));
     } else {
-      corrupted(context);
+      warnCorrupt(context);
     }
     result.appendNull();
   }
@@ -186,13 +186,13 @@ public final class EncryptionFunctions {
    * Inflates the data, keeping at most {@code max} bytes. Returns its length, or 0 if it is
    * corrupt.
    */
-  private static long inflate(byte[] text, int from, int to, long max, ByteWriter all) {
+  private static long inflate(byte[] text, int from, int to, long max, ByteWriter out) {
     try (Inflater inflater = new Inflater()) {
       inflater.setInput(text, from, to - from);
-      byte[] piece = new byte[PIECE];
+      byte[] buffer = new byte[BUFFER_BYTES];
       long total = 0;
       while (!inflater.finished()) {
-        int length = inflater.inflate(piece);
+        int length = inflater.inflate(buffer);
         if (inflater.needsDictionary()) {
           return 0;
         }
@@ -202,7 +202,7 @@ public final class EncryptionFunctions {
         }
         total += length;
         if (total <= max) {
-          all.write(piece, 0, length);
+          out.write(buffer, 0, length);
         }
       }
       return total;
@@ -211,7 +211,7 @@ public final class EncryptionFunctions {
     }
   }
 
-  private static void corrupted(EvalContext context) {
+  private static void warnCorrupt(EvalContext context) {
     context.warn(new EvalException(DATA_CORRUPTED, "ZLIB: Input data corrupted"));
   }
 
@@ -219,9 +219,9 @@ public final class EncryptionFunctions {
       EvalContext context, Column[] arguments, int row, Column result) {
     Column text = arguments[0];
     int size = text.endAt(row) - text.startAt(row);
-    if (size > 0 && size <= HEAD) {
-      corrupted(context);
+    if (size > 0 && size <= HEADER_BYTES) {
+      warnCorrupt(context);
     }
-    result.appendLong(size <= HEAD ? 0 : length(text, row));
+    result.appendLong(size <= HEADER_BYTES ? 0 : declaredLength(text, row));
   }
 }

@@ -17,8 +17,8 @@ final class Fsp {
   }
 
   /** Returns 6 if unspecified or larger. */
-  static int ofAtMost(FieldType type) {
-    boolean known = type.decimal() >= 0 && type.decimal() <= Times.MAX_FSP;
-    return known ? type.decimal() : Times.MAX_FSP;
+  static int ofOrMax(FieldType type) {
+    boolean valid = type.decimal() >= 0 && type.decimal() <= Times.MAX_FSP;
+    return valid ? type.decimal() : Times.MAX_FSP;
   }
 }

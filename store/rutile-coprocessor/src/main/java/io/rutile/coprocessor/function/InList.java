@@ -28,7 +28,7 @@ final class InList implements Function {
   /** The non-NULL constants, and their argument indexes. */
   private final Column[] constants;
 
-  private final int[] places;
+  private final int[] argumentIndexes;
 
   /** Open addressing: indexes into {@link #constants}. */
   private final int[] table;
@@ -37,7 +37,7 @@ final class InList implements Function {
   private final long[] keys;
 
   /** The indexes of the non-constant arguments. */
-  private final int[] others;
+  private final int[] nonConstantIndexes;
 
   private final boolean hasNull;
 
@@ -47,26 +47,26 @@ final class InList implements Function {
     int count = site.arguments().size();
     unsigned = new boolean[count];
     List<Column> values = new ArrayList<>();
-    int[] valuePlaces = new int[count];
-    int[] rest = new int[count];
-    int restCount = 0;
+    int[] constantIndexes = new int[count];
+    int[] nonConstants = new int[count];
+    int nonConstantCount = 0;
     boolean nullSeen = false;
     unsigned[0] = integers && site.arguments().getFirst().isUnsigned();
     for (int i = 1; i < count; i++) {
       unsigned[i] = integers && site.arguments().get(i).isUnsigned();
       Column constant = site.constants().get(i);
       if (constant == null) {
-        rest[restCount++] = i;
+        nonConstants[nonConstantCount++] = i;
       } else if (constant.isNull(0)) {
         nullSeen = true;
       } else {
-        valuePlaces[values.size()] = i;
+        constantIndexes[values.size()] = i;
         values.add(constant);
       }
     }
     constants = values.toArray(Column[]::new);
-    places = valuePlaces;
-    others = Arrays.copyOf(rest, restCount);
+    argumentIndexes = constantIndexes;
+    nonConstantIndexes = Arrays.copyOf(nonConstants, nonConstantCount);
     hasNull = nullSeen;
     table = new int[Integer.highestOneBit(Math.max(1, constants.length)) * 4];
     Arrays.fill(table, EMPTY);
@@ -118,16 +118,16 @@ final class InList implements Function {
   private void append(Column[] arguments, int row, Column result) {
     Column value = arguments[0];
     int found = table[find(value, row)];
-    if (found != EMPTY && hasSameSign(value, row, places[found])) {
+    if (found != EMPTY && hasSameSign(value, row, argumentIndexes[found])) {
       result.appendLong(1);
       return;
     }
     boolean unknown = hasNull;
-    for (int place : others) {
-      if (arguments[place].isNull(row)) {
+    for (int argumentIndex : nonConstantIndexes) {
+      if (arguments[argumentIndex].isNull(row)) {
         unknown = true;
-      } else if (order.compare(arguments[place], row, value, row) == 0
-          && hasSameSign(value, row, place)) {
+      } else if (order.compare(arguments[argumentIndex], row, value, row) == 0
+          && hasSameSign(value, row, argumentIndex)) {
         result.appendLong(1);
         return;
       }
@@ -139,7 +139,7 @@ final class InList implements Function {
     }
   }
 
-  private boolean hasSameSign(Column value, int row, int place) {
-    return !integers || value.longAt(row) >= 0 || unsigned[0] == unsigned[place];
+  private boolean hasSameSign(Column value, int row, int argumentIndex) {
+    return !integers || value.longAt(row) >= 0 || unsigned[0] == unsigned[argumentIndex];
   }
 }

@@ -28,7 +28,7 @@ public final class IntCasts {
 
   private static final double UNSIGNED_LIMIT = 0x1p64;
 
-  private static final int OTHER = 1105;
+  private static final int ER_UNKNOWN_ERROR = 1105;
 
   private IntCasts() {}
 
@@ -97,21 +97,22 @@ public final class IntCasts {
 
   /** In a UNION with an unsigned result, a negative number becomes 0. */
   private static ToLong ofInt(CallSite site, boolean unsigned) {
-    boolean clips = unsigned && !site.arguments().getFirst().isUnsigned() && Casts.inUnion(site);
+    boolean clampNegative =
+        unsigned && !site.arguments().getFirst().isUnsigned() && Casts.inUnion(site);
     return (context, column, row) -> {
       long value = column.longAt(row);
-      return clips && value < 0 ? 0 : value;
+      return clampNegative && value < 0 ? 0 : value;
     };
   }
 
   private static ToLong ofReal(CallSite site, boolean unsigned) {
-    boolean clips = Casts.inUnion(site);
+    boolean clampNegative = Casts.inUnion(site);
     if (!unsigned) {
       return (context, column, row) -> ofReal(context, column.doubleAt(row));
     }
     return (context, column, row) -> {
       double value = column.doubleAt(row);
-      return clips && value < 0 ? 0 : unsignedOfReal(context, value);
+      return clampNegative && value < 0 ? 0 : unsignedOfReal(context, value);
     };
   }
 
@@ -119,7 +120,7 @@ public final class IntCasts {
   private static long ofReal(EvalContext context, double value) {
     double rounded = Math.rint(value);
     if (rounded < -SIGNED_LIMIT || rounded > SIGNED_LIMIT) {
-      context.overflowed(overflows(rounded));
+      context.handleOverflow(overflowError(rounded));
     }
     return (long) rounded;
   }
@@ -128,34 +129,34 @@ public final class IntCasts {
   private static long unsignedOfReal(EvalContext context, double value) {
     double rounded = Reals.round(value);
     if (rounded < 0) {
-      context.overflowed(overflows(rounded));
+      context.handleOverflow(overflowError(rounded));
       return clipsToZero(context) ? 0 : (long) rounded;
     }
     if (rounded > UNSIGNED_LIMIT) {
-      context.overflowed(overflows(rounded));
+      context.handleOverflow(overflowError(rounded));
     }
     return Casts.toUnsigned(rounded);
   }
 
-  private static EvalException overflows(double value) {
-    return Casts.overflows(Reals.toText(value), "LongLong");
+  private static EvalException overflowError(double value) {
+    return Casts.overflowError(Reals.toText(value), "LongLong");
   }
 
   /** Whether a negative value becomes 0 in an unsigned column. */
   private static boolean clipsToZero(EvalContext context) {
-    return context.has(EvalContext.IN_INSERT | EvalContext.IN_LOAD_DATA);
+    return context.hasFlag(EvalContext.IN_INSERT | EvalContext.IN_LOAD_DATA);
   }
 
   private static ToLong ofDecimal(CallSite site, boolean unsigned) {
-    boolean clips = unsigned && Casts.inUnion(site);
+    boolean clampNegative = unsigned && Casts.inUnion(site);
     return (context, column, row) -> {
       Decimal value = column.decimalAt(row);
-      if (clips && value.isNegative()) {
+      if (clampNegative && value.isNegative()) {
         return 0;
       }
-      Decimal rounded = Decimals.settle(context, value.round(0, Rounding.HALF_UP), "");
+      Decimal rounded = Decimals.handleOutcome(context, value.round(0, Rounding.HALF_UP), "");
       if (unsigned ? !rounded.fitsUnsignedLong() : !rounded.fitsLong()) {
-        context.overflowed(EvalException.truncated("DECIMAL", rounded));
+        context.handleOverflow(EvalException.truncated("DECIMAL", rounded));
       }
       return unsigned ? rounded.toUnsignedLong() : rounded.toLong();
     };
@@ -169,11 +170,11 @@ public final class IntCasts {
       return (context, column, row) ->
           NumberText.ofBinary(context, column.bytes(), column.startAt(row), column.endAt(row));
     }
-    boolean clips = unsigned && Casts.inUnion(site);
+    boolean clampNegative = unsigned && Casts.inUnion(site);
     return (context, column, row) -> {
       String text =
           NumberText.read(context, column.bytes(), column.startAt(row), column.endAt(row));
-      return clips && text.startsWith("-") ? 0 : ofText(context, text, unsigned);
+      return clampNegative && text.startsWith("-") ? 0 : ofText(context, text, unsigned);
     };
   }
 
@@ -185,7 +186,7 @@ public final class IntCasts {
     try {
       value = negative ? Long.parseLong(digits) : Long.parseUnsignedLong(digits);
     } catch (NumberFormatException e) {
-      if (!context.has(EvalContext.OVERFLOW_AS_WARNING)) {
+      if (!context.hasFlag(EvalContext.OVERFLOW_AS_WARNING)) {
         throw EvalException.outOfRange(negative ? "BIGINT UNSIGNED" : "BIGINT", digits);
       }
       context.warn(EvalException.truncated("INTEGER", text));
@@ -194,11 +195,12 @@ public final class IntCasts {
     if (negative && unsigned) {
       context.warn(
           new EvalException(
-              OTHER, "Cast to unsigned converted negative integer to it's positive complement"));
+              ER_UNKNOWN_ERROR,
+              "Cast to unsigned converted negative integer to it's positive complement"));
     } else if (!negative && !unsigned && value < 0) {
       context.warn(
           new EvalException(
-              OTHER,
+              ER_UNKNOWN_ERROR,
               "Cast to signed converted positive out-of-range integer to it's negative"
                   + " complement"));
     }
@@ -218,7 +220,7 @@ public final class IntCasts {
               ? NumberText.toUnsignedLong(context, json.stringBytes())
               : NumberText.toLong(context, json.stringBytes());
       default -> {
-        context.truncated(EvalException.truncated("Integer", json));
+        context.handleTruncation(EvalException.truncated("Integer", json));
         yield 0;
       }
     };

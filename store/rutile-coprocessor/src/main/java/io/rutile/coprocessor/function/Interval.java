@@ -2,7 +2,7 @@ package io.rutile.coprocessor.function;
 
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.EvalException;
-import io.rutile.coprocessor.function.IntervalUnit.Part;
+import io.rutile.coprocessor.function.IntervalUnit.Field;
 import io.rutile.coprocessor.type.Characters;
 import io.rutile.coprocessor.type.Durations;
 import io.rutile.coprocessor.type.Times;
@@ -26,15 +26,15 @@ final class Interval {
   private static final long NANOS_PER_MICRO = 1000;
 
   private final IntervalUnit unit;
-  private final boolean forTime;
+  private final boolean forDuration;
   private long months;
   private long seconds;
   private long micros;
   private int fsp;
 
-  Interval(IntervalUnit unit, boolean forTime) {
+  Interval(IntervalUnit unit, boolean forDuration) {
     this.unit = unit;
-    this.forTime = forTime;
+    this.forDuration = forDuration;
   }
 
   long months() {
@@ -53,16 +53,16 @@ final class Interval {
   boolean read(EvalContext context, long value) {
     return unit.isCompound() || value == Long.MIN_VALUE
         ? read(context, Long.toString(value))
-        : keep(context, value, value, 0, 0);
+        : setValue(context, value, value, 0, 0);
   }
 
   /** Returns false if the result is NULL. */
   boolean read(EvalContext context, String text) {
-    return unit.isCompound() ? readCompound(context, text) : readOne(context, text);
+    return unit.isCompound() ? readCompound(context, text) : readSimple(context, text);
   }
 
   /** Reads a number for a simple unit. Only SECOND keeps a fraction. */
-  private boolean readOne(EvalContext context, String text) {
+  private boolean readSimple(EvalContext context, String text) {
     int point = text.indexOf('.');
     int end = point < 0 ? text.length() : point;
     int sign = text.startsWith("-") ? -1 : 1;
@@ -74,33 +74,34 @@ final class Interval {
       whole = 0;
     }
     if (end >= text.length() - 1) {
-      return keep(context, sign * whole, sign * whole, 0, 0);
+      return setValue(context, sign * whole, sign * whole, 0, 0);
     }
     int start = end + 1;
-    int stop = start;
-    while (stop < text.length()
-        && stop - start < Times.MAX_FSP
-        && Characters.isDigit(text.charAt(stop))) {
-      stop++;
+    int fractionEnd = start;
+    while (fractionEnd < text.length()
+        && fractionEnd - start < Times.MAX_FSP
+        && Characters.isDigit(text.charAt(fractionEnd))) {
+      fractionEnd++;
     }
-    long fraction = microseconds(text.substring(start, stop));
+    long fraction = microseconds(text.substring(start, fractionEnd));
     long rounded = whole + (fraction >= MICROS_PER_SECOND / 2 ? 1 : 0);
     if (unit != IntervalUnit.SECOND && !reportInvalid(context, text)) {
       return false;
     }
-    return keep(context, sign * whole, sign * rounded, sign * fraction, stop - start);
+    return setValue(context, sign * whole, sign * rounded, sign * fraction, fractionEnd - start);
   }
 
-  private boolean keep(EvalContext context, long whole, long rounded, long fraction, int digits) {
-    boolean second = unit == IntervalUnit.SECOND;
-    long count = second ? whole : rounded;
-    if (forTime && (count > maxCountForTime() || count < -maxCountForTime())) {
-      return overflow(context);
+  private boolean setValue(
+      EvalContext context, long whole, long rounded, long fraction, int digits) {
+    boolean isSecondUnit = unit == IntervalUnit.SECOND;
+    long count = isSecondUnit ? whole : rounded;
+    if (forDuration && (count > maxCountForDuration() || count < -maxCountForDuration())) {
+      return reportOverflow(context);
     }
     months = 0;
     seconds = 0;
-    micros = second ? fraction : 0;
-    fsp = second ? digits : 0;
+    micros = isSecondUnit ? fraction : 0;
+    fsp = isSecondUnit ? digits : 0;
     try {
       if (unit == IntervalUnit.MICROSECOND) {
         micros = Math.multiplyExact(count, NANOS_PER_MICRO) / NANOS_PER_MICRO;
@@ -112,11 +113,11 @@ final class Interval {
       }
       return true;
     } catch (ArithmeticException e) {
-      return overflow(context);
+      return reportOverflow(context);
     }
   }
 
-  private long maxCountForTime() {
+  private long maxCountForDuration() {
     if (unit == IntervalUnit.MICROSECOND) {
       return Durations.MAX_SECONDS * 1000;
     }
@@ -129,43 +130,44 @@ final class Interval {
   /** Reads digit groups with any separators for a compound unit, aligned to its last field. */
   private boolean readCompound(EvalContext context, String text) {
     List<String> groups = new ArrayList<>();
-    for (Matcher matcher = DIGITS.matcher(text); groups.size() <= unit.parts && matcher.find(); ) {
+    for (Matcher matcher = DIGITS.matcher(text);
+        groups.size() <= unit.fieldCount && matcher.find(); ) {
       groups.add(matcher.group());
     }
-    boolean tooMany = groups.size() > unit.parts;
+    boolean tooMany = groups.size() > unit.fieldCount;
     if (tooMany && !reportInvalid(context, text)) {
       return false;
     }
-    long[] parts = new long[Part.values().length];
-    int place = unit.last.ordinal() + 1 - groups.size();
-    for (int i = 0; i < groups.size() && !tooMany; i++, place++) {
-      boolean fraction = place == Part.MICROSECOND.ordinal();
-      parts[place] = fraction ? microseconds(groups.get(i)) : parse(groups.get(i));
-      if (parts[place] < 0) {
+    long[] fields = new long[Field.values().length];
+    int field = unit.lastField.ordinal() + 1 - groups.size();
+    for (int i = 0; i < groups.size() && !tooMany; i++, field++) {
+      boolean fraction = field == Field.MICROSECOND.ordinal();
+      fields[field] = fraction ? microseconds(groups.get(i)) : parse(groups.get(i));
+      if (fields[field] < 0) {
         if (!reportInvalid(context, text)) {
           return false;
         }
-        parts[place] = 0;
+        fields[field] = 0;
       }
     }
-    fsp = unit.last == Part.MICROSECOND && !tooMany ? Times.MAX_FSP : 0;
-    return sum(parts, Whitespace.trim(text).startsWith("-")) || overflow(context);
+    fsp = unit.lastField == Field.MICROSECOND && !tooMany ? Times.MAX_FSP : 0;
+    return setFields(fields, Whitespace.trim(text).startsWith("-")) || reportOverflow(context);
   }
 
   /** Returns false on overflow. */
-  private boolean sum(long[] parts, boolean negative) {
+  private boolean setFields(long[] fields, boolean negative) {
     int sign = negative ? -1 : 1;
     try {
       long hours =
-          Math.addExact(Math.multiplyExact(parts[2], 86_400), Math.multiplyExact(parts[3], 3600));
-      long minutes = Math.addExact(Math.multiplyExact(parts[4], 60), parts[5]);
+          Math.addExact(Math.multiplyExact(fields[2], 86_400), Math.multiplyExact(fields[3], 3600));
+      long minutes = Math.addExact(Math.multiplyExact(fields[4], 60), fields[5]);
       seconds = sign * Math.addExact(hours, minutes);
-      micros = sign * Math.multiplyExact(parts[6], NANOS_PER_MICRO) / NANOS_PER_MICRO;
-      months = sign * Math.addExact(Math.multiplyExact(parts[0], 12), parts[1]);
+      micros = sign * Math.multiplyExact(fields[6], NANOS_PER_MICRO) / NANOS_PER_MICRO;
+      months = sign * Math.addExact(Math.multiplyExact(fields[0], 12), fields[1]);
     } catch (ArithmeticException e) {
       return false;
     }
-    return !forTime
+    return !forDuration
         || (months == 0
             && Math.abs(seconds) <= Durations.MAX_SECONDS
             && Math.abs(micros) <= Durations.MAX_SECONDS * MICROS_PER_SECOND);
@@ -176,19 +178,19 @@ final class Interval {
     long total = (months * 30 * 86_400 + seconds) * MICROS_PER_SECOND + micros;
     long duration = Durations.ofNanos(total * NANOS_PER_MICRO, fsp);
     if (duration == Durations.INVALID) {
-      context.invalidTime(EvalException.truncated("NANOS", total * NANOS_PER_MICRO));
+      context.handleInvalidTime(EvalException.truncated("NANOS", total * NANOS_PER_MICRO));
     }
     return duration;
   }
 
   /** Reports an invalid value. Returns false if that makes the result NULL. */
   private boolean reportInvalid(EvalContext context, String text) {
-    context.invalidTime(EvalException.incorrectTime(text));
-    return !forTime;
+    context.handleInvalidTime(EvalException.incorrectTime(text));
+    return !forDuration;
   }
 
-  private static boolean overflow(EvalContext context) {
-    context.invalidTime(EvalException.datetimeOverflow());
+  private static boolean reportOverflow(EvalContext context) {
+    context.handleInvalidTime(EvalException.datetimeOverflow());
     return false;
   }
 

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * DATETIME or a TIME.
  */
 public final class IntervalFunctions {
-  private static final Map<String, EvalType> VALUES =
+  private static final Map<String, EvalType> TYPES_BY_NAME =
       Map.of(
           "String", EvalType.BYTES,
           "Int", EvalType.INT,
@@ -36,8 +36,8 @@ public final class IntervalFunctions {
   private IntervalFunctions() {}
 
   public static void define(FunctionTable table) {
-    VALUES.forEach((value, valueType) -> {
-      VALUES.forEach(
+    TYPES_BY_NAME.forEach((value, valueType) -> {
+      TYPES_BY_NAME.forEach(
           (time, timeType) -> define(table, time + value, timeType, valueType, EvalType.BYTES));
       define(table, "Datetime" + value, EvalType.DATETIME, valueType, EvalType.DATETIME);
       define(table, "Duration" + value, EvalType.DURATION, valueType, EvalType.DURATION);
@@ -77,7 +77,7 @@ public final class IntervalFunctions {
     private final int sign;
     private final EvalType timeType;
     private final EvalType valueType;
-    private final IntervalText texts;
+    private final IntervalText intervalText;
 
     /**
      * The result's fsp. It can exceed the maximum for a string result type, and is then ignored.
@@ -91,14 +91,14 @@ public final class IntervalFunctions {
       this.sign = sign;
       this.timeType = timeType;
       this.valueType = valueType;
-      this.texts = new IntervalText(unit, site.arguments().get(1));
+      this.intervalText = new IntervalText(unit, site.arguments().get(1));
       this.fsp = Math.max(site.type().decimal(), 0);
       this.interval = new Interval(unit, result == EvalType.DURATION);
     }
 
     @Nullable String text(EvalContext context, Column[] arguments, int row) {
       long time = time(context, arguments, row);
-      return time == Times.INVALID ? null : Times.toText(Times.withNeededFsp(time));
+      return time == Times.INVALID ? null : Times.toText(Times.withMinimalFsp(time));
     }
 
     long time(EvalContext context, Column[] arguments, int row) {
@@ -127,14 +127,14 @@ public final class IntervalFunctions {
       long end = sign > 0 ? Durations.add(start, length) : Durations.subtract(start, length);
       if (end == Durations.INVALID) {
         String sum = "(" + Durations.toText(start) + " - " + Durations.toText(length) + ")";
-        context.invalidTime(EvalException.outOfRange("Duration", sum));
+        context.handleInvalidTime(EvalException.outOfRange("Duration", sum));
       }
       return end;
     }
 
     private long start(EvalContext context, Column times, int row) {
       if (timeType == EvalType.DATETIME) {
-        return withClock(times.longAt(row));
+        return promoteToDatetime(times.longAt(row));
       }
       if (timeType == EvalType.DURATION) {
         return Times.today(context, times.longAt(row), MysqlType.DATETIME);
@@ -144,25 +144,25 @@ public final class IntervalFunctions {
             case INT -> Times.fromNumber(context, times.longAt(row));
             case REAL -> ofReal(context, times.doubleAt(row));
             case DECIMAL -> ofDecimal(context, times.decimalAt(row));
-            default -> Times.parse(context, TimeColumns.anyTextAt(times, row), 0, Times.MAX_FSP);
+            default -> Times.parse(context, TimeColumns.lossyTextAt(times, row), 0, Times.MAX_FSP);
           };
       if (time == Times.INVALID) {
-        context.invalidTime(EvalException.incorrectTime(shown(times, row)));
+        context.handleInvalidTime(EvalException.incorrectTime(formatForError(times, row)));
         return time;
       }
-      return withClock(time);
+      return promoteToDatetime(time);
     }
 
-    private String shown(Column times, int row) {
+    private String formatForError(Column times, int row) {
       return switch (timeType) {
         case INT -> Long.toString(times.longAt(row));
         case REAL -> Reals.toText(times.doubleAt(row));
         case DECIMAL -> times.decimalAt(row).toString();
-        default -> TimeColumns.anyTextAt(times, row);
+        default -> TimeColumns.lossyTextAt(times, row);
       };
     }
 
-    private long withClock(long time) {
+    private long promoteToDatetime(long time) {
       return unit.hasTimeOfDay() || Times.isTimestamp(time)
           ? Times.withType(time, MysqlType.DATETIME)
           : time;
@@ -172,13 +172,13 @@ public final class IntervalFunctions {
       return switch (valueType) {
         case INT -> {
           long value = values.longAt(row);
-          yield value < 0 && texts.type().isUnsigned()
+          yield value < 0 && intervalText.type().isUnsigned()
               ? interval.read(context, Long.toUnsignedString(value))
               : interval.read(context, value);
         }
-        case REAL -> interval.read(context, texts.of(values.doubleAt(row)));
-        case DECIMAL -> interval.read(context, texts.of(context, values.decimalAt(row)));
-        default -> interval.read(context, texts.at(context, values, row));
+        case REAL -> interval.read(context, intervalText.of(values.doubleAt(row)));
+        case DECIMAL -> interval.read(context, intervalText.of(context, values.decimalAt(row)));
+        default -> interval.read(context, intervalText.fromString(context, values, row));
       };
     }
   }

@@ -32,10 +32,10 @@ record IntervalText(IntervalUnit unit, FieldType type) {
       return value.toString();
     }
     if (!unit.isCompound()) {
-      return Long.toString(whole(context, value));
+      return Long.toString(roundToLong(context, value));
     }
     String text = value.abs().toString();
-    String marked =
+    String delimited =
         switch (unit) {
           case HOUR_MINUTE, MINUTE_SECOND -> text.replace('.', ':');
           case YEAR_MONTH -> text.replace('.', '-');
@@ -48,13 +48,13 @@ record IntervalText(IntervalUnit unit, FieldType type) {
           case MINUTE_MICROSECOND -> "00:" + text;
           default -> text;
         };
-    return value.isNegative() ? "-" + marked : marked;
+    return value.isNegative() ? "-" + delimited : delimited;
   }
 
-  private static long whole(EvalContext context, Decimal value) {
+  private static long roundToLong(EvalContext context, Decimal value) {
     Decimal rounded = value.round(0, Decimal.Rounding.HALF_UP);
     if (!rounded.fitsLong()) {
-      context.overflowed(EvalException.outOfRange("DECIMAL", ""));
+      context.handleOverflow(EvalException.outOfRange("DECIMAL", ""));
     }
     return rounded.toLong();
   }
@@ -62,7 +62,7 @@ record IntervalText(IntervalUnit unit, FieldType type) {
   /**
    * For a simple unit, returns the string's numeric prefix and reports any remainder as truncated.
    */
-  String at(EvalContext context, Column texts, int row) {
+  String fromString(EvalContext context, Column texts, int row) {
     String text = TimeColumns.textAt(texts, row);
     if (unit.isCompound()) {
       return text;
@@ -78,7 +78,7 @@ record IntervalText(IntervalUnit unit, FieldType type) {
     }
     String number = end == start ? "0" : trimmed.substring(0, end);
     if (!number.equals(trimmed)) {
-      context.truncated(EvalException.truncated());
+      context.handleTruncation(EvalException.truncated());
     }
     return number;
   }
@@ -87,9 +87,9 @@ record IntervalText(IntervalUnit unit, FieldType type) {
   private static String seconds(EvalContext context, Column texts, int row) {
     Decimal value = Decimal.parse(texts.bytes(), texts.startAt(row), texts.endAt(row));
     if (value == null) {
-      context.truncated(EvalException.truncated());
+      context.handleTruncation(EvalException.truncated());
       return "0";
     }
-    return Decimals.settle(context, value, "").toString();
+    return Decimals.handleOutcome(context, value, "").toString();
   }
 }

@@ -16,20 +16,20 @@ enum IntervalUnit {
   MONTH(0, 1),
   QUARTER(0, 3),
   YEAR(0, 12),
-  SECOND_MICROSECOND(Part.MICROSECOND, 2),
-  MINUTE_MICROSECOND(Part.MICROSECOND, 3),
-  MINUTE_SECOND(Part.SECOND, 2),
-  HOUR_MICROSECOND(Part.MICROSECOND, 4),
-  HOUR_SECOND(Part.SECOND, 3),
-  HOUR_MINUTE(Part.MINUTE, 2),
-  DAY_MICROSECOND(Part.MICROSECOND, 5),
-  DAY_SECOND(Part.SECOND, 4),
-  DAY_MINUTE(Part.MINUTE, 3),
-  DAY_HOUR(Part.HOUR, 2),
-  YEAR_MONTH(Part.MONTH, 2);
+  SECOND_MICROSECOND(Field.MICROSECOND, 2),
+  MINUTE_MICROSECOND(Field.MICROSECOND, 3),
+  MINUTE_SECOND(Field.SECOND, 2),
+  HOUR_MICROSECOND(Field.MICROSECOND, 4),
+  HOUR_SECOND(Field.SECOND, 3),
+  HOUR_MINUTE(Field.MINUTE, 2),
+  DAY_MICROSECOND(Field.MICROSECOND, 5),
+  DAY_SECOND(Field.SECOND, 4),
+  DAY_MINUTE(Field.MINUTE, 3),
+  DAY_HOUR(Field.HOUR, 2),
+  YEAR_MONTH(Field.MONTH, 2);
 
   /** The fields of a time, most significant first. */
-  enum Part {
+  enum Field {
     YEAR,
     MONTH,
     DAY,
@@ -45,24 +45,24 @@ enum IntervalUnit {
   final long months;
 
   /** The last field of a compound unit; YEAR for a simple unit. */
-  final Part last;
+  final Field lastField;
 
   /** The number of fields in a compound unit; 0 for a simple unit. */
-  final int parts;
+  final int fieldCount;
 
   IntervalUnit(long seconds, long months) {
-    this(seconds, months, Part.YEAR, 0);
+    this(seconds, months, Field.YEAR, 0);
   }
 
-  IntervalUnit(Part last, int parts) {
-    this(0, 0, last, parts);
+  IntervalUnit(Field lastField, int fieldCount) {
+    this(0, 0, lastField, fieldCount);
   }
 
-  IntervalUnit(long seconds, long months, Part last, int parts) {
+  IntervalUnit(long seconds, long months, Field lastField, int fieldCount) {
     this.seconds = seconds;
     this.months = months;
-    this.last = last;
-    this.parts = parts;
+    this.lastField = lastField;
+    this.fieldCount = fieldCount;
   }
 
   /** Throws {@link PlanException} unless the argument is a constant string that names a unit. */
@@ -70,7 +70,7 @@ enum IntervalUnit {
     if (constant == null || constant.isNull(0)) {
       throw new PlanException("unknown unit type");
     }
-    String name = TimeColumns.anyTextAt(constant, 0);
+    String name = TimeColumns.lossyTextAt(constant, 0);
     try {
       return valueOf(name.toUpperCase(Locale.ROOT));
     } catch (IllegalArgumentException e) {
@@ -79,11 +79,11 @@ enum IntervalUnit {
   }
 
   boolean isCompound() {
-    return parts > 0;
+    return fieldCount > 0;
   }
 
   /** Whether the unit has a time-of-day field, which turns a DATE into a DATETIME. */
   boolean hasTimeOfDay() {
-    return isCompound() ? last.compareTo(Part.HOUR) >= 0 : this.compareTo(DAY) < 0;
+    return isCompound() ? lastField.compareTo(Field.HOUR) >= 0 : this.compareTo(DAY) < 0;
   }
 }

@@ -14,67 +14,67 @@ final class IpAddress {
 
   private final byte[] text;
   private final int end;
-  private int at;
+  private int pos;
   private boolean endsInV4;
 
   private IpAddress(byte[] text, int from, int to) {
     this.text = text;
-    this.at = from;
+    this.pos = from;
     this.end = to;
   }
 
   /** Returns the four bytes of an IPv4 address, or null if it is invalid. */
   static byte @Nullable [] parseV4(byte[] text, int from, int to) {
     IpAddress reader = new IpAddress(text, from, to);
-    byte[] address = reader.v4();
-    return reader.at == to ? address : null;
+    byte[] address = reader.readV4();
+    return reader.pos == to ? address : null;
   }
 
   /** Returns the 16 bytes of an IPv6 address, or null if it is invalid. */
   static byte @Nullable [] parseV6(byte[] text, int from, int to) {
     IpAddress reader = new IpAddress(text, from, to);
     byte[] address = new byte[V6_LENGTH];
-    int groups = reader.groups(address, GROUPS);
+    int groups = reader.readGroups(address, GROUPS);
     if (groups < GROUPS) {
-      if (reader.endsInV4 || !reader.take(':') || !reader.take(':')) {
+      if (reader.endsInV4 || !reader.consume(':') || !reader.consume(':')) {
         return null;
       }
       // "::" stands for at least one group.
-      byte[] rest = new byte[V6_LENGTH];
-      int more = reader.groups(rest, GROUPS - groups - 1);
-      System.arraycopy(rest, 0, address, V6_LENGTH - more * 2, more * 2);
+      byte[] tail = new byte[V6_LENGTH];
+      int tailGroups = reader.readGroups(tail, GROUPS - groups - 1);
+      System.arraycopy(tail, 0, address, V6_LENGTH - tailGroups * 2, tailGroups * 2);
     }
-    return reader.at == to ? address : null;
+    return reader.pos == to ? address : null;
   }
 
-  private boolean take(char expected) {
-    if (at == end || text[at] != expected) {
+  private boolean consume(char expected) {
+    if (pos == end || text[pos] != expected) {
       return false;
     }
-    at++;
+    pos++;
     return true;
   }
 
   /** Reads a number of at most {@code digits} digits, or returns -1. */
-  private int number(int radix, int digits) {
-    int start = at;
+  private int readNumber(int radix, int digits) {
+    int start = pos;
     int value = 0;
-    while (at < end && at < start + digits && Character.digit(text[at], radix) >= 0) {
-      value = value * radix + Character.digit(text[at++], radix);
+    while (pos < end && pos < start + digits && Character.digit(text[pos], radix) >= 0) {
+      value = value * radix + Character.digit(text[pos++], radix);
     }
-    boolean more = at < end && Character.digit(text[at], radix) >= 0;
-    return at == start || more ? -1 : value;
+    boolean tooLong = pos < end && Character.digit(text[pos], radix) >= 0;
+    return pos == start || tooLong ? -1 : value;
   }
 
-  private byte @Nullable [] v4() {
+  private byte @Nullable [] readV4() {
     byte[] address = new byte[V4_LENGTH];
     for (int i = 0; i < V4_LENGTH; i++) {
-      if (i > 0 && !take('.')) {
+      if (i > 0 && !consume('.')) {
         return null;
       }
-      int start = at;
-      int value = number(10, 3);
-      if (value < 0 || value > 0xFF || at - start > 1 && text[start] == '0') {
+      int start = pos;
+      int value = readNumber(10, 3);
+      if (value < 0 || value > 0xFF || pos - start > 1 && text[start] == '0') {
         return null;
       }
       address[i] = (byte) value;
@@ -83,21 +83,21 @@ final class IpAddress {
   }
 
   /** Reads colon-separated groups and returns their count. The last two may be in IPv4 notation. */
-  private int groups(byte[] address, int max) {
+  private int readGroups(byte[] address, int max) {
     for (int i = 0; i < max; i++) {
-      int start = at;
-      if (i < max - 1 && (i == 0 || take(':'))) {
-        byte[] v4Bytes = v4();
+      int start = pos;
+      if (i < max - 1 && (i == 0 || consume(':'))) {
+        byte[] v4Bytes = readV4();
         if (v4Bytes != null) {
           System.arraycopy(v4Bytes, 0, address, i * 2, V4_LENGTH);
           endsInV4 = true;
           return i + 2;
         }
       }
-      at = start;
-      int value = i == 0 || take(':') ? number(16, 4) : -1;
+      pos = start;
+      int value = i == 0 || consume(':') ? readNumber(16, 4) : -1;
       if (value < 0) {
-        at = start;
+        pos = start;
         return i;
       }
       address[i * 2] = (byte) (value >> 8);
@@ -107,7 +107,7 @@ final class IpAddress {
   }
 
   /** Formats an address of 4 or 16 bytes. Returns null for any other length. */
-  static @Nullable String print(byte[] bytes) {
+  static @Nullable String format(byte[] bytes) {
     if (bytes.length == V4_LENGTH) {
       return (bytes[0] & 0xFF)
           + "."
@@ -121,25 +121,25 @@ final class IpAddress {
       return null;
     }
     if (isMapped(bytes)) {
-      return "::ffff:" + print(Arrays.copyOfRange(bytes, V6_LENGTH - V4_LENGTH, V6_LENGTH));
+      return "::ffff:" + format(Arrays.copyOfRange(bytes, V6_LENGTH - V4_LENGTH, V6_LENGTH));
     }
-    int longest = 0;
-    int longestLength = 1;
+    int zeroRunStart = 0;
+    int zeroRunLength = 1;
     for (int i = 0; i < GROUPS; i++) {
       int length = 0;
       while (i + length < GROUPS && group(bytes, i + length) == 0) {
         length++;
       }
-      if (length > longestLength) {
-        longest = i;
-        longestLength = length;
+      if (length > zeroRunLength) {
+        zeroRunStart = i;
+        zeroRunLength = length;
       }
     }
     StringBuilder address = new StringBuilder();
     for (int i = 0; i < GROUPS; i++) {
-      if (longestLength > 1 && i == longest) {
+      if (zeroRunLength > 1 && i == zeroRunStart) {
         address.append("::");
-        i += longestLength - 1;
+        i += zeroRunLength - 1;
         continue;
       }
       boolean first = address.isEmpty() || address.charAt(address.length() - 1) == ':';

@@ -49,8 +49,9 @@ public final class JsonFunctions {
     table.define(ScalarFuncSig.JsonValidStringSig, valid);
     table.define(ScalarFuncSig.JsonValidOthersSig, valid);
 
-    table.define(ScalarFuncSig.JsonExtractSig, withPaths(JSON, 2, ANY, JsonFunctions::extract));
-    table.define(ScalarFuncSig.JsonRemoveSig, withPaths(JSON, 2, ANY, JsonFunctions::remove));
+    table.define(
+        ScalarFuncSig.JsonExtractSig, withPaths(JSON, 2, UNLIMITED, JsonFunctions::extract));
+    table.define(ScalarFuncSig.JsonRemoveSig, withPaths(JSON, 2, UNLIMITED, JsonFunctions::remove));
     table.define(ScalarFuncSig.JsonKeysSig, withPaths(JSON, 1, 2, JsonFunctions::keys));
     table.define(ScalarFuncSig.JsonKeys2ArgsSig, withPaths(JSON, 1, 2, JsonFunctions::keys));
     table.define(ScalarFuncSig.JsonLengthSig, withPaths(INT, 1, 2, JsonFunctions::length));
@@ -59,10 +60,10 @@ public final class JsonFunctions {
         new Signature(
             INT, List.of(JSON, JSON, BYTES), 1, 2, site -> call(site, 3, JsonFunctions::contains)));
 
-    table.define(ScalarFuncSig.JsonSetSig, withChanges(write(JsonEdits.Mode.SET)));
-    table.define(ScalarFuncSig.JsonInsertSig, withChanges(write(JsonEdits.Mode.INSERT)));
-    table.define(ScalarFuncSig.JsonReplaceSig, withChanges(write(JsonEdits.Mode.REPLACE)));
-    table.define(ScalarFuncSig.JsonArrayAppendSig, withChanges(JsonFunctions::arrayAppend));
+    table.define(ScalarFuncSig.JsonSetSig, withPathValuePairs(write(JsonEdits.Mode.SET)));
+    table.define(ScalarFuncSig.JsonInsertSig, withPathValuePairs(write(JsonEdits.Mode.INSERT)));
+    table.define(ScalarFuncSig.JsonReplaceSig, withPathValuePairs(write(JsonEdits.Mode.REPLACE)));
+    table.define(ScalarFuncSig.JsonArrayAppendSig, withPathValuePairs(JsonFunctions::arrayAppend));
 
     table.define(ScalarFuncSig.JsonArraySig, ofValues(0, JsonFunctions::array));
     table.define(ScalarFuncSig.JsonMergeSig, ofValues(2, JsonFunctions::merge));
@@ -75,36 +76,36 @@ public final class JsonFunctions {
             2,
             0,
             site -> {
-              checkGroups(site, 0);
-              return call(site, ANY, JsonFunctions::object);
+              checkArgumentPairs(site, 0);
+              return call(site, UNLIMITED, JsonFunctions::object);
             }));
   }
 
-  private static final int ANY = Integer.MAX_VALUE;
+  private static final int UNLIMITED = Integer.MAX_VALUE;
 
   /** Appends one row's result, using the call's path cache. */
   @FunctionalInterface
   private interface RowCall {
-    void evaluate(Paths paths, Column[] arguments, int row, Column result);
+    void evaluate(PathCache paths, Column[] arguments, int row, Column result);
   }
 
   /** Caches the last compiled path of each argument of a call, since most paths are constants. */
-  private static final class Paths {
+  private static final class PathCache {
     /** The memory of a compiled path per byte of its text. */
     private static final int COMPILED_BYTES = 32;
 
     private final byte[][] texts;
-    private final int[] longest;
+    private final int[] maxLengths;
     private final @Nullable JsonPath[] compiled;
 
-    Paths(int arguments) {
-      longest = new int[arguments];
+    PathCache(int arguments) {
+      maxLengths = new int[arguments];
       texts = new byte[arguments][];
       compiled = new JsonPath[arguments];
     }
 
     /** Returns null for SQL NULL. */
-    @Nullable JsonPath at(Column[] arguments, int index, int row) {
+    @Nullable JsonPath get(Column[] arguments, int index, int row) {
       Column column = arguments[index];
       if (column.isNull(row)) {
         return null;
@@ -116,10 +117,10 @@ public final class JsonFunctions {
               column.bytes(), column.startAt(row), column.endAt(row), text, 0, text.length)) {
         return last;
       }
-      int growth = column.endAt(row) - column.startAt(row) - longest[index];
+      int growth = column.endAt(row) - column.startAt(row) - maxLengths[index];
       if (growth > 0) {
         QueryMemory.current().fixed().reserve((long) COMPILED_BYTES * growth);
-        longest[index] += growth;
+        maxLengths[index] += growth;
       }
       texts[index] = column.bytesAt(row);
       JsonPath path = JsonPath.compile(texts[index]);
@@ -128,10 +129,10 @@ public final class JsonFunctions {
     }
 
     /** Returns the paths in the arguments starting at {@code first}, or null if any is NULL. */
-    @Nullable List<JsonPath> from(int first, Column[] arguments, int row) {
+    @Nullable List<JsonPath> getFrom(int first, Column[] arguments, int row) {
       List<JsonPath> paths = new ArrayList<>(arguments.length - first);
       for (int i = first; i < arguments.length; i++) {
-        JsonPath path = at(arguments, i, row);
+        JsonPath path = get(arguments, i, row);
         if (path == null) {
           return null;
         }
@@ -158,23 +159,23 @@ public final class JsonFunctions {
   }
 
   /** The signature {@code (document, path, value, path, value...)}. */
-  private static Signature withChanges(RowCall function) {
+  private static Signature withPathValuePairs(RowCall function) {
     return new Signature(
         JSON,
         List.of(JSON, BYTES, JSON),
         2,
         2,
         site -> {
-          checkGroups(site, 1);
-          return call(site, ANY, function);
+          checkArgumentPairs(site, 1);
+          return call(site, UNLIMITED, function);
         });
   }
 
   private static Signature ofValues(int minimum, RowCall function) {
-    return Signature.many(JSON, JSON, minimum, site -> call(site, ANY, function));
+    return Signature.variadic(JSON, JSON, minimum, site -> call(site, UNLIMITED, function));
   }
 
-  private static void checkGroups(CallSite site, int fixed) {
+  private static void checkArgumentPairs(CallSite site, int fixed) {
     if (site.arguments().size() % 2 != fixed) {
       throw new PlanException("Incorrect parameter count in the call to native function");
     }
@@ -185,7 +186,7 @@ public final class JsonFunctions {
     if (count > maximum) {
       throw new PlanException("Expect at most " + maximum + " arguments, received " + count);
     }
-    Paths paths = new Paths(count);
+    PathCache paths = new PathCache(count);
     return (context, arguments, rows, result) -> {
       for (int row = 0; row < rows; row++) {
         function.evaluate(paths, arguments, row, result);
@@ -272,13 +273,13 @@ public final class JsonFunctions {
             type == JSON || type == BYTES && Json.isValid(arguments[0].bytesAt(row))));
   }
 
-  private static void extract(Paths pathCache, Column[] arguments, int row, Column result) {
-    List<JsonPath> paths = arguments[0].isNull(row) ? null : pathCache.from(1, arguments, row);
+  private static void extract(PathCache pathCache, Column[] arguments, int row, Column result) {
+    List<JsonPath> paths = arguments[0].isNull(row) ? null : pathCache.getFrom(1, arguments, row);
     append(result, paths == null ? null : JsonPath.extract(json(arguments[0], row), paths));
   }
 
-  private static void remove(Paths pathCache, Column[] arguments, int row, Column result) {
-    List<JsonPath> paths = arguments[0].isNull(row) ? null : pathCache.from(1, arguments, row);
+  private static void remove(PathCache pathCache, Column[] arguments, int row, Column result) {
+    List<JsonPath> paths = arguments[0].isNull(row) ? null : pathCache.getFrom(1, arguments, row);
     if (paths == null) {
       result.appendNull();
       return;
@@ -293,8 +294,8 @@ public final class JsonFunctions {
     append(result, json);
   }
 
-  private static void keys(Paths pathCache, Column[] arguments, int row, Column result) {
-    List<JsonPath> paths = arguments[0].isNull(row) ? null : pathCache.from(1, arguments, row);
+  private static void keys(PathCache pathCache, Column[] arguments, int row, Column result) {
+    List<JsonPath> paths = arguments[0].isNull(row) ? null : pathCache.getFrom(1, arguments, row);
     if (paths == null) {
       result.appendNull();
       return;
@@ -310,24 +311,24 @@ public final class JsonFunctions {
     append(result, json == null || json.type() != Json.Type.OBJECT ? null : JsonSearch.keys(json));
   }
 
-  private static void length(Paths pathCache, Column[] arguments, int row, Column result) {
-    List<JsonPath> paths = arguments[0].isNull(row) ? null : pathCache.from(1, arguments, row);
-    Json json = paths == null ? null : part(json(arguments[0], row), paths);
+  private static void length(PathCache pathCache, Column[] arguments, int row, Column result) {
+    List<JsonPath> paths = arguments[0].isNull(row) ? null : pathCache.getFrom(1, arguments, row);
+    Json json = paths == null ? null : valueAtPath(json(arguments[0], row), paths);
     if (json == null) {
       result.appendNull();
     } else {
-      boolean many = json.type() == Json.Type.ARRAY || json.type() == Json.Type.OBJECT;
-      result.appendLong(many ? json.count() : 1);
+      boolean isContainer = json.type() == Json.Type.ARRAY || json.type() == Json.Type.OBJECT;
+      result.appendLong(isContainer ? json.count() : 1);
     }
   }
 
-  private static void contains(Paths pathCache, Column[] arguments, int row, Column result) {
+  private static void contains(PathCache pathCache, Column[] arguments, int row, Column result) {
     if (arguments[0].isNull(row) || arguments[1].isNull(row)) {
       result.appendNull();
       return;
     }
-    List<JsonPath> paths = pathCache.from(2, arguments, row);
-    Json json = paths == null ? null : part(json(arguments[0], row), paths);
+    List<JsonPath> paths = pathCache.getFrom(2, arguments, row);
+    Json json = paths == null ? null : valueAtPath(json(arguments[0], row), paths);
     if (json == null) {
       result.appendNull();
     } else {
@@ -339,7 +340,7 @@ public final class JsonFunctions {
    * Returns the value at the path, or the document if there is no path. Returns null if the path
    * has a wildcard or matches nothing.
    */
-  private static @Nullable Json part(Json json, List<JsonPath> paths) {
+  private static @Nullable Json valueAtPath(Json json, List<JsonPath> paths) {
     if (paths.isEmpty()) {
       return json;
     }
@@ -350,7 +351,7 @@ public final class JsonFunctions {
     return (pathCache, arguments, row, result) -> {
       List<JsonPath> paths = new ArrayList<>(arguments.length / 2);
       for (int i = 1; i < arguments.length; i += 2) {
-        JsonPath path = pathCache.at(arguments, i, row);
+        JsonPath path = pathCache.get(arguments, i, row);
         if (path == null) {
           result.appendNull();
           return;
@@ -367,14 +368,14 @@ public final class JsonFunctions {
     };
   }
 
-  private static void arrayAppend(Paths pathCache, Column[] arguments, int row, Column result) {
+  private static void arrayAppend(PathCache pathCache, Column[] arguments, int row, Column result) {
     if (arguments[0].isNull(row)) {
       result.appendNull();
       return;
     }
     Json json = json(arguments[0], row);
     for (int i = 1; i < arguments.length; i += 2) {
-      JsonPath path = pathCache.at(arguments, i, row);
+      JsonPath path = pathCache.get(arguments, i, row);
       if (path == null) {
         result.appendNull();
         return;
@@ -383,9 +384,9 @@ public final class JsonFunctions {
       if (old != null) {
         JsonEdits.checkSingle(path);
         Json value = jsonOrNull(arguments[i + 1], row);
-        boolean objects = old.type() == Json.Type.OBJECT && value.type() == Json.Type.OBJECT;
+        boolean bothObjects = old.type() == Json.Type.OBJECT && value.type() == Json.Type.OBJECT;
         Json array =
-            JsonEdits.merge(List.of(objects ? JsonBuilder.array(List.of(old)) : old, value));
+            JsonEdits.merge(List.of(bothObjects ? JsonBuilder.array(List.of(old)) : old, value));
         json = JsonEdits.write(json, path, array, JsonEdits.Mode.SET);
       }
     }
@@ -400,11 +401,11 @@ public final class JsonFunctions {
     return values;
   }
 
-  private static void array(Paths pathCache, Column[] arguments, int row, Column result) {
+  private static void array(PathCache pathCache, Column[] arguments, int row, Column result) {
     append(result, JsonBuilder.array(values(arguments, 0, row)));
   }
 
-  private static void object(Paths pathCache, Column[] arguments, int row, Column result) {
+  private static void object(PathCache pathCache, Column[] arguments, int row, Column result) {
     TreeMap<byte[], Json> members = new TreeMap<>(Bytes.ORDER);
     for (int i = 0; i < arguments.length; i += 2) {
       if (arguments[i].isNull(row)) {
@@ -412,21 +413,21 @@ public final class JsonFunctions {
             EvalException.UNKNOWN,
             "Data truncation: JSON documents may not contain NULL member names.");
       }
-      members.put(Json.checkText(arguments[i].bytesAt(row)), jsonOrNull(arguments[i + 1], row));
+      members.put(Json.requireUtf8(arguments[i].bytesAt(row)), jsonOrNull(arguments[i + 1], row));
     }
     append(result, JsonBuilder.object(members));
   }
 
-  private static void merge(Paths pathCache, Column[] arguments, int row, Column result) {
-    boolean none = arguments[0].isNull(row);
-    append(result, none ? null : JsonEdits.merge(values(arguments, 0, row)));
+  private static void merge(PathCache pathCache, Column[] arguments, int row, Column result) {
+    boolean isNull = arguments[0].isNull(row);
+    append(result, isNull ? null : JsonEdits.merge(values(arguments, 0, row)));
   }
 
   /**
    * JSON_MERGE_PATCH. Merging starts at the last argument that is not an object, since that
    * argument replaces all earlier ones.
    */
-  private static void mergePatch(Paths pathCache, Column[] arguments, int row, Column result) {
+  private static void mergePatch(PathCache pathCache, Column[] arguments, int row, Column result) {
     int first = arguments.length - 1;
     while (first > 0
         && !arguments[first].isNull(row)

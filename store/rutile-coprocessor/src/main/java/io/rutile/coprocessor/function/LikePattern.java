@@ -51,51 +51,51 @@ final class LikePattern {
   LikePattern(Collation collation, byte[] pattern, int from, int to, int escape) {
     this.collation = collation;
     this.bytewise = collation.characters() == Characters.BYTES;
-    Reader reader = new Reader();
-    int at = from;
-    while (at < to) {
-      int character = next(pattern, at, to);
-      int end = at + width(pattern, at, to);
+    PartsBuilder builder = new PartsBuilder();
+    int pos = from;
+    while (pos < to) {
+      int character = next(pattern, pos, to);
+      int end = pos + width(pattern, pos, to);
       // A trailing escape character is a literal.
       boolean escapes = character == escape && end < to;
       if (escapes) {
-        at = end;
-        character = next(pattern, at, to);
-        end += width(pattern, at, to);
+        pos = end;
+        character = next(pattern, pos, to);
+        end += width(pattern, pos, to);
       }
-      boolean plain = escapes || character == escape;
-      if (!plain && character == '%') {
-        reader.endPart();
-      } else if (!plain && character == '_') {
-        reader.any();
+      boolean isLiteralChar = escapes || character == escape;
+      if (!isLiteralChar && character == '%') {
+        builder.endPart();
+      } else if (!isLiteralChar && character == '_') {
+        builder.addWildcard();
       } else {
-        reader.literal(character, pattern, at, end);
+        builder.addLiteral(character, pattern, pos, end);
       }
-      at = end;
+      pos = end;
     }
-    reader.endPart();
-    parts = reader.parts.toArray(int[][]::new);
-    literals = reader.isLiteral ? reader.literals.toArray(byte[][]::new) : new byte[0][];
+    builder.endPart();
+    parts = builder.parts.toArray(int[][]::new);
+    literals = builder.isLiteral ? builder.literals.toArray(byte[][]::new) : new byte[0][];
     borders = new int[parts.length][];
-    int least = 0;
+    int totalLength = 0;
     for (int i = 0; i < parts.length; i++) {
-      borders[i] = borders(parts[i]);
-      least += parts[i].length;
+      borders[i] = failureTable(parts[i]);
+      totalLength += parts[i].length;
     }
-    minCharacters = least;
+    minCharacters = totalLength;
   }
 
   /** Estimates the memory needed to compile a pattern. */
   static long sizeBytes(byte[] pattern, int from, int to) {
     long bytes = 0;
-    for (int at = from; at < to; at++) {
-      bytes += pattern[at] == '%' ? PART_BYTES : CHARACTER_BYTES;
+    for (int pos = from; pos < to; pos++) {
+      bytes += pattern[pos] == '%' ? PART_BYTES : CHARACTER_BYTES;
     }
     return bytes;
   }
 
   /** Collects the parts of a pattern. */
-  private final class Reader {
+  private final class PartsBuilder {
     final List<int[]> parts = new ArrayList<>();
     final List<byte[]> literals = new ArrayList<>();
     boolean isLiteral = collation.characters() != Characters.WEIGHTED;
@@ -103,12 +103,12 @@ final class LikePattern {
     private int length;
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
 
-    void any() {
+    void addWildcard() {
       add(ANY);
       isLiteral = false;
     }
 
-    void literal(int character, byte[] pattern, int from, int to) {
+    void addLiteral(int character, byte[] pattern, int from, int to) {
       add(fold(character));
       bytes.write(pattern, from, to - from);
       isLiteral &= bytewise || character != REPLACEMENT;
@@ -152,7 +152,7 @@ final class LikePattern {
       return false;
     }
     for (int i = 1; i < literals.length - 1; i++) {
-      int found = Search.first(text, start, end, literals[i], 0, literals[i].length);
+      int found = Search.indexOf(text, start, end, literals[i], 0, literals[i].length);
       if (found == Search.NONE) {
         return false;
       }
@@ -165,17 +165,17 @@ final class LikePattern {
     int[] first = parts[0];
     int[] last = parts[parts.length - 1];
     if (parts.length == 1) {
-      return length == first.length && isAt(first, 0);
+      return length == first.length && matchesAt(first, 0);
     }
     int start = first.length;
     int end = length - last.length;
-    if (start > end || !isAt(first, 0) || !isAt(last, end)) {
+    if (start > end || !matchesAt(first, 0) || !matchesAt(last, end)) {
       return false;
     }
     for (int i = 1; i < parts.length - 1; i++) {
       start =
           borders[i].length == parts[i].length
-              ? end(i, start, end)
+              ? endByKmpSearch(i, start, end)
               : endByNaiveSearch(i, start, end);
       if (start < 0) {
         return false;
@@ -184,9 +184,9 @@ final class LikePattern {
     return true;
   }
 
-  private boolean isAt(int[] part, int at) {
+  private boolean matchesAt(int[] part, int pos) {
     for (int i = 0; i < part.length; i++) {
-      if (part[i] != characters[at + i] && part[i] != ANY) {
+      if (part[i] != characters[pos + i] && part[i] != ANY) {
         return false;
       }
     }
@@ -194,30 +194,30 @@ final class LikePattern {
   }
 
   /** Returns the end of the part's first occurrence in {@code [from, to)}, or -1. */
-  private int end(int number, int from, int to) {
-    int[] part = parts[number];
-    int same = 0;
-    int at = from;
-    while (same < part.length) {
-      if (at == to) {
+  private int endByKmpSearch(int partIndex, int from, int to) {
+    int[] part = parts[partIndex];
+    int matchedLength = 0;
+    int pos = from;
+    while (matchedLength < part.length) {
+      if (pos == to) {
         return -1;
       }
-      int next = characters[at++];
-      while (same > 0 && part[same] != next) {
-        same = borders[number][same - 1];
+      int next = characters[pos++];
+      while (matchedLength > 0 && part[matchedLength] != next) {
+        matchedLength = borders[partIndex][matchedLength - 1];
       }
-      if (part[same] == next) {
-        same++;
+      if (part[matchedLength] == next) {
+        matchedLength++;
       }
     }
-    return at;
+    return pos;
   }
 
-  private int endByNaiveSearch(int number, int from, int to) {
-    int[] part = parts[number];
-    for (int at = from; at <= to - part.length; at++) {
-      if (isAt(part, at)) {
-        return at + part.length;
+  private int endByNaiveSearch(int partIndex, int from, int to) {
+    int[] part = parts[partIndex];
+    for (int pos = from; pos <= to - part.length; pos++) {
+      if (matchesAt(part, pos)) {
+        return pos + part.length;
       }
     }
     return -1;
@@ -227,9 +227,9 @@ final class LikePattern {
    * Returns the Knuth-Morris-Pratt failure function, or an empty array if the part contains {@code
    * _}.
    */
-  private static int[] borders(int[] part) {
+  private static int[] failureTable(int[] part) {
     int[] borders = new int[part.length];
-    int same = 0;
+    int matchedLength = 0;
     for (int i = 0; i < part.length; i++) {
       if (part[i] == ANY) {
         return new int[0];
@@ -237,13 +237,13 @@ final class LikePattern {
       if (i == 0) {
         continue;
       }
-      while (same > 0 && part[same] != part[i]) {
-        same = borders[same - 1];
+      while (matchedLength > 0 && part[matchedLength] != part[i]) {
+        matchedLength = borders[matchedLength - 1];
       }
-      if (part[same] == part[i]) {
-        same++;
+      if (part[matchedLength] == part[i]) {
+        matchedLength++;
       }
-      borders[i] = same;
+      borders[i] = matchedLength;
     }
     return borders;
   }
@@ -254,24 +254,24 @@ final class LikePattern {
       characters = QueryMemory.scratchInts(to - from);
     }
     int length = 0;
-    int at = from;
-    while (at < to) {
-      characters[length++] = fold(next(text, at, to));
-      at += width(text, at, to);
+    int pos = from;
+    while (pos < to) {
+      characters[length++] = fold(next(text, pos, to));
+      pos += width(text, pos, to);
     }
     return length;
   }
 
-  private int next(byte[] text, int at, int to) {
+  private int next(byte[] text, int pos, int to) {
     if (bytewise) {
-      return text[at] & 0xFF;
+      return text[pos] & 0xFF;
     }
-    int character = Utf8.codePoint(text, at, to);
+    int character = Utf8.codePoint(text, pos, to);
     return character == Utf8.INVALID ? REPLACEMENT : character;
   }
 
-  private int width(byte[] text, int at, int to) {
-    int character = bytewise || text[at] >= 0 ? 0 : Utf8.codePoint(text, at, to);
+  private int width(byte[] text, int pos, int to) {
+    int character = bytewise || text[pos] >= 0 ? 0 : Utf8.codePoint(text, pos, to);
     return character == Utf8.INVALID ? 1 : Utf8.width(character);
   }
 

@@ -36,32 +36,34 @@ public final class ListFunctions {
     table.define(ScalarFuncSig.InDuration, in(DURATION));
     table.define(ScalarFuncSig.InJson, in(JSON));
 
-    table.define(ScalarFuncSig.GreatestInt, extreme(INT, true));
-    table.define(ScalarFuncSig.GreatestReal, extreme(REAL, true));
-    table.define(ScalarFuncSig.GreatestDecimal, extreme(DECIMAL, true));
-    table.define(ScalarFuncSig.GreatestString, extreme(BYTES, true));
-    table.define(ScalarFuncSig.GreatestTime, extreme(DATETIME, true));
-    table.define(ScalarFuncSig.GreatestDate, extreme(DATETIME, true));
-    table.define(ScalarFuncSig.GreatestDuration, extreme(DURATION, true));
-    table.define(ScalarFuncSig.LeastInt, extreme(INT, false));
-    table.define(ScalarFuncSig.LeastReal, extreme(REAL, false));
-    table.define(ScalarFuncSig.LeastDecimal, extreme(DECIMAL, false));
-    table.define(ScalarFuncSig.LeastString, extreme(BYTES, false));
-    table.define(ScalarFuncSig.LeastTime, extreme(DATETIME, false));
-    table.define(ScalarFuncSig.LeastDate, extreme(DATETIME, false));
-    table.define(ScalarFuncSig.LeastDuration, extreme(DURATION, false));
+    table.define(ScalarFuncSig.GreatestInt, greatestOrLeast(INT, true));
+    table.define(ScalarFuncSig.GreatestReal, greatestOrLeast(REAL, true));
+    table.define(ScalarFuncSig.GreatestDecimal, greatestOrLeast(DECIMAL, true));
+    table.define(ScalarFuncSig.GreatestString, greatestOrLeast(BYTES, true));
+    table.define(ScalarFuncSig.GreatestTime, greatestOrLeast(DATETIME, true));
+    table.define(ScalarFuncSig.GreatestDate, greatestOrLeast(DATETIME, true));
+    table.define(ScalarFuncSig.GreatestDuration, greatestOrLeast(DURATION, true));
+    table.define(ScalarFuncSig.LeastInt, greatestOrLeast(INT, false));
+    table.define(ScalarFuncSig.LeastReal, greatestOrLeast(REAL, false));
+    table.define(ScalarFuncSig.LeastDecimal, greatestOrLeast(DECIMAL, false));
+    table.define(ScalarFuncSig.LeastString, greatestOrLeast(BYTES, false));
+    table.define(ScalarFuncSig.LeastTime, greatestOrLeast(DATETIME, false));
+    table.define(ScalarFuncSig.LeastDate, greatestOrLeast(DATETIME, false));
+    table.define(ScalarFuncSig.LeastDuration, greatestOrLeast(DURATION, false));
 
-    table.define(ScalarFuncSig.GreatestCmpStringAsTime, extremeTime(MysqlType.DATETIME, true));
-    table.define(ScalarFuncSig.GreatestCmpStringAsDate, extremeTime(MysqlType.DATE, true));
-    table.define(ScalarFuncSig.LeastCmpStringAsTime, extremeTime(MysqlType.DATETIME, false));
-    table.define(ScalarFuncSig.LeastCmpStringAsDate, extremeTime(MysqlType.DATE, false));
+    table.define(
+        ScalarFuncSig.GreatestCmpStringAsTime, greatestOrLeastTime(MysqlType.DATETIME, true));
+    table.define(ScalarFuncSig.GreatestCmpStringAsDate, greatestOrLeastTime(MysqlType.DATE, true));
+    table.define(
+        ScalarFuncSig.LeastCmpStringAsTime, greatestOrLeastTime(MysqlType.DATETIME, false));
+    table.define(ScalarFuncSig.LeastCmpStringAsDate, greatestOrLeastTime(MysqlType.DATE, false));
 
     table.define(ScalarFuncSig.IntervalInt, interval(INT));
     table.define(ScalarFuncSig.IntervalReal, interval(REAL));
   }
 
   private static Signature in(EvalType type) {
-    return Signature.many(
+    return Signature.variadic(
         INT,
         type,
         1,
@@ -75,9 +77,9 @@ public final class ListFunctions {
    * GREATEST and LEAST. The result is NULL if any argument is NULL. Strings compare as bytes,
    * ignoring the collation.
    */
-  private static Signature extreme(EvalType type, boolean greatest) {
+  private static Signature greatestOrLeast(EvalType type, boolean greatest) {
     Order order = Order.of(type, BINARY_COLLATION);
-    return Signature.many(
+    return Signature.variadic(
         type,
         type,
         2,
@@ -95,11 +97,11 @@ public final class ListFunctions {
   }
 
   /** Compares strings as times, and returns the result as a string. */
-  private static Signature extremeTime(int type, boolean greatest) {
+  private static Signature greatestOrLeastTime(int type, boolean greatest) {
     Function function =
         (context, arguments, rows, result) -> {
           for (int row = 0; row < rows; row++) {
-            long best = extremeTime(context, arguments, row, type, greatest);
+            long best = greatestOrLeastTime(context, arguments, row, type, greatest);
             if (best == Times.INVALID) {
               result.appendNull();
             } else {
@@ -107,10 +109,10 @@ public final class ListFunctions {
             }
           }
         };
-    return Signature.many(BYTES, BYTES, 2, site -> function);
+    return Signature.variadic(BYTES, BYTES, 2, site -> function);
   }
 
-  private static long extremeTime(
+  private static long greatestOrLeastTime(
       EvalContext context, Column[] arguments, int row, int type, boolean greatest) {
     long best = greatest ? Times.INVALID : Times.parse(context, "9999-12-31 23:59:59", type, 0);
     for (Column argument : arguments) {
@@ -120,7 +122,7 @@ public final class ListFunctions {
       String text = new String(argument.bytesAt(row), StandardCharsets.UTF_8);
       long time = Times.parse(context, text, type, fractionDigits(text));
       if (time == Times.INVALID) {
-        context.invalidTime(
+        context.handleInvalidTime(
             new EvalException(
                 EvalException.TRUNCATED_WRONG_VALUE, "invalid time format: '" + text + "'"));
         return Times.INVALID;
@@ -150,7 +152,7 @@ public final class ListFunctions {
             result.appendLong(arguments[0].isNull(row) ? -1 : interval(order, arguments, row));
           }
         };
-    return Signature.many(INT, type, 2, site -> function);
+    return Signature.variadic(INT, type, 2, site -> function);
   }
 
   /** Uses the same binary search as TiKV, so that unsorted arguments give the same result. */

@@ -74,10 +74,10 @@ public final class MathFunctions {
             REAL,
             List.of(),
             site -> {
-              RandomNumbers numbers = new RandomNumbers(Clock.system().monotonicNanos());
+              MysqlRandom random = new MysqlRandom(Clock.system().monotonicNanos());
               return Signature.strict((context, arguments, row, result) -> {
                 context.markNondeterministic();
-                result.appendDouble(numbers.next());
+                result.appendDouble(random.next());
               });
             }));
     table.define(
@@ -89,7 +89,7 @@ public final class MathFunctions {
                 (context, arguments, rows, result) -> {
                   for (int row = 0; row < rows; row++) {
                     long seed = arguments[0].isNull(row) ? 0 : arguments[0].longAt(row);
-                    result.appendDouble(new RandomNumbers(seed).next());
+                    result.appendDouble(new MysqlRandom(seed).next());
                   }
                 }));
   }
@@ -157,21 +157,21 @@ public final class MathFunctions {
   }
 
   /** MySQL's random number generator. */
-  private static final class RandomNumbers {
-    private static final long LIMIT = 0x3FFFFFFF;
+  private static final class MysqlRandom {
+    private static final long MAX_VALUE = 0x3FFFFFFF;
 
-    private long first;
-    private long second;
+    private long seed1;
+    private long seed2;
 
-    RandomNumbers(long seed) {
-      first = (seed * 0x10001 + 55555555 & 0xFFFFFFFFL) % LIMIT;
-      second = (seed * 0x10000001 & 0xFFFFFFFFL) % LIMIT;
+    MysqlRandom(long seed) {
+      seed1 = (seed * 0x10001 + 55555555 & 0xFFFFFFFFL) % MAX_VALUE;
+      seed2 = (seed * 0x10000001 & 0xFFFFFFFFL) % MAX_VALUE;
     }
 
     double next() {
-      first = (first * 3 + second) % LIMIT;
-      second = (first + second + 33) % LIMIT;
-      return (double) first / LIMIT;
+      seed1 = (seed1 * 3 + seed2) % MAX_VALUE;
+      seed2 = (seed1 + seed2 + 33) % MAX_VALUE;
+      return (double) seed1 / MAX_VALUE;
     }
   }
 }

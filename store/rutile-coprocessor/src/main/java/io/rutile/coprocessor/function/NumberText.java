@@ -26,7 +26,7 @@ final class NumberText {
     while (end < to) {
       int codePoint = bytes[end] >= 0 ? bytes[end] : Utf8.codePoint(bytes, end, to);
       if (codePoint == Utf8.INVALID) {
-        context.truncated(EvalException.truncated());
+        context.handleTruncation(EvalException.truncated());
         break;
       }
       end += Utf8.width(codePoint);
@@ -50,7 +50,7 @@ final class NumberText {
       end++;
     }
     if (end == start || end < text.length()) {
-      context.truncated(EvalException.truncated(INTEGER, text));
+      context.handleTruncation(EvalException.truncated(INTEGER, text));
     }
     return end == start ? "0" : text.substring(0, end);
   }
@@ -83,7 +83,7 @@ final class NumberText {
       }
     }
     if (end == 0 || end < text.length()) {
-      context.truncated(EvalException.truncated(INTEGER, text));
+      context.handleTruncation(EvalException.truncated(INTEGER, text));
     }
     return end == 0 ? "0" : text.substring(0, end);
   }
@@ -93,7 +93,7 @@ final class NumberText {
     String number = realPrefix(context, read(context, bytes, from, to));
     double value = Double.parseDouble(number);
     if (Double.isInfinite(value)) {
-      context.truncated(EvalException.truncated("DOUBLE", number));
+      context.handleTruncation(EvalException.truncated("DOUBLE", number));
       return Math.copySign(Double.MAX_VALUE, value);
     }
     return value;
@@ -105,7 +105,7 @@ final class NumberText {
     try {
       return Long.parseLong(number);
     } catch (NumberFormatException e) {
-      context.overflowed(EvalException.outOfRange("BIGINT", number));
+      context.handleOverflow(EvalException.outOfRange("BIGINT", number));
       return number.startsWith("-") ? Long.MIN_VALUE : Long.MAX_VALUE;
     }
   }
@@ -120,27 +120,27 @@ final class NumberText {
         // Reported as an overflow below.
       }
     }
-    context.overflowed(EvalException.outOfRange("BIGINT UNSIGNED", number));
+    context.handleOverflow(EvalException.outOfRange("BIGINT UNSIGNED", number));
     return number.startsWith("-") ? 0 : -1;
   }
 
   /** Rounds a number to an integer string. Returns it unchanged if it is far too large. */
   private static String rounded(EvalContext context, String number) {
-    int exponentAt = Math.max(number.indexOf('e'), number.indexOf('E'));
+    int exponentIndex = Math.max(number.indexOf('e'), number.indexOf('E'));
     int point = number.indexOf('.');
-    if (exponentAt < 0) {
+    if (exponentIndex < 0) {
       return point < 0
           ? number
           : new BigDecimal(number).setScale(0, RoundingMode.HALF_UP).toPlainString();
     }
     long exponent;
     try {
-      exponent = Long.parseLong(number.substring(exponentAt + 1));
+      exponent = Long.parseLong(number.substring(exponentIndex + 1));
     } catch (NumberFormatException e) {
       return number;
     }
     // The sign counts as a digit here.
-    int length = point < 0 ? exponentAt : point;
+    int length = point < 0 ? exponentIndex : point;
     if (exponent > MAX_INTEGER_LENGTH - length) {
       context.warn(EvalException.outOfRange("BIGINT", number));
       return number;
@@ -160,7 +160,7 @@ final class NumberText {
     if (to - start > Long.BYTES) {
       StringBuilder hex = new StringBuilder("0x");
       java.util.HexFormat.of().formatHex(hex, bytes, start, to);
-      context.truncated(EvalException.truncated("BINARY", hex));
+      context.handleTruncation(EvalException.truncated("BINARY", hex));
       return -1;
     }
     long value = 0;

@@ -35,18 +35,18 @@ public final class OperatorFunctions {
 
   public static void define(FunctionTable table) {
     defineLogic(table);
-    defineTruths(table);
+    defineTruthTests(table);
     defineIsNull(table);
     defineUnaryMinus(table);
-    table.define(ScalarFuncSig.BitAndSig, bits((a, b) -> a & b));
-    table.define(ScalarFuncSig.BitOrSig, bits((a, b) -> a | b));
-    table.define(ScalarFuncSig.BitXorSig, bits((a, b) -> a ^ b));
+    table.define(ScalarFuncSig.BitAndSig, bitwise((a, b) -> a & b));
+    table.define(ScalarFuncSig.BitOrSig, bitwise((a, b) -> a | b));
+    table.define(ScalarFuncSig.BitXorSig, bitwise((a, b) -> a ^ b));
     table.define(
         ScalarFuncSig.LeftShift,
-        bits((a, b) -> Long.compareUnsigned(b, Long.SIZE) < 0 ? a << b : 0));
+        bitwise((a, b) -> Long.compareUnsigned(b, Long.SIZE) < 0 ? a << b : 0));
     table.define(
         ScalarFuncSig.RightShift,
-        bits((a, b) -> Long.compareUnsigned(b, Long.SIZE) < 0 ? a >>> b : 0));
+        bitwise((a, b) -> Long.compareUnsigned(b, Long.SIZE) < 0 ? a >>> b : 0));
     table.define(
         ScalarFuncSig.BitNegSig,
         Signature.strict(
@@ -63,28 +63,31 @@ public final class OperatorFunctions {
   }
 
   private static void defineLogic(FunctionTable table) {
-    List<EvalType> two = List.of(INT, INT);
-    table.define(ScalarFuncSig.LogicalAnd, Signature.of(INT, two, site -> OperatorFunctions::and));
-    table.define(ScalarFuncSig.LogicalOr, Signature.of(INT, two, site -> OperatorFunctions::or));
-    table.define(ScalarFuncSig.LogicalXor, bits((a, b) -> (a == 0) == (b == 0) ? 0 : 1));
+    List<EvalType> twoInts = List.of(INT, INT);
+    table.define(
+        ScalarFuncSig.LogicalAnd, Signature.of(INT, twoInts, site -> OperatorFunctions::and));
+    table.define(
+        ScalarFuncSig.LogicalOr, Signature.of(INT, twoInts, site -> OperatorFunctions::or));
+    table.define(ScalarFuncSig.LogicalXor, bitwise((a, b) -> (a == 0) == (b == 0) ? 0 : 1));
   }
 
   /** Three-valued AND: false if either operand is false, even if the other is NULL. */
   private static void and(EvalContext context, Column[] arguments, int rows, Column result) {
-    connect(arguments, rows, result, false);
+    evaluateLogical(arguments, rows, result, false);
   }
 
   /** Three-valued OR: true if either operand is true, even if the other is NULL. */
   private static void or(EvalContext context, Column[] arguments, int rows, Column result) {
-    connect(arguments, rows, result, true);
+    evaluateLogical(arguments, rows, result, true);
   }
 
   /**
-   * @param deciding the operand value that determines the result on its own
+   * @param dominantValue the operand value that determines the result on its own
    */
-  private static void connect(Column[] arguments, int rows, Column result, boolean deciding) {
-    arguments[0].spread(rows);
-    arguments[1].spread(rows);
+  private static void evaluateLogical(
+      Column[] arguments, int rows, Column result, boolean dominantValue) {
+    arguments[0].broadcast(rows);
+    arguments[1].broadcast(rows);
     result.resize(rows);
     boolean[] leftNulls = arguments[0].nulls();
     boolean[] rightNulls = arguments[1].nulls();
@@ -96,13 +99,14 @@ public final class OperatorFunctions {
       boolean leftNull = leftNulls[row];
       boolean rightNull = rightNulls[row];
       boolean decided =
-          (!leftNull & (left[row] != 0) == deciding) | (!rightNull & (right[row] != 0) == deciding);
+          (!leftNull & (left[row] != 0) == dominantValue)
+              | (!rightNull & (right[row] != 0) == dominantValue);
       nulls[row] = !decided & (leftNull | rightNull);
-      values[row] = decided == deciding ? 1 : 0;
+      values[row] = decided == dominantValue ? 1 : 0;
     }
   }
 
-  private static Signature bits(LongBinaryOperator operator) {
+  private static Signature bitwise(LongBinaryOperator operator) {
     return Signature.strict(
         INT,
         List.of(INT, INT),
@@ -111,7 +115,7 @@ public final class OperatorFunctions {
                 operator.applyAsLong(arguments[0].longAt(row), arguments[1].longAt(row))));
   }
 
-  private static void defineTruths(FunctionTable table) {
+  private static void defineTruthTests(FunctionTable table) {
     Truth integer = (column, row) -> column.longAt(row) != 0;
     Truth real = (column, row) -> column.doubleAt(row) != 0;
     Truth decimal = (column, row) -> !column.decimalAt(row).isZero();
@@ -120,37 +124,38 @@ public final class OperatorFunctions {
             Json.of(column.bytes(), column.startAt(row), column.endAt(row)).compareTo(JSON_ZERO)
                 != 0;
 
-    table.define(ScalarFuncSig.UnaryNotInt, truth(INT, integer, false, true));
-    table.define(ScalarFuncSig.UnaryNotReal, truth(REAL, real, false, true));
-    table.define(ScalarFuncSig.UnaryNotDecimal, truth(DECIMAL, decimal, false, true));
-    table.define(ScalarFuncSig.UnaryNotJSON, truth(JSON, json, false, true));
+    table.define(ScalarFuncSig.UnaryNotInt, truthTest(INT, integer, false, true));
+    table.define(ScalarFuncSig.UnaryNotReal, truthTest(REAL, real, false, true));
+    table.define(ScalarFuncSig.UnaryNotDecimal, truthTest(DECIMAL, decimal, false, true));
+    table.define(ScalarFuncSig.UnaryNotJSON, truthTest(JSON, json, false, true));
 
-    table.define(ScalarFuncSig.IntIsTrue, truth(INT, integer, true, false));
-    table.define(ScalarFuncSig.RealIsTrue, truth(REAL, real, true, false));
-    table.define(ScalarFuncSig.DecimalIsTrue, truth(DECIMAL, decimal, true, false));
-    table.define(ScalarFuncSig.IntIsFalse, truth(INT, integer, false, false));
-    table.define(ScalarFuncSig.RealIsFalse, truth(REAL, real, false, false));
-    table.define(ScalarFuncSig.DecimalIsFalse, truth(DECIMAL, decimal, false, false));
+    table.define(ScalarFuncSig.IntIsTrue, truthTest(INT, integer, true, false));
+    table.define(ScalarFuncSig.RealIsTrue, truthTest(REAL, real, true, false));
+    table.define(ScalarFuncSig.DecimalIsTrue, truthTest(DECIMAL, decimal, true, false));
+    table.define(ScalarFuncSig.IntIsFalse, truthTest(INT, integer, false, false));
+    table.define(ScalarFuncSig.RealIsFalse, truthTest(REAL, real, false, false));
+    table.define(ScalarFuncSig.DecimalIsFalse, truthTest(DECIMAL, decimal, false, false));
 
-    table.define(ScalarFuncSig.IntIsTrueWithNull, truth(INT, integer, true, true));
-    table.define(ScalarFuncSig.RealIsTrueWithNull, truth(REAL, real, true, true));
-    table.define(ScalarFuncSig.DecimalIsTrueWithNull, truth(DECIMAL, decimal, true, true));
-    table.define(ScalarFuncSig.IntIsFalseWithNull, truth(INT, integer, false, true));
-    table.define(ScalarFuncSig.RealIsFalseWithNull, truth(REAL, real, false, true));
-    table.define(ScalarFuncSig.DecimalIsFalseWithNull, truth(DECIMAL, decimal, false, true));
+    table.define(ScalarFuncSig.IntIsTrueWithNull, truthTest(INT, integer, true, true));
+    table.define(ScalarFuncSig.RealIsTrueWithNull, truthTest(REAL, real, true, true));
+    table.define(ScalarFuncSig.DecimalIsTrueWithNull, truthTest(DECIMAL, decimal, true, true));
+    table.define(ScalarFuncSig.IntIsFalseWithNull, truthTest(INT, integer, false, true));
+    table.define(ScalarFuncSig.RealIsFalseWithNull, truthTest(REAL, real, false, true));
+    table.define(ScalarFuncSig.DecimalIsFalseWithNull, truthTest(DECIMAL, decimal, false, true));
   }
 
   /**
-   * @param wanted whether the result is 1 for true values or for false ones
+   * @param expected whether the result is 1 for true values or for false ones
    * @param keepsNull whether the result for NULL is NULL or 0
    */
-  private static Signature truth(EvalType type, Truth truth, boolean wanted, boolean keepsNull) {
+  private static Signature truthTest(
+      EvalType type, Truth truth, boolean expected, boolean keepsNull) {
     Function function =
         (context, arguments, rows, result) -> {
           Column column = arguments[0];
           for (int row = 0; row < rows; row++) {
             if (!column.isNull(row)) {
-              result.appendBoolean(truth.test(column, row) == wanted);
+              result.appendBoolean(truth.test(column, row) == expected);
             } else if (keepsNull) {
               result.appendNull();
             } else {
@@ -178,7 +183,7 @@ public final class OperatorFunctions {
         List.of(type),
         site ->
             (context, arguments, rows, result) -> {
-              arguments[0].spread(rows);
+              arguments[0].broadcast(rows);
               result.resize(rows);
               boolean[] nulls = arguments[0].nulls();
               boolean[] resultNulls = result.nulls();

@@ -43,12 +43,13 @@ public final class RealCasts {
         table,
         ScalarFuncSig.CastRealAsReal,
         REAL,
-        site -> clipped(site, (context, column, row) -> column.doubleAt(row)));
+        site -> clampNegativeInUnion(site, (context, column, row) -> column.doubleAt(row)));
     define(
         table,
         ScalarFuncSig.CastDecimalAsReal,
         DECIMAL,
-        site -> clipped(site, (context, column, row) -> column.decimalAt(row).toDouble()));
+        site ->
+            clampNegativeInUnion(site, (context, column, row) -> column.decimalAt(row).toDouble()));
     define(table, ScalarFuncSig.CastStringAsReal, BYTES, RealCasts::ofText);
     define(
         table,
@@ -87,7 +88,7 @@ public final class RealCasts {
   }
 
   /** In a UNION with an unsigned result, a negative number becomes 0. */
-  private static ToDouble clipped(CallSite site, ToDouble conversion) {
+  private static ToDouble clampNegativeInUnion(CallSite site, ToDouble conversion) {
     if (!site.type().isUnsigned() || !Casts.inUnion(site)) {
       return conversion;
     }
@@ -99,10 +100,10 @@ public final class RealCasts {
     if (!unsigned && !site.type().isUnsigned()) {
       return (context, column, row) -> column.longAt(row);
     }
-    boolean clips = !unsigned && Casts.inUnion(site);
+    boolean clampNegative = !unsigned && Casts.inUnion(site);
     return (context, column, row) -> {
       long value = column.longAt(row);
-      return clips && value < 0 ? 0 : Casts.toDouble(value);
+      return clampNegative && value < 0 ? 0 : Casts.toDouble(value);
     };
   }
 
@@ -118,7 +119,7 @@ public final class RealCasts {
         return fit(context, type, type.isUnsigned() ? Casts.toDouble(value) : value);
       };
     }
-    boolean clips = type.isUnsigned() && Casts.inUnion(site);
+    boolean clampNegative = type.isUnsigned() && Casts.inUnion(site);
     return (context, column, row) -> {
       int start = column.startAt(row);
       int end = column.endAt(row);
@@ -126,7 +127,7 @@ public final class RealCasts {
           start == end && !type.isUnsigned()
               ? 0
               : NumberText.toDouble(context, column.bytes(), start, end);
-      return fit(context, type, clips && value < 0 ? 0 : value);
+      return fit(context, type, clampNegative && value < 0 ? 0 : value);
     };
   }
 
@@ -141,7 +142,7 @@ public final class RealCasts {
         yield NumberText.toDouble(context, text, 0, text.length);
       }
       default -> {
-        context.truncated(EvalException.truncated("Float", json));
+        context.handleTruncation(EvalException.truncated("Float", json));
         yield 0;
       }
     };
@@ -149,22 +150,22 @@ public final class RealCasts {
 
   /** Rounds and clamps a value to {@code double(M, D)}. */
   private static double fit(EvalContext context, FieldType type, double value) {
-    double fitting = value;
+    double fitted = value;
     if (type.flen() >= 0 && type.decimal() >= 0) {
       double unit = Reals.powerOfTen(type.decimal());
       double limit = Reals.powerOfTen(type.flen() - type.decimal()) - 1 / unit;
       double scaled = value * unit;
-      fitting = Double.isFinite(scaled) ? Reals.round(scaled) / unit : value;
-      if (Math.abs(fitting) > limit) {
-        fitting = Math.copySign(limit, fitting);
-        context.overflowed(EvalException.outOfRange(Reals.toText(value), "DOUBLE"));
+      fitted = Double.isFinite(scaled) ? Reals.round(scaled) / unit : value;
+      if (Math.abs(fitted) > limit) {
+        fitted = Math.copySign(limit, fitted);
+        context.handleOverflow(EvalException.outOfRange(Reals.toText(value), "DOUBLE"));
       }
     }
-    if (type.isUnsigned() && fitting < 0) {
+    if (type.isUnsigned() && fitted < 0) {
       String name = type.tp() == MysqlType.FLOAT ? "Float" : "Double";
-      context.overflowed(Casts.overflows(Reals.toText(fitting), name));
+      context.handleOverflow(Casts.overflowError(Reals.toText(fitted), name));
       return 0;
     }
-    return fitting;
+    return fitted;
   }
 }

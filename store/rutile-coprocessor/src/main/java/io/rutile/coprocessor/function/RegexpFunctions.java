@@ -36,17 +36,23 @@ public final class RegexpFunctions {
   private RegexpFunctions() {}
 
   public static void define(FunctionTable table) {
-    List<EvalType> like = List.of(BYTES, BYTES, BYTES);
-    table.define(ScalarFuncSig.RegexpSig, signature(INT, 2, like, 0, RegexpFunctions::isIn));
-    table.define(ScalarFuncSig.RegexpUTF8Sig, signature(INT, 2, like, 0, RegexpFunctions::isIn));
-    table.define(ScalarFuncSig.RegexpLikeSig, signature(INT, 2, like, 0, RegexpFunctions::isIn));
+    List<EvalType> likeArguments = List.of(BYTES, BYTES, BYTES);
+    table.define(
+        ScalarFuncSig.RegexpSig, signature(INT, 2, likeArguments, 0, RegexpFunctions::regexpLike));
+    table.define(
+        ScalarFuncSig.RegexpUTF8Sig,
+        signature(INT, 2, likeArguments, 0, RegexpFunctions::regexpLike));
+    table.define(
+        ScalarFuncSig.RegexpLikeSig,
+        signature(INT, 2, likeArguments, 0, RegexpFunctions::regexpLike));
     table.define(
         ScalarFuncSig.RegexpSubstrSig,
-        signature(BYTES, 2, List.of(BYTES, BYTES, INT, INT, BYTES), 2, RegexpFunctions::part));
+        signature(
+            BYTES, 2, List.of(BYTES, BYTES, INT, INT, BYTES), 2, RegexpFunctions::regexpSubstr));
     table.define(
         ScalarFuncSig.RegexpInStrSig,
         signature(
-            INT, 2, List.of(BYTES, BYTES, INT, INT, INT, BYTES), 2, RegexpFunctions::position));
+            INT, 2, List.of(BYTES, BYTES, INT, INT, INT, BYTES), 2, RegexpFunctions::regexpInstr));
     table.define(
         ScalarFuncSig.RegexpReplaceSig,
         signature(
@@ -64,27 +70,27 @@ public final class RegexpFunctions {
   }
 
   /**
-   * @param positions the number of capture offsets that the function needs per match
+   * @param offsetCount the number of capture offsets that the function needs per match
    */
   private static Signature signature(
-      EvalType result, int minimum, List<EvalType> arguments, int positions, Search search) {
+      EvalType result, int minimum, List<EvalType> arguments, int offsetCount, Search search) {
     return Signature.unchecked(
         result,
         minimum,
         site -> {
-          int given = site.arguments().size();
-          if (given > arguments.size()) {
+          int argumentCount = site.arguments().size();
+          if (argumentCount > arguments.size()) {
             throw new PlanException(
-                "Expect at most " + arguments.size() + " arguments, received " + given);
+                "Expect at most " + arguments.size() + " arguments, received " + argumentCount);
           }
-          for (int i = 0; i < given; i++) {
+          for (int i = 0; i < argumentCount; i++) {
             Signature.checkType(arguments.get(i), site.arguments().get(i));
           }
-          return prepare(new Patterns(site, arguments.size() - 1, positions), search);
+          return prepare(new PatternCache(site, arguments.size() - 1, offsetCount), search);
         });
   }
 
-  private static Function prepare(Patterns patterns, Search search) {
+  private static Function prepare(PatternCache patterns, Search search) {
     return (context, arguments, rows, result) -> {
       for (int row = 0; row < rows; row++) {
         Column text = arguments[0];
@@ -92,8 +98,8 @@ public final class RegexpFunctions {
           result.appendNull();
           continue;
         }
-        Utf8.require(text.bytes(), text.startAt(row), text.endAt(row));
-        Regexp regexp = patterns.at(arguments, row);
+        Utf8.requireValid(text.bytes(), text.startAt(row), text.endAt(row));
+        Regexp regexp = patterns.get(arguments, row);
         if (regexp == null) {
           result.appendNull();
         } else {
@@ -104,22 +110,22 @@ public final class RegexpFunctions {
   }
 
   /** Caches a call's compiled pattern: the constant one, or else the most recent. */
-  private static final class Patterns {
+  private static final class PatternCache {
     private final boolean caseInsensitiveCollation;
-    private final int matchType;
-    private final int positions;
+    private final int matchTypeIndex;
+    private final int offsetCount;
     private final @Nullable Regexp constant;
     private @Nullable Regexp last;
     private String lastPattern = "";
     private long reservedBytes;
 
-    Patterns(CallSite site, int matchType, int positions) {
+    PatternCache(CallSite site, int matchTypeIndex, int offsetCount) {
       this.caseInsensitiveCollation = Collation.of(site.type().collate()).isCaseInsensitive();
-      this.matchType = matchType;
-      this.positions = positions;
+      this.matchTypeIndex = matchTypeIndex;
+      this.offsetCount = offsetCount;
       Column pattern = site.constants().get(1);
-      boolean hasType = site.arguments().size() > matchType;
-      Column type = hasType ? site.constants().get(matchType) : null;
+      boolean hasType = site.arguments().size() > matchTypeIndex;
+      Column type = hasType ? site.constants().get(matchTypeIndex) : null;
       boolean isConstant =
           pattern != null && !pattern.isNull(0) && (!hasType || type != null && !type.isNull(0));
       try {
@@ -130,11 +136,11 @@ public final class RegexpFunctions {
     }
 
     /** Returns null if the pattern or the match type is NULL. */
-    @Nullable Regexp at(Column[] arguments, int row) {
+    @Nullable Regexp get(Column[] arguments, int row) {
       if (constant != null) {
         return constant;
       }
-      Column type = arguments.length > matchType ? arguments[matchType] : null;
+      Column type = arguments.length > matchTypeIndex ? arguments[matchTypeIndex] : null;
       return arguments[1].isNull(row) || type != null && type.isNull(row)
           ? null
           : compile(arguments[1], type, row);
@@ -145,28 +151,28 @@ public final class RegexpFunctions {
         throw error("Empty pattern is invalid in regexp");
       }
       String flags = flags(type == null ? "" : text(type, row));
-      String whole = (flags.isEmpty() ? "" : "(?" + flags + ")") + text(pattern, row);
+      String fullPattern = (flags.isEmpty() ? "" : "(?" + flags + ")") + text(pattern, row);
       Regexp compiled = last;
-      if (compiled == null || !whole.equals(lastPattern)) {
-        QueryMemory.reserveScratch((long) PARSED_CHARACTER_BYTES * whole.length());
+      if (compiled == null || !fullPattern.equals(lastPattern)) {
+        QueryMemory.reserveScratch((long) PARSED_CHARACTER_BYTES * fullPattern.length());
         try {
-          compiled = Regexp.compile(whole, positions);
+          compiled = Regexp.compile(fullPattern, offsetCount);
         } catch (RegexpException e) {
           throw error("Invalid regexp pattern: " + e.getMessage());
         }
-        long more = compiled.sizeBytes() - reservedBytes;
-        if (more > 0) {
-          QueryMemory.current().fixed().reserve(more);
-          reservedBytes += more;
+        long additionalBytes = compiled.sizeBytes() - reservedBytes;
+        if (additionalBytes > 0) {
+          QueryMemory.current().fixed().reserve(additionalBytes);
+          reservedBytes += additionalBytes;
         }
         last = compiled;
-        lastPattern = whole;
+        lastPattern = fullPattern;
       }
       return compiled;
     }
 
     private static String text(Column column, int row) {
-      Utf8.require(column.bytes(), column.startAt(row), column.endAt(row));
+      Utf8.requireValid(column.bytes(), column.startAt(row), column.endAt(row));
       return new String(
           column.bytes(), column.startAt(row), column.endAt(row) - column.startAt(row), UTF_8);
     }
@@ -189,20 +195,20 @@ public final class RegexpFunctions {
     return new EvalException(REGEXP_ERROR, message);
   }
 
-  private static void isIn(Regexp regexp, Column[] arguments, int row, Column result) {
+  private static void regexpLike(Regexp regexp, Column[] arguments, int row, Column result) {
     Column text = arguments[0];
-    result.appendBoolean(regexp.isIn(text.bytes(), text.startAt(row), text.endAt(row)));
+    result.appendBoolean(regexp.matches(text.bytes(), text.startAt(row), text.endAt(row)));
   }
 
   /**
    * Returns the byte offset at which the search starts, given by the optional position argument at
-   * index {@code number}.
+   * index {@code argumentIndex}.
    */
-  private static int start(Column[] arguments, int number, int row) {
+  private static int startOffset(Column[] arguments, int argumentIndex, int row) {
     Column text = arguments[0];
     int from = text.startAt(row);
     int to = text.endAt(row);
-    long position = arguments.length > number ? arguments[number].longAt(row) : 1;
+    long position = arguments.length > argumentIndex ? arguments[argumentIndex].longAt(row) : 1;
     int start = position < 1 ? to : Utf8.offset(text.bytes(), from, to, position - 1);
     if (position != 1 && start == to) {
       int count = Utf8.count(text.bytes(), from, to);
@@ -211,37 +217,37 @@ public final class RegexpFunctions {
     return start;
   }
 
-  private static boolean isNull(Column[] arguments, int number, int row) {
-    return arguments.length > number && arguments[number].isNull(row);
+  private static boolean isNull(Column[] arguments, int argumentIndex, int row) {
+    return arguments.length > argumentIndex && arguments[argumentIndex].isNull(row);
   }
 
-  private static void part(Regexp regexp, Column[] arguments, int row, Column result) {
+  private static void regexpSubstr(Regexp regexp, Column[] arguments, int row, Column result) {
     if (isNull(arguments, 2, row)) {
       result.appendNull();
       return;
     }
     Column text = arguments[0];
-    int start = start(arguments, 2, row);
+    int start = startOffset(arguments, 2, row);
     if (isNull(arguments, 3, row)) {
       result.appendNull();
       return;
     }
     long occurrence = arguments.length > 3 ? Math.max(1, arguments[3].longAt(row)) : 1;
-    int[] found = new int[2];
-    if (new Matches(regexp, text.bytes(), start, text.endAt(row), found).next(occurrence)) {
-      result.appendBytes(text.bytes(), found[0], found[1]);
+    int[] offsets = new int[2];
+    if (new Matches(regexp, text.bytes(), start, text.endAt(row), offsets).next(occurrence)) {
+      result.appendBytes(text.bytes(), offsets[0], offsets[1]);
     } else {
       result.appendNull();
     }
   }
 
-  private static void position(Regexp regexp, Column[] arguments, int row, Column result) {
+  private static void regexpInstr(Regexp regexp, Column[] arguments, int row, Column result) {
     if (isNull(arguments, 2, row)) {
       result.appendNull();
       return;
     }
     Column text = arguments[0];
-    int start = start(arguments, 2, row);
+    int start = startOffset(arguments, 2, row);
     if (isNull(arguments, 3, row) || isNull(arguments, 4, row)) {
       result.appendNull();
       return;
@@ -251,11 +257,11 @@ public final class RegexpFunctions {
     if (end != 0 && end != 1) {
       throw error("Invalid regexp return option: " + end);
     }
-    int[] found = new int[2];
+    int[] offsets = new int[2];
     boolean matched =
-        new Matches(regexp, text.bytes(), start, text.endAt(row), found).next(occurrence);
+        new Matches(regexp, text.bytes(), start, text.endAt(row), offsets).next(occurrence);
     result.appendLong(
-        matched ? Utf8.count(text.bytes(), text.startAt(row), found[(int) end]) + 1L : 0);
+        matched ? Utf8.count(text.bytes(), text.startAt(row), offsets[(int) end]) + 1L : 0);
   }
 
   private static void replace(Regexp regexp, Column[] arguments, int row, Column result) {
@@ -264,38 +270,38 @@ public final class RegexpFunctions {
       return;
     }
     Column text = arguments[0];
-    int start = start(arguments, 3, row);
+    int start = startOffset(arguments, 3, row);
     if (isNull(arguments, 4, row)) {
       result.appendNull();
       return;
     }
     long occurrence = arguments.length > 4 ? arguments[4].longAt(row) : 0;
-    int[] found = new int[GROUPS * 2];
-    Matches matches = new Matches(regexp, text.bytes(), start, text.endAt(row), found);
-    ByteWriter all = QueryMemory.scratchBuffer();
+    int[] offsets = new int[GROUPS * 2];
+    Matches matches = new Matches(regexp, text.bytes(), start, text.endAt(row), offsets);
+    ByteWriter out = QueryMemory.scratchBuffer();
     int written = text.startAt(row);
     boolean matched = matches.next(occurrence == 0 ? 1 : Math.max(1, occurrence));
     while (matched) {
-      all.write(text.bytes(), written, found[0] - written);
-      replacement(arguments[2], row, text.bytes(), found, all);
-      Texts.checkLength(all.size());
-      written = found[1];
+      out.write(text.bytes(), written, offsets[0] - written);
+      appendReplacement(arguments[2], row, text.bytes(), offsets, out);
+      Texts.checkLength(out.size());
+      written = offsets[1];
       matched = occurrence == 0 && matches.next();
     }
-    all.write(text.bytes(), written, text.endAt(row) - written);
-    result.appendBytes(all.array(), 0, all.size());
+    out.write(text.bytes(), written, text.endAt(row) - written);
+    result.appendBytes(out.array(), 0, out.size());
   }
 
   /**
    * A backslash followed by a digit references a group. Any other escaped character is a literal.
    */
-  private static void replacement(
-      Column pattern, int row, byte[] text, int[] found, ByteWriter all) {
+  private static void appendReplacement(
+      Column pattern, int row, byte[] text, int[] offsets, ByteWriter out) {
     byte[] bytes = pattern.bytes();
     int end = pattern.endAt(row);
     for (int i = pattern.startAt(row); i < end; i++) {
       if (bytes[i] != '\\') {
-        all.writeByte(bytes[i]);
+        out.writeByte(bytes[i]);
         continue;
       }
       if (++i == end) {
@@ -303,11 +309,11 @@ public final class RegexpFunctions {
       }
       int group = bytes[i] - '0';
       if (group < 0 || group >= GROUPS) {
-        all.writeByte(bytes[i]);
-      } else if (found[group * 2] < 0) {
+        out.writeByte(bytes[i]);
+      } else if (offsets[group * 2] < 0) {
         throw error("Substitution number is out of range: " + group);
       } else {
-        all.write(text, found[group * 2], found[group * 2 + 1] - found[group * 2]);
+        out.write(text, offsets[group * 2], offsets[group * 2 + 1] - offsets[group * 2]);
       }
     }
   }

@@ -29,18 +29,19 @@ public final class RoundFunctions {
     table.define(ScalarFuncSig.CeilReal, real(Math::ceil));
     table.define(ScalarFuncSig.FloorReal, real(Math::floor));
     table.define(ScalarFuncSig.RoundReal, real(Math::rint));
-    for (ScalarFuncSig same :
+    for (ScalarFuncSig identity :
         List.of(ScalarFuncSig.CeilIntToInt, ScalarFuncSig.FloorIntToInt, ScalarFuncSig.RoundInt)) {
       table.define(
-          same,
+          identity,
           Signature.strict(
               INT,
               List.of(INT),
               (context, arguments, row, result) -> result.appendLong(arguments[0].longAt(row))));
     }
-    for (ScalarFuncSig wider : List.of(ScalarFuncSig.CeilIntToDec, ScalarFuncSig.FloorIntToDec)) {
+    for (ScalarFuncSig toDecimal :
+        List.of(ScalarFuncSig.CeilIntToDec, ScalarFuncSig.FloorIntToDec)) {
       table.define(
-          wider,
+          toDecimal,
           Signature.strict(
               DECIMAL,
               List.of(INT),
@@ -58,7 +59,8 @@ public final class RoundFunctions {
             List.of(DECIMAL),
             (context, arguments, row, result) ->
                 result.appendDecimal(
-                    Decimals.exact(arguments[0].decimalAt(row).round(0, Rounding.HALF_UP)))));
+                    Decimals.requireExact(
+                        arguments[0].decimalAt(row).round(0, Rounding.HALF_UP)))));
 
     defineWithDigits(table);
   }
@@ -106,7 +108,7 @@ public final class RoundFunctions {
         List.of(DECIMAL),
         (context, arguments, row, result) ->
             result.appendDecimal(
-                Decimals.settle(context, function.apply(arguments[0].decimalAt(row)), "")));
+                Decimals.handleOutcome(context, function.apply(arguments[0].decimalAt(row)), "")));
   }
 
   private static Signature decimalToInt(UnaryOperator<Decimal> function) {
@@ -114,7 +116,8 @@ public final class RoundFunctions {
         INT,
         List.of(DECIMAL),
         (context, arguments, row, result) -> {
-          Decimal value = Decimals.settle(context, function.apply(arguments[0].decimalAt(row)), "");
+          Decimal value =
+              Decimals.handleOutcome(context, function.apply(arguments[0].decimalAt(row)), "");
           if (!value.fitsLong()) {
             throw EvalException.outOfRange("", "");
           }
@@ -149,7 +152,8 @@ public final class RoundFunctions {
             DECIMAL,
             (values, row, digits, result) ->
                 result.appendDecimal(
-                    Decimals.exact(values.decimalAt(row).round((byte) digits, Rounding.HALF_UP)))));
+                    Decimals.requireExact(
+                        values.decimalAt(row).round((byte) digits, Rounding.HALF_UP)))));
     table.define(
         ScalarFuncSig.TruncateInt,
         truncate(
@@ -183,7 +187,7 @@ public final class RoundFunctions {
             DECIMAL,
             (values, row, digits, result) ->
                 result.appendDecimal(
-                    Decimals.exact(
+                    Decimals.requireExact(
                         values
                             .decimalAt(row)
                             .round(

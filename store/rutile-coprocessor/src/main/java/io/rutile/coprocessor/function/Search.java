@@ -13,23 +13,26 @@ final class Search {
    * The average number of comparisons per position above which the search switches to
    * Knuth-Morris-Pratt.
    */
-  private static final int COST = Threshold.of(4);
+  private static final int MAX_COMPARISONS_PER_POSITION = Threshold.of(4);
 
-  private static final int FREE_COST = Threshold.of(64);
+  private static final int COMPARISON_ALLOWANCE = Threshold.of(64);
 
   private Search() {}
 
-  /** The start of the first {@code part[partFrom, partTo)} in {@code text[from, to)}, or NONE. */
-  static int first(byte[] text, int from, int to, byte[] part, int partFrom, int partTo) {
-    int length = partTo - partFrom;
-    int found = find(text, from, to - from, part, partFrom, length, 1);
+  /**
+   * The start of the first {@code needle[needleFrom, needleTo)} in {@code text[from, to)}, or NONE.
+   */
+  static int indexOf(byte[] text, int from, int to, byte[] needle, int needleFrom, int needleTo) {
+    int length = needleTo - needleFrom;
+    int found = find(text, from, to - from, needle, needleFrom, length, 1);
     return found == NONE ? NONE : from + found;
   }
 
   /** The start of the last occurrence, or NONE. */
-  static int last(byte[] text, int from, int to, byte[] part, int partFrom, int partTo) {
-    int length = partTo - partFrom;
-    int found = find(text, to - 1, to - from, part, partTo - 1, length, -1);
+  static int lastIndexOf(
+      byte[] text, int from, int to, byte[] needle, int needleFrom, int needleTo) {
+    int length = needleTo - needleFrom;
+    int found = find(text, to - 1, to - from, needle, needleTo - 1, length, -1);
     return found == NONE ? NONE : to - found - length;
   }
 
@@ -38,27 +41,36 @@ final class Search {
    * position to the match, or NONE.
    */
   private static int find(
-      byte[] text, int textAt, int textLength, byte[] part, int partAt, int length, int step) {
+      byte[] text,
+      int textStart,
+      int textLength,
+      byte[] needle,
+      int needleStart,
+      int length,
+      int step) {
     if (length == 0) {
       return 0;
     }
-    byte first = part[partAt];
-    long cost = 0;
+    byte first = needle[needleStart];
+    long comparisons = 0;
     for (int i = 0; i <= textLength - length; i++) {
-      if (text[textAt + i * step] != first) {
+      if (text[textStart + i * step] != first) {
         continue;
       }
-      int same = 1;
-      while (same < length && text[textAt + (i + same) * step] == part[partAt + same * step]) {
-        same++;
+      int matchedLength = 1;
+      while (matchedLength < length
+          && text[textStart + (i + matchedLength) * step]
+              == needle[needleStart + matchedLength * step]) {
+        matchedLength++;
       }
-      if (same == length) {
+      if (matchedLength == length) {
         return i;
       }
-      cost += same;
-      if (cost > (long) COST * i + FREE_COST) {
+      comparisons += matchedLength;
+      if (comparisons > (long) MAX_COMPARISONS_PER_POSITION * i + COMPARISON_ALLOWANCE) {
         int found =
-            findWithKmp(text, textAt + i * step, textLength - i, part, partAt, length, step);
+            findWithKmp(
+                text, textStart + i * step, textLength - i, needle, needleStart, length, step);
         return found == NONE ? NONE : i + found;
       }
     }
@@ -66,18 +78,24 @@ final class Search {
   }
 
   private static int findWithKmp(
-      byte[] text, int textAt, int textLength, byte[] part, int partAt, int length, int step) {
-    int[] borders = borders(part, partAt, length, step);
-    int same = 0;
+      byte[] text,
+      int textStart,
+      int textLength,
+      byte[] needle,
+      int needleStart,
+      int length,
+      int step) {
+    int[] borders = borders(needle, needleStart, length, step);
+    int matchedLength = 0;
     for (int i = 0; i < textLength; i++) {
-      byte next = text[textAt + i * step];
-      while (same > 0 && part[partAt + same * step] != next) {
-        same = borders[same - 1];
+      byte next = text[textStart + i * step];
+      while (matchedLength > 0 && needle[needleStart + matchedLength * step] != next) {
+        matchedLength = borders[matchedLength - 1];
       }
-      if (part[partAt + same * step] == next) {
-        same++;
+      if (needle[needleStart + matchedLength * step] == next) {
+        matchedLength++;
       }
-      if (same == length) {
+      if (matchedLength == length) {
         return i - length + 1;
       }
     }
@@ -85,18 +103,18 @@ final class Search {
   }
 
   /** The failure function: the length of the longest proper border of each prefix. */
-  private static int[] borders(byte[] part, int partAt, int length, int step) {
+  private static int[] borders(byte[] needle, int needleStart, int length, int step) {
     int[] borders = new int[length];
-    int same = 0;
+    int matchedLength = 0;
     for (int i = 1; i < length; i++) {
-      byte next = part[partAt + i * step];
-      while (same > 0 && part[partAt + same * step] != next) {
-        same = borders[same - 1];
+      byte next = needle[needleStart + i * step];
+      while (matchedLength > 0 && needle[needleStart + matchedLength * step] != next) {
+        matchedLength = borders[matchedLength - 1];
       }
-      if (part[partAt + same * step] == next) {
-        same++;
+      if (needle[needleStart + matchedLength * step] == next) {
+        matchedLength++;
       }
-      borders[i] = same;
+      borders[i] = matchedLength;
     }
     return borders;
   }

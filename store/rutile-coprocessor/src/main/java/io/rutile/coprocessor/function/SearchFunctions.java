@@ -31,8 +31,8 @@ public final class SearchFunctions {
         ScalarFuncSig.Locate2Args,
         ofTwoTexts(
             INT,
-            (part, partFrom, partTo, text, from, to, result) ->
-                position(text, from, to, part, partFrom, partTo, result)));
+            (needle, needleFrom, needleTo, text, from, to, result) ->
+                position(text, from, to, needle, needleFrom, needleTo, result)));
     table.define(ScalarFuncSig.Instr, ofTwoTexts(INT, SearchFunctions::position));
     table.define(ScalarFuncSig.InstrUTF8, ofTwoTexts(INT, SearchFunctions::positionIgnoringCase));
     table.define(
@@ -49,9 +49,9 @@ public final class SearchFunctions {
     table.define(
         ScalarFuncSig.FindInSet,
         Signature.of(INT, List.of(BYTES, BYTES), SearchFunctions::findInSet));
-    table.define(ScalarFuncSig.FieldInt, field(INT, site -> SearchFunctions::sameLong));
-    table.define(ScalarFuncSig.FieldReal, field(REAL, site -> SearchFunctions::sameDouble));
-    table.define(ScalarFuncSig.FieldString, field(BYTES, SearchFunctions::sameText));
+    table.define(ScalarFuncSig.FieldInt, field(INT, site -> SearchFunctions::longEquals));
+    table.define(ScalarFuncSig.FieldReal, field(REAL, site -> SearchFunctions::doubleEquals));
+    table.define(ScalarFuncSig.FieldString, field(BYTES, SearchFunctions::textEquality));
     table.define(
         ScalarFuncSig.Replace,
         Signature.strict(BYTES, List.of(BYTES, BYTES, BYTES), SearchFunctions::replace));
@@ -61,13 +61,13 @@ public final class SearchFunctions {
   }
 
   private static void position(
-      byte[] text, int from, int to, byte[] part, int partFrom, int partTo, Column result) {
-    int found = Search.first(text, from, to, part, partFrom, partTo);
+      byte[] text, int from, int to, byte[] needle, int needleFrom, int needleTo, Column result) {
+    int found = Search.indexOf(text, from, to, needle, needleFrom, needleTo);
     result.appendLong(found == Search.NONE ? 0 : found - from + 1);
   }
 
   private static void locateFrom(EvalContext context, Column[] arguments, int row, Column result) {
-    Column part = arguments[0];
+    Column needle = arguments[0];
     Column text = arguments[1];
     long position = arguments[2].longAt(row);
     int start = text.startAt(row);
@@ -77,13 +77,13 @@ public final class SearchFunctions {
       return;
     }
     int found =
-        Search.first(
+        Search.indexOf(
             text.bytes(),
             start + (int) position - 1,
             end,
-            part.bytes(),
-            part.startAt(row),
-            part.endAt(row));
+            needle.bytes(),
+            needle.startAt(row),
+            needle.endAt(row));
     result.appendLong(found == Search.NONE ? 0 : found - start + 1);
   }
 
@@ -96,8 +96,8 @@ public final class SearchFunctions {
         result.appendLong(0);
         return;
       }
-      Column part = arguments[0];
-      Utf8.require(part.bytes(), part.startAt(row), part.endAt(row));
+      Column needle = arguments[0];
+      Utf8.requireValid(needle.bytes(), needle.startAt(row), needle.endAt(row));
       int length = Utf8.count(text.bytes(), text.startAt(row), text.endAt(row));
       if (position > length + 1L) {
         result.appendLong(0);
@@ -109,38 +109,44 @@ public final class SearchFunctions {
               text.bytes(),
               start,
               text.endAt(row),
-              part.bytes(),
-              part.startAt(row),
-              part.endAt(row),
+              needle.bytes(),
+              needle.startAt(row),
+              needle.endAt(row),
               ignoreCase);
       result.appendLong(found == 0 ? 0 : position - 1 + found);
     });
   }
 
   private static void positionIgnoringCase(
-      byte[] text, int from, int to, byte[] part, int partFrom, int partTo, Column result) {
-    result.appendLong(characterPosition(text, from, to, part, partFrom, partTo, true));
+      byte[] text, int from, int to, byte[] needle, int needleFrom, int needleTo, Column result) {
+    result.appendLong(characterPosition(text, from, to, needle, needleFrom, needleTo, true));
   }
 
   /** Returns the position in characters, counted in the lower-cased text if {@code ignoreCase}. */
   private static long characterPosition(
-      byte[] text, int from, int to, byte[] part, int partFrom, int partTo, boolean ignoreCase) {
-    byte[] searched = text;
+      byte[] text,
+      int from,
+      int to,
+      byte[] needle,
+      int needleFrom,
+      int needleTo,
+      boolean ignoreCase) {
+    byte[] haystack = text;
     int start = from;
     int end = to;
-    byte[] wanted = part;
-    int wantedStart = partFrom;
-    int wantedEnd = partTo;
+    byte[] pattern = needle;
+    int patternStart = needleFrom;
+    int patternEnd = needleTo;
     if (ignoreCase) {
-      searched = lower(text, from, to);
+      haystack = lower(text, from, to);
       start = 0;
-      end = searched.length;
-      wanted = lower(part, partFrom, partTo);
-      wantedStart = 0;
-      wantedEnd = wanted.length;
+      end = haystack.length;
+      pattern = lower(needle, needleFrom, needleTo);
+      patternStart = 0;
+      patternEnd = pattern.length;
     }
-    int found = Search.first(searched, start, end, wanted, wantedStart, wantedEnd);
-    return found == Search.NONE ? 0 : Utf8.count(searched, start, found) + 1L;
+    int found = Search.indexOf(haystack, start, end, pattern, patternStart, patternEnd);
+    return found == Search.NONE ? 0 : Utf8.count(haystack, start, found) + 1L;
   }
 
   /** Converts text to lower case. Invalid UTF-8 becomes replacement characters. */
@@ -160,7 +166,7 @@ public final class SearchFunctions {
   private static Function strcmp(CallSite site) {
     Collation collation = Collation.of(site.type().collate());
     return Signature.strict(
-        Texts.row((left, leftFrom, leftTo, right, rightFrom, rightTo, result) ->
+        Texts.rowFunction((left, leftFrom, leftTo, right, rightFrom, rightTo, result) ->
             result.appendLong(
                 Integer.signum(
                     collation.compare(left, leftFrom, leftTo, right, rightFrom, rightTo)))));
@@ -169,7 +175,7 @@ public final class SearchFunctions {
   private static Function findInSet(CallSite site) {
     Collation collation = Collation.of(site.type().collate());
     return Signature.strict(
-        Texts.row((text, from, to, list, listFrom, listTo, result) ->
+        Texts.rowFunction((text, from, to, list, listFrom, listTo, result) ->
             result.appendLong(findInSet(collation, text, from, to, list, listFrom, listTo))));
   }
 
@@ -196,19 +202,19 @@ public final class SearchFunctions {
 
   /** Tests two non-NULL values for equality. */
   @FunctionalInterface
-  private interface Same {
+  private interface Equality {
     boolean test(Column left, Column right, int row);
   }
 
-  private static boolean sameLong(Column left, Column right, int row) {
+  private static boolean longEquals(Column left, Column right, int row) {
     return left.longAt(row) == right.longAt(row);
   }
 
-  private static boolean sameDouble(Column left, Column right, int row) {
+  private static boolean doubleEquals(Column left, Column right, int row) {
     return left.doubleAt(row) == right.doubleAt(row);
   }
 
-  private static Same sameText(CallSite site) {
+  private static Equality textEquality(CallSite site) {
     Collation collation = Collation.of(site.type().collate());
     return (left, right, row) ->
         collation.compare(
@@ -222,27 +228,27 @@ public final class SearchFunctions {
   }
 
   private static Signature field(
-      EvalType type, java.util.function.Function<CallSite, Same> equality) {
-    return Signature.many(
+      EvalType type, java.util.function.Function<CallSite, Equality> equality) {
+    return Signature.variadic(
         INT,
         type,
         1,
         site -> {
-          Same same = equality.apply(site);
+          Equality equal = equality.apply(site);
           return (context, arguments, rows, result) -> {
             for (int row = 0; row < rows; row++) {
-              result.appendLong(field(same, arguments, row));
+              result.appendLong(field(equal, arguments, row));
             }
           };
         });
   }
 
-  private static long field(Same same, Column[] arguments, int row) {
+  private static long field(Equality equal, Column[] arguments, int row) {
     if (arguments[0].isNull(row)) {
       return 0;
     }
     for (int i = 1; i < arguments.length; i++) {
-      if (!arguments[i].isNull(row) && same.test(arguments[0], arguments[i], row)) {
+      if (!arguments[i].isNull(row) && equal.test(arguments[0], arguments[i], row)) {
         return i;
       }
     }
@@ -251,31 +257,39 @@ public final class SearchFunctions {
 
   private static void replace(EvalContext context, Column[] arguments, int row, Column result) {
     Column text = arguments[0];
-    Column part = arguments[1];
-    Column other = arguments[2];
+    Column needle = arguments[1];
+    Column replacement = arguments[2];
     int end = text.endAt(row);
-    int length = part.endAt(row) - part.startAt(row);
-    int at = text.startAt(row);
-    int found = length == 0 ? Search.NONE : find(text, at, part, row);
+    int length = needle.endAt(row) - needle.startAt(row);
+    int pos = text.startAt(row);
+    int found = length == 0 ? Search.NONE : find(text, pos, needle, row);
     if (found == Search.NONE) {
       result.appendFrom(text, row);
       return;
     }
-    ByteWriter all = QueryMemory.scratchBuffer();
+    ByteWriter out = QueryMemory.scratchBuffer();
     while (found != Search.NONE) {
-      all.write(text.bytes(), at, found - at);
-      all.write(other.bytes(), other.startAt(row), other.endAt(row) - other.startAt(row));
-      Texts.checkLength(all.size());
-      at = found + length;
-      found = find(text, at, part, row);
+      out.write(text.bytes(), pos, found - pos);
+      out.write(
+          replacement.bytes(),
+          replacement.startAt(row),
+          replacement.endAt(row) - replacement.startAt(row));
+      Texts.checkLength(out.size());
+      pos = found + length;
+      found = find(text, pos, needle, row);
     }
-    all.write(text.bytes(), at, end - at);
-    result.appendBytes(all.array(), 0, all.size());
+    out.write(text.bytes(), pos, end - pos);
+    result.appendBytes(out.array(), 0, out.size());
   }
 
-  private static int find(Column text, int from, Column part, int row) {
-    return Search.first(
-        text.bytes(), from, text.endAt(row), part.bytes(), part.startAt(row), part.endAt(row));
+  private static int find(Column text, int from, Column needle, int row) {
+    return Search.indexOf(
+        text.bytes(),
+        from,
+        text.endAt(row),
+        needle.bytes(),
+        needle.startAt(row),
+        needle.endAt(row));
   }
 
   /** The text before the nth separator, or after the nth from the end if n is negative. */
@@ -283,26 +297,26 @@ public final class SearchFunctions {
       EvalContext context, Column[] arguments, int row, Column result) {
     Column text = arguments[0];
     Column separator = arguments[1];
-    long number = arguments[2].longAt(row);
+    long count = arguments[2].longAt(row);
     int from = text.startAt(row);
     int to = text.endAt(row);
     int length = separator.endAt(row) - separator.startAt(row);
-    if (number == 0 || length == 0) {
+    if (count == 0 || length == 0) {
       result.appendBytes(text.bytes(), from, from);
       return;
     }
-    if (number == Long.MIN_VALUE && length <= to - from) {
+    if (count == Long.MIN_VALUE && length <= to - from) {
       // In TiKV, the absolute value overflows and the search ends at once.
       result.appendBytes(text.bytes(), from + length, to);
       return;
     }
     int start = from;
     int end = to;
-    for (long left = number; left != 0; left -= Long.signum(number)) {
+    for (long remaining = count; remaining != 0; remaining -= Long.signum(count)) {
       int found =
-          number > 0
+          count > 0
               ? find(text, start, separator, row)
-              : Search.last(
+              : Search.lastIndexOf(
                   text.bytes(),
                   from,
                   end,
@@ -316,7 +330,7 @@ public final class SearchFunctions {
       start = found + length;
       end = found;
     }
-    if (number > 0) {
+    if (count > 0) {
       result.appendBytes(text.bytes(), from, end);
     } else {
       result.appendBytes(text.bytes(), start, to);

@@ -79,14 +79,14 @@ public final class StringCasts {
 
   /** Converts a row's value to a string. */
   @FunctionalInterface
-  private interface Text {
+  private interface Formatter {
     String of(Column column, int row);
   }
 
   /** Prepares the conversion for a call site. */
   @FunctionalInterface
   private interface Factory {
-    Text prepare(CallSite site);
+    Formatter prepare(CallSite site);
   }
 
   private static void define(
@@ -107,7 +107,7 @@ public final class StringCasts {
                 }
                 return Signature.strict(ofBits(site.type().flen()));
               }
-              Text text = factory.prepare(site);
+              Formatter text = factory.prepare(site);
               Target target = new Target(site.type());
               return Signature.strict((context, arguments, row, result) -> {
                 byte[] bytes = text.of(arguments[0], row).getBytes(ISO_8859_1);
@@ -116,7 +116,7 @@ public final class StringCasts {
             }));
   }
 
-  private static Text ofInteger(CallSite site) {
+  private static Formatter ofInteger(CallSite site) {
     FieldType type = site.arguments().getFirst();
     if (type.tp() == MysqlType.YEAR) {
       return (column, row) -> column.longAt(row) == 0 ? "0000" : Long.toString(column.longAt(row));
@@ -126,7 +126,7 @@ public final class StringCasts {
         : (column, row) -> Long.toString(column.longAt(row));
   }
 
-  private static Text ofReal(CallSite site) {
+  private static Formatter ofReal(CallSite site) {
     return site.arguments().getFirst().tp() == MysqlType.FLOAT
         ? (column, row) -> Reals.toText((float) column.doubleAt(row))
         : (column, row) -> Reals.toText(column.doubleAt(row));
@@ -158,47 +158,50 @@ public final class StringCasts {
   private static final class Target {
     private final int length;
     private final boolean inCharacters;
-    private final boolean filled;
+    private final boolean zeroPadded;
 
     Target(FieldType type) {
       length = type.flen();
       inCharacters = CHARACTER_SETS.contains(type.charset());
-      filled = type.tp() == MysqlType.STRING && length >= 0 && Collation.isBinary(type.collate());
+      zeroPadded =
+          type.tp() == MysqlType.STRING && length >= 0 && Collation.isBinary(type.collate());
     }
 
     void append(EvalContext context, byte[] text, int from, int to, Column result) {
-      int end = length < 0 || to - from <= length ? to : cut(context, text, from, to);
-      if (!filled || end - from >= length) {
+      int end = length < 0 || to - from <= length ? to : truncate(context, text, from, to);
+      if (!zeroPadded || end - from >= length) {
         result.appendBytes(text, from, end);
         return;
       }
-      byte[] longer =
+      byte[] padded =
           Arrays.copyOf(Arrays.copyOfRange(text, from, end), Texts.reserveLength(length));
-      result.appendBytes(longer);
+      result.appendBytes(padded);
     }
 
-    private int cut(EvalContext context, byte[] text, int from, int to) {
+    private int truncate(EvalContext context, byte[] text, int from, int to) {
       int count = to - from;
       int end = from + length;
       if (inCharacters) {
         count = 0;
         end = from;
-        int at = from;
-        while (at < to) {
-          int character = Utf8.codePoint(text, at, to);
+        int pos = from;
+        while (pos < to) {
+          int character = Utf8.codePoint(text, pos, to);
           int width =
-              character == Utf8.INVALID ? Utf8.malformedWidth(text, at, to) : Utf8.width(character);
+              character == Utf8.INVALID
+                  ? Utf8.malformedWidth(text, pos, to)
+                  : Utf8.width(character);
           if (count++ < length) {
             // TiKV counts a replacement character as one byte.
             end += character == Utf8.INVALID || character == REPLACEMENT ? 1 : width;
           }
-          at += width;
+          pos += width;
         }
         if (count <= length) {
           return to;
         }
       }
-      context.truncated(
+      context.handleTruncation(
           new EvalException(
               DATA_TOO_LONG, "Data Too Long, field len " + length + ", data len " + count));
       return end;

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /** String conversions: number bases, Base64, quoting, character sets and letter case. */
 public final class StringCodecFunctions {
-  private static final int LINE = 76;
+  private static final int BASE64_LINE_LENGTH = 76;
 
   private static final byte[] LINE_END = {'\n'};
   private static final byte[] HEX = "0123456789ABCDEF".getBytes(ISO_8859_1);
@@ -67,13 +67,13 @@ public final class StringCodecFunctions {
                   (text, from, to, result) -> result.appendBytes(set.decode(text, from, to)));
             }));
     // Binary strings have no case.
-    table.define(ScalarFuncSig.Upper, ofText(BYTES, StringCodecFunctions::same));
-    table.define(ScalarFuncSig.Lower, ofText(BYTES, StringCodecFunctions::same));
+    table.define(ScalarFuncSig.Upper, ofText(BYTES, StringCodecFunctions::identity));
+    table.define(ScalarFuncSig.Lower, ofText(BYTES, StringCodecFunctions::identity));
     table.define(ScalarFuncSig.UpperUTF8, letterCase(LetterCase.UPPER));
     table.define(ScalarFuncSig.LowerUTF8, letterCase(LetterCase.LOWER));
   }
 
-  private static Function strict(Texts.OfText function) {
+  private static Function strict(Texts.TextFunction function) {
     return Signature.strict(
         (context, arguments, row, result) -> Texts.apply(function, arguments[0], row, result));
   }
@@ -89,16 +89,16 @@ public final class StringCodecFunctions {
         });
   }
 
-  private static void same(byte[] text, int from, int to, Column result) {
+  private static void identity(byte[] text, int from, int to, Column result) {
     result.appendBytes(text, from, to);
   }
 
-  private static Signature ofNumber(LongFunction<String> form) {
+  private static Signature ofNumber(LongFunction<String> formatter) {
     return Signature.strict(
         BYTES,
         List.of(INT),
         (context, arguments, row, result) ->
-            result.appendBytes(form.apply(arguments[0].longAt(row)).getBytes(ISO_8859_1)));
+            result.appendBytes(formatter.apply(arguments[0].longAt(row)).getBytes(ISO_8859_1)));
   }
 
   /** OCT of the string's leading decimal number, as an unsigned value that saturates at 2^64-1. */
@@ -107,17 +107,17 @@ public final class StringCodecFunctions {
       result.appendNull();
       return;
     }
-    int at = from;
-    while (at < to && isSpace(text[at])) {
-      at++;
+    int pos = from;
+    while (pos < to && isSpace(text[pos])) {
+      pos++;
     }
-    boolean negative = at < to && text[at] == '-';
-    if (negative || at < to && text[at] == '+') {
-      at++;
+    boolean negative = pos < to && text[pos] == '-';
+    if (negative || pos < to && text[pos] == '+') {
+      pos++;
     }
     long value = 0;
-    for (; at < to && text[at] >= '0' && text[at] <= '9'; at++) {
-      int digit = text[at] - '0';
+    for (; pos < to && text[pos] >= '0' && text[pos] <= '9'; pos++) {
+      int digit = text[pos] - '0';
       if (Long.compareUnsigned(value, Long.divideUnsigned(-1 - digit, 10)) > 0) {
         value = -1;
         negative = false;
@@ -151,8 +151,8 @@ public final class StringCodecFunctions {
         result.appendNull();
         return;
       }
-      int place = (i + length % 2) / 2;
-      bytes[place] = (byte) (bytes[place] << 4 | digit);
+      int index = (i + length % 2) / 2;
+      bytes[index] = (byte) (bytes[index] << 4 | digit);
     }
     result.appendBytes(bytes);
   }
@@ -163,7 +163,8 @@ public final class StringCodecFunctions {
       return;
     }
     result.appendBytes(
-        Base64.getMimeEncoder(LINE, LINE_END).encode(Arrays.copyOfRange(text, from, to)));
+        Base64.getMimeEncoder(BASE64_LINE_LENGTH, LINE_END)
+            .encode(Arrays.copyOfRange(text, from, to)));
   }
 
   /** Ignores whitespace. Returns an empty string for a wrong length, and NULL for other errors. */

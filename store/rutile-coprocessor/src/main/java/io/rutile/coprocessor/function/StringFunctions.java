@@ -25,9 +25,9 @@ public final class StringFunctions {
   private StringFunctions() {}
 
   public static void define(FunctionTable table) {
-    lengths(table);
-    pieces(table);
-    joins(table);
+    defineLengths(table);
+    defineSubstrings(table);
+    defineConcatenations(table);
     table.define(
         ScalarFuncSig.Insert,
         Signature.strict(BYTES, List.of(BYTES, INT, INT, BYTES), StringFunctions::insert));
@@ -41,7 +41,7 @@ public final class StringFunctions {
         ScalarFuncSig.Space, Signature.strict(BYTES, List.of(INT), StringFunctions::space));
   }
 
-  private static void lengths(FunctionTable table) {
+  private static void defineLengths(FunctionTable table) {
     table.define(
         ScalarFuncSig.Length,
         ofText(INT, (text, from, to, result) -> result.appendLong(to - from)));
@@ -70,10 +70,10 @@ public final class StringFunctions {
       for (int row = 0; row < rows; row++) {
         long value = 0;
         if (!texts.isNull(row) && texts.startAt(row) < texts.endAt(row)) {
-          int at = texts.startAt(row);
-          int width = collation.width(texts.bytes(), at, texts.endAt(row));
+          int pos = texts.startAt(row);
+          int width = collation.width(texts.bytes(), pos, texts.endAt(row));
           for (int i = 0; i < width; i++) {
-            value = value << 8 | texts.bytes()[at + i] & 0xFF;
+            value = value << 8 | texts.bytes()[pos + i] & 0xFF;
           }
         }
         result.appendLong(value);
@@ -81,7 +81,7 @@ public final class StringFunctions {
     };
   }
 
-  private static void pieces(FunctionTable table) {
+  private static void defineSubstrings(FunctionTable table) {
     table.define(
         ScalarFuncSig.Left,
         ofTextAndNumber(
@@ -149,7 +149,7 @@ public final class StringFunctions {
       result.appendBytes(text, from, from);
       return;
     }
-    Utf8.require(text, from, to);
+    Utf8.requireValid(text, from, to);
     result.appendBytes(text, from, Utf8.offset(text, from, to, number));
   }
 
@@ -158,15 +158,15 @@ public final class StringFunctions {
       result.appendBytes(text, from, from);
       return;
     }
-    Utf8.require(text, from, to);
+    Utf8.requireValid(text, from, to);
     result.appendBytes(text, Utf8.offsetFromEnd(text, from, to, number), to);
   }
 
   /** Positions count from 1, or from the end when they are negative. */
   private static void substring(
       byte[] text, int from, int to, long position, long length, Column result) {
-    int all = to - from;
-    if (position == 0 || length <= 0 || position > all || position < -all) {
+    int totalLength = to - from;
+    if (position == 0 || length <= 0 || position > totalLength || position < -totalLength) {
       result.appendBytes(text, from, from);
       return;
     }
@@ -182,7 +182,7 @@ public final class StringFunctions {
     }
     int start;
     if (position > 0) {
-      Utf8.require(text, from, to);
+      Utf8.requireValid(text, from, to);
       start = Utf8.offset(text, from, to, position - 1);
     } else if (position < -Utf8.count(text, from, to)) {
       start = to;
@@ -192,13 +192,13 @@ public final class StringFunctions {
     result.appendBytes(text, start, Utf8.offset(text, start, to, length));
   }
 
-  private static void joins(FunctionTable table) {
+  private static void defineConcatenations(FunctionTable table) {
     table.define(
         ScalarFuncSig.Concat,
-        Signature.many(BYTES, BYTES, 1, site -> Signature.strict(StringFunctions::concat)));
+        Signature.variadic(BYTES, BYTES, 1, site -> Signature.strict(StringFunctions::concat)));
     table.define(
         ScalarFuncSig.ConcatWS,
-        Signature.many(BYTES, BYTES, 2, site -> StringFunctions::concatWithSeparator));
+        Signature.variadic(BYTES, BYTES, 2, site -> StringFunctions::concatWithSeparator));
     table.define(
         ScalarFuncSig.Elt,
         new Signature(BYTES, List.of(INT, BYTES), 1, 2, site -> StringFunctions::element));
@@ -212,18 +212,18 @@ public final class StringFunctions {
     for (Column text : arguments) {
       length += text.endAt(row) - text.startAt(row);
     }
-    byte[] all = new byte[Texts.reserveLength(length)];
-    int at = 0;
+    byte[] joined = new byte[Texts.reserveLength(length)];
+    int pos = 0;
     for (Column text : arguments) {
-      at = copy(text, row, all, at);
+      pos = copy(text, row, joined, pos);
     }
-    result.appendBytes(all);
+    result.appendBytes(joined);
   }
 
-  private static int copy(Column text, int row, byte[] target, int at) {
+  private static int copy(Column text, int row, byte[] target, int pos) {
     int length = text.endAt(row) - text.startAt(row);
-    System.arraycopy(text.bytes(), text.startAt(row), target, at, length);
-    return at + length;
+    System.arraycopy(text.bytes(), text.startAt(row), target, pos, length);
+    return pos + length;
   }
 
   private static void concatWithSeparator(
@@ -251,29 +251,30 @@ public final class StringFunctions {
 
   /** Joins the non-NULL arguments after the first whose bit is set. Only 64 of them have a bit. */
   private static byte[] join(Column[] arguments, int row, long bits, Column separator) {
-    int between = separator.endAt(row) - separator.startAt(row);
+    int separatorLength = separator.endAt(row) - separator.startAt(row);
     long length = 0;
     int parts = 0;
     for (int i = 1; i < arguments.length; i++) {
-      if (isChosen(arguments[i], row, bits, i)) {
+      if (isSelected(arguments[i], row, bits, i)) {
         length += arguments[i].endAt(row) - arguments[i].startAt(row);
         parts++;
       }
     }
-    byte[] all = new byte[Texts.reserveLength(length + (long) between * Math.max(parts - 1, 0))];
-    int at = 0;
+    byte[] joined =
+        new byte[Texts.reserveLength(length + (long) separatorLength * Math.max(parts - 1, 0))];
+    int pos = 0;
     for (int i = 1; i < arguments.length; i++) {
-      if (isChosen(arguments[i], row, bits, i)) {
-        at = copy(arguments[i], row, all, at);
+      if (isSelected(arguments[i], row, bits, i)) {
+        pos = copy(arguments[i], row, joined, pos);
         if (--parts > 0) {
-          at = copy(separator, row, all, at);
+          pos = copy(separator, row, joined, pos);
         }
       }
     }
-    return all;
+    return joined;
   }
 
-  private static boolean isChosen(Column text, int row, long bits, int number) {
+  private static boolean isSelected(Column text, int row, long bits, int number) {
     return !text.isNull(row)
         && (bits == -1 || number <= Long.SIZE && (bits >> number - 1 & 1) != 0);
   }
@@ -299,7 +300,7 @@ public final class StringFunctions {
     Column text = arguments[0];
     Column inserted = arguments[3];
     int length = Utf8.count(text.bytes(), text.startAt(row), text.endAt(row));
-    Utf8.require(inserted.bytes(), inserted.startAt(row), inserted.endAt(row));
+    Utf8.requireValid(inserted.bytes(), inserted.startAt(row), inserted.endAt(row));
     insert(length, arguments, row, result);
   }
 
@@ -312,16 +313,17 @@ public final class StringFunctions {
     }
     long replaced = arguments[2].longAt(row);
     int max = length - (int) position + 1;
-    int rest = (int) position - 1 + (replaced < 0 || replaced > max ? max : (int) replaced);
+    int suffixStart = (int) position - 1 + (replaced < 0 || replaced > max ? max : (int) replaced);
     Column inserted = arguments[3];
     int start = text.startAt(row);
     int end = text.endAt(row);
     int insertedLength = inserted.endAt(row) - inserted.startAt(row);
-    byte[] all = new byte[Math.addExact((int) position - 1 + end - start - rest, insertedLength)];
-    System.arraycopy(text.bytes(), start, all, 0, (int) position - 1);
-    int at = copy(inserted, row, all, (int) position - 1);
-    System.arraycopy(text.bytes(), start + rest, all, at, end - start - rest);
-    result.appendBytes(all);
+    byte[] spliced =
+        new byte[Math.addExact((int) position - 1 + end - start - suffixStart, insertedLength)];
+    System.arraycopy(text.bytes(), start, spliced, 0, (int) position - 1);
+    int pos = copy(inserted, row, spliced, (int) position - 1);
+    System.arraycopy(text.bytes(), start + suffixStart, spliced, pos, end - start - suffixStart);
+    result.appendBytes(spliced);
   }
 
   private static void reverse(byte[] text, int from, int to, Column result) {
@@ -333,7 +335,7 @@ public final class StringFunctions {
   }
 
   private static void reverseUtf8(byte[] text, int from, int to, Column result) {
-    Utf8.require(text, from, to);
+    Utf8.requireValid(text, from, to);
     byte[] reversed = new byte[to - from];
     int end = to;
     while (end > from) {
@@ -347,11 +349,11 @@ public final class StringFunctions {
   private static void repeat(byte[] text, int from, int to, long number, Column result) {
     int length = to - from;
     long times = length == 0 ? 0 : Math.clamp(number, 0, Integer.MAX_VALUE);
-    byte[] all = new byte[Texts.reserveLength(length * times)];
-    for (int at = 0; at < all.length; at += length) {
-      System.arraycopy(text, from, all, at, length);
+    byte[] repeated = new byte[Texts.reserveLength(length * times)];
+    for (int pos = 0; pos < repeated.length; pos += length) {
+      System.arraycopy(text, from, repeated, pos, length);
     }
-    result.appendBytes(all);
+    result.appendBytes(repeated);
   }
 
   private static void space(EvalContext context, Column[] arguments, int row, Column result) {

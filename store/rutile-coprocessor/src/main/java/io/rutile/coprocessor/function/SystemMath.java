@@ -82,10 +82,10 @@ final class SystemMath {
     return POW.applyAsDouble(base, exponent);
   }
 
-  private static DoubleUnaryOperator unary(String name, DoubleUnaryOperator otherwise) {
+  private static DoubleUnaryOperator unary(String name, DoubleUnaryOperator fallback) {
     MethodHandle function = find(name, 1);
     if (function == null) {
-      return otherwise;
+      return fallback;
     }
     return value -> {
       try {
@@ -96,10 +96,10 @@ final class SystemMath {
     };
   }
 
-  private static DoubleBinaryOperator binary(String name, DoubleBinaryOperator otherwise) {
+  private static DoubleBinaryOperator binary(String name, DoubleBinaryOperator fallback) {
     MethodHandle function = find(name, 2);
     if (function == null) {
-      return otherwise;
+      return fallback;
     }
     return (left, right) -> {
       try {

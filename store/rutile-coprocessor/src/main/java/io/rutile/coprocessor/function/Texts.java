@@ -38,19 +38,19 @@ final class Texts {
 
   /** Appends the result for a string. */
   @FunctionalInterface
-  interface OfText {
+  interface TextFunction {
     void append(byte[] text, int from, int to, Column result);
   }
 
   /** Appends the result for a string and an integer. */
   @FunctionalInterface
-  interface OfTextAndNumber {
+  interface TextAndIntFunction {
     void append(byte[] text, int from, int to, long number, Column result);
   }
 
   /** Appends the result for two strings. */
   @FunctionalInterface
-  interface OfTwoTexts {
+  interface BinaryTextFunction {
     void append(
         byte[] left,
         int leftFrom,
@@ -62,18 +62,18 @@ final class Texts {
   }
 
   /** A function of one string that returns NULL for NULL. */
-  static Signature ofText(EvalType type, OfText function) {
+  static Signature ofText(EvalType type, TextFunction function) {
     return Signature.strict(
         type,
         List.of(BYTES),
         (context, arguments, row, result) -> apply(function, arguments[0], row, result));
   }
 
-  static void apply(OfText function, Column text, int row, Column result) {
+  static void apply(TextFunction function, Column text, int row, Column result) {
     function.append(text.bytes(), text.startAt(row), text.endAt(row), result);
   }
 
-  static Signature ofTextAndNumber(EvalType type, OfTextAndNumber function) {
+  static Signature ofTextAndNumber(EvalType type, TextAndIntFunction function) {
     return Signature.strict(
         type,
         List.of(BYTES, INT),
@@ -84,16 +84,17 @@ final class Texts {
         });
   }
 
-  static Signature ofTwoTexts(EvalType type, OfTwoTexts function) {
-    return Signature.strict(type, List.of(BYTES, BYTES), row(function));
+  static Signature ofTwoTexts(EvalType type, BinaryTextFunction function) {
+    return Signature.strict(type, List.of(BYTES, BYTES), rowFunction(function));
   }
 
-  static Signature.RowFunction row(OfTwoTexts function) {
+  static Signature.RowFunction rowFunction(BinaryTextFunction function) {
     return (context, arguments, row, result) ->
         apply(function, arguments[0], arguments[1], row, result);
   }
 
-  static void apply(OfTwoTexts function, Column left, Column right, int row, Column result) {
+  static void apply(
+      BinaryTextFunction function, Column left, Column right, int row, Column result) {
     function.append(
         left.bytes(),
         left.startAt(row),

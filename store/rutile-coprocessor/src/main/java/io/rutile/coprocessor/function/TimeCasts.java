@@ -64,24 +64,24 @@ public final class TimeCasts {
   /**
    * The result type of a cast.
    *
-   * @param ofYears whether the argument is a YEAR rather than a plain integer
+   * @param fromYear whether the argument is a YEAR rather than a plain integer
    */
-  private record Target(int type, int fsp, boolean ofYears) {
+  private record Target(int type, int fsp, boolean fromYear) {
     static Target of(CallSite site) {
-      boolean ofYears = site.arguments().get(0).tp() == MysqlType.YEAR;
-      return new Target(site.type().tp(), Fsp.of(site.type()), ofYears);
+      boolean fromYear = site.arguments().get(0).tp() == MysqlType.YEAR;
+      return new Target(site.type().tp(), Fsp.of(site.type()), fromYear);
     }
 
     long ofNumber(EvalContext context, Column values, int row) {
       long number = values.longAt(row);
-      return ofYears
+      return fromYear
           ? ofYear(context, number)
-          : checked(context, Times.fromNumber(context, number, type, fsp), number);
+          : reportIfInvalid(context, Times.fromNumber(context, number, type, fsp), number);
     }
 
     private long ofYear(EvalContext context, long year) {
       if (year != 0 && (year < FIRST_YEAR || year > LAST_YEAR)) {
-        context.truncated(EvalException.truncated("YEAR", year));
+        context.handleTruncation(EvalException.truncated("YEAR", year));
         return Times.INVALID;
       }
       long time = Times.of(new long[] {year, 0, 0, 0, 0, 0, 0}, type, fsp);
@@ -94,36 +94,38 @@ public final class TimeCasts {
     long ofReal(EvalContext context, Column values, int row) {
       String text = Reals.toText(values.doubleAt(row));
       return values.doubleAt(row) == 0
-          ? checked(
+          ? reportIfInvalid(
               context,
               Times.zero(context, type, fsp),
               Times.toText(Times.of(new long[7], type, fsp)))
-          : checked(context, Times.parseNumber(context, text, type, fsp), text);
+          : reportIfInvalid(context, Times.parseNumber(context, text, type, fsp), text);
     }
 
     long ofDecimal(EvalContext context, Column values, int row) {
       String text = values.decimalAt(row).toString();
-      return checked(context, Times.parseNumber(context, text, type, fsp), text);
+      return reportIfInvalid(context, Times.parseNumber(context, text, type, fsp), text);
     }
 
     long ofText(EvalContext context, Column values, int row) {
-      String text = TimeColumns.anyTextAt(values, row);
-      return checked(context, Times.parse(context, text, type, fsp), text);
+      String text = TimeColumns.lossyTextAt(values, row);
+      return reportIfInvalid(context, Times.parse(context, text, type, fsp), text);
     }
 
     long ofTime(EvalContext context, Column values, int row) {
-      long time = typed(values.longAt(row));
+      long time = convertType(values.longAt(row));
       long rounded = Times.round(context, time, fsp);
-      return rounded == Times.INVALID ? checked(context, rounded, Times.toText(time)) : rounded;
+      return rounded == Times.INVALID
+          ? reportIfInvalid(context, rounded, Times.toText(time))
+          : rounded;
     }
 
-    private long typed(long time) {
-      long typed = Times.withType(time, type);
-      if (typed == Times.INVALID) {
+    private long convertType(long time) {
+      long converted = Times.withType(time, type);
+      if (converted == Times.INVALID) {
         throw new EvalException(
             EvalException.UNKNOWN, "can not convert datetime/date to timestamp");
       }
-      return typed;
+      return converted;
     }
 
     long ofDuration(EvalContext context, Column values, int row) {
@@ -134,7 +136,7 @@ public final class TimeCasts {
       long time = Times.today(context, duration, type);
       long rounded = time == Times.INVALID ? time : Times.round(context, time, fsp);
       return rounded == Times.INVALID
-          ? checked(context, rounded, Durations.toText(duration))
+          ? reportIfInvalid(context, rounded, Durations.toText(duration))
           : rounded;
     }
 
@@ -142,7 +144,7 @@ public final class TimeCasts {
       Json json = Json.of(values.bytes(), values.startAt(row), values.endAt(row));
       switch (json.type()) {
         case DATE, DATETIME, TIMESTAMP -> {
-          return typed(json.longValue());
+          return convertType(json.longValue());
         }
         case TIME -> {
           return ofDuration(
@@ -152,20 +154,20 @@ public final class TimeCasts {
           String text = new String(json.stringBytes(), StandardCharsets.UTF_8);
           long time = Times.parse(context, text, type, fsp);
           if (time == Times.INVALID) {
-            context.truncated(EvalException.incorrectTime(text));
+            context.handleTruncation(EvalException.incorrectTime(text));
           }
           return time;
         }
         default -> {
-          context.truncated(EvalException.truncated("DURATION", json));
+          context.handleTruncation(EvalException.truncated("DURATION", json));
           return Times.INVALID;
         }
       }
     }
 
-    private static long checked(EvalContext context, long time, Object shown) {
+    private static long reportIfInvalid(EvalContext context, long time, Object input) {
       if (time == Times.INVALID) {
-        context.invalidTime(EvalException.incorrectTime(shown));
+        context.handleInvalidTime(EvalException.incorrectTime(input));
       }
       return time;
     }

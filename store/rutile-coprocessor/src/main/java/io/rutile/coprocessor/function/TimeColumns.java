@@ -63,7 +63,7 @@ final class TimeColumns {
   }
 
   /** Invalid UTF-8 becomes replacement characters, which no valid time contains. */
-  static String anyTextAt(Column column, int row) {
+  static String lossyTextAt(Column column, int row) {
     int start = column.startAt(row);
     return new String(column.bytes(), start, column.endAt(row) - start, StandardCharsets.UTF_8);
   }

@@ -25,7 +25,7 @@ final class TimeFormat {
   private static final List<String> DAYS =
       List.of("Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday");
 
-  static final int ABBREVIATION = 3;
+  static final int ABBREVIATION_LENGTH = 3;
 
   private TimeFormat() {}
 
@@ -46,56 +46,56 @@ final class TimeFormat {
     return text.toString();
   }
 
-  private static void append(StringBuilder text, long time, char letter) {
+  private static void append(StringBuilder text, long time, char specifier) {
     int hour = Times.hour(time);
-    int hourOf12 = hour % 12 == 0 ? 12 : hour % 12;
-    switch (letter) {
-      case 'Y' -> digits(text, Times.year(time), 4);
-      case 'y' -> digits(text, Times.year(time) % 100, 2);
+    int hour12 = hour % 12 == 0 ? 12 : hour % 12;
+    switch (specifier) {
+      case 'Y' -> appendDigits(text, Times.year(time), 4);
+      case 'y' -> appendDigits(text, Times.year(time) % 100, 2);
       case 'M' -> text.append(MONTHS.get(Times.month(time) - 1));
-      case 'b' -> text.append(MONTHS.get(Times.month(time) - 1), 0, ABBREVIATION);
-      case 'm' -> digits(text, Times.month(time), 2);
+      case 'b' -> text.append(MONTHS.get(Times.month(time) - 1), 0, ABBREVIATION_LENGTH);
+      case 'm' -> appendDigits(text, Times.month(time), 2);
       case 'c' -> text.append(Times.month(time));
-      case 'd' -> digits(text, Times.day(time), 2);
+      case 'd' -> appendDigits(text, Times.day(time), 2);
       case 'e' -> text.append(Times.day(time));
       case 'D' -> text.append(Times.day(time)).append(ordinal(Times.day(time)));
-      case 'j' -> digits(text, TimeMath.dayOfYear(time), 3);
-      case 'H' -> digits(text, hour, 2);
+      case 'j' -> appendDigits(text, TimeMath.dayOfYear(time), 3);
+      case 'H' -> appendDigits(text, hour, 2);
       case 'k' -> text.append(hour);
-      case 'h', 'I' -> digits(text, hourOf12, 2);
-      case 'l' -> text.append(hourOf12);
-      case 'i' -> digits(text, Times.minute(time), 2);
-      case 'S', 's' -> digits(text, Times.second(time), 2);
-      case 'f' -> digits(text, Times.micro(time), 6);
+      case 'h', 'I' -> appendDigits(text, hour12, 2);
+      case 'l' -> text.append(hour12);
+      case 'i' -> appendDigits(text, Times.minute(time), 2);
+      case 'S', 's' -> appendDigits(text, Times.second(time), 2);
+      case 'f' -> appendDigits(text, Times.micro(time), 6);
       case 'p' -> text.append(hour < 12 ? "AM" : "PM");
-      case 'T' -> clock(text, hour, time);
-      case 'r' -> clock(text, hourOf12, time).append(hour < 12 ? " AM" : " PM");
+      case 'T' -> appendTimeOfDay(text, hour, time);
+      case 'r' -> appendTimeOfDay(text, hour12, time).append(hour < 12 ? " AM" : " PM");
       case 'W' -> text.append(dayName(time));
-      case 'a' -> text.append(dayName(time), 0, ABBREVIATION);
+      case 'a' -> text.append(dayName(time), 0, ABBREVIATION_LENGTH);
       case 'w' -> text.append(TimeMath.weekdayFromSunday(time));
-      case 'U' -> digits(text, TimeMath.week(time, 0), 2);
-      case 'u' -> digits(text, TimeMath.week(time, 1), 2);
-      case 'V' -> digits(text, TimeMath.week(time, 2), 2);
-      case 'v' -> digits(text, TimeMath.week(time, 3), 2);
-      case 'X' -> weekYear(text, time, 2);
-      case 'x' -> weekYear(text, time, 3);
-      default -> text.append(letter);
+      case 'U' -> appendDigits(text, TimeMath.week(time, 0), 2);
+      case 'u' -> appendDigits(text, TimeMath.week(time, 1), 2);
+      case 'V' -> appendDigits(text, TimeMath.week(time, 2), 2);
+      case 'v' -> appendDigits(text, TimeMath.week(time, 3), 2);
+      case 'X' -> appendWeekYear(text, time, 2);
+      case 'x' -> appendWeekYear(text, time, 3);
+      default -> text.append(specifier);
     }
   }
 
-  private static StringBuilder digits(StringBuilder text, long number, int width) {
-    return Times.digits(text, number, width);
+  private static StringBuilder appendDigits(StringBuilder text, long number, int width) {
+    return Times.appendDigits(text, number, width);
   }
 
-  private static StringBuilder clock(StringBuilder text, int hour, long time) {
-    digits(text, hour, 2).append(':');
-    digits(text, Times.minute(time), 2).append(':');
-    return digits(text, Times.second(time), 2);
+  private static StringBuilder appendTimeOfDay(StringBuilder text, int hour, long time) {
+    appendDigits(text, hour, 2).append(':');
+    appendDigits(text, Times.minute(time), 2).append(':');
+    return appendDigits(text, Times.second(time), 2);
   }
 
-  private static void weekYear(StringBuilder text, long time, int mode) {
+  private static void appendWeekYear(StringBuilder text, long time, int mode) {
     long yearWeek = TimeMath.yearWeek(time, mode);
-    digits(text, yearWeek == TimeMath.BEFORE_ALL_WEEKS ? yearWeek : yearWeek / 100, 4);
+    appendDigits(text, yearWeek == TimeMath.INVALID_YEAR_WEEK ? yearWeek : yearWeek / 100, 4);
   }
 
   private static String ordinal(int day) {

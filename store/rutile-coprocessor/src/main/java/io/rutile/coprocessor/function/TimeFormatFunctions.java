@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /** Functions that format and parse times with a pattern, and convert to and from Unix time. */
 public final class TimeFormatFunctions {
   /** MySQL's maximum Unix time, just after the year 3000. */
-  private static final long LAST_SECOND = 32_536_771_199L;
+  private static final long MAX_UNIX_SECONDS = 32_536_771_199L;
 
   private TimeFormatFunctions() {}
 
@@ -35,9 +35,9 @@ public final class TimeFormatFunctions {
     table.define(
         ScalarFuncSig.DateFormatSig,
         Signature.of(BYTES, List.of(DATETIME, BYTES), TimeFormatFunctions::format));
-    read(table, ScalarFuncSig.StrToDateDate, DATETIME);
-    read(table, ScalarFuncSig.StrToDateDatetime, DATETIME);
-    read(table, ScalarFuncSig.StrToDateDuration, DURATION);
+    strToDate(table, ScalarFuncSig.StrToDateDate, DATETIME);
+    strToDate(table, ScalarFuncSig.StrToDateDatetime, DATETIME);
+    strToDate(table, ScalarFuncSig.StrToDateDuration, DURATION);
     table.define(
         ScalarFuncSig.FromUnixTime1Arg,
         Signature.of(DATETIME, List.of(DECIMAL), TimeFormatFunctions::fromUnixTime));
@@ -59,7 +59,7 @@ public final class TimeFormatFunctions {
           long time = arguments[0].longAt(row);
           return DateFunctions.reportIfZeroInDate(context, time)
               ? null
-              : TimeFormat.format(time, pattern.at(arguments, row));
+              : TimeFormat.format(time, pattern.get(arguments, row));
         }));
   }
 
@@ -70,70 +70,74 @@ public final class TimeFormatFunctions {
       return new Pattern(column == null || column.isNull(0) ? null : TimeColumns.textAt(column, 0));
     }
 
-    String at(Column[] arguments, int row) {
+    String get(Column[] arguments, int row) {
       return constant == null ? TimeColumns.textAt(arguments[1], row) : constant;
     }
   }
 
-  private static void read(FunctionTable table, ScalarFuncSig name, EvalType result) {
+  private static void strToDate(FunctionTable table, ScalarFuncSig name, EvalType result) {
     table.define(
         name,
         Signature.of(
             result,
             List.of(BYTES, BYTES),
             site -> {
-              int fsp = Fsp.ofAtMost(site.type());
+              int fsp = Fsp.ofOrMax(site.type());
               Pattern pattern = Pattern.of(site);
               int type = name == ScalarFuncSig.StrToDateDate ? MysqlType.DATE : MysqlType.DATETIME;
               return Signature.strict(
                   TimeColumns.values((context, arguments, row) -> {
                     String text = TimeColumns.textAt(arguments[0], row);
-                    long time = read(context, text, pattern.at(arguments, row), result == DATETIME);
+                    long time =
+                        strToDate(context, text, pattern.get(arguments, row), result == DATETIME);
                     if (time == Times.INVALID) {
                       return time;
                     }
-                    long typed = Times.withFsp(Times.withType(time, type), fsp);
-                    return result == DATETIME ? typed : Durations.of(typed);
+                    long converted = Times.withFsp(Times.withType(time, type), fsp);
+                    return result == DATETIME ? converted : Durations.of(converted);
                   }));
             }));
   }
 
-  private static long read(EvalContext context, String text, String pattern, boolean needsDay) {
+  private static long strToDate(
+      EvalContext context, String text, String pattern, boolean needsDay) {
     TimeReader reader = new TimeReader(text);
-    boolean read = reader.read(pattern);
+    boolean parsed = reader.read(pattern);
     long time = reader.time();
-    if (read && Times.isAllowed(context, time)) {
-      if (reader.hasRest()) {
+    if (parsed && Times.isAllowed(context, time)) {
+      if (reader.hasRemaining()) {
         context.warn(EvalException.truncated());
       }
-      boolean noDay = Times.hasNoDay(time) || Times.year(time) == 0;
+      boolean noDay = Times.hasZeroInDate(time) || Times.year(time) == 0;
       if (!needsDay || !noDay || !context.hasMode(EvalContext.NO_ZERO_DATE)) {
         return time;
       }
     }
-    context.invalidTime(EvalException.truncated("DATETIME", Times.toText(time)));
+    context.handleInvalidTime(EvalException.truncated("DATETIME", Times.toText(time)));
     return Times.INVALID;
   }
 
   private static Function fromUnixTime(CallSite site) {
-    int fsp = Fsp.ofAtMost(site.type());
+    int fsp = Fsp.ofOrMax(site.type());
     return Signature.strict(
         TimeColumns.values(
             (context, arguments, row) -> ofUnixTime(context, arguments[0].decimalAt(row), fsp)));
   }
 
   private static Function formatUnixTime(CallSite site) {
-    int fsp = Fsp.ofAtMost(site.type());
+    int fsp = Fsp.ofOrMax(site.type());
     Pattern pattern = Pattern.of(site);
     return Signature.strict(
         TimeColumns.texts((context, arguments, row) -> {
           long time = ofUnixTime(context, arguments[0].decimalAt(row), fsp);
-          return time == Times.INVALID ? null : TimeFormat.format(time, pattern.at(arguments, row));
+          return time == Times.INVALID
+              ? null
+              : TimeFormat.format(time, pattern.get(arguments, row));
         }));
   }
 
   private static long ofUnixTime(EvalContext context, Decimal seconds, int fsp) {
-    if (seconds.isNegative() || !seconds.fitsLong() || seconds.toLong() > LAST_SECOND) {
+    if (seconds.isNegative() || !seconds.fitsLong() || seconds.toLong() > MAX_UNIX_SECONDS) {
       return Times.INVALID;
     }
     long second = seconds.toLong();
@@ -147,10 +151,10 @@ public final class TimeFormatFunctions {
   /** Returns 0 for a time outside MySQL's Unix time range. */
   private static long unixMicros(EvalContext context, long time) {
     long micros = TimeMath.unixMicros(context, time);
-    boolean known =
+    boolean inRange =
         micros >= TimeMath.MICROS_PER_SECOND
-            && micros < (LAST_SECOND + 1) * TimeMath.MICROS_PER_SECOND;
-    return known ? micros : 0;
+            && micros < (MAX_UNIX_SECONDS + 1) * TimeMath.MICROS_PER_SECOND;
+    return inRange ? micros : 0;
   }
 
   /**
@@ -170,7 +174,7 @@ public final class TimeFormatFunctions {
     return Signature.strict((context, arguments, row, result) -> {
       long time = arguments[0].longAt(row);
       // For a decimal result, TiDB returns 0 for a time in a daylight saving time gap.
-      long micros = TimeMath.isSkipped(context, time) ? 0 : unixMicros(context, time);
+      long micros = TimeMath.isInGap(context, time) ? 0 : unixMicros(context, time);
       result.appendDecimal(
           micros == 0
               ? Decimal.ZERO

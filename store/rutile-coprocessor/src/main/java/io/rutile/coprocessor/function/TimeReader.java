@@ -22,13 +22,13 @@ final class TimeReader {
   private static final char MISSING_MERIDIEM = '-';
 
   private final String text;
-  private int at;
+  private int pos;
 
   /** The parsed fields, from year to microsecond. */
-  private final long[] parts = new long[7];
+  private final long[] fields = new long[7];
 
-  private boolean hasHourOf24;
-  private long hourOf12;
+  private boolean hasHour24;
+  private long hour12;
 
   /** {@code A} or {@code P} once AM or PM has been read. */
   private char meridiem;
@@ -39,12 +39,12 @@ final class TimeReader {
 
   /** The fields read so far as a DATETIME, even if parsing failed. */
   long time() {
-    return Times.of(parts, MysqlType.DATETIME, 0);
+    return Times.of(fields, MysqlType.DATETIME, 0);
   }
 
   /** Whether input remains after the end of the pattern. */
-  boolean hasRest() {
-    return at < text.length();
+  boolean hasRemaining() {
+    return pos < text.length();
   }
 
   /** Returns false if the string does not match the pattern. */
@@ -56,21 +56,21 @@ final class TimeReader {
         continue;
       }
       skipSpace();
-      boolean part = letter == '%';
-      if (!part && letter < ASCII_END && i + 1 == trimmed.length()) {
+      boolean isSpecifier = letter == '%';
+      if (!isSpecifier && letter < ASCII_END && i + 1 == trimmed.length()) {
         // TiKV ignores a final literal character in the pattern.
         return finishHour();
       }
-      if (part && ++i == trimmed.length()) {
+      if (isSpecifier && ++i == trimmed.length()) {
         return false;
       }
-      if (at == text.length()) {
-        if (part) {
-          miss(trimmed.charAt(i));
+      if (pos == text.length()) {
+        if (isSpecifier) {
+          handleMissingField(trimmed.charAt(i));
         }
         return finishHour();
       }
-      if (!(part ? readPart(trimmed.charAt(i)) : skip(letter))) {
+      if (!(isSpecifier ? readSpecifier(trimmed.charAt(i)) : skip(letter))) {
         return false;
       }
     }
@@ -79,97 +79,97 @@ final class TimeReader {
   }
 
   /** Handles a specifier that comes after the end of the string. */
-  private void miss(char letter) {
+  private void handleMissingField(char letter) {
     if (letter == 'p') {
       meridiem = MISSING_MERIDIEM;
     } else if (letter == 'H') {
-      hasHourOf24 = true;
+      hasHour24 = true;
     } else if (letter == 'h') {
-      hourOf12 = 0;
+      hour12 = 0;
     }
   }
 
   /** Combines a 12-hour value with AM or PM. */
   private boolean finishHour() {
     if (meridiem == 0) {
-      parts[HOUR] = hourOf12 == HALF_DAY ? 0 : parts[HOUR];
+      fields[HOUR] = hour12 == HALF_DAY ? 0 : fields[HOUR];
       return true;
     }
-    if (hasHourOf24 || parts[HOUR] == 0) {
+    if (hasHour24 || fields[HOUR] == 0) {
       return false;
     }
-    if (parts[HOUR] == HALF_DAY) {
-      parts[HOUR] = meridiem == 'A' ? 0 : HALF_DAY;
+    if (fields[HOUR] == HALF_DAY) {
+      fields[HOUR] = meridiem == 'A' ? 0 : HALF_DAY;
     } else if (meridiem == 'P') {
-      parts[HOUR] += HALF_DAY;
+      fields[HOUR] += HALF_DAY;
     }
     return true;
   }
 
-  private boolean readPart(char letter) {
+  private boolean readSpecifier(char letter) {
     return switch (letter) {
       case 'Y' -> readYear(4);
       case 'y' -> readYear(2);
       case 'm', 'c' -> readNumber(1, 0, 12);
       case 'd', 'e' -> readNumber(2, 0, 31);
       case 'H', 'k' -> {
-        hasHourOf24 = true;
+        hasHour24 = true;
         yield readNumber(HOUR, 0, 23);
       }
       case 'h', 'I', 'l' -> {
         boolean read = readNumber(HOUR, 1, HALF_DAY);
-        hourOf12 = parts[HOUR];
+        hour12 = fields[HOUR];
         yield read;
       }
       case 'i' -> readNumber(4, 0, 59);
       case 's', 'S' -> readNumber(5, 0, 59);
       case 'f' -> readMicroseconds();
-      case 'j' -> digits(3) > 0;
+      case 'j' -> readDigits(3) > 0;
       case 'p' -> readMeridiem();
-      case 'T' -> readClock(true);
-      case 'r' -> readClock(false);
+      case 'T' -> readTimeOfDay(true);
+      case 'r' -> readTimeOfDay(false);
       case 'M' -> readMonth(false);
       case 'b' -> readMonth(true);
       case '#' -> skipAll(Characters::isDigit);
       case '.' -> skipAll(Characters::isPunctuation);
       case '@' -> skipAll(Character::isAlphabetic);
-      default -> text.startsWith("%" + letter, at) && skip('%') && skip(letter);
+      default -> text.startsWith("%" + letter, pos) && skip('%') && skip(letter);
     };
   }
 
   private boolean readYear(int width) {
-    int start = at;
-    long year = digits(width);
-    parts[0] = at - start > 2 ? year : Times.withCentury(year);
-    return at > start;
+    int start = pos;
+    long year = readDigits(width);
+    fields[0] = pos - start > 2 ? year : Times.withCentury(year);
+    return pos > start;
   }
 
-  private boolean readNumber(int part, int min, int max) {
-    long number = digits(2);
+  private boolean readNumber(int field, int min, int max) {
+    long number = readDigits(2);
     if (number < min || number > max) {
       return false;
     }
-    parts[part] = number;
+    fields[field] = number;
     return true;
   }
 
   private boolean readMicroseconds() {
-    int start = at;
-    long micros = Math.max(digits(Times.MAX_FSP), 0);
-    for (int i = at - start; i < Times.MAX_FSP; i++) {
+    int start = pos;
+    long micros = Math.max(readDigits(Times.MAX_FSP), 0);
+    for (int i = pos - start; i < Times.MAX_FSP; i++) {
       micros *= 10;
     }
-    parts[6] = micros;
+    fields[6] = micros;
     return true;
   }
 
   private boolean readMonth(boolean abbreviated) {
     for (int i = 0; i < TimeFormat.MONTHS.size(); i++) {
       String name = TimeFormat.MONTHS.get(i);
-      int length = abbreviated ? TimeFormat.ABBREVIATION : name.length();
-      if (text.regionMatches(true, at, name, 0, length)) {
-        parts[1] = i + 1L;
-        at += length;
+      int length = abbreviated ? TimeFormat.ABBREVIATION_LENGTH : name.length();
+      if (text.regionMatches(true, pos, name, 0, length)) {
+        fields[1] = i + 1L;
+        pos += length;
         return true;
       }
     }
@@ -178,9 +178,9 @@ final class TimeReader {
 
   private boolean readMeridiem() {
     for (String name : MERIDIEMS) {
-      if (text.regionMatches(true, at, name, 0, name.length())) {
+      if (text.regionMatches(true, pos, name, 0, name.length())) {
         meridiem = name.charAt(0);
-        at += name.length();
+        pos += name.length();
         return true;
       }
     }
@@ -188,74 +188,74 @@ final class TimeReader {
   }
 
   /** Reads {@code hh:mm:ss}, followed by AM or PM on a 12-hour clock. The input may end early. */
-  private boolean readClock(boolean of24) {
-    if (!(of24 ? readNumber(HOUR, 0, 23) : readNumber(HOUR, 1, HALF_DAY))) {
+  private boolean readTimeOfDay(boolean is24Hour) {
+    if (!(is24Hour ? readNumber(HOUR, 0, 23) : readNumber(HOUR, 1, HALF_DAY))) {
       return false;
     }
-    parts[HOUR] = of24 ? parts[HOUR] : parts[HOUR] % HALF_DAY;
-    for (int part = HOUR + 1; part < 6; part++) {
+    fields[HOUR] = is24Hour ? fields[HOUR] : fields[HOUR] % HALF_DAY;
+    for (int field = HOUR + 1; field < 6; field++) {
       skipSpace();
-      if (at == text.length()) {
+      if (pos == text.length()) {
         return true;
       }
       if (!skip(':')) {
         return false;
       }
       skipSpace();
-      if (at == text.length()) {
+      if (pos == text.length()) {
         return true;
       }
-      if (!readNumber(part, 0, 59)) {
+      if (!readNumber(field, 0, 59)) {
         return false;
       }
     }
-    return of24 || readClockMeridiem();
+    return is24Hour || readClockMeridiem();
   }
 
   private boolean readClockMeridiem() {
     skipSpace();
-    char before = meridiem;
-    if (at < text.length()) {
+    char previous = meridiem;
+    if (pos < text.length()) {
       if (!readMeridiem()) {
         return false;
       }
-      parts[HOUR] += meridiem == 'P' ? HALF_DAY : 0;
-      meridiem = before;
+      fields[HOUR] += meridiem == 'P' ? HALF_DAY : 0;
+      meridiem = previous;
     }
     return true;
   }
 
   /** Reads a number of up to {@code max} digits, or returns -1 if there is none. */
-  private long digits(int max) {
-    int start = at;
+  private long readDigits(int max) {
+    int start = pos;
     long number = 0;
-    while (at < text.length() && at - start < max && Characters.isDigit(text.charAt(at))) {
-      number = number * 10 + text.charAt(at++) - '0';
+    while (pos < text.length() && pos - start < max && Characters.isDigit(text.charAt(pos))) {
+      number = number * 10 + text.charAt(pos++) - '0';
     }
-    return at == start ? -1 : number;
+    return pos == start ? -1 : number;
   }
 
   private void skipSpace() {
-    while (at < text.length() && Whitespace.isSpace(text.charAt(at))) {
-      at++;
+    while (pos < text.length() && Whitespace.isSpace(text.charAt(pos))) {
+      pos++;
     }
   }
 
   /** Tests whether a character belongs to a class. */
-  private interface Kind {
-    boolean has(char c);
+  private interface CharPredicate {
+    boolean test(char c);
   }
 
-  private boolean skipAll(Kind kind) {
-    while (at < text.length() && kind.has(text.charAt(at))) {
-      at++;
+  private boolean skipAll(CharPredicate predicate) {
+    while (pos < text.length() && predicate.test(text.charAt(pos))) {
+      pos++;
     }
     return true;
   }
 
   private boolean skip(char c) {
-    boolean found = at < text.length() && text.charAt(at) == c;
-    at += found ? 1 : 0;
+    boolean found = pos < text.length() && text.charAt(pos) == c;
+    pos += found ? 1 : 0;
     return found;
   }
 }

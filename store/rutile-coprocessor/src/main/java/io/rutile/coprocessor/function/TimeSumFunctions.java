@@ -26,30 +26,32 @@ public final class TimeSumFunctions {
   private TimeSumFunctions() {}
 
   public static void define(FunctionTable table) {
-    toTime(table, ScalarFuncSig.AddDatetimeAndDuration, DURATION, MysqlType.DATETIME);
-    toTime(table, ScalarFuncSig.SubDatetimeAndDuration, DURATION, MysqlType.DATETIME);
+    defineTimeSum(table, ScalarFuncSig.AddDatetimeAndDuration, DURATION, MysqlType.DATETIME);
+    defineTimeSum(table, ScalarFuncSig.SubDatetimeAndDuration, DURATION, MysqlType.DATETIME);
     // TiKV returns a TIMESTAMP when the duration is a string.
-    toTime(table, ScalarFuncSig.AddDatetimeAndString, BYTES, MysqlType.TIMESTAMP);
-    toTime(table, ScalarFuncSig.SubDatetimeAndString, BYTES, MysqlType.TIMESTAMP);
-    toTime(table, ScalarFuncSig.AddDateAndString, BYTES, MysqlType.DATE);
-    toDuration(table, ScalarFuncSig.AddDurationAndDuration, DURATION, "DURATION");
-    toDuration(table, ScalarFuncSig.SubDurationAndDuration, DURATION, "Duration");
-    toDuration(table, ScalarFuncSig.AddDurationAndString, BYTES, "DURATION");
-    toDuration(table, ScalarFuncSig.SubDurationAndString, BYTES, "DURATION");
-    toText(table, ScalarFuncSig.AddStringAndDuration);
-    toText(table, ScalarFuncSig.SubStringAndDuration);
-    difference(table, ScalarFuncSig.DurationDurationTimeDiff, DURATION, DURATION);
-    difference(table, ScalarFuncSig.DurationStringTimeDiff, DURATION, BYTES);
-    difference(table, ScalarFuncSig.StringDurationTimeDiff, BYTES, DURATION);
-    difference(table, ScalarFuncSig.StringStringTimeDiff, BYTES, BYTES);
-    none(table, ScalarFuncSig.NullTimeDiff, DURATION, List.of());
-    none(table, ScalarFuncSig.AddTimeDateTimeNull, DATETIME, List.of(DATETIME, DATETIME));
-    none(table, ScalarFuncSig.AddTimeDurationNull, DURATION, List.of(DATETIME, DATETIME));
-    none(table, ScalarFuncSig.AddTimeStringNull, BYTES, List.of(DATETIME, DATETIME));
+    defineTimeSum(table, ScalarFuncSig.AddDatetimeAndString, BYTES, MysqlType.TIMESTAMP);
+    defineTimeSum(table, ScalarFuncSig.SubDatetimeAndString, BYTES, MysqlType.TIMESTAMP);
+    defineTimeSum(table, ScalarFuncSig.AddDateAndString, BYTES, MysqlType.DATE);
+    defineDurationSum(table, ScalarFuncSig.AddDurationAndDuration, DURATION, "DURATION");
+    defineDurationSum(table, ScalarFuncSig.SubDurationAndDuration, DURATION, "Duration");
+    defineDurationSum(table, ScalarFuncSig.AddDurationAndString, BYTES, "DURATION");
+    defineDurationSum(table, ScalarFuncSig.SubDurationAndString, BYTES, "DURATION");
+    defineStringSum(table, ScalarFuncSig.AddStringAndDuration);
+    defineStringSum(table, ScalarFuncSig.SubStringAndDuration);
+    defineTimeDiff(table, ScalarFuncSig.DurationDurationTimeDiff, DURATION, DURATION);
+    defineTimeDiff(table, ScalarFuncSig.DurationStringTimeDiff, DURATION, BYTES);
+    defineTimeDiff(table, ScalarFuncSig.StringDurationTimeDiff, BYTES, DURATION);
+    defineTimeDiff(table, ScalarFuncSig.StringStringTimeDiff, BYTES, BYTES);
+    defineAlwaysNull(table, ScalarFuncSig.NullTimeDiff, DURATION, List.of());
+    defineAlwaysNull(
+        table, ScalarFuncSig.AddTimeDateTimeNull, DATETIME, List.of(DATETIME, DATETIME));
+    defineAlwaysNull(
+        table, ScalarFuncSig.AddTimeDurationNull, DURATION, List.of(DATETIME, DATETIME));
+    defineAlwaysNull(table, ScalarFuncSig.AddTimeStringNull, BYTES, List.of(DATETIME, DATETIME));
   }
 
   /** Defines a signature that always returns NULL, for argument types that cannot be combined. */
-  private static void none(
+  private static void defineAlwaysNull(
       FunctionTable table, ScalarFuncSig name, EvalType result, List<EvalType> arguments) {
     table.define(
         name,
@@ -57,7 +59,7 @@ public final class TimeSumFunctions {
             result, arguments, (context, columns, row, column) -> column.appendNull()));
   }
 
-  private static boolean adds(ScalarFuncSig name) {
+  private static boolean isAddition(ScalarFuncSig name) {
     return name.name().startsWith("Add");
   }
 
@@ -68,7 +70,7 @@ public final class TimeSumFunctions {
   }
 
   /** Formats a sum or difference for an error message. */
-  private static String shown(String left, long right, boolean add) {
+  private static String formatExpression(String left, long right, boolean add) {
     return left + (add ? " + " : " - ") + Durations.toText(right);
   }
 
@@ -81,8 +83,9 @@ public final class TimeSumFunctions {
   }
 
   /** Defines a function from a time and a duration to a time of this type. */
-  private static void toTime(FunctionTable table, ScalarFuncSig name, EvalType duration, int type) {
-    boolean add = adds(name);
+  private static void defineTimeSum(
+      FunctionTable table, ScalarFuncSig name, EvalType duration, int type) {
+    boolean add = isAddition(name);
     String typeName = type == MysqlType.DATE ? "DATE" : "DATETIME";
     table.define(
         name,
@@ -97,17 +100,17 @@ public final class TimeSumFunctions {
               }
               long sum = sum(context, left, right, add);
               if (sum == Times.INVALID) {
-                String shown = "(" + shown(Times.toText(left), right, add) + ")";
-                context.invalidTime(EvalException.outOfRange(typeName, shown));
+                String expression = "(" + formatExpression(Times.toText(left), right, add) + ")";
+                context.handleInvalidTime(EvalException.outOfRange(typeName, expression));
                 return Times.INVALID;
               }
               return Times.withType(sum, type);
             })));
   }
 
-  private static void toDuration(
+  private static void defineDurationSum(
       FunctionTable table, ScalarFuncSig name, EvalType duration, String typeName) {
-    boolean add = adds(name);
+    boolean add = isAddition(name);
     table.define(
         name,
         Signature.strict(
@@ -121,16 +124,17 @@ public final class TimeSumFunctions {
               }
               long sum = sum(left, right, add);
               if (sum == Durations.INVALID) {
-                String shown = "(" + shown(Durations.toText(left), right, add) + ")";
-                context.invalidTime(EvalException.outOfRange(typeName, shown));
+                String expression =
+                    "(" + formatExpression(Durations.toText(left), right, add) + ")";
+                context.handleInvalidTime(EvalException.outOfRange(typeName, expression));
               }
               return sum;
             })));
   }
 
   /** Defines a function of a string, parsed as a duration or else a time, and a duration. */
-  private static void toText(FunctionTable table, ScalarFuncSig name) {
-    boolean add = adds(name);
+  private static void defineStringSum(FunctionTable table, ScalarFuncSig name) {
+    boolean add = isAddition(name);
     table.define(
         name,
         Signature.strict(
@@ -145,32 +149,32 @@ public final class TimeSumFunctions {
   }
 
   private static @Nullable String sum(EvalContext context, String text, long right, boolean add) {
-    long duration = Durations.parseOnly(context, text, Times.MAX_FSP);
+    long duration = Durations.parseExactly(context, text, Times.MAX_FSP);
     if (duration != Durations.INVALID) {
       long sum = sum(duration, right, add);
       if (sum != Durations.INVALID) {
-        return Durations.toText(Durations.withNeededFsp(sum));
+        return Durations.toText(Durations.withMinimalFsp(sum));
       }
-      String shown = shown(Durations.toText(duration), right, add);
-      context.overflowed(EvalException.outOfRange("DURATION", shown));
+      String expression = formatExpression(Durations.toText(duration), right, add);
+      context.handleOverflow(EvalException.outOfRange("DURATION", expression));
       return null;
     }
     long time = Times.parse(context, text, MysqlType.DATETIME, Times.MAX_FSP);
     if (time == Times.INVALID) {
-      context.invalidTime(EvalException.incorrectTime(text));
+      context.handleInvalidTime(EvalException.incorrectTime(text));
       return null;
     }
     long sum = sum(context, time, right, add);
     if (sum != Times.INVALID) {
-      return Times.toText(Times.withNeededFsp(sum));
+      return Times.toText(Times.withMinimalFsp(sum));
     }
-    String shown = shown(Times.toText(time), right, add);
-    context.overflowed(EvalException.outOfRange("DATETIME", shown));
+    String expression = formatExpression(Times.toText(time), right, add);
+    context.handleOverflow(EvalException.outOfRange("DATETIME", expression));
     return null;
   }
 
   /** A difference that overflows is clamped to the maximum duration. */
-  private static void difference(
+  private static void defineTimeDiff(
       FunctionTable table, ScalarFuncSig name, EvalType left, EvalType right) {
     table.define(
         name,
@@ -186,7 +190,7 @@ public final class TimeSumFunctions {
               long difference = Durations.subtract(to, from);
               int fsp = Math.max(Durations.fsp(to), Durations.fsp(from));
               return difference == Durations.INVALID
-                  ? Durations.longest(Durations.isNegative(to), fsp)
+                  ? Durations.maxValue(Durations.isNegative(to), fsp)
                   : difference;
             })));
   }

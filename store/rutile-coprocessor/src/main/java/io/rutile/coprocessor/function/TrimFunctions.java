@@ -31,27 +31,27 @@ public final class TrimFunctions {
         ofText(
             BYTES,
             (text, from, to, result) ->
-                result.appendBytes(text, withoutSpaces(text, from, to), to)));
+                result.appendBytes(text, trimmedStart(text, from, to), to)));
     table.define(
         ScalarFuncSig.RTrim,
         ofText(
             BYTES,
             (text, from, to, result) ->
-                result.appendBytes(text, from, withoutSpacesAtEnd(text, from, to))));
+                result.appendBytes(text, from, trimmedEnd(text, from, to))));
     table.define(
         ScalarFuncSig.Trim1Arg,
         ofText(
             BYTES,
             (text, from, to, result) -> {
-              int start = withoutSpaces(text, from, to);
-              result.appendBytes(text, start, withoutSpacesAtEnd(text, start, to));
+              int start = trimmedStart(text, from, to);
+              result.appendBytes(text, start, trimmedEnd(text, start, to));
             }));
     table.define(
         ScalarFuncSig.Trim2Args,
         ofTwoTexts(
             BYTES,
-            (text, from, to, part, partFrom, partTo, result) ->
-                trim(text, from, to, part, partFrom, partTo, BOTH, result)));
+            (text, from, to, affix, affixFrom, affixTo, result) ->
+                trim(text, from, to, affix, affixFrom, affixTo, BOTH, result)));
     table.define(
         ScalarFuncSig.Trim3Args,
         Signature.strict(
@@ -64,8 +64,8 @@ public final class TrimFunctions {
                     EvalException.UNKNOWN, "invalid direction value: " + direction);
               }
               Texts.apply(
-                  (text, from, to, part, partFrom, partTo, target) ->
-                      trim(text, from, to, part, partFrom, partTo, (int) direction, target),
+                  (text, from, to, affix, affixFrom, affixTo, target) ->
+                      trim(text, from, to, affix, affixFrom, affixTo, (int) direction, target),
                   arguments[0],
                   arguments[1],
                   row,
@@ -78,7 +78,7 @@ public final class TrimFunctions {
     table.define(ScalarFuncSig.RpadUTF8, Signature.strict(BYTES, padding, pad(false, true)));
   }
 
-  private static int withoutSpaces(byte[] text, int from, int to) {
+  private static int trimmedStart(byte[] text, int from, int to) {
     int start = from;
     while (start < to && text[start] == ' ') {
       start++;
@@ -86,7 +86,7 @@ public final class TrimFunctions {
     return start;
   }
 
-  private static int withoutSpacesAtEnd(byte[] text, int from, int to) {
+  private static int trimmedEnd(byte[] text, int from, int to) {
     int end = to;
     while (end > from && text[end - 1] == ' ') {
       end--;
@@ -98,17 +98,17 @@ public final class TrimFunctions {
       byte[] text,
       int from,
       int to,
-      byte[] part,
-      int partFrom,
-      int partTo,
+      byte[] affix,
+      int affixFrom,
+      int affixTo,
       int direction,
       Column result) {
-    int length = partTo - partFrom;
+    int length = affixTo - affixFrom;
     int start = from;
     int end = to;
     if (length > 0 && direction != TRAILING) {
       while (to - start >= length
-          && Arrays.equals(text, start, start + length, part, partFrom, partTo)) {
+          && Arrays.equals(text, start, start + length, affix, affixFrom, affixTo)) {
         start += length;
       }
     }
@@ -116,31 +116,31 @@ public final class TrimFunctions {
       // As in TiKV, this scans the whole string, so trimming "aa" from both ends of "aaa" leaves
       // nothing.
       while (end - from >= length
-          && Arrays.equals(text, end - length, end, part, partFrom, partTo)) {
+          && Arrays.equals(text, end - length, end, affix, affixFrom, affixTo)) {
         end -= length;
       }
     }
     result.appendBytes(text, start, Math.max(start, end));
   }
 
-  private static Signature.RowFunction pad(boolean left, boolean characters) {
-    return (context, arguments, row, result) -> pad(arguments, row, result, left, characters);
+  private static Signature.RowFunction pad(boolean left, boolean inCharacters) {
+    return (context, arguments, row, result) -> pad(arguments, row, result, left, inCharacters);
   }
 
   /** LPAD and RPAD. Lengths count bytes, or characters of up to four bytes. */
   private static void pad(
-      Column[] arguments, int row, Column result, boolean left, boolean characters) {
+      Column[] arguments, int row, Column result, boolean left, boolean inCharacters) {
     Column text = arguments[0];
     Column pad = arguments[2];
-    int length = length(text, row, characters);
-    int padLength = length(pad, row, characters);
+    int length = length(text, row, inCharacters);
+    int padLength = length(pad, row, inCharacters);
     long target = arguments[1].longAt(row);
-    if (target < 0 || target > Texts.MAX_BLOB_WIDTH / (characters ? 4 : 1)) {
+    if (target < 0 || target > Texts.MAX_BLOB_WIDTH / (inCharacters ? 4 : 1)) {
       result.appendNull();
     } else if (target <= length) {
       int start = text.startAt(row);
       int end =
-          characters
+          inCharacters
               ? Utf8.offset(text.bytes(), start, text.endAt(row), target)
               : start + (int) target;
       result.appendBytes(text.bytes(), start, end);
@@ -151,8 +151,8 @@ public final class TrimFunctions {
     }
   }
 
-  private static int length(Column text, int row, boolean characters) {
-    return characters
+  private static int length(Column text, int row, boolean inCharacters) {
+    return inCharacters
         ? Utf8.count(text.bytes(), text.startAt(row), text.endAt(row))
         : text.endAt(row) - text.startAt(row);
   }
@@ -166,18 +166,19 @@ public final class TrimFunctions {
     int padStart = pad.startAt(row);
     int padBytes = pad.endAt(row) - padStart;
     int textBytes = text.endAt(row) - text.startAt(row);
-    int last =
+    int partialPadBytes =
         padBytes == padLength
             ? missing % padLength
             : Utf8.offset(pad.bytes(), padStart, pad.endAt(row), missing % padLength) - padStart;
-    int whole = missing / padLength * padBytes;
-    byte[] all = new byte[Texts.reserveLength((long) textBytes + whole + last)];
-    int at = left ? 0 : textBytes;
-    for (int i = 0; i < whole; i += padBytes) {
-      System.arraycopy(pad.bytes(), padStart, all, at + i, padBytes);
+    int fullPadBytes = missing / padLength * padBytes;
+    byte[] out = new byte[Texts.reserveLength((long) textBytes + fullPadBytes + partialPadBytes)];
+    int pos = left ? 0 : textBytes;
+    for (int i = 0; i < fullPadBytes; i += padBytes) {
+      System.arraycopy(pad.bytes(), padStart, out, pos + i, padBytes);
     }
-    System.arraycopy(pad.bytes(), padStart, all, at + whole, last);
-    System.arraycopy(text.bytes(), text.startAt(row), all, left ? whole + last : 0, textBytes);
-    return all;
+    System.arraycopy(pad.bytes(), padStart, out, pos + fullPadBytes, partialPadBytes);
+    System.arraycopy(
+        text.bytes(), text.startAt(row), out, left ? fullPadBytes + partialPadBytes : 0, textBytes);
+    return out;
   }
 }

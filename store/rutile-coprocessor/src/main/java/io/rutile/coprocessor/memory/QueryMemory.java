@@ -29,20 +29,20 @@ public final class QueryMemory {
    * A batch and a page may each use this fraction of the quota, so that the running queries and
    * their responses together stay within it.
    */
-  private static final int BATCH_SHARE = 8;
+  private static final int BATCH_QUOTA_DIVISOR = 8;
 
-  private static final int PAGE_SHARE = 12;
+  private static final int PAGE_QUOTA_DIVISOR = 12;
 
   /** The upper bound on the batch and page limits, however large the quota is. */
-  private static final long LARGEST_BYTES = 32 << 20;
+  private static final long MAX_BATCH_OR_PAGE_BYTES = 32 << 20;
 
   private static final int RESTART_DIVISOR = 8;
-  private static final int FREE_SCRATCH_BYTES = 64 << 10;
+  private static final int UNTRACKED_SCRATCH_BYTES = 64 << 10;
 
   private final MemoryAccount account;
-  private final Share batch;
-  private final Share retained = new Share(Long.MAX_VALUE);
-  private final Share fixed = new Share(Long.MAX_VALUE);
+  private final SubAccount batch;
+  private final SubAccount retained = new SubAccount(Long.MAX_VALUE);
+  private final SubAccount fixed = new SubAccount(Long.MAX_VALUE);
   private final ByteWriter scratchBuffer = new ByteWriter(fixed);
   private final long pageBytes;
   private final int maxRows;
@@ -53,7 +53,7 @@ public final class QueryMemory {
 
   private QueryMemory(MemoryAccount account, long batchBytes, long pageBytes, int maxRows) {
     this.account = account;
-    this.batch = new Share(batchBytes);
+    this.batch = new SubAccount(batchBytes);
     this.pageBytes = pageBytes;
     this.maxRows = maxRows;
   }
@@ -66,8 +66,8 @@ public final class QueryMemory {
    * @param attempt runs the request once; it must build all of its state from scratch
    */
   public static <T> T run(MemoryAccount account, long quotaBytes, Supplier<T> attempt) {
-    long batchBytes = Math.min(LARGEST_BYTES, quotaBytes / BATCH_SHARE);
-    long pageBytes = Math.min(LARGEST_BYTES, quotaBytes / PAGE_SHARE);
+    long batchBytes = Math.min(MAX_BATCH_OR_PAGE_BYTES, quotaBytes / BATCH_QUOTA_DIVISOR);
+    long pageBytes = Math.min(MAX_BATCH_OR_PAGE_BYTES, quotaBytes / PAGE_QUOTA_DIVISOR);
     int maxRows = Integer.MAX_VALUE;
     while (true) {
       QueryMemory memory = new QueryMemory(account, batchBytes, pageBytes, maxRows);
@@ -89,8 +89,8 @@ public final class QueryMemory {
   }
 
   /** Whether a reservation failed, which may have left a batch half filled. */
-  public boolean hasRefused() {
-    return batch.refused || retained.refused || fixed.refused;
+  public boolean hasFailedReservation() {
+    return batch.reservationFailed || retained.reservationFailed || fixed.reservationFailed;
   }
 
   public MemoryAccount batch() {
@@ -109,14 +109,14 @@ public final class QueryMemory {
     return fixed;
   }
 
-  /** Begins a scan batch and returns its row limit, which is at most {@code wantedRows}. */
-  public int beginBatch(int wantedRows) {
-    batchRows = Math.min(wantedRows, maxRows);
+  /** Begins a scan batch and returns its row limit, which is at most {@code requestedRows}. */
+  public int beginBatch(int requestedRows) {
+    batchRows = Math.min(requestedRows, maxRows);
     return batchRows;
   }
 
   /** Records how many rows the scan found for its batch. */
-  public void batchHas(int rows) {
+  public void recordBatchRows(int rows) {
     batchRows = Math.min(batchRows, rows);
   }
 
@@ -124,7 +124,7 @@ public final class QueryMemory {
    * Begins a batch that is computed from many scanned batches. It never causes a restart, which
    * would not shrink it.
    */
-  public void beginGatheredBatch() {
+  public void beginAggregatedBatch() {
     batchRows = 0;
   }
 
@@ -135,7 +135,7 @@ public final class QueryMemory {
 
   /** Reserves memory for temporary objects, which the next call may reuse. */
   public static void reserveScratch(long bytes) {
-    if (bytes > FREE_SCRATCH_BYTES) {
+    if (bytes > UNTRACKED_SCRATCH_BYTES) {
       QueryMemory memory = current();
       if (bytes > memory.scratchBytes) {
         memory.fixed.reserve(bytes - memory.scratchBytes);
@@ -179,30 +179,30 @@ public final class QueryMemory {
   }
 
   /** The account for one kind of memory, which forwards to the request's account. */
-  private final class Share implements MemoryAccount {
+  private final class SubAccount implements MemoryAccount {
     private final long restartBytes;
     private long bytes;
-    private boolean refused;
+    private boolean reservationFailed;
 
-    Share(long restartBytes) {
+    SubAccount(long restartBytes) {
       this.restartBytes = restartBytes;
     }
 
     @Override
-    public void reserve(long more) {
-      refused = true;
-      if (bytes + more > restartBytes && batchRows > 1) {
+    public void reserve(long amount) {
+      reservationFailed = true;
+      if (bytes + amount > restartBytes && batchRows > 1) {
         throw new BatchTooLargeException();
       }
-      account.reserve(more);
-      refused = false;
-      bytes += more;
+      account.reserve(amount);
+      reservationFailed = false;
+      bytes += amount;
     }
 
     @Override
-    public void release(long fewer) {
-      bytes -= fewer;
-      account.release(fewer);
+    public void release(long amount) {
+      bytes -= amount;
+      account.release(amount);
     }
   }
 

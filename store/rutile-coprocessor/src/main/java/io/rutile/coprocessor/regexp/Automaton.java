@@ -43,14 +43,14 @@ final class Automaton {
   /** The ascending start of each character range, and the range's equivalence class. */
   private final int[] bounds;
 
-  private final int[] kindFrom;
-  private final int[] asciiKinds = new int[128];
-  private final int kinds;
+  private final int[] rangeClasses;
+  private final int[] asciiClasses = new int[128];
+  private final int classCount;
 
   /** A representative character of each class. */
-  private final int[] examples;
+  private final int[] representatives;
 
-  private final Map<State, Integer> numbers = new HashMap<>();
+  private final Map<State, Integer> stateIds = new HashMap<>();
   private final List<State> states = new ArrayList<>();
   private int[] table;
 
@@ -60,24 +60,24 @@ final class Automaton {
    */
   private record State(BitSet steps, boolean atEnd) {}
 
-  private Automaton(Program program, int[] bounds, int[] kindFrom, int kinds) {
+  private Automaton(Program program, int[] bounds, int[] rangeClasses, int classCount) {
     this.program = program;
     this.bounds = bounds;
-    this.kindFrom = kindFrom;
-    this.kinds = kinds;
-    this.examples = new int[kinds];
+    this.rangeClasses = rangeClasses;
+    this.classCount = classCount;
+    this.representatives = new int[classCount];
     for (int i = bounds.length - 1; i >= 0; i--) {
-      examples[kindFrom[i]] = bounds[i];
+      representatives[rangeClasses[i]] = bounds[i];
     }
-    for (int character = 0; character < asciiKinds.length; character++) {
-      asciiKinds[character] = search(character);
+    for (int character = 0; character < asciiClasses.length; character++) {
+      asciiClasses[character] = classOf(character);
     }
-    this.table = new int[kinds * 8];
+    this.table = new int[classCount * 8];
   }
 
   /** Returns null if the pattern has line or word assertions, or too many equivalence classes. */
   static @Nullable Automaton of(Program program) {
-    TreeSet<Integer> changes = new TreeSet<>(List.of(0));
+    TreeSet<Integer> boundaries = new TreeSet<>(List.of(0));
     Map<IntBuffer, CharacterClass> sets = new HashMap<>();
     for (int step = 0; step < program.length(); step++) {
       if (program.kind(step) == Program.ASSERT
@@ -89,39 +89,39 @@ final class Automaton {
         int[] ranges = program.set(step).ranges();
         sets.putIfAbsent(IntBuffer.wrap(ranges), program.set(step));
         for (int i = 0; i < ranges.length; i += 2) {
-          changes.add(ranges[i]);
-          changes.add(ranges[i + 1] + 1);
+          boundaries.add(ranges[i]);
+          boundaries.add(ranges[i + 1] + 1);
         }
       }
     }
-    int[] bounds = changes.stream().mapToInt(Integer::intValue).toArray();
-    int[] kindFrom = new int[bounds.length];
-    Map<BitSet, Integer> kinds = new HashMap<>();
+    int[] bounds = boundaries.stream().mapToInt(Integer::intValue).toArray();
+    int[] rangeClasses = new int[bounds.length];
+    Map<BitSet, Integer> classIds = new HashMap<>();
     for (int i = 0; i < bounds.length; i++) {
       BitSet members = new BitSet();
-      int number = 0;
+      int setIndex = 0;
       for (CharacterClass set : sets.values()) {
-        members.set(number++, set.contains(bounds[i]));
+        members.set(setIndex++, set.contains(bounds[i]));
       }
-      kindFrom[i] = kinds.computeIfAbsent(members, unused -> kinds.size());
+      rangeClasses[i] = classIds.computeIfAbsent(members, unused -> classIds.size());
     }
-    return kinds.size() > MAX_CLASSES
+    return classIds.size() > MAX_CLASSES
         ? null
-        : new Automaton(program, bounds, kindFrom, kinds.size());
+        : new Automaton(program, bounds, rangeClasses, classIds.size());
   }
 
-  private int search(int character) {
+  private int classOf(int character) {
     int found = Arrays.binarySearch(bounds, character);
-    return kindFrom[found >= 0 ? found : -found - 2];
+    return rangeClasses[found >= 0 ? found : -found - 2];
   }
 
   /** Whether the pattern matches in the text, or null if the state limit is reached. */
-  @Nullable Boolean isIn(byte[] text, int from, int to) {
+  @Nullable Boolean matches(byte[] text, int from, int to) {
     int state = START;
     if (states.isEmpty()) {
       BitSet first = new BitSet();
       first.set(0);
-      state = number(first, true);
+      state = findOrAddState(first, true);
       if (state == FULL) {
         return null;
       }
@@ -129,23 +129,23 @@ final class Automaton {
         return true;
       }
     }
-    int at = from;
-    while (at < to) {
-      int kind;
-      if (text[at] >= 0) {
-        kind = asciiKinds[text[at++]];
+    int pos = from;
+    while (pos < to) {
+      int equivalenceClass;
+      if (text[pos] >= 0) {
+        equivalenceClass = asciiClasses[text[pos++]];
       } else {
-        int character = Utf8.codePoint(text, at, to);
-        kind = search(character);
-        at += Utf8.width(character);
+        int character = Utf8.codePoint(text, pos, to);
+        equivalenceClass = classOf(character);
+        pos += Utf8.width(character);
       }
-      int next = table[state * kinds + kind];
+      int next = table[state * classCount + equivalenceClass];
       if (next == 0) {
-        next = after(state, kind);
+        next = computeTransition(state, equivalenceClass);
         if (next == FULL) {
           return null;
         }
-        table[state * kinds + kind] = next;
+        table[state * classCount + equivalenceClass] = next;
       }
       if (next == MATCHED) {
         return true;
@@ -155,49 +155,49 @@ final class Automaton {
     return states.get(state - START).atEnd();
   }
 
-  private int after(int state, int kind) {
+  private int computeTransition(int state, int equivalenceClass) {
     BitSet steps = states.get(state - START).steps();
     BitSet next = new BitSet();
     for (int step = steps.nextSetBit(0); step >= 0; step = steps.nextSetBit(step + 1)) {
-      if (program.set(step).contains(examples[kind])) {
+      if (program.set(step).contains(representatives[equivalenceClass])) {
         next.set(program.next(step));
       }
     }
     if (!program.isAnchored()) {
       next.set(0);
     }
-    return number(next, false);
+    return findOrAddState(next, false);
   }
 
   /** Returns the state for these instructions, creating it if necessary. */
-  private int number(BitSet reached, boolean atStart) {
+  private int findOrAddState(BitSet reached, boolean atStart) {
     BitSet steps = new BitSet();
-    if (follow(reached, atStart, false, steps)) {
+    if (computeClosure(reached, atStart, false, steps)) {
       return MATCHED;
     }
-    State state = new State(steps, follow(reached, atStart, true, new BitSet()));
-    Integer known = numbers.get(state);
-    if (known != null) {
-      return known;
+    State state = new State(steps, computeClosure(reached, atStart, true, new BitSet()));
+    Integer existing = stateIds.get(state);
+    if (existing != null) {
+      return existing;
     }
-    int number = states.size() + START;
-    long bytes = STATE_BYTES + steps.size() / Byte.SIZE + 2L * Integer.BYTES * kinds;
-    if ((long) number * program.length() > MAX_BITS || !QueryMemory.tryReserveCache(bytes)) {
+    int stateId = states.size() + START;
+    long bytes = STATE_BYTES + steps.size() / Byte.SIZE + 2L * Integer.BYTES * classCount;
+    if ((long) stateId * program.length() > MAX_BITS || !QueryMemory.tryReserveCache(bytes)) {
       return FULL;
     }
-    if ((number + 1) * kinds > table.length) {
+    if ((stateId + 1) * classCount > table.length) {
       if (table.length >= MAX_ENTRIES) {
         return FULL;
       }
       table = Arrays.copyOf(table, table.length * 2);
     }
     states.add(state);
-    numbers.put(state, number);
-    return number;
+    stateIds.put(state, stateId);
+    return stateId;
   }
 
   /** Computes the epsilon closure. Returns true if it reaches a match. */
-  private boolean follow(BitSet reached, boolean atStart, boolean atEnd, BitSet takes) {
+  private boolean computeClosure(BitSet reached, boolean atStart, boolean atEnd, BitSet consuming) {
     BitSet seen = (BitSet) reached.clone();
     int[] pending = new int[program.length()];
     int size = 0;
@@ -209,7 +209,7 @@ final class Automaton {
       int step = pending[--size];
       switch (program.kind(step)) {
         case Program.CONSUME -> {
-          takes.set(step);
+          consuming.set(step);
           continue;
         }
         case Program.MATCH -> {
@@ -222,9 +222,9 @@ final class Automaton {
           }
         }
         case Program.BRANCH -> {
-          if (!seen.get(program.other(step))) {
-            seen.set(program.other(step));
-            pending[size++] = program.other(step);
+          if (!seen.get(program.operand(step))) {
+            seen.set(program.operand(step));
+            pending[size++] = program.operand(step);
           }
         }
         default -> {}

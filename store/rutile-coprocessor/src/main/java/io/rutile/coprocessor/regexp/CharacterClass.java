@@ -9,9 +9,9 @@ import java.util.List;
  * excluded. Immutable.
  */
 final class CharacterClass {
-  static final int LAST = 0x10FFFF;
+  static final int MAX_CODE_POINT = 0x10FFFF;
   static final CharacterClass NONE = new CharacterClass(new int[0]);
-  static final CharacterClass ALL = of(0, 0xD7FF, 0xE000, LAST);
+  static final CharacterClass ALL = of(0, 0xD7FF, 0xE000, MAX_CODE_POINT);
 
   private static final int FIRST_SURROGATE = 0xD800;
   private static final int LAST_SURROGATE = 0xDFFF;
@@ -102,34 +102,34 @@ final class CharacterClass {
   }
 
   CharacterClass union(CharacterClass other) {
-    int[] all = Arrays.copyOf(ranges, ranges.length + other.ranges.length);
-    System.arraycopy(other.ranges, 0, all, ranges.length, other.ranges.length);
-    return of(all);
+    int[] combined = Arrays.copyOf(ranges, ranges.length + other.ranges.length);
+    System.arraycopy(other.ranges, 0, combined, ranges.length, other.ranges.length);
+    return of(combined);
   }
 
   CharacterClass negate() {
-    int[] others = new int[ranges.length + 2];
+    int[] complement = new int[ranges.length + 2];
     int length = 0;
     int next = 0;
     for (int i = 0; i < ranges.length; i += 2) {
       if (ranges[i] > next) {
-        others[length++] = next;
-        others[length++] = ranges[i] - 1;
+        complement[length++] = next;
+        complement[length++] = ranges[i] - 1;
       }
       next = ranges[i + 1] + 1;
     }
-    if (next <= LAST) {
-      others[length++] = next;
-      others[length++] = LAST;
+    if (next <= MAX_CODE_POINT) {
+      complement[length++] = next;
+      complement[length++] = MAX_CODE_POINT;
     }
-    return of(Arrays.copyOf(others, length));
+    return of(Arrays.copyOf(complement, length));
   }
 
   CharacterClass intersect(CharacterClass other) {
     return negate().union(other.negate()).negate();
   }
 
-  CharacterClass without(CharacterClass other) {
+  CharacterClass subtract(CharacterClass other) {
     return intersect(other.negate());
   }
 }

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
  * Parses bracketed character classes, including ranges, nested classes, and the operators {@code
  * &&}, {@code --} and {@code ~~}.
  */
-class ClassParser extends Escapes {
+class ClassParser extends EscapeParser {
   private static final String UNCLOSED = "unclosed character class";
 
   /** The maximum nesting depth of groups and classes. */
@@ -18,7 +18,7 @@ class ClassParser extends Escapes {
     super(pattern);
   }
 
-  void enter(int from) throws RegexpException {
+  void enterNested(int from) throws RegexpException {
     if (++depth > MAX_NESTING) {
       throw error(
           from,
@@ -28,69 +28,69 @@ class ClassParser extends Escapes {
   }
 
   /** Parses the class that starts at the current {@code [}. */
-  CharacterClass brackets() throws RegexpException {
-    int start = at;
-    enter(start);
+  CharacterClass parseBracketedClass() throws RegexpException {
+    int start = pos;
+    enterNested(start);
     requireMore(start);
-    boolean negated = next() == '^';
+    boolean negated = peek() == '^';
     if (negated) {
       requireMore(start);
     }
     CharacterClass set = CharacterClass.NONE;
     boolean first = true;
-    while (next() == '-') {
+    while (peek() == '-') {
       set = set.union(CharacterClass.of('-', '-'));
       first = false;
       if (!advance()) {
         throw error(start, start, UNCLOSED);
       }
     }
-    if (first && next() == ']') {
+    if (first && peek() == ']') {
       set = set.union(CharacterClass.of(']', ']'));
       requireMore(start);
     }
-    int opened = at;
-    CharacterClass all = operations(start, opened, set);
+    int bodyStart = pos;
+    CharacterClass result = parseClassBody(start, bodyStart, set);
     depth--;
-    if (negated && !has(UNICODE)) {
-      deferError(start, at, "pattern can match invalid UTF-8");
+    if (negated && !hasFlag(UNICODE)) {
+      deferError(start, pos, "pattern can match invalid UTF-8");
     }
-    return negated ? all.negate() : all;
+    return negated ? result.negate() : result;
   }
 
   private void requireMore(int start) throws RegexpException {
     if (!advance()) {
-      throw error(start, at, UNCLOSED);
+      throw error(start, pos, UNCLOSED);
     }
   }
 
   /** Parses up to the closing bracket. Operators associate to the left. */
-  private CharacterClass operations(int start, int opened, CharacterClass beginning)
+  private CharacterClass parseClassBody(int start, int bodyStart, CharacterClass initial)
       throws RegexpException {
-    CharacterClass set = beginning;
+    CharacterClass set = initial;
     CharacterClass left = CharacterClass.NONE;
     String operation = "";
     while (true) {
       skipSpace();
-      int character = next();
+      int character = peek();
       if (character == END) {
-        throw error(start, opened, UNCLOSED);
+        throw error(start, bodyStart, UNCLOSED);
       }
       if (character == ']') {
-        at++;
+        pos++;
         return apply(operation, left, set);
       }
       if (character == '[') {
-        CharacterClass posix = posix();
-        set = set.union(posix != null ? posix : brackets());
+        CharacterClass posix = parsePosixClass();
+        set = set.union(posix != null ? posix : parseBracketedClass());
       } else if ((character == '&' || character == '-' || character == '~')
-          && afterNext() == character) {
+          && peekSecond() == character) {
         left = apply(operation, left, set);
         operation = Character.toString(character);
         set = CharacterClass.NONE;
-        at += 2;
+        pos += 2;
       } else {
-        set = set.union(range(start, opened));
+        set = set.union(parseRange(start, bodyStart));
       }
     }
   }
@@ -98,20 +98,20 @@ class ClassParser extends Escapes {
   private static CharacterClass apply(String operation, CharacterClass left, CharacterClass right) {
     return switch (operation) {
       case "&" -> left.intersect(right);
-      case "-" -> left.without(right);
-      case "~" -> left.without(right).union(right.without(left));
+      case "-" -> left.subtract(right);
+      case "~" -> left.subtract(right).union(right.subtract(left));
       default -> right;
     };
   }
 
   /** Parses a single item or a range. */
-  private CharacterClass range(int start, int opened) throws RegexpException {
-    Item first = item();
+  private CharacterClass parseRange(int start, int bodyStart) throws RegexpException {
+    Item first = parseItem();
     skipSpace();
-    if (next() == END) {
-      throw error(start, opened, UNCLOSED);
+    if (peek() == END) {
+      throw error(start, bodyStart, UNCLOSED);
     }
-    int after = next() == '-' ? afterNextAndSpace() : ']';
+    int after = peek() == '-' ? peekSecondSkippingSpace() : ']';
     if (after == ']' || after == '-') {
       if (first.assertion() != null) {
         throw error(first.from(), first.to(), "invalid escape sequence found in character class");
@@ -120,9 +120,9 @@ class ClassParser extends Escapes {
       return first.characters();
     }
     if (!advance()) {
-      throw error(start, opened, UNCLOSED);
+      throw error(start, bodyStart, UNCLOSED);
     }
-    Item last = item();
+    Item last = parseItem();
     for (Item end : new Item[] {first, last}) {
       if (end.literal() < 0) {
         throw error(end.from(), end.to(), "invalid range boundary, must be a literal");
@@ -134,20 +134,20 @@ class ClassParser extends Escapes {
           first.from(), last.to(), "invalid character class range, the start must be <= the end");
     }
     CharacterClass range = CharacterClass.of(first.literal(), last.literal());
-    return has(IGNORE_CASE) ? Classes.ignoringCase(range, has(UNICODE)) : range;
+    return hasFlag(IGNORE_CASE) ? Classes.ignoringCase(range, hasFlag(UNICODE)) : range;
   }
 
   private void checkLiteral(Item item) {
-    if (!has(UNICODE) && item.literal() >= 0x80) {
+    if (!hasFlag(UNICODE) && item.literal() >= 0x80) {
       deferError(item.from(), item.to(), "Unicode not allowed here");
     }
   }
 
-  private Item item() throws RegexpException {
-    if (next() == '\\') {
-      return escape();
+  private Item parseItem() throws RegexpException {
+    if (peek() == '\\') {
+      return parseEscape();
     }
-    int start = at++;
+    int start = pos++;
     return literal(start, pattern[start]);
   }
 
@@ -155,24 +155,25 @@ class ClassParser extends Escapes {
    * Parses {@code [:name:]} or {@code [:^name:]}. Returns null otherwise, in which case the bracket
    * opens a nested class.
    */
-  private @Nullable CharacterClass posix() {
-    int start = at;
-    if (take("[:")) {
-      boolean negated = take("^");
-      int name = at;
-      while (next() != ':' && next() != END) {
-        at++;
+  private @Nullable CharacterClass parsePosixClass() {
+    int start = pos;
+    if (consume("[:")) {
+      boolean negated = consume("^");
+      int name = pos;
+      while (peek() != ':' && peek() != END) {
+        pos++;
       }
-      CharacterClass set = Classes.posix(text(name, at));
-      if (take(":]") && set != null) {
-        CharacterClass all = has(IGNORE_CASE) ? Classes.ignoringCase(set, has(UNICODE)) : set;
-        if (negated && !has(UNICODE)) {
-          deferError(start, at, "pattern can match invalid UTF-8");
+      CharacterClass set = Classes.posix(text(name, pos));
+      if (consume(":]") && set != null) {
+        CharacterClass result =
+            hasFlag(IGNORE_CASE) ? Classes.ignoringCase(set, hasFlag(UNICODE)) : set;
+        if (negated && !hasFlag(UNICODE)) {
+          deferError(start, pos, "pattern can match invalid UTF-8");
         }
-        return negated ? all.negate() : all;
+        return negated ? result.negate() : result;
       }
     }
-    at = start;
+    pos = start;
     return null;
   }
 }

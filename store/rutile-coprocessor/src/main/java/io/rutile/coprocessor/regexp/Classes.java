@@ -114,7 +114,7 @@ final class Classes {
 
   private static final Map<String, Character.UnicodeScript> SCRIPTS =
       Arrays.stream(Character.UnicodeScript.values())
-          .collect(Collectors.toMap(script -> plain(script.name()), script -> script));
+          .collect(Collectors.toMap(script -> normalizeName(script.name()), script -> script));
 
   /** Caches named classes. Only valid names are stored, which bounds its size. */
   private static final Map<String, CharacterClass> NAMED = new ConcurrentHashMap<>();
@@ -153,18 +153,18 @@ final class Classes {
   }
 
   private static CharacterClass collect(IntPredicate members) {
-    List<Integer> ends = new ArrayList<>();
+    List<Integer> bounds = new ArrayList<>();
     boolean inside = false;
-    for (int character = 0; character <= CharacterClass.LAST; character++) {
+    for (int character = 0; character <= CharacterClass.MAX_CODE_POINT; character++) {
       if (members.test(character) != inside) {
-        ends.add(inside ? character - 1 : character);
+        bounds.add(inside ? character - 1 : character);
         inside = !inside;
       }
     }
     if (inside) {
-      ends.add(CharacterClass.LAST);
+      bounds.add(CharacterClass.MAX_CODE_POINT);
     }
-    return CharacterClass.of(ends.stream().mapToInt(end -> end).toArray());
+    return CharacterClass.of(bounds.stream().mapToInt(end -> end).toArray());
   }
 
   /** Returns the class {@code [:name:]}, or null if the name is unknown. */
@@ -174,27 +174,27 @@ final class Classes {
 
   /** Returns the class {@code \p{name}}, or null if the name is unknown. */
   static @Nullable CharacterClass named(String name) {
-    String plain = plain(name);
-    IntPredicate property = PROPERTIES.get(plain);
+    String normalized = normalizeName(name);
+    IntPredicate property = PROPERTIES.get(normalized);
     if (property != null) {
-      return NAMED.computeIfAbsent(plain, key -> collect(property));
+      return NAMED.computeIfAbsent(normalized, key -> collect(property));
     }
-    CharacterClass category = category(plain);
-    return category != null ? category : script(plain);
+    CharacterClass category = category(normalized);
+    return category != null ? category : script(normalized);
   }
 
   /** Returns the class {@code \p{property=value}}, or null if either is unknown. */
   static @Nullable CharacterClass named(String property, String value) {
-    return switch (plain(property)) {
-      case "gc", "generalcategory" -> category(plain(value));
-      case "sc", "script" -> script(plain(value));
+    return switch (normalizeName(property)) {
+      case "gc", "generalcategory" -> category(normalizeName(value));
+      case "sc", "script" -> script(normalizeName(value));
       default -> null;
     };
   }
 
   /** Whether {@link #named(String, String)} supports this property. */
   static boolean isProperty(String name) {
-    return List.of("gc", "generalcategory", "sc", "script").contains(plain(name));
+    return List.of("gc", "generalcategory", "sc", "script").contains(normalizeName(name));
   }
 
   private static @Nullable CharacterClass category(String name) {
@@ -222,7 +222,7 @@ final class Classes {
   }
 
   /** Normalizes a name for loose matching. */
-  private static String plain(String name) {
+  private static String normalizeName(String name) {
     String lower = name.toLowerCase(Locale.ROOT);
     String rest = lower.startsWith("is") ? lower.substring(2) : lower;
     return rest.replaceAll("[ _-]|[^\\x00-\\x7f]", "");
@@ -230,35 +230,36 @@ final class Classes {
 
   /** Returns the class with all case variants of its characters added. */
   static CharacterClass ignoringCase(CharacterClass characters, boolean unicode) {
-    List<Integer> ends = new ArrayList<>();
+    List<Integer> bounds = new ArrayList<>();
     int single = characters.single();
     if (single >= 0) {
-      add(Cases.FAMILY_OF.get(single), characters, unicode, ends);
+      addCaseVariants(Cases.VARIANTS_BY_CHAR.get(single), characters, unicode, bounds);
     } else {
-      Cases.FAMILIES.forEach(family -> add(family, characters, unicode, ends));
+      Cases.VARIANT_SETS.forEach(
+          variants -> addCaseVariants(variants, characters, unicode, bounds));
     }
-    if (ends.isEmpty()) {
+    if (bounds.isEmpty()) {
       return characters;
     }
     for (int end : characters.ranges()) {
-      ends.add(end);
+      bounds.add(end);
     }
-    return CharacterClass.of(ends.stream().mapToInt(end -> end).toArray());
+    return CharacterClass.of(bounds.stream().mapToInt(end -> end).toArray());
   }
 
-  private static void add(
-      int @Nullable [] family, CharacterClass characters, boolean unicode, List<Integer> ends) {
-    if (family == null) {
+  private static void addCaseVariants(
+      int @Nullable [] variants, CharacterClass characters, boolean unicode, List<Integer> bounds) {
+    if (variants == null) {
       return;
     }
     boolean member = false;
-    for (int character : family) {
+    for (int character : variants) {
       member |= characters.contains(character) && (unicode || character < 0x80);
     }
-    for (int character : family) {
+    for (int character : variants) {
       if (member && (unicode || character < 0x80)) {
-        ends.add(character);
-        ends.add(character);
+        bounds.add(character);
+        bounds.add(character);
       }
     }
   }
@@ -273,24 +274,24 @@ final class Classes {
       "\u00DF\u1E9E", "\u0390\u1FD3", "\u03B0\u1FE3", "\uFB05\uFB06"
     };
 
-    static final List<int[]> FAMILIES = families();
-    static final Map<Integer, int[]> FAMILY_OF = new HashMap<>();
+    static final List<int[]> VARIANT_SETS = buildVariantSets();
+    static final Map<Integer, int[]> VARIANTS_BY_CHAR = new HashMap<>();
 
     static {
-      for (int[] family : FAMILIES) {
-        for (int character : family) {
-          FAMILY_OF.put(character, family);
+      for (int[] variants : VARIANT_SETS) {
+        for (int character : variants) {
+          VARIANTS_BY_CHAR.put(character, variants);
         }
       }
     }
 
-    private static List<int[]> families() {
-      Map<Integer, List<Integer>> families = new HashMap<>();
-      for (int character = 0; character <= CharacterClass.LAST; character++) {
+    private static List<int[]> buildVariantSets() {
+      Map<Integer, List<Integer>> variantsByFold = new HashMap<>();
+      for (int character = 0; character <= CharacterClass.MAX_CODE_POINT; character++) {
         int upper = Character.toUpperCase(character);
         boolean cased = upper != character || Character.toLowerCase(character) != character;
         if (cased && UNFOLDED.indexOf(character) < 0) {
-          families
+          variantsByFold
               .computeIfAbsent(Character.toLowerCase(upper), key -> new ArrayList<>())
               .add(character);
         }
@@ -298,11 +299,12 @@ final class Classes {
       List<int[]> all = new ArrayList<>();
       for (String pair : PAIRS) {
         all.add(pair.codePoints().toArray());
-        pair.codePoints().forEach(families::remove);
+        pair.codePoints().forEach(variantsByFold::remove);
       }
-      families
+      variantsByFold
           .values()
-          .forEach(family -> all.add(family.stream().mapToInt(character -> character).toArray()));
+          .forEach(
+              variants -> all.add(variants.stream().mapToInt(character -> character).toArray()));
       return all;
     }
   }

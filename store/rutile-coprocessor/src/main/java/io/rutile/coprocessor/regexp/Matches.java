@@ -11,45 +11,45 @@ public final class Matches {
   private final byte[] text;
   private final int from;
   private final int to;
-  private final int[] found;
+  private final int[] positions;
   private int start;
   private int lastEnd = -1;
 
   /**
    * @param text valid UTF-8 in {@code [from, to)}
-   * @param found receives the positions of each match, see {@link Regexp#find}
+   * @param positions receives the positions of each match, see {@link Regexp#find}
    */
-  public Matches(Regexp regexp, byte[] text, int from, int to, int[] found) {
+  public Matches(Regexp regexp, byte[] text, int from, int to, int[] positions) {
     this.regexp = regexp;
     this.text = text;
     this.from = from;
     this.to = to;
-    this.found = found;
+    this.positions = positions;
     this.start = from;
   }
 
   /** Advances to the next match. Returns false if there is none. */
   public boolean next() {
-    if (!regexp.find(text, from, to, start, found)) {
+    if (!regexp.find(text, from, to, start, positions)) {
       return false;
     }
-    if (found[0] == found[1] && found[1] == lastEnd) {
+    if (positions[0] == positions[1] && positions[1] == lastEnd) {
       if (start == to) {
         return false;
       }
       start = Utf8.offset(text, start, to, 1);
-      if (!regexp.find(text, from, to, start, found)) {
+      if (!regexp.find(text, from, to, start, positions)) {
         return false;
       }
     }
-    start = found[1];
-    lastEnd = found[1];
+    start = positions[1];
+    lastEnd = positions[1];
     return true;
   }
 
-  /** Advances by {@code number} matches. Returns false if there are fewer. */
-  public boolean next(long number) {
-    for (long i = 0; i < number; i++) {
+  /** Advances by {@code count} matches. Returns false if there are fewer. */
+  public boolean next(long count) {
+    for (long i = 0; i < count; i++) {
       if (!next()) {
         return false;
       }

@@ -5,26 +5,26 @@ import java.util.List;
 /** A node of a pattern's syntax tree. */
 sealed interface Node {
   /** Matches one character of a class. */
-  record OneOf(CharacterClass characters) implements Node {}
+  record CharClass(CharacterClass characters) implements Node {}
 
   /** A zero-width assertion. */
-  record At(Assertion assertion) implements Node {}
+  record Assert(Assertion assertion) implements Node {}
 
   /** A concatenation. */
-  record Sequence(List<Node> parts) implements Node {}
+  record Sequence(List<Node> children) implements Node {}
 
   /** An alternation, which prefers earlier branches. */
-  record Choice(List<Node> branches) implements Node {}
+  record Alternation(List<Node> branches) implements Node {}
 
   /**
    * A repetition.
    *
    * @param max -1 if unbounded
    */
-  record Repeat(Node part, int min, int max, boolean greedy) implements Node {}
+  record Repeat(Node child, int min, int max, boolean greedy) implements Node {}
 
   /** A group, which is non-capturing if its number is 0. */
-  record Group(int number, Node part) implements Node {}
+  record Group(int number, Node child) implements Node {}
 
   /** A flag group such as {@code (?i)}, which affects what follows and matches nothing itself. */
   record Flags() implements Node {}

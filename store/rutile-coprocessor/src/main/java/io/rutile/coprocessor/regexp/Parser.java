@@ -1,11 +1,11 @@
 package io.rutile.coprocessor.regexp;
 
 import io.rutile.coprocessor.memory.QueryMemory;
+import io.rutile.coprocessor.regexp.Node.Alternation;
 import io.rutile.coprocessor.regexp.Node.Assertion;
-import io.rutile.coprocessor.regexp.Node.Choice;
+import io.rutile.coprocessor.regexp.Node.CharClass;
 import io.rutile.coprocessor.regexp.Node.Flags;
 import io.rutile.coprocessor.regexp.Node.Group;
-import io.rutile.coprocessor.regexp.Node.OneOf;
 import io.rutile.coprocessor.regexp.Node.Repeat;
 import io.rutile.coprocessor.regexp.Node.Sequence;
 import java.util.ArrayList;
@@ -39,8 +39,8 @@ final class Parser extends ClassParser {
    * Reserves memory for a character class. A two-character escape can expand to kilobytes of
    * Unicode ranges.
    */
-  private Node reserved(Node node) {
-    if (node instanceof OneOf(CharacterClass set)) {
+  private Node reserveClassMemory(Node node) {
+    if (node instanceof CharClass(CharacterClass set)) {
       classBytes += (long) Integer.BYTES * set.ranges().length;
       QueryMemory.reserveScratch(classBytes);
     }
@@ -48,127 +48,128 @@ final class Parser extends ClassParser {
   }
 
   Node parse() throws RegexpException {
-    Node all = choice(-1);
+    Node root = parseAlternation(-1);
     throwDeferredError();
-    return all;
+    return root;
   }
 
   /**
-   * Parses to the end of the group that starts at {@code opened}, or of the pattern if it is -1.
+   * Parses to the end of the group that starts at {@code groupStart}, or of the pattern if it is
+   * -1.
    */
-  private Node choice(int opened) throws RegexpException {
+  private Node parseAlternation(int groupStart) throws RegexpException {
     List<Node> branches = new ArrayList<>();
     List<Node> parts = new ArrayList<>();
     while (true) {
       skipSpace();
-      int character = next();
+      int character = peek();
       if (character == END || character == ')') {
-        if (character == END && opened >= 0) {
-          throw error(opened, opened + 1, "unclosed group");
+        if (character == END && groupStart >= 0) {
+          throw error(groupStart, groupStart + 1, "unclosed group");
         }
-        if (character == ')' && opened < 0) {
+        if (character == ')' && groupStart < 0) {
           throw errorHere("unopened group");
         }
         branches.add(new Sequence(parts));
-        return branches.size() == 1 ? branches.getFirst() : new Choice(branches);
+        return branches.size() == 1 ? branches.getFirst() : new Alternation(branches);
       }
       switch (character) {
         case '|' -> {
           branches.add(new Sequence(parts));
           parts = new ArrayList<>();
-          at++;
+          pos++;
         }
-        case '(' -> parts.add(group());
-        case '[' -> parts.add(reserved(new OneOf(brackets())));
+        case '(' -> parts.add(parseGroup());
+        case '[' -> parts.add(reserveClassMemory(new CharClass(parseBracketedClass())));
         case '?' -> repeat(parts, 0, 1);
         case '*' -> repeat(parts, 0, -1);
         case '+' -> repeat(parts, 1, -1);
         case '{' -> repeatCounted(parts);
-        case '\\' -> parts.add(reserved(escape().node()));
-        default -> parts.add(single());
+        case '\\' -> parts.add(reserveClassMemory(parseEscape().node()));
+        default -> parts.add(parseAtom());
       }
     }
   }
 
-  private Node single() {
-    int start = at++;
+  private Node parseAtom() {
+    int start = pos++;
     return switch (pattern[start]) {
       case '.' -> {
-        if (!has(UNICODE)) {
-          deferError(start, at, "pattern can match invalid UTF-8");
+        if (!hasFlag(UNICODE)) {
+          deferError(start, pos, "pattern can match invalid UTF-8");
         }
-        yield new OneOf(
-            has(DOT_ALL)
+        yield new CharClass(
+            hasFlag(DOT_ALL)
                 ? CharacterClass.ALL
-                : has(CRLF) ? LINE_ENDS.negate() : LINE_FEED.negate());
+                : hasFlag(CRLF) ? LINE_ENDS.negate() : LINE_FEED.negate());
       }
       case '^' ->
-          new Node.At(
-              !has(MULTI_LINE)
+          new Node.Assert(
+              !hasFlag(MULTI_LINE)
                   ? Assertion.TEXT_START
-                  : has(CRLF) ? Assertion.ANY_LINE_START : Assertion.LINE_START);
+                  : hasFlag(CRLF) ? Assertion.ANY_LINE_START : Assertion.LINE_START);
       case '$' ->
-          new Node.At(
-              !has(MULTI_LINE)
+          new Node.Assert(
+              !hasFlag(MULTI_LINE)
                   ? Assertion.TEXT_END
-                  : has(CRLF) ? Assertion.ANY_LINE_END : Assertion.LINE_END);
+                  : hasFlag(CRLF) ? Assertion.ANY_LINE_END : Assertion.LINE_END);
       default -> literal(start, pattern[start]).node();
     };
   }
 
-  private Node repeated(List<Node> parts) throws RegexpException {
+  private Node popRepeatOperand(List<Node> parts) throws RegexpException {
     if (parts.isEmpty() || parts.getLast() instanceof Flags) {
-      throw error(at, at, "repetition operator missing expression");
+      throw error(pos, pos, "repetition operator missing expression");
     }
     return parts.removeLast();
   }
 
   private void repeat(List<Node> parts, int min, int max) throws RegexpException {
-    Node part = repeated(parts);
-    at++;
-    parts.add(new Repeat(part, min, max, greedy()));
+    Node operand = popRepeatOperand(parts);
+    pos++;
+    parts.add(new Repeat(operand, min, max, greedy()));
   }
 
   private boolean greedy() {
-    boolean lazy = next() == '?';
+    boolean lazy = peek() == '?';
     if (lazy) {
-      at++;
+      pos++;
     }
-    return lazy == has(SWAP_GREED);
+    return lazy == hasFlag(SWAP_GREED);
   }
 
   /** Parses a counted repetition: {@code {2}}, {@code {2,}} or {@code {2,3}}. */
   private void repeatCounted(List<Node> parts) throws RegexpException {
-    Node part = repeated(parts);
-    int start = at;
+    Node operand = popRepeatOperand(parts);
+    int start = pos;
     requireMore(start);
-    Count min = count();
-    if (next() == END) {
-      throw error(start, at, UNCLOSED_REPETITION);
+    Count min = parseCount();
+    if (peek() == END) {
+      throw error(start, pos, UNCLOSED_REPETITION);
     }
     long max = min.number;
-    if (next() == ',') {
+    if (peek() == ',') {
       requireMore(start);
       max = -1;
-      if (next() != '}') {
-        require(min);
-        Count limit = count();
-        require(limit);
+      if (peek() != '}') {
+        checkCount(min);
+        Count limit = parseCount();
+        checkCount(limit);
         max = limit.number;
       }
     }
-    require(min);
-    if (next() != '}') {
-      throw error(start, at, UNCLOSED_REPETITION);
+    checkCount(min);
+    if (peek() != '}') {
+      throw error(start, pos, UNCLOSED_REPETITION);
     }
     advance();
     boolean greedy = greedy();
     if (max >= 0 && min.number > max) {
-      throw error(start, at, "invalid repetition count range, the start must be <= the end");
+      throw error(start, pos, "invalid repetition count range, the start must be <= the end");
     }
     parts.add(
         new Repeat(
-            part,
+            operand,
             (int) Math.min(min.number, Integer.MAX_VALUE),
             (int) Math.min(max, Integer.MAX_VALUE),
             greedy));
@@ -176,14 +177,14 @@ final class Parser extends ClassParser {
 
   private void requireMore(int start) throws RegexpException {
     if (!advance()) {
-      throw error(start, at, UNCLOSED_REPETITION);
+      throw error(start, pos, UNCLOSED_REPETITION);
     }
   }
 
   /** A repetition count, or -1 if it is missing, and its position. */
   private record Count(long number, int from, int to) {}
 
-  private void require(Count count) throws RegexpException {
+  private void checkCount(Count count) throws RegexpException {
     if (count.number < 0) {
       throw error(count.from, count.to, "repetition quantifier expects a valid decimal");
     }
@@ -192,65 +193,66 @@ final class Parser extends ClassParser {
     }
   }
 
-  private Count count() {
+  private Count parseCount() {
     skipSpaces();
-    int start = at;
+    int start = pos;
     long number = -1;
-    while (next() >= '0' && next() <= '9') {
-      number = Math.min(Math.max(number, 0) * 10 + next() - '0', 1L << 33);
+    while (peek() >= '0' && peek() <= '9') {
+      number = Math.min(Math.max(number, 0) * 10 + peek() - '0', 1L << 33);
       advance();
     }
-    int end = at;
+    int end = pos;
     skipSpaces();
     return new Count(number, start, end);
   }
 
   private void skipSpaces() {
-    while (next() != END && Classes.SPACES.contains(next())) {
-      at++;
+    while (peek() != END && Classes.SPACES.contains(peek())) {
+      pos++;
     }
   }
 
-  private Node group() throws RegexpException {
-    int start = at;
+  private Node parseGroup() throws RegexpException {
+    int start = pos;
     advance();
-    if (take("?=") || take("?!") || take("?<=") || take("?<!")) {
-      throw error(start, at, "look-around, including look-ahead and look-behind, is not supported");
+    if (consume("?=") || consume("?!") || consume("?<=") || consume("?<!")) {
+      throw error(
+          start, pos, "look-around, including look-ahead and look-behind, is not supported");
     }
     int flagsBefore = flags;
     boolean skippedSpace = skipsSpace;
     int number = 0;
-    int question = at;
-    if (take("?P<") || take("?<")) {
+    int questionMarkPos = pos;
+    if (consume("?P<") || consume("?<")) {
       number = ++groups;
-      name();
-    } else if (take("?")) {
-      if (next() == END) {
+      parseGroupName();
+    } else if (consume("?")) {
+      if (peek() == END) {
         throw error(start, start + 1, "unclosed group");
       }
-      if (flags(question)) {
+      if (parseFlags(questionMarkPos)) {
         return new Flags();
       }
     } else {
       number = ++groups;
     }
-    enter(start);
-    Node inner = choice(start);
+    enterNested(start);
+    Node inner = parseAlternation(start);
     depth--;
-    at++;
+    pos++;
     flags = flagsBefore;
     skipsSpace = skippedSpace;
     return new Group(number, inner);
   }
 
-  private void name() throws RegexpException {
-    int start = at;
-    while (next() != '>' && next() != END) {
-      int character = next();
+  private void parseGroupName() throws RegexpException {
+    int start = pos;
+    while (peek() != '>' && peek() != END) {
+      int character = peek();
       boolean allowed =
           character == '_'
               || Character.isAlphabetic(character)
-              || at > start
+              || pos > start
                   && (character == '.'
                       || character == '['
                       || character == ']'
@@ -258,20 +260,25 @@ final class Parser extends ClassParser {
       if (!allowed) {
         throw errorHere("invalid capture group character");
       }
-      at++;
+      pos++;
     }
-    if (next() == END) {
-      throw error(at, at, "unclosed capture group name");
+    if (peek() == END) {
+      throw error(pos, pos, "unclosed capture group name");
     }
-    if (at == start) {
+    if (pos == start) {
       throw error(start, start, "empty capture group name");
     }
-    Integer other = names.putIfAbsent(text(start, at), start);
-    if (other != null) {
-      throw RegexpException.at(
-          pattern, start, at, other, other + at - start, "duplicate capture group name");
+    Integer firstOccurrence = names.putIfAbsent(text(start, pos), start);
+    if (firstOccurrence != null) {
+      throw RegexpException.forSpan(
+          pattern,
+          start,
+          pos,
+          firstOccurrence,
+          firstOccurrence + pos - start,
+          "duplicate capture group name");
     }
-    at++;
+    pos++;
   }
 
   private static boolean isNumeric(int character) {
@@ -284,52 +291,53 @@ final class Parser extends ClassParser {
   /**
    * Parses flags up to {@code :} or {@code )}. Returns true for the latter, which opens no group.
    */
-  private boolean flags(int question) throws RegexpException {
-    int start = at;
+  private boolean parseFlags(int questionMarkPos) throws RegexpException {
+    int start = pos;
     int negation = -1;
-    int changed = flags;
-    boolean skips = skipsSpace;
-    while (next() != ':' && next() != ')') {
-      int letter = next();
-      int before = text(start, at).indexOf(letter);
+    int newFlags = flags;
+    boolean newSkipsSpace = skipsSpace;
+    while (peek() != ':' && peek() != ')') {
+      int letter = peek();
+      int firstOccurrence = text(start, pos).indexOf(letter);
       if (letter == '-') {
         if (negation >= 0) {
-          throw twice(start + before, "flag negation operator repeated");
+          throw duplicateError(start + firstOccurrence, "flag negation operator repeated");
         }
-        negation = at;
+        negation = pos;
       } else {
         int bit = FLAG_LETTERS.indexOf(letter);
         if (bit < 0 && letter != 'x') {
           throw errorHere("unrecognized flag");
         }
-        if (before >= 0) {
-          throw twice(start + before, "duplicate flag");
+        if (firstOccurrence >= 0) {
+          throw duplicateError(start + firstOccurrence, "duplicate flag");
         }
         if (bit < 0) {
-          skips = negation < 0;
+          newSkipsSpace = negation < 0;
         } else {
-          changed = negation < 0 ? changed | 1 << bit : changed & ~(1 << bit);
+          newFlags = negation < 0 ? newFlags | 1 << bit : newFlags & ~(1 << bit);
         }
       }
-      at++;
-      if (next() == END) {
-        throw error(at, at, "expected flag but got end of regex");
+      pos++;
+      if (peek() == END) {
+        throw error(pos, pos, "expected flag but got end of regex");
       }
     }
-    if (negation >= 0 && negation == at - 1) {
-      throw error(negation, at, "dangling flag negation operator");
+    if (negation >= 0 && negation == pos - 1) {
+      throw error(negation, pos, "dangling flag negation operator");
     }
-    boolean alone = next() == ')';
-    if (alone && at == start) {
-      throw error(question, question, "repetition operator missing expression");
+    boolean standalone = peek() == ')';
+    if (standalone && pos == start) {
+      throw error(questionMarkPos, questionMarkPos, "repetition operator missing expression");
     }
-    at++;
-    flags = changed;
-    skipsSpace = skips;
-    return alone;
+    pos++;
+    flags = newFlags;
+    skipsSpace = newSkipsSpace;
+    return standalone;
   }
 
-  private RegexpException twice(int before, String reason) {
-    return RegexpException.at(pattern, at, at + 1, before, before + 1, reason);
+  private RegexpException duplicateError(int firstOccurrence, String reason) {
+    return RegexpException.forSpan(
+        pattern, pos, pos + 1, firstOccurrence, firstOccurrence + 1, reason);
   }
 }

@@ -1,11 +1,11 @@
 package io.rutile.coprocessor.regexp;
 
+import io.rutile.coprocessor.regexp.Node.Alternation;
+import io.rutile.coprocessor.regexp.Node.Assert;
 import io.rutile.coprocessor.regexp.Node.Assertion;
-import io.rutile.coprocessor.regexp.Node.At;
-import io.rutile.coprocessor.regexp.Node.Choice;
+import io.rutile.coprocessor.regexp.Node.CharClass;
 import io.rutile.coprocessor.regexp.Node.Flags;
 import io.rutile.coprocessor.regexp.Node.Group;
-import io.rutile.coprocessor.regexp.Node.OneOf;
 import io.rutile.coprocessor.regexp.Node.Repeat;
 import io.rutile.coprocessor.regexp.Node.Sequence;
 import java.util.ArrayDeque;
@@ -35,14 +35,14 @@ final class Program {
   private byte[] kinds = new byte[16];
 
   /** The successor of each step. */
-  private int[] nexts = new int[16];
+  private int[] successors = new int[16];
 
   /** The operand: a branch's second target, a capture slot, or an assertion's ordinal. */
-  private int[] others = new int[16];
+  private int[] operands = new int[16];
 
   private CharacterClass[] sets = new CharacterClass[16];
   private int length;
-  private long memory;
+  private long estimatedBytes;
   private boolean anchored;
   private CharacterClass firstCharacters = CharacterClass.ALL;
 
@@ -54,12 +54,12 @@ final class Program {
 
   static Program of(String pattern) throws RegexpException {
     Parser parser = new Parser(pattern);
-    Node all = parser.parse();
+    Node root = parser.parse();
     Program program = new Program(parser.classBytes());
-    program.addGroup(0, all);
-    program.step(MATCH, 0);
-    program.firstCharacters = program.reachable(true);
-    program.anchored = program.reachable(false).ranges().length == 0;
+    program.addGroup(0, root);
+    program.emit(MATCH, 0);
+    program.firstCharacters = program.reachableCharacters(true);
+    program.anchored = program.reachableCharacters(false).ranges().length == 0;
     return program;
   }
 
@@ -76,10 +76,10 @@ final class Program {
   /**
    * The characters that the epsilon closure of the start can consume; all if it reaches a match.
    */
-  private CharacterClass reachable(boolean atTextStart) {
+  private CharacterClass reachableCharacters(boolean atTextStart) {
     BitSet seen = new BitSet();
     ArrayDeque<Integer> pending = new ArrayDeque<>(List.of(0));
-    CharacterClass all = CharacterClass.NONE;
+    CharacterClass characters = CharacterClass.NONE;
     while (!pending.isEmpty()) {
       int step = pending.pop();
       if (seen.get(step)) {
@@ -87,20 +87,20 @@ final class Program {
       }
       seen.set(step);
       switch (kinds[step]) {
-        case CONSUME -> all = all.union(sets[step]);
-        case MATCH -> all = CharacterClass.ALL;
+        case CONSUME -> characters = characters.union(sets[step]);
+        case MATCH -> characters = CharacterClass.ALL;
         default -> {
           if (kinds[step] == ASSERT && assertion(step) == Assertion.TEXT_START && !atTextStart) {
             continue;
           }
           if (kinds[step] == BRANCH) {
-            pending.push(others[step]);
+            pending.push(operands[step]);
           }
-          pending.push(nexts[step]);
+          pending.push(successors[step]);
         }
       }
     }
-    return all;
+    return characters;
   }
 
   /** The memory of its character classes, including {@link #firstCharacters}. */
@@ -117,54 +117,54 @@ final class Program {
   }
 
   int next(int step) {
-    return nexts[step];
+    return successors[step];
   }
 
-  int other(int step) {
-    return others[step];
+  int operand(int step) {
+    return operands[step];
   }
 
   Assertion assertion(int step) {
-    return ASSERTIONS[others[step]];
+    return ASSERTIONS[operands[step]];
   }
 
   CharacterClass set(int step) {
     return sets[step];
   }
 
-  private int step(byte kind, int other) throws RegexpException {
-    memory += STEP_MEMORY;
-    if (memory > MAX_MEMORY) {
+  private int emit(byte kind, int operand) throws RegexpException {
+    estimatedBytes += STEP_MEMORY;
+    if (estimatedBytes > MAX_MEMORY) {
       throw new RegexpException("CompiledTooBig(" + MAX_MEMORY + ")");
     }
     if (length == kinds.length) {
       kinds = Arrays.copyOf(kinds, length * 2);
-      nexts = Arrays.copyOf(nexts, length * 2);
-      others = Arrays.copyOf(others, length * 2);
+      successors = Arrays.copyOf(successors, length * 2);
+      operands = Arrays.copyOf(operands, length * 2);
       sets = Arrays.copyOf(sets, length * 2);
     }
     kinds[length] = kind;
-    others[length] = other;
-    nexts[length] = length + 1;
+    operands[length] = operand;
+    successors[length] = length + 1;
     sets[length] = CharacterClass.NONE;
     return length++;
   }
 
   private void add(Node node) throws RegexpException {
     switch (node) {
-      case OneOf(CharacterClass characters) -> {
+      case CharClass(CharacterClass characters) -> {
         int ranges = characters.isAscii() ? 0 : characters.ranges().length / 2;
-        memory += (long) ranges * STEP_MEMORY;
-        int step = step(CONSUME, 0);
+        estimatedBytes += (long) ranges * STEP_MEMORY;
+        int step = emit(CONSUME, 0);
         sets[step] = characters;
       }
-      case At(Assertion assertion) -> step(ASSERT, assertion.ordinal());
+      case Assert(Assertion assertion) -> emit(ASSERT, assertion.ordinal());
       case Sequence(List<Node> parts) -> {
         for (Node part : parts) {
           add(part);
         }
       }
-      case Choice(List<Node> branches) -> addChoice(branches);
+      case Alternation(List<Node> branches) -> addChoice(branches);
       case Repeat repeat -> addRepeat(repeat);
       case Group(int number, Node part) -> {
         if (number == 0) {
@@ -178,56 +178,56 @@ final class Program {
   }
 
   private void addGroup(int number, Node part) throws RegexpException {
-    step(SAVE, number * 2);
+    emit(SAVE, number * 2);
     add(part);
-    step(SAVE, number * 2 + 1);
+    emit(SAVE, number * 2 + 1);
   }
 
   private void addChoice(List<Node> branches) throws RegexpException {
     int[] ends = new int[branches.size()];
     for (int i = 0; i < ends.length - 1; i++) {
-      int branch = step(BRANCH, 0);
+      int branch = emit(BRANCH, 0);
       add(branches.get(i));
-      ends[i] = step(BRANCH, 0);
-      others[branch] = length;
+      ends[i] = emit(BRANCH, 0);
+      operands[branch] = length;
     }
     add(branches.getLast());
     for (int i = 0; i < ends.length - 1; i++) {
       // An unconditional jump.
-      nexts[ends[i]] = length;
-      others[ends[i]] = length;
+      successors[ends[i]] = length;
+      operands[ends[i]] = length;
     }
   }
 
   private void addRepeat(Repeat repeat) throws RegexpException {
-    if (isEmpty(repeat.part())) {
+    if (isEmpty(repeat.child())) {
       return;
     }
     for (int i = 1; i < repeat.min(); i++) {
-      add(repeat.part());
+      add(repeat.child());
     }
     if (repeat.max() < 0) {
       // Compile x* as (x+)?, which keeps the priorities right when x can match the empty string.
-      int skip = repeat.min() == 0 ? step(BRANCH, 0) : -1;
+      int skip = repeat.min() == 0 ? emit(BRANCH, 0) : -1;
       int start = length;
-      add(repeat.part());
-      branch(step(BRANCH, 0), start, length, repeat.greedy());
+      add(repeat.child());
+      setBranchTargets(emit(BRANCH, 0), start, length, repeat.greedy());
       if (skip >= 0) {
-        branch(skip, start, length, repeat.greedy());
+        setBranchTargets(skip, start, length, repeat.greedy());
       }
       return;
     }
     if (repeat.min() > 0) {
-      add(repeat.part());
+      add(repeat.child());
     }
     int optional = repeat.max() - repeat.min();
     int[] skips = new int[Math.min(optional, MAX_MEMORY / STEP_MEMORY)];
     for (int i = 0; i < optional; i++) {
-      skips[i] = step(BRANCH, 0);
-      add(repeat.part());
+      skips[i] = emit(BRANCH, 0);
+      add(repeat.child());
     }
     for (int skip : skips) {
-      branch(skip, skip + 1, length, repeat.greedy());
+      setBranchTargets(skip, skip + 1, length, repeat.greedy());
     }
   }
 
@@ -235,17 +235,17 @@ final class Program {
   private static boolean isEmpty(Node node) {
     return switch (node) {
       case Sequence(List<Node> parts) -> parts.stream().allMatch(Program::isEmpty);
-      case Repeat repeat -> repeat.max() == 0 || isEmpty(repeat.part());
+      case Repeat repeat -> repeat.max() == 0 || isEmpty(repeat.child());
       case Group(int number, Node part) -> number == 0 && isEmpty(part);
       case Flags flags -> true;
-      case OneOf one -> false;
-      case At at -> false;
-      case Choice choice -> false;
+      case CharClass one -> false;
+      case Assert at -> false;
+      case Alternation choice -> false;
     };
   }
 
-  private void branch(int step, int again, int end, boolean greedy) {
-    nexts[step] = greedy ? again : end;
-    others[step] = greedy ? end : again;
+  private void setBranchTargets(int step, int loopStart, int end, boolean greedy) {
+    successors[step] = greedy ? loopStart : end;
+    operands[step] = greedy ? end : loopStart;
   }
 }

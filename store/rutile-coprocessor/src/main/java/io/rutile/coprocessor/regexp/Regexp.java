@@ -21,8 +21,8 @@ public final class Regexp {
 
   private final Program program;
   private final int positions;
-  private Threads current;
-  private Threads following;
+  private Threads currentThreads;
+  private Threads nextThreads;
 
   /** A stack of steps to visit and of capture positions to restore. */
   private int[] pending = new int[32];
@@ -38,13 +38,13 @@ public final class Regexp {
     this.program = program;
     this.positions = positions;
     this.saved = new int[positions];
-    this.current = new Threads();
-    this.following = new Threads();
+    this.currentThreads = new Threads();
+    this.nextThreads = new Threads();
   }
 
   /**
    * @param positions the number of offsets that {@link #find} reports: the start and end of the
-   *     match, then of each group; 0 if only {@link #isIn} is used
+   *     match, then of each group; 0 if only {@link #regexpLike} is used
    */
   public static Regexp compile(String pattern, int positions) throws RegexpException {
     return new Regexp(Program.of(pattern), positions);
@@ -60,7 +60,7 @@ public final class Regexp {
     int size;
 
     /** The last round in which each step was visited. */
-    private final long[] reached = new long[program.length()];
+    private final long[] visitedInRound = new long[program.length()];
 
     private long round;
 
@@ -69,23 +69,23 @@ public final class Regexp {
       round++;
     }
 
-    boolean reach(int step) {
-      boolean isFirst = reached[step] != round;
-      reached[step] = round;
+    boolean tryVisit(int step) {
+      boolean isFirst = visitedInRound[step] != round;
+      visitedInRound[step] = round;
       return isFirst;
     }
   }
 
   /** Whether the pattern matches anywhere in {@code text[from, to)}, which must be valid UTF-8. */
-  public boolean isIn(byte[] text, int from, int to) {
+  public boolean matches(byte[] text, int from, int to) {
     if (++searches == AUTOMATON_AFTER_SEARCHES) {
       automaton = Automaton.of(program);
     }
-    Automaton fast = automaton;
-    if (fast != null) {
-      Boolean answer = fast.isIn(text, from, to);
-      if (answer != null) {
-        return answer;
+    Automaton dfa = automaton;
+    if (dfa != null) {
+      Boolean matched = dfa.matches(text, from, to);
+      if (matched != null) {
+        return matched;
       }
       automaton = null;
     }
@@ -93,76 +93,76 @@ public final class Regexp {
   }
 
   /**
-   * Finds the first match at or after {@code start} in {@code searched[begin, end)}.
+   * Finds the first match at or after {@code start} in {@code input[begin, end)}.
    *
-   * @param found receives the positions; -1 for groups that did not participate or do not exist
+   * @param captures receives the positions; -1 for groups that did not participate or do not exist
    */
-  public boolean find(byte[] searched, int begin, int end, int start, int[] found) {
-    text = searched;
+  public boolean find(byte[] input, int begin, int end, int start, int[] captures) {
+    text = input;
     from = begin;
     to = end;
     boolean matched = false;
-    current.clear();
-    int at = start;
+    currentThreads.clear();
+    int pos = start;
     while (true) {
-      if (!matched && !(program.isAnchored() && at > from)) {
-        at = current.size == 0 && !program.isAnchored() ? skip(at) : at;
+      if (!matched && !(program.isAnchored() && pos > from)) {
+        pos = currentThreads.size == 0 && !program.isAnchored() ? skipToCandidate(pos) : pos;
         Arrays.fill(saved, NONE);
-        follow(0, at, current);
-      } else if (current.size == 0) {
+        addClosure(0, pos, currentThreads);
+      } else if (currentThreads.size == 0) {
         return matched;
       }
-      int width = at < to ? width(at) : 0;
-      matched |= take(at, width, found);
-      if (at == to || matched && found.length == 0) {
+      int width = pos < to ? width(pos) : 0;
+      matched |= step(pos, width, captures);
+      if (pos == to || matched && captures.length == 0) {
         return matched;
       }
-      Threads last = current;
-      current = following;
-      following = last;
-      at += width;
+      Threads swapped = currentThreads;
+      currentThreads = nextThreads;
+      nextThreads = swapped;
+      pos += width;
     }
   }
 
   /** Skips to the next character that can start a match. */
-  private int skip(int at) {
+  private int skipToCandidate(int pos) {
     CharacterClass firstCharacters = program.firstCharacters();
-    int next = at;
+    int next = pos;
     while (next < to && !firstCharacters.contains(characterAt(next))) {
       next += width(next);
     }
     return next;
   }
 
-  private int characterAt(int at) {
-    return text[at] >= 0 ? text[at] : Utf8.codePoint(text, at, to);
+  private int characterAt(int pos) {
+    return text[pos] >= 0 ? text[pos] : Utf8.codePoint(text, pos, to);
   }
 
-  private int width(int at) {
-    return text[at] >= 0 ? 1 : Utf8.width(Utf8.codePoint(text, at, to));
+  private int width(int pos) {
+    return text[pos] >= 0 ? 1 : Utf8.width(Utf8.codePoint(text, pos, to));
   }
 
   /** Advances all threads over the next character, if any. Returns true if one reached a match. */
-  private boolean take(int at, int width, int[] found) {
-    int character = width == 0 ? NONE : characterAt(at);
-    following.clear();
-    for (int i = 0; i < current.size; i++) {
-      int step = current.steps[i];
+  private boolean step(int pos, int width, int[] captures) {
+    int character = width == 0 ? NONE : characterAt(pos);
+    nextThreads.clear();
+    for (int i = 0; i < currentThreads.size; i++) {
+      int step = currentThreads.steps[i];
       if (program.kind(step) == Program.MATCH) {
-        System.arraycopy(current.saved, i * positions, found, 0, found.length);
+        System.arraycopy(currentThreads.saved, i * positions, captures, 0, captures.length);
         // The remaining threads have lower priority.
         return true;
       }
       if (width > 0 && program.set(step).contains(character)) {
-        System.arraycopy(current.saved, i * positions, saved, 0, positions);
-        follow(program.next(step), at + width, following);
+        System.arraycopy(currentThreads.saved, i * positions, saved, 0, positions);
+        addClosure(program.next(step), pos + width, nextThreads);
       }
     }
     return false;
   }
 
   /** Adds the epsilon closure of a step, in priority order. */
-  private void follow(int first, int at, Threads threads) {
+  private void addClosure(int first, int pos, Threads threads) {
     int size = 0;
     pending[size++] = first;
     while (size > 0) {
@@ -171,7 +171,7 @@ public final class Regexp {
         saved[~step] = pending[--size];
         continue;
       }
-      if (!threads.reach(step)) {
+      if (!threads.tryVisit(step)) {
         continue;
       }
       if (size + 3 > pending.length) {
@@ -179,20 +179,20 @@ public final class Regexp {
       }
       switch (program.kind(step)) {
         case Program.BRANCH -> {
-          pending[size++] = program.other(step);
+          pending[size++] = program.operand(step);
           pending[size++] = program.next(step);
         }
         case Program.SAVE -> {
-          int position = program.other(step);
+          int position = program.operand(step);
           if (position < saved.length) {
             pending[size++] = saved[position];
             pending[size++] = ~position;
-            saved[position] = at;
+            saved[position] = pos;
           }
           pending[size++] = program.next(step);
         }
         case Program.ASSERT -> {
-          if (isAt(program.assertion(step), at)) {
+          if (assertionHolds(program.assertion(step), pos)) {
             pending[size++] = program.next(step);
           }
         }
@@ -204,44 +204,47 @@ public final class Regexp {
     }
   }
 
-  private boolean isAt(Assertion assertion, int at) {
+  private boolean assertionHolds(Assertion assertion, int pos) {
     return switch (assertion) {
-      case TEXT_START -> at == from;
-      case TEXT_END -> at == to;
-      case LINE_START -> at == from || text[at - 1] == '\n';
-      case LINE_END -> at == to || text[at] == '\n';
+      case TEXT_START -> pos == from;
+      case TEXT_END -> pos == to;
+      case LINE_START -> pos == from || text[pos - 1] == '\n';
+      case LINE_END -> pos == to || text[pos] == '\n';
       case ANY_LINE_START ->
-          at == from
-              || text[at - 1] == '\n'
-              || text[at - 1] == '\r' && (at == to || text[at] != '\n');
+          pos == from
+              || text[pos - 1] == '\n'
+              || text[pos - 1] == '\r' && (pos == to || text[pos] != '\n');
       case ANY_LINE_END ->
-          at == to || text[at] == '\r' || text[at] == '\n' && (at == from || text[at - 1] != '\r');
-      case WORD_BOUNDARY -> isAfter(Classes.WORDS, at) != isBefore(Classes.WORDS, at);
-      case NO_WORD_BOUNDARY -> isAfter(Classes.WORDS, at) == isBefore(Classes.WORDS, at);
-      case WORD_START -> !isAfter(Classes.WORDS, at) && isBefore(Classes.WORDS, at);
-      case WORD_END -> isAfter(Classes.WORDS, at) && !isBefore(Classes.WORDS, at);
-      case NOT_AFTER_WORD -> !isAfter(Classes.WORDS, at);
-      case NOT_BEFORE_WORD -> !isBefore(Classes.WORDS, at);
+          pos == to
+              || text[pos] == '\r'
+              || text[pos] == '\n' && (pos == from || text[pos - 1] != '\r');
+      case WORD_BOUNDARY -> isAfter(Classes.WORDS, pos) != isBefore(Classes.WORDS, pos);
+      case NO_WORD_BOUNDARY -> isAfter(Classes.WORDS, pos) == isBefore(Classes.WORDS, pos);
+      case WORD_START -> !isAfter(Classes.WORDS, pos) && isBefore(Classes.WORDS, pos);
+      case WORD_END -> isAfter(Classes.WORDS, pos) && !isBefore(Classes.WORDS, pos);
+      case NOT_AFTER_WORD -> !isAfter(Classes.WORDS, pos);
+      case NOT_BEFORE_WORD -> !isBefore(Classes.WORDS, pos);
       case ASCII_WORD_BOUNDARY ->
-          isAfter(Classes.ASCII_WORDS, at) != isBefore(Classes.ASCII_WORDS, at);
+          isAfter(Classes.ASCII_WORDS, pos) != isBefore(Classes.ASCII_WORDS, pos);
       case NO_ASCII_WORD_BOUNDARY ->
-          isAfter(Classes.ASCII_WORDS, at) == isBefore(Classes.ASCII_WORDS, at);
+          isAfter(Classes.ASCII_WORDS, pos) == isBefore(Classes.ASCII_WORDS, pos);
       case ASCII_WORD_START ->
-          !isAfter(Classes.ASCII_WORDS, at) && isBefore(Classes.ASCII_WORDS, at);
-      case ASCII_WORD_END -> isAfter(Classes.ASCII_WORDS, at) && !isBefore(Classes.ASCII_WORDS, at);
-      case NOT_AFTER_ASCII_WORD -> !isAfter(Classes.ASCII_WORDS, at);
-      case NOT_BEFORE_ASCII_WORD -> !isBefore(Classes.ASCII_WORDS, at);
+          !isAfter(Classes.ASCII_WORDS, pos) && isBefore(Classes.ASCII_WORDS, pos);
+      case ASCII_WORD_END ->
+          isAfter(Classes.ASCII_WORDS, pos) && !isBefore(Classes.ASCII_WORDS, pos);
+      case NOT_AFTER_ASCII_WORD -> !isAfter(Classes.ASCII_WORDS, pos);
+      case NOT_BEFORE_ASCII_WORD -> !isBefore(Classes.ASCII_WORDS, pos);
     };
   }
 
-  /** Whether the character before {@code at} is in the class. */
-  private boolean isAfter(CharacterClass set, int at) {
-    return at > from
-        && set.contains(Utf8.codePoint(text, Utf8.offsetFromEnd(text, from, at, 1), to));
+  /** Whether the character before {@code pos} is in the class. */
+  private boolean isAfter(CharacterClass set, int pos) {
+    return pos > from
+        && set.contains(Utf8.codePoint(text, Utf8.offsetFromEnd(text, from, pos, 1), to));
   }
 
-  private boolean isBefore(CharacterClass set, int at) {
-    return at < to && set.contains(Utf8.codePoint(text, at, to));
+  private boolean isBefore(CharacterClass set, int pos) {
+    return pos < to && set.contains(Utf8.codePoint(text, pos, to));
   }
 
   /** The approximate memory of the program and the search state. */

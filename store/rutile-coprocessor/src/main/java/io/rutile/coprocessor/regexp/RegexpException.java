@@ -7,46 +7,46 @@ import java.util.List;
 /** An invalid regular expression. The message points to the error in the same format as TiKV's. */
 public final class RegexpException extends Exception {
   private static final long serialVersionUID = 1;
-  private static final int DIVIDER = 79;
+  private static final int DIVIDER_WIDTH = 79;
 
   RegexpException(String message) {
     super(message);
   }
 
   /** An error at {@code pattern[from, to)}. */
-  static RegexpException at(int[] pattern, int from, int to, String reason) {
-    return at(pattern, from, to, -1, -1, reason);
+  static RegexpException forSpan(int[] pattern, int from, int to, String reason) {
+    return forSpan(pattern, from, to, -1, -1, reason);
   }
 
   /** An error that also marks a related span, unless {@code otherFrom} is -1. */
-  static RegexpException at(
+  static RegexpException forSpan(
       int[] pattern, int from, int to, int otherFrom, int otherTo, String reason) {
-    String divider = "~".repeat(DIVIDER);
+    String divider = "~".repeat(DIVIDER_WIDTH);
     StringBuilder text = new StringBuilder("Syntax(\n" + divider + "\nregex parse error:\n");
     List<String> lines = lines(pattern);
-    boolean many = lines.size() > 1;
-    if (many) {
+    boolean multiline = lines.size() > 1;
+    if (multiline) {
       text.append(divider).append('\n');
     }
-    int width = many ? Integer.toString(lines.size()).length() : 0;
+    int width = multiline ? Integer.toString(lines.size()).length() : 0;
     int start = 0;
     for (int i = 0; i < lines.size(); i++) {
       int end = start + lines.get(i).codePointCount(0, lines.get(i).length());
       boolean last = i == lines.size() - 1;
       // Do not print an empty line after a trailing newline.
-      if (!last || !many || !lines.get(i).isEmpty()) {
-        text.append(many ? Texts.format("%" + width + "d: ", i + 1) : "    ");
+      if (!last || !multiline || !lines.get(i).isEmpty()) {
+        text.append(multiline ? Texts.format("%" + width + "d: ", i + 1) : "    ");
         text.append(last ? lines.get(i) : lines.get(i).replaceFirst("\r$", "")).append('\n');
         String marks = marks(start, end, from, to, otherFrom, otherTo);
         if (!marks.isEmpty()) {
-          text.append(" ".repeat(many ? width + 2 : 4)).append(marks).append('\n');
+          text.append(" ".repeat(multiline ? width + 2 : 4)).append(marks).append('\n');
         }
       }
       start = end + 1;
     }
-    if (many) {
+    if (multiline) {
       text.append(divider).append('\n');
-      note(text, pattern, from, to);
+      appendSpanNote(text, pattern, from, to);
     }
     return new RegexpException(
         text.append("error: ")
@@ -58,7 +58,7 @@ public final class RegexpException extends Exception {
   }
 
   /** Describes the position of an error that spans several lines. */
-  private static void note(StringBuilder text, int[] pattern, int from, int to) {
+  private static void appendSpanNote(StringBuilder text, int[] pattern, int from, int to) {
     int firstLine = line(pattern, from);
     int lastLine = line(pattern, to);
     if (firstLine != lastLine) {
@@ -69,16 +69,16 @@ public final class RegexpException extends Exception {
     }
   }
 
-  private static int line(int[] pattern, int at) {
-    return 1 + (int) Arrays.stream(pattern, 0, at).filter(character -> character == '\n').count();
+  private static int line(int[] pattern, int pos) {
+    return 1 + (int) Arrays.stream(pattern, 0, pos).filter(character -> character == '\n').count();
   }
 
-  private static int column(int[] pattern, int at) {
-    int start = at;
+  private static int column(int[] pattern, int pos) {
+    int start = pos;
     while (start > 0 && pattern[start - 1] != '\n') {
       start--;
     }
-    return at - start + 1;
+    return pos - start + 1;
   }
 
   private static List<String> lines(int[] pattern) {
@@ -88,10 +88,10 @@ public final class RegexpException extends Exception {
   /** Returns carets under the parts of the line {@code [start, end]} that the spans cover. */
   private static String marks(int start, int end, int from, int to, int otherFrom, int otherTo) {
     StringBuilder marks = new StringBuilder();
-    boolean ordered = otherFrom >= 0 && otherFrom < from;
-    mark(marks, start, end, ordered ? otherFrom : from, ordered ? otherTo : to);
+    boolean otherFirst = otherFrom >= 0 && otherFrom < from;
+    mark(marks, start, end, otherFirst ? otherFrom : from, otherFirst ? otherTo : to);
     if (otherFrom >= 0) {
-      mark(marks, start, end, ordered ? from : otherFrom, ordered ? to : otherTo);
+      mark(marks, start, end, otherFirst ? from : otherFrom, otherFirst ? to : otherTo);
     }
     return marks.toString();
   }

@@ -91,7 +91,7 @@ final class RegionRead implements ReadCommand<Response> {
 
   @Override
   public void beforeSnapshot(ConcurrencyView concurrency) {
-    ReadPreparation.ranges(concurrency, context, spec, ranges);
+    ReadPreparation.prepareRanges(concurrency, context, spec, ranges);
   }
 
   @Override

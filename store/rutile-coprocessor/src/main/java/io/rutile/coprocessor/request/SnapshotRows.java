@@ -65,9 +65,9 @@ final class SnapshotRows implements RowStore, AutoCloseable {
   }
 
   @Override
-  public @Nullable Place placeOf(byte[] key, KeyRange table) {
+  public @Nullable Location locate(byte[] key, KeyRange table) {
     for (RegionPlace place : places) {
-      if (place.has(key)) {
+      if (place.contains(key)) {
         return place;
       }
     }
@@ -76,7 +76,7 @@ final class SnapshotRows implements RowStore, AutoCloseable {
       return null;
     }
     KeyRange keys = new KeyRange(KeyCodec.encode(table.start()), KeyCodec.encode(table.end()));
-    ExtraRegions.Answer answer = extraRegions.open(context, spec, encodedKey, keys);
+    ExtraRegions.OpenResult answer = extraRegions.open(context, spec, encodedKey, keys);
     RegionSnapshot snapshot = answer.snapshot();
     if (snapshot == null) {
       refused = answer.keys();
@@ -88,7 +88,7 @@ final class SnapshotRows implements RowStore, AutoCloseable {
   }
 
   /** Another region, opened for an index lookup. */
-  private final class RegionPlace implements Place {
+  private final class RegionPlace implements Location {
     private final RegionSnapshot snapshot;
 
     RegionPlace(RegionSnapshot snapshot) {
@@ -96,7 +96,7 @@ final class SnapshotRows implements RowStore, AutoCloseable {
     }
 
     @Override
-    public boolean has(byte[] key) {
+    public boolean contains(byte[] key) {
       return Bytes.inRange(KeyCodec.encode(key), snapshot.startKey(), snapshot.endKey());
     }
 

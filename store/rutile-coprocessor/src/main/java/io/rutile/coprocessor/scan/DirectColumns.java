@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the thread that runs the request.
  */
 public final class DirectColumns implements RowSink {
-  private static final int FULL_BYTES = Threshold.of(1 << 20);
-  private static final int[] FIRST = {0};
+  private static final int MAX_BATCH_BYTES = Threshold.of(1 << 20);
+  private static final int[] FIRST_ROW = {0};
 
   /** How the values of a column are stored. */
   enum Kind {
@@ -46,7 +46,7 @@ public final class DirectColumns implements RowSink {
   private final TableRows reader;
   private final Kind[] kinds;
   private final Column[] columns;
-  private final @Nullable Column[] missing;
+  private final @Nullable Column[] missingValues;
   private final @Nullable ClusteredKeys[] clustered;
   private final PackedRow packed;
   private final HandleKeys keys;
@@ -55,15 +55,15 @@ public final class DirectColumns implements RowSink {
   private final RowBlock block = new RowBlock();
 
   /** The layout of the most recent rows. */
-  private PackedRow.Shape shape;
+  private PackedRow.Layout layout;
 
   private int size;
   private long storedBytes;
 
-  private final RowsInPlace one = new RowsInPlace();
+  private final RowsInPlace singleRow = new RowsInPlace();
 
   /** Allocated lazily, because the buffer is never returned to its pool. */
-  private @Nullable OffHeapBuffer oneRow;
+  private @Nullable OffHeapBuffer singleRowBuffer;
 
   /**
    * @param reader decodes the same columns from rows of any format; must not be shared
@@ -77,8 +77,8 @@ public final class DirectColumns implements RowSink {
     this.kinds = kinds;
     this.keys = keys;
     this.keyOnly = reader.isKeyOnly();
-    this.shape = packed.shape();
-    this.missing = new Column[kinds.length];
+    this.layout = packed.layout();
+    this.missingValues = new Column[kinds.length];
     this.columns = new Column[kinds.length];
     this.clustered = new ClusteredKeys[kinds.length];
     for (int i = 0; i < columns.length; i++) {
@@ -108,7 +108,7 @@ public final class DirectColumns implements RowSink {
 
   @Override
   public boolean isFull() {
-    return storedBytes >= FULL_BYTES;
+    return storedBytes >= MAX_BATCH_BYTES;
   }
 
   @Override
@@ -124,15 +124,15 @@ public final class DirectColumns implements RowSink {
   @Override
   public void add(byte[] key, byte[] value, long timestamp) {
     byte[] encoded = KeyCodec.encode(key);
-    if (oneRow == null) {
-      oneRow = new OffHeapBuffer();
+    if (singleRowBuffer == null) {
+      singleRowBuffer = new OffHeapBuffer();
     }
-    long address = oneRow.reserve(encoded.length + value.length);
+    long address = singleRowBuffer.reserve(encoded.length + value.length);
     OffHeap.copyFrom(encoded, address);
     OffHeap.copyFrom(value, address + encoded.length);
-    one.clear(1);
-    one.add(address, encoded.length, address + encoded.length, value.length, timestamp);
-    decode(one);
+    singleRow.clear(1);
+    singleRow.add(address, encoded.length, address + encoded.length, value.length, timestamp);
+    decode(singleRow);
   }
 
   /**
@@ -141,23 +141,23 @@ public final class DirectColumns implements RowSink {
    */
   @Override
   public void add(RowsInPlace rows) {
-    int before = size;
+    int sizeBefore = size;
     try {
       decode(rows);
     } catch (CorruptionException | EvalException e) {
-      size = before;
+      size = sizeBefore;
       for (Column column : columns) {
-        column.resize(before);
+        column.resize(sizeBefore);
       }
       for (int row = 0; row < rows.size(); row++) {
-        one.clear(1);
-        one.add(
+        singleRow.clear(1);
+        singleRow.add(
             rows.keys()[row],
             rows.keyLengths()[row],
             rows.values()[row],
             rows.valueLengths()[row],
             rows.commitTs()[row]);
-        decode(one);
+        decode(singleRow);
       }
     }
   }
@@ -178,7 +178,7 @@ public final class DirectColumns implements RowSink {
         int to = endOfRun(rows, from);
         if (to == from) {
           to++;
-          readOther(rows, from);
+          readFallback(rows, from);
         } else {
           read(rows, from, to);
         }
@@ -196,49 +196,49 @@ public final class DirectColumns implements RowSink {
   private int endOfRun(RowsInPlace rows, int from) {
     long[] values = rows.values();
     int[] lengths = rows.valueLengths();
-    if (!shape.fits(values[from], lengths[from]) && !findShape(values[from], lengths[from])) {
+    if (!layout.matches(values[from], lengths[from]) && !findLayout(values[from], lengths[from])) {
       return from;
     }
-    PackedRow.Shape common = shape;
+    PackedRow.Layout runLayout = layout;
     int to = from + 1;
-    while (to < rows.size() && common.fits(values[to], lengths[to])) {
+    while (to < rows.size() && runLayout.matches(values[to], lengths[to])) {
       to++;
     }
     return to;
   }
 
-  private boolean findShape(long value, int length) {
+  private boolean findLayout(long value, int length) {
     if (length == 0 || (OffHeap.getByte(value) & 0xff) != PackedRow.VERSION) {
       return false;
     }
-    shape = packed.shapeOf(value, length);
-    return shape.fits(value, length);
+    layout = packed.layoutOf(value, length);
+    return layout.matches(value, length);
   }
 
   private void read(RowsInPlace rows, int from, int to) {
-    run.open(shape, rows.values(), rows.valueLengths(), from, to);
+    run.open(layout, rows.values(), rows.valueLengths(), from, to);
     for (int column = 0; column < columns.length; column++) {
-      Column into = columns[column];
-      int place = shape.place(column);
+      Column target = columns[column];
+      int valueIndex = layout.valueIndex(column);
       if (kinds[column] == Kind.HANDLE
-          || (place == PackedRow.MISSING && clustered[column] != null)) {
+          || (valueIndex == PackedRow.MISSING && clustered[column] != null)) {
         readFromKeys(rows, from, to, column);
-      } else if (place == PackedRow.NULL) {
+      } else if (valueIndex == PackedRow.NULL) {
         for (int row = from; row < to; row++) {
-          into.appendNull();
+          target.appendNull();
         }
-      } else if (place == PackedRow.MISSING) {
-        Column value = missing(rows, from, column);
+      } else if (valueIndex == PackedRow.MISSING) {
+        Column value = missingValue(rows, from, column);
         for (int row = from; row < to; row++) {
-          into.appendFrom(value, 0);
+          target.appendFrom(value, 0);
         }
       } else {
         switch (kinds[column]) {
-          case SIGNED -> run.appendIntegers(place, false, into);
-          case UNSIGNED -> run.appendIntegers(place, true, into);
-          case DOUBLE -> run.appendDoubles(place, into);
-          case DECIMAL -> run.appendDecimals(place, into);
-          case BYTES -> run.appendBytes(place, into);
+          case SIGNED -> run.appendIntegers(valueIndex, false, target);
+          case UNSIGNED -> run.appendIntegers(valueIndex, true, target);
+          case DOUBLE -> run.appendDoubles(valueIndex, target);
+          case DECIMAL -> run.appendDecimals(valueIndex, target);
+          case BYTES -> run.appendBytes(valueIndex, target);
           case HANDLE -> throw new IllegalStateException("a handle must be read from the key");
         }
       }
@@ -257,25 +257,25 @@ public final class DirectColumns implements RowSink {
   }
 
   /** The value of a column in rows that do not store it. */
-  private Column missing(RowsInPlace rows, int row, int column) {
-    Column value = missing[column];
+  private Column missingValue(RowsInPlace rows, int row, int column) {
+    Column value = missingValues[column];
     if (value == null) {
-      locateOther(rows, row);
+      locateFallback(rows, row);
       value = Column.of(columns[column].type());
-      reader.columns().read(context, column, FIRST, 1, value);
-      missing[column] = value;
+      reader.columns().read(context, column, FIRST_ROW, 1, value);
+      missingValues[column] = value;
     }
     return value;
   }
 
-  private void readOther(RowsInPlace rows, int row) {
-    locateOther(rows, row);
+  private void readFallback(RowsInPlace rows, int row) {
+    locateFallback(rows, row);
     for (int column = 0; column < columns.length; column++) {
-      reader.columns().read(context, column, FIRST, 1, columns[column]);
+      reader.columns().read(context, column, FIRST_ROW, 1, columns[column]);
     }
   }
 
-  private void locateOther(RowsInPlace rows, int row) {
+  private void locateFallback(RowsInPlace rows, int row) {
     block.clear();
     block.add(
         KeyCodec.decode(rows.keys()[row], rows.keyLengths()[row]),

@@ -16,7 +16,7 @@ import java.util.Arrays;
  * <p>Owned by: the thread that runs the request.
  */
 final class HandleKeys {
-  private static final int GROUP = Long.BYTES;
+  private static final int GROUP_BYTES = Long.BYTES;
 
   private final int keyspaceBytes;
 
@@ -35,7 +35,7 @@ final class HandleKeys {
     this.keyspaceBytes = keyspaceBytes;
     int length = keyspaceBytes + TableKeys.PREFIX_BYTES + Long.BYTES;
     this.encodedLength = MemComparable.encodedLength(length);
-    this.endMarker = (byte) (0xff - (GROUP - length % GROUP));
+    this.endMarker = (byte) (0xff - (GROUP_BYTES - length % GROUP_BYTES));
   }
 
   /**
@@ -65,22 +65,22 @@ final class HandleKeys {
   }
 
   /** Appends the handles of the rows [from, to). */
-  void append(RowsInPlace rows, int from, int to, Column into) {
+  void append(RowsInPlace rows, int from, int to, Column column) {
     long[] keys = rows.keys();
     int[] lengths = rows.keyLengths();
     int handleOffset = keyspaceBytes + TableKeys.PREFIX_BYTES;
-    int at = into.size();
-    into.resize(at + to - from);
-    long[] longs = into.longs();
-    Arrays.fill(into.nulls(), at, at + to - from, false);
+    int index = column.size();
+    column.resize(index + to - from);
+    long[] longs = column.longs();
+    Arrays.fill(column.nulls(), index, index + to - from, false);
     for (int row = from; row < to; row++) {
       long key = keys[row];
       if (lengths[row] != encodedLength || OffHeap.getByte(key + encodedLength - 1) != endMarker) {
-        byte[] other = KeyCodec.decode(key, lengths[row]);
-        longs[at++] = TableKeys.handle(other, keyspaceBytes, other.length);
+        byte[] decoded = KeyCodec.decode(key, lengths[row]);
+        longs[index++] = TableKeys.handle(decoded, keyspaceBytes, decoded.length);
         continue;
       }
-      longs[at++] = KeyCodec.longAt(key, handleOffset) ^ Long.MIN_VALUE;
+      longs[index++] = KeyCodec.longAt(key, handleOffset) ^ Long.MIN_VALUE;
     }
   }
 }

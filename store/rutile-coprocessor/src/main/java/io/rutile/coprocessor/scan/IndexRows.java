@@ -43,7 +43,7 @@ public final class IndexRows implements RowReader {
   /** The kind of handle that the scan returns. */
   private enum Handle {
     NONE,
-    NUMBER,
+    INTEGER,
     COMMON
   }
 
@@ -55,7 +55,7 @@ public final class IndexRows implements RowReader {
   private final Handle handle;
 
   /** The number of indexed columns, which precede the handle. */
-  private final int indexed;
+  private final int indexedCount;
 
   /** The exclusive end of the handle's columns. */
   private final int handleEnd;
@@ -91,15 +91,16 @@ public final class IndexRows implements RowReader {
     int end = infos.size();
     this.tableIdColumn = isLast(infos, end, ScanColumns.PHYSICAL_TABLE_ID) ? --end : -1;
     this.partitionColumn = isLast(infos, end, ScanColumns.PARTITION_ID) ? --end : -1;
-    boolean number = end > 0 && infos.get(end - 1).getPkHandle();
-    int common = scan.getPrimaryColumnIdsCount();
-    if (number && common > 0) {
+    boolean hasIntHandle = end > 0 && infos.get(end - 1).getPkHandle();
+    int commonHandleColumns = scan.getPrimaryColumnIdsCount();
+    if (hasIntHandle && commonHandleColumns > 0) {
       throw new PlanException("Both int handle and common handle are push downed");
     }
-    this.handle = number ? Handle.NUMBER : common > 0 ? Handle.COMMON : Handle.NONE;
+    this.handle =
+        hasIntHandle ? Handle.INTEGER : commonHandleColumns > 0 ? Handle.COMMON : Handle.NONE;
     this.handleEnd = end;
-    this.indexed = end - (number ? 1 : common);
-    if (indexed < 0) {
+    this.indexedCount = end - (hasIntHandle ? 1 : commonHandleColumns);
+    if (indexedCount < 0) {
       throw new PlanException("The number of handle columns exceeds the length of `columns_info`");
     }
   }
@@ -109,7 +110,7 @@ public final class IndexRows implements RowReader {
   }
 
   @Override
-  public RowReader another() {
+  public RowReader newReader() {
     return new IndexRows(scan, keyPrefix);
   }
 
@@ -131,11 +132,11 @@ public final class IndexRows implements RowReader {
     if (handle != Handle.COMMON) {
       return null;
     }
-    byte[] from = handleInValue[row] ? block.values() : block.keys();
-    return Arrays.copyOfRange(from, handleStarts[row], handleEnds[row]);
+    byte[] source = handleInValue[row] ? block.values() : block.keys();
+    return Arrays.copyOfRange(source, handleStarts[row], handleEnds[row]);
   }
 
-  private void noteHandle(int row, int start, int end, boolean inValue) {
+  private void recordCommonHandle(int row, int start, int end, boolean inValue) {
     handleStarts[row] = start;
     handleEnds[row] = end;
     handleInValue[row] = inValue;
@@ -160,41 +161,41 @@ public final class IndexRows implements RowReader {
       ByteReader value = new ByteReader(block.values(), block.valueStart(row), block.valueEnd(row));
       hasPartition = false;
       if (value.remaining() > SHORT_VALUE_BYTES) {
-        locateLong(key, value, row);
+        locateLongValue(key, value, row);
       } else {
-        locateShort(key, value, row);
+        locateShortValue(key, value, row);
       }
-      long owner = hasPartition ? partition : TableKeys.tableId(keys, keyStart, keyEnd);
+      long physicalTableId = hasPartition ? partition : TableKeys.tableId(keys, keyStart, keyEnd);
       if (tableIdColumn >= 0) {
-        columns.setNumber(tableIdColumn, row, owner);
+        columns.setNumber(tableIdColumn, row, physicalTableId);
       }
       if (partitionColumn >= 0) {
-        columns.setNumber(partitionColumn, row, owner);
+        columns.setNumber(partitionColumn, row, physicalTableId);
       }
     }
   }
 
-  private void locateShort(ByteReader key, ByteReader value, int row) {
-    locateKeyDatums(key, 0, indexed, row);
+  private void locateShortValue(ByteReader key, ByteReader value, int row) {
+    locateKeyDatums(key, 0, indexedCount, row);
     switch (handle) {
       case NONE -> {}
-      case NUMBER ->
+      case INTEGER ->
           columns.setNumber(
-              indexed, row, key.hasRemaining() ? handleInKey(key) : handleInTail(value));
+              indexedCount, row, key.hasRemaining() ? handleInKey(key) : handleInTail(value));
       case COMMON -> locateHandleInKey(key, row);
     }
   }
 
-  private void locateLong(ByteReader key, ByteReader value, int row) {
+  private void locateLongValue(ByteReader key, ByteReader value, int row) {
     int tailLength = value.readUnsignedByte();
     if (tailLength > value.remaining()) {
       throw corrupt("`tail_len`: " + tailLength + " is corrupted");
     }
-    ByteReader tail = part(value, value.remaining() - tailLength, tailLength);
-    ByteReader options = part(value, 0, value.remaining() - tailLength);
-    boolean compact = tailLength <= 1 && options.peek() == VERSION_FLAG;
+    ByteReader tail = slice(value, value.remaining() - tailLength, tailLength);
+    ByteReader options = slice(value, 0, value.remaining() - tailLength);
+    boolean hasVersion = tailLength <= 1 && options.peek() == VERSION_FLAG;
     int version = 0;
-    if (compact) {
+    if (hasVersion) {
       options.skip(1);
       version = options.readUnsignedByte();
     }
@@ -202,7 +203,7 @@ public final class IndexRows implements RowReader {
     if (options.hasRemaining() && options.peek() == HANDLE_FLAG) {
       options.skip(1);
       int length = options.readUnsignedByte() << 8 | options.readUnsignedByte();
-      commonHandle = part(options, 0, length);
+      commonHandle = slice(options, 0, length);
       options.skip(length);
       if (handle != Handle.COMMON && length > 0) {
         throw corrupt(
@@ -216,24 +217,24 @@ public final class IndexRows implements RowReader {
       partition = options.readComparableLong();
       hasPartition = true;
     }
-    ByteReader whole = new ByteReader(key.array(), keyStart, key.position() + key.remaining());
+    ByteReader keyDatums = new ByteReader(key.array(), keyStart, key.position() + key.remaining());
     boolean hasRestored = options.hasRemaining() && (options.peek() & 0xff) == PackedRow.VERSION;
     if (!hasRestored) {
       if (options.hasRemaining()) {
         throw corrupt("Unexpected corrupted extra bytes");
       }
-      locateKeyDatums(whole, 0, indexed, row);
+      locateKeyDatums(keyDatums, 0, indexedCount, row);
       return;
     }
     restored.open(options.array(), options.position(), options.position() + options.remaining());
     if (version == 1) {
-      locateKeyDatums(whole, 0, indexed, row);
-      int end = handle == Handle.COMMON ? handleEnd : indexed;
+      locateKeyDatums(keyDatums, 0, indexedCount, row);
+      int end = handle == Handle.COMMON ? handleEnd : indexedCount;
       for (int column = 0; column < end; column++) {
         restore(options.array(), column, row);
       }
     } else {
-      for (int column = 0; column < indexed; column++) {
+      for (int column = 0; column < indexedCount; column++) {
         setRestored(column, row);
       }
     }
@@ -243,12 +244,12 @@ public final class IndexRows implements RowReader {
       ByteReader key, ByteReader tail, @Nullable ByteReader commonHandle, int row) {
     switch (handle) {
       case NONE -> {}
-      case NUMBER -> {
+      case INTEGER -> {
         if (tail.remaining() >= Long.BYTES) {
-          columns.setNumber(indexed, row, handleInTail(tail));
+          columns.setNumber(indexedCount, row, handleInTail(tail));
         } else {
           skipIndexed(key);
-          columns.setNumber(indexed, row, handleInKey(key));
+          columns.setNumber(indexedCount, row, handleInKey(key));
         }
       }
       case COMMON -> {
@@ -256,13 +257,13 @@ public final class IndexRows implements RowReader {
           skipIndexed(key);
           locateHandleInKey(key, row);
         } else {
-          noteHandle(
+          recordCommonHandle(
               row,
               commonHandle.position(),
               commonHandle.position() + commonHandle.remaining(),
               true);
-          for (int column = indexed; column < handleEnd; column++) {
-            int start = begin(commonHandle, column - indexed);
+          for (int column = indexedCount; column < handleEnd; column++) {
+            int start = skipDatum(commonHandle, column - indexedCount);
             columns.setDatum(column, row, start, commonHandle.position());
           }
         }
@@ -271,28 +272,28 @@ public final class IndexRows implements RowReader {
   }
 
   private void skipIndexed(ByteReader key) {
-    for (int i = 0; i < indexed; i++) {
-      begin(key, i);
+    for (int i = 0; i < indexedCount; i++) {
+      skipDatum(key, i);
     }
   }
 
   private void locateHandleInKey(ByteReader key, int row) {
     int start = key.position();
-    locateKeyDatums(key, indexed, handleEnd, row);
-    noteHandle(row, start, key.position(), false);
+    locateKeyDatums(key, indexedCount, handleEnd, row);
+    recordCommonHandle(row, start, key.position(), false);
   }
 
   private void locateKeyDatums(ByteReader key, int from, int to, int row) {
     for (int column = from; column < to; column++) {
-      int start = begin(key, column - from);
+      int start = skipDatum(key, column - from);
       columns.setKeyDatum(column, row, start, key.position());
     }
   }
 
   /** Skips a datum and returns its start. */
-  private static int begin(ByteReader in, int number) {
+  private static int skipDatum(ByteReader in, int column) {
     if (!in.hasRemaining()) {
-      throw corrupt(number + "th column is missing value");
+      throw corrupt(column + "th column is missing value");
     }
     int start = in.position();
     Datums.skip(in);
@@ -325,10 +326,10 @@ public final class IndexRows implements RowReader {
   }
 
   private void setRestored(int column, int row) {
-    int place = restored.place(column);
-    if (place >= 0) {
-      columns.setPacked(column, row, restored.start(place), restored.end(place));
-    } else if (place == PackedRow.NULL) {
+    int valueIndex = restored.valueIndex(column);
+    if (valueIndex >= 0) {
+      columns.setPacked(column, row, restored.start(valueIndex), restored.end(valueIndex));
+    } else if (valueIndex == PackedRow.NULL) {
       columns.setNull(column, row);
     } else {
       throw corrupt("Unexpected missing column " + scan.getColumns(column).getColumnId());
@@ -341,20 +342,20 @@ public final class IndexRows implements RowReader {
     if (!ScanColumns.needsRestoring(type) || columns.isNilDatum(column, row)) {
       return;
     }
-    int place = restored.place(column);
-    if (place < 0) {
+    int valueIndex = restored.valueIndex(column);
+    if (valueIndex < 0) {
       throw corrupt("Unexpected missing column " + scan.getColumns(column).getColumnId());
     }
-    int start = restored.start(place);
-    int end = restored.end(place);
-    if (ScanColumns.keepsText(type)) {
-      columns.pad(column, row, (int) PackedValues.unsigned(values, start, end));
+    int start = restored.start(valueIndex);
+    int end = restored.end(valueIndex);
+    if (ScanColumns.sortKeyPreservesText(type)) {
+      columns.pad(column, row, (int) PackedValues.readUnsigned(values, start, end));
     } else {
       columns.setPacked(column, row, start, end);
     }
   }
 
-  private static ByteReader part(ByteReader in, int from, int length) {
+  private static ByteReader slice(ByteReader in, int from, int length) {
     if (length > in.remaining() - from) {
       throw corrupt("`handle_len` is corrupted: " + length);
     }
@@ -362,7 +363,7 @@ public final class IndexRows implements RowReader {
     return new ByteReader(in.array(), start, start + length);
   }
 
-  private static EvalException corrupt(String what) {
-    return new EvalException(EvalException.UNKNOWN, what);
+  private static EvalException corrupt(String message) {
+    return new EvalException(EvalException.UNKNOWN, message);
   }
 }

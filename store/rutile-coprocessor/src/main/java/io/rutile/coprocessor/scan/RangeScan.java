@@ -17,71 +17,71 @@ public final class RangeScan {
   private final BlockScanner scanner;
   private final List<KeyRange> ranges;
   private final boolean backward;
-  private final boolean oneLength;
+  private final boolean fixedLengthKeys;
   private final List<Long> counts = new ArrayList<>();
-  private int next;
+  private int nextRange;
   private boolean inRange;
   private long rows;
   private long bytes;
 
   /** The bounds of the scanned range that has not been reported yet. */
-  private byte[] from = {};
+  private byte[] scannedFrom = {};
 
-  private byte[] reached = {};
+  private byte[] scannedTo = {};
 
   /**
    * @param ranges the ranges to scan, in key order
    * @param backward whether to scan in reverse
-   * @param oneLength whether every key that has a range's start as its prefix is as long as that
-   *     start
+   * @param fixedLengthKeys whether every key that has a range's start as its prefix is as long as
+   *     that start
    */
   public RangeScan(
-      BlockScanner scanner, List<KeyRange> ranges, boolean backward, boolean oneLength) {
+      BlockScanner scanner, List<KeyRange> ranges, boolean backward, boolean fixedLengthKeys) {
     this.scanner = scanner;
     this.ranges = backward ? ranges.reversed() : ranges;
     this.backward = backward;
-    this.oneLength = oneLength;
+    this.fixedLengthKeys = fixedLengthKeys;
     if (!ranges.isEmpty()) {
       KeyRange first = this.ranges.getFirst();
-      this.from = backward ? first.end() : first.start();
+      this.scannedFrom = backward ? first.end() : first.start();
     }
   }
 
   /**
-   * Adds rows until the sink has {@code wanted} rows or is full. Returns false at the end.
+   * Adds rows until the sink has {@code maxRows} rows or is full. Returns false at the end.
    *
    * <p>If a read fails, the rows before it stay in the sink.
    */
-  public boolean fill(RowSink sink, int wanted) {
-    while (sink.size() < wanted && !sink.isFull()) {
-      int before = sink.size();
+  public boolean fill(RowSink sink, int maxRows) {
+    while (sink.size() < maxRows && !sink.isFull()) {
+      int rowsBefore = sink.size();
       long bytesBefore = sink.storedBytes();
       try {
-        if (!inRange && !begin(sink)) {
+        if (!inRange && !beginNextRange(sink)) {
           return false;
         }
         if (inRange) {
-          inRange = scanner.fill(sink, wanted);
+          inRange = scanner.fill(sink, maxRows);
         }
       } finally {
-        count(sink, before, bytesBefore);
+        recordProgress(sink, rowsBefore, bytesBefore);
       }
     }
     return true;
   }
 
   /** Starts the next range. A point range is read at once. */
-  private boolean begin(RowSink sink) {
-    if (next == ranges.size()) {
+  private boolean beginNextRange(RowSink sink) {
+    if (nextRange == ranges.size()) {
       if (!ranges.isEmpty()) {
         KeyRange last = ranges.getLast();
-        reached = backward ? last.start() : last.end();
+        scannedTo = backward ? last.start() : last.end();
       }
       return false;
     }
-    KeyRange range = ranges.get(next++);
+    KeyRange range = ranges.get(nextRange++);
     counts.add(0L);
-    if (TableRanges.isOneKey(range) || (oneLength && TableRanges.isOneFixedLengthKey(range))) {
+    if (TableRanges.isPoint(range) || (fixedLengthKeys && TableRanges.isFixedLengthPoint(range))) {
       scanner.get(range.start(), sink);
     } else {
       scanner.begin(range.start(), range.end());
@@ -90,8 +90,8 @@ public final class RangeScan {
     return true;
   }
 
-  private void count(RowSink sink, int before, long bytesBefore) {
-    int added = sink.size() - before;
+  private void recordProgress(RowSink sink, int rowsBefore, long bytesBefore) {
+    int added = sink.size() - rowsBefore;
     if (added == 0) {
       return;
     }
@@ -99,21 +99,22 @@ public final class RangeScan {
     rows += added;
     bytes += sink.storedBytes() - bytesBefore;
     byte[] last = sink.lastKey();
-    reached = backward ? last : Arrays.copyOf(last, last.length + 1);
+    scannedTo = backward ? last : Arrays.copyOf(last, last.length + 1);
   }
 
   /** Returns the row count of each range scanned since the last call. */
   public List<Long> takeCounts() {
-    List<Long> taken = List.copyOf(counts);
+    List<Long> result = List.copyOf(counts);
     counts.clear();
     counts.add(0L);
-    return taken;
+    return result;
   }
 
   /** Returns the key range scanned since the last call. */
   public KeyRange takeScanned() {
-    KeyRange scanned = backward ? new KeyRange(reached, from) : new KeyRange(from, reached);
-    from = reached;
+    KeyRange scanned =
+        backward ? new KeyRange(scannedTo, scannedFrom) : new KeyRange(scannedFrom, scannedTo);
+    scannedFrom = scannedTo;
     return scanned;
   }
 
@@ -129,6 +130,6 @@ public final class RangeScan {
 
   /** Whether a later read may see different rows even if nothing more is written. */
   public boolean sawUnsettled() {
-    return scanner.sawUnsettled();
+    return scanner.metNewerData();
   }
 }

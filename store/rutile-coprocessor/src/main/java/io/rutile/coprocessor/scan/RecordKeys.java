@@ -8,11 +8,11 @@ import io.rutile.txn.mvcc.RowBlock;
  * Validates and decodes the row keys of a block.
  *
  * @param keyspaceBytes see {@link RowStore#keyPrefix}
- * @param numbered whether the scan needs handles, which must then be integers
+ * @param needsHandles whether the scan needs handles, which must then be integers
  */
-record RecordKeys(int keyspaceBytes, boolean numbered) {
+record RecordKeys(int keyspaceBytes, boolean needsHandles) {
   /** The offset of the last eight bytes of a table's row key prefix. */
-  private static final int SECOND = TableKeys.PREFIX_BYTES - Long.BYTES;
+  private static final int PREFIX_TAIL_OFFSET = TableKeys.PREFIX_BYTES - Long.BYTES;
 
   /**
    * Throws if any key is not a row key. A key with the same length and prefix as the previous one
@@ -22,21 +22,21 @@ record RecordKeys(int keyspaceBytes, boolean numbered) {
     byte[] keys = block.keys();
     int rows = block.size();
     int length = 0;
-    long first = 0;
-    long second = 0;
+    long prefixHead = 0;
+    long prefixTail = 0;
     for (int row = 0; row < rows; row++) {
       int start = block.keyStart(row) + keyspaceBytes;
       int end = block.keyEnd(row);
       if (end - start != length
-          || Numbers.getLong(keys, start) != first
-          || Numbers.getLong(keys, start + SECOND) != second) {
+          || Numbers.getLong(keys, start) != prefixHead
+          || Numbers.getLong(keys, start + PREFIX_TAIL_OFFSET) != prefixTail) {
         TableKeys.checkRecord(keys, start, end);
-        if (numbered) {
+        if (needsHandles) {
           TableKeys.handle(keys, start, end);
         }
         length = end - start;
-        first = Numbers.getLong(keys, start);
-        second = Numbers.getLong(keys, start + SECOND);
+        prefixHead = Numbers.getLong(keys, start);
+        prefixTail = Numbers.getLong(keys, start + PREFIX_TAIL_OFFSET);
       }
     }
   }

@@ -15,5 +15,5 @@ public interface RowReader {
   StoredColumns columns();
 
   /** Returns a new reader of the same columns, for rows that are kept in another block. */
-  RowReader another();
+  RowReader newReader();
 }

@@ -17,16 +17,16 @@ public interface RowStore {
   /**
    * Locates a row for an index lookup. The row may be in a different region than the index.
    *
-   * @param table the key range of the table's rows
+   * @param tableRange the key range of the table's rows
    * @return null if the row cannot be read locally right now
    */
-  default @Nullable Place placeOf(byte[] key, KeyRange table) {
+  default @Nullable Location locate(byte[] key, KeyRange tableRange) {
     return null;
   }
 
   /** A range of rows that can be read together. */
-  interface Place {
-    boolean has(byte[] key);
+  interface Location {
+    boolean contains(byte[] key);
 
     /** The parameters are as for {@link RowStore#open}. */
     BlockScanner open(boolean keyOnly, boolean commitTs);

@@ -17,7 +17,7 @@ final class ScanColumns {
   static final long PHYSICAL_TABLE_ID = -3;
   static final long COMMIT_TS = -5;
 
-  private static final int BINARY = 63;
+  private static final int BINARY_COLLATION = 63;
 
   private ScanColumns() {}
 
@@ -68,12 +68,12 @@ final class ScanColumns {
                   true;
               default -> false;
             };
-    boolean binary = Math.abs(type.collate()) == BINARY || type.collate() == 47;
-    return text && !binary && type.collate() != -309 && (varchar || !keepsText(type));
+    boolean binary = Math.abs(type.collate()) == BINARY_COLLATION || type.collate() == 47;
+    return text && !binary && type.collate() != -309 && (varchar || !sortKeyPreservesText(type));
   }
 
   /** Whether the sort key equals the string, except for trailing spaces. */
-  static boolean keepsText(FieldType type) {
+  static boolean sortKeyPreservesText(FieldType type) {
     return switch (type.collate()) {
       case -46, -83, -65, -47, -309 -> true;
       default -> false;

@@ -52,8 +52,8 @@ public final class StoredColumns {
   private final List<FieldType> types;
   private final byte[][] defaults;
   private RowBlock block = new RowBlock();
-  private final boolean[] found;
-  private @Nullable IntConsumer finder;
+  private final boolean[] located;
+  private @Nullable IntConsumer locator;
   private int capacity;
   private byte[] forms = {};
   private int[] starts = {};
@@ -65,7 +65,7 @@ public final class StoredColumns {
   StoredColumns(List<FieldType> types, byte[][] defaults) {
     this.types = types;
     this.defaults = defaults;
-    this.found = new boolean[types.size()];
+    this.located = new boolean[types.size()];
   }
 
   /** Starts a new block, whose values the caller will locate. */
@@ -79,26 +79,28 @@ public final class StoredColumns {
   /**
    * Starts a new block.
    *
-   * @param byColumn locates all values of a column on first use
+   * @param columnLocator locates all values of a column on first use
    */
-  void open(RowBlock rows, @Nullable IntConsumer byColumn) {
+  void open(RowBlock rows, @Nullable IntConsumer columnLocator) {
     block = rows;
-    finder = byColumn;
-    Arrays.fill(found, byColumn == null);
+    locator = columnLocator;
+    Arrays.fill(located, columnLocator == null);
     if (rows.size() > capacity) {
-      int grown = Math.max(rows.size(), capacity * 2);
-      QueryMemory.current().batch().reserve((long) CELL_BYTES * types.size() * (grown - capacity));
-      capacity = grown;
+      int newCapacity = Math.max(rows.size(), capacity * 2);
+      QueryMemory.current()
+          .batch()
+          .reserve((long) CELL_BYTES * types.size() * (newCapacity - capacity));
+      capacity = newCapacity;
       forms = new byte[types.size() * capacity];
       starts = new int[types.size() * capacity];
       ends = new int[types.size() * capacity];
     }
   }
 
-  private void find(int column) {
-    if (!found[column] && finder != null) {
-      finder.accept(column);
-      found[column] = true;
+  private void ensureLocated(int column) {
+    if (!located[column] && locator != null) {
+      locator.accept(column);
+      located[column] = true;
     }
   }
 
@@ -113,9 +115,9 @@ public final class StoredColumns {
 
   /** Whether the datum that was found for the column is NULL. */
   boolean isNilDatum(int column, int row) {
-    int at = column * capacity + row;
-    return (forms[at] == DATUM && block.values()[starts[at]] == Datums.NIL)
-        || (forms[at] == KEY_DATUM && block.keys()[starts[at]] == Datums.NIL);
+    int cell = column * capacity + row;
+    return (forms[cell] == DATUM && block.values()[starts[cell]] == Datums.NIL)
+        || (forms[cell] == KEY_DATUM && block.keys()[starts[cell]] == Datums.NIL);
   }
 
   void setNull(int column, int row) {
@@ -144,16 +146,16 @@ public final class StoredColumns {
 
   /** Records the trailing spaces to restore to the column's string datum. */
   void pad(int column, int row, int spaces) {
-    int at = column * capacity + row;
-    forms[at] = forms[at] == KEY_DATUM ? KEY_PADDED : PADDED;
-    ends[at] = spaces;
+    int cell = column * capacity + row;
+    forms[cell] = forms[cell] == KEY_DATUM ? KEY_PADDED : PADDED;
+    ends[cell] = spaces;
   }
 
   private void set(byte form, int column, int row, int start, int end) {
-    int at = column * capacity + row;
-    forms[at] = form;
-    starts[at] = start;
-    ends[at] = end;
+    int cell = column * capacity + row;
+    forms[cell] = form;
+    starts[cell] = start;
+    ends[cell] = end;
   }
 
   /**
@@ -161,94 +163,95 @@ public final class StoredColumns {
    *
    * @param rows the row indexes; only the first {@code count} are used
    */
-  public void read(EvalContext context, int column, int[] rows, int count, Column into) {
-    find(column);
+  public void read(EvalContext context, int column, int[] rows, int count, Column target) {
+    ensureLocated(column);
     FieldType type = types.get(column);
-    switch (into.type()) {
-      case INT -> readIntegers(context, type, column, rows, count, into);
-      case REAL -> readReals(context, type, column, rows, count, into);
+    switch (target.type()) {
+      case INT -> readIntegers(context, type, column, rows, count, target);
+      case REAL -> readReals(context, type, column, rows, count, target);
       default -> {
         for (int i = 0; i < count; i++) {
-          read(context, type, column, column * capacity + rows[i], into);
+          read(context, type, column, column * capacity + rows[i], target);
         }
       }
     }
   }
 
   private void readIntegers(
-      EvalContext context, FieldType type, int column, int[] rows, int count, Column into) {
-    int first = into.size();
-    into.resize(first + count);
-    long[] longs = into.longs();
-    boolean[] nulls = into.nulls();
+      EvalContext context, FieldType type, int column, int[] rows, int count, Column target) {
+    int first = target.size();
+    target.resize(first + count);
+    long[] longs = target.longs();
+    boolean[] nulls = target.nulls();
     byte[] values = block.values();
     boolean unsigned = PackedValues.isUnsigned(type);
     for (int i = 0; i < count; i++) {
-      int at = column * capacity + rows[i];
-      if (forms[at] == PACKED && PackedValues.isNumber(starts[at], ends[at])) {
-        longs[first + i] = PackedValues.number(values, starts[at], ends[at], unsigned);
+      int cell = column * capacity + rows[i];
+      if (forms[cell] == PACKED && PackedValues.hasIntegerLength(starts[cell], ends[cell])) {
+        longs[first + i] = PackedValues.readInteger(values, starts[cell], ends[cell], unsigned);
         nulls[first + i] = false;
-      } else if (forms[at] == NUMBER) {
-        longs[first + i] = number(at);
+      } else if (forms[cell] == NUMBER) {
+        longs[first + i] = number(cell);
         nulls[first + i] = false;
       } else {
-        into.resize(first + i);
-        read(context, type, column, at, into);
-        into.resize(first + count);
+        target.resize(first + i);
+        read(context, type, column, cell, target);
+        target.resize(first + count);
       }
     }
   }
 
   private void readReals(
-      EvalContext context, FieldType type, int column, int[] rows, int count, Column into) {
-    int first = into.size();
-    into.resize(first + count);
-    double[] doubles = into.doubles();
-    boolean[] nulls = into.nulls();
+      EvalContext context, FieldType type, int column, int[] rows, int count, Column target) {
+    int first = target.size();
+    target.resize(first + count);
+    double[] doubles = target.doubles();
+    boolean[] nulls = target.nulls();
     byte[] values = block.values();
     boolean isDouble = type.tp() == MysqlType.DOUBLE;
     for (int i = 0; i < count; i++) {
-      int at = column * capacity + rows[i];
-      if (forms[at] == PACKED && isDouble && ends[at] - starts[at] == Double.BYTES) {
-        double value = Numbers.comparableToDouble(Numbers.getLong(values, starts[at]));
+      int cell = column * capacity + rows[i];
+      if (forms[cell] == PACKED && isDouble && ends[cell] - starts[cell] == Double.BYTES) {
+        double value = Numbers.comparableToDouble(Numbers.getLong(values, starts[cell]));
         doubles[first + i] = value;
         nulls[first + i] = Double.isNaN(value);
       } else {
-        into.resize(first + i);
-        read(context, type, column, at, into);
-        into.resize(first + count);
+        target.resize(first + i);
+        read(context, type, column, cell, target);
+        target.resize(first + count);
       }
     }
   }
 
-  private void read(EvalContext context, FieldType type, int column, int at, Column into) {
-    switch (forms[at]) {
-      case PACKED -> PackedValues.read(context, type, block.values(), starts[at], ends[at], into);
-      case NULL -> into.appendNull();
-      case NUMBER -> into.appendLong(number(at));
-      case PADDED, KEY_PADDED -> into.appendBytes(padded(at));
-      default -> Datums.read(context, type, datum(column, at), into);
+  private void read(EvalContext context, FieldType type, int column, int cell, Column target) {
+    switch (forms[cell]) {
+      case PACKED ->
+          PackedValues.read(context, type, block.values(), starts[cell], ends[cell], target);
+      case NULL -> target.appendNull();
+      case NUMBER -> target.appendLong(number(cell));
+      case PADDED, KEY_PADDED -> target.appendBytes(padded(cell));
+      default -> Datums.read(context, type, datum(column, cell), target);
     }
   }
 
-  private long number(int at) {
-    return (long) starts[at] << 32 | ends[at] & 0xffff_ffffL;
+  private long number(int cell) {
+    return (long) starts[cell] << 32 | ends[cell] & 0xffff_ffffL;
   }
 
-  private byte[] padded(int at) {
-    byte[] source = forms[at] == KEY_PADDED ? block.keys() : block.values();
+  private byte[] padded(int cell) {
+    byte[] source = forms[cell] == KEY_PADDED ? block.keys() : block.values();
     Column text = Column.constant(EvalType.BYTES);
-    Datums.readString(new ByteReader(source, starts[at], source.length), text);
-    byte[] cut = text.bytesAt(0);
-    byte[] whole = Arrays.copyOf(cut, cut.length + ends[at]);
-    Arrays.fill(whole, cut.length, whole.length, (byte) ' ');
-    return whole;
+    Datums.readString(new ByteReader(source, starts[cell], source.length), text);
+    byte[] trimmed = text.bytesAt(0);
+    byte[] restored = Arrays.copyOf(trimmed, trimmed.length + ends[cell]);
+    Arrays.fill(restored, trimmed.length, restored.length, (byte) ' ');
+    return restored;
   }
 
-  private ByteReader datum(int column, int at) {
-    return switch (forms[at]) {
-      case DATUM -> new ByteReader(block.values(), starts[at], ends[at]);
-      case KEY_DATUM -> new ByteReader(block.keys(), starts[at], ends[at]);
+  private ByteReader datum(int column, int cell) {
+    return switch (forms[cell]) {
+      case DATUM -> new ByteReader(block.values(), starts[cell], ends[cell]);
+      case KEY_DATUM -> new ByteReader(block.keys(), starts[cell], ends[cell]);
       case DEFAULT -> new ByteReader(defaults[column]);
       default -> throw new IllegalStateException("column " + column + " was not requested");
     };
@@ -259,16 +262,16 @@ public final class StoredColumns {
    * and an integer keeps its encoding.
    */
   public void write(int column, int row, ByteWriter out) {
-    find(column);
+    ensureLocated(column);
     FieldType type = types.get(column);
-    int at = column * capacity + row;
-    switch (forms[at]) {
-      case PACKED -> PackedValues.write(type, block.values(), starts[at], ends[at], out);
+    int cell = column * capacity + row;
+    switch (forms[cell]) {
+      case PACKED -> PackedValues.write(type, block.values(), starts[cell], ends[cell], out);
       case NULL -> out.writeByte(Datums.NIL);
-      case NUMBER -> Datums.writeInteger(type, number(at), out);
-      case PADDED, KEY_PADDED -> Datums.writeString(padded(at), out);
+      case NUMBER -> Datums.writeInteger(type, number(cell), out);
+      case PADDED, KEY_PADDED -> Datums.writeString(padded(cell), out);
       default -> {
-        ByteReader in = datum(column, at);
+        ByteReader in = datum(column, cell);
         out.write(in.array(), in.position(), in.remaining());
       }
     }

@@ -54,7 +54,7 @@ public final class TableRanges {
   }
 
   /** Whether the range holds a single key: its end is its start followed by a zero byte. */
-  public static boolean isOneKey(KeyRange range) {
+  public static boolean isPoint(KeyRange range) {
     byte[] start = range.start();
     byte[] end = range.end();
     return end.length == start.length + 1
@@ -66,7 +66,7 @@ public final class TableRanges {
    * Whether the range's end is the next key of the same length as its start. If all keys have that
    * length, the range holds only its start.
    */
-  public static boolean isOneFixedLengthKey(KeyRange range) {
+  public static boolean isFixedLengthPoint(KeyRange range) {
     byte[] start = range.start();
     byte[] end = range.end();
     if (end.length != start.length) {

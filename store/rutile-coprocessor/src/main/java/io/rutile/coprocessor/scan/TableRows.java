@@ -29,12 +29,12 @@ public final class TableRows implements RowReader {
   private static final int VAR_INT = 8;
 
   /** The maximum number of columns for which decoding them all is cheaper than keeping the rows. */
-  private static final int DIRECT_MAX = Threshold.of(8);
+  private static final int MAX_DIRECT_COLUMNS = Threshold.of(8);
 
   /**
    * The maximum number of decimal columns to decode directly, since each value allocates an object.
    */
-  private static final int DIRECT_DECIMALS_MAX = Threshold.of(2);
+  private static final int MAX_DIRECT_DECIMALS = Threshold.of(2);
 
   private final TableScan scan;
   private final int keyPrefix;
@@ -56,7 +56,7 @@ public final class TableRows implements RowReader {
   private final RecordKeys keys;
 
   /** Each row's layout, if all rows are in format v2. */
-  private PackedRow.Shape[] shapes = {};
+  private PackedRow.Layout[] layouts = {};
 
   /**
    * @param keyPrefix see {@link RowStore#keyPrefix}
@@ -106,7 +106,7 @@ public final class TableRows implements RowReader {
   }
 
   @Override
-  public RowReader another() {
+  public RowReader newReader() {
     return new TableRows(scan, keyPrefix);
   }
 
@@ -126,7 +126,7 @@ public final class TableRows implements RowReader {
    */
   public @Nullable DirectColumns direct(EvalContext context) {
     if (schema.isEmpty()
-        || schema.size() > DIRECT_MAX
+        || schema.size() > MAX_DIRECT_COLUMNS
         || (primary.length > 0 && columnById.size() < schema.size())) {
       return null;
     }
@@ -135,7 +135,7 @@ public final class TableRows implements RowReader {
     for (int column = 0; column < kinds.length; column++) {
       DirectColumns.Kind kind = kind(column);
       if (kind == null
-          || (kind == DirectColumns.Kind.DECIMAL && ++decimals > DIRECT_DECIMALS_MAX)) {
+          || (kind == DirectColumns.Kind.DECIMAL && ++decimals > MAX_DIRECT_DECIMALS)) {
         return null;
       }
       kinds[column] = kind;
@@ -199,7 +199,7 @@ public final class TableRows implements RowReader {
    */
   @Override
   public void locate(RowBlock block) {
-    if (primary.length == 0 && findShapes(block)) {
+    if (primary.length == 0 && findLayouts(block)) {
       keys.check(block);
       columns.open(block, column -> locate(block, column));
       return;
@@ -217,35 +217,35 @@ public final class TableRows implements RowReader {
   }
 
   /** Returns false if any row is not in format v2. */
-  private boolean findShapes(RowBlock block) {
+  private boolean findLayouts(RowBlock block) {
     if (stored.length == 0) {
       return true;
     }
     int rows = block.size();
-    if (shapes.length < rows) {
-      shapes = new PackedRow.Shape[Math.max(rows, 2 * shapes.length)];
+    if (layouts.length < rows) {
+      layouts = new PackedRow.Layout[Math.max(rows, 2 * layouts.length)];
     }
     byte[] values = block.values();
-    PackedRow.Shape last = null;
+    PackedRow.Layout last = null;
     for (int row = 0; row < rows; row++) {
       int start = block.valueStart(row);
       int end = block.valueEnd(row);
       if (end == start || (values[start] & 0xff) != PackedRow.VERSION) {
         return false;
       }
-      PackedRow.Shape shape = packed.shapeOf(values, start, end);
-      if (shape != last) {
-        checkMissing(shape);
-        last = shape;
+      PackedRow.Layout layout = packed.layoutOf(values, start, end);
+      if (layout != last) {
+        checkMissing(layout);
+        last = layout;
       }
-      shapes[row] = shape;
+      layouts[row] = layout;
     }
     return true;
   }
 
-  private void checkMissing(PackedRow.Shape shape) {
+  private void checkMissing(PackedRow.Layout layout) {
     for (int column : stored) {
-      if (shape.place(column) == PackedRow.MISSING) {
+      if (layout.valueIndex(column) == PackedRow.MISSING) {
         checkMayBeMissing(column);
       }
     }
@@ -273,12 +273,12 @@ public final class TableRows implements RowReader {
   }
 
   private void locatePacked(RowBlock block, int column, int row) {
-    PackedRow.Shape shape = shapes[row];
-    int place = shape.place(column);
-    if (place >= 0) {
-      packed.open(shape, block.values(), block.valueStart(row), block.valueEnd(row));
-      columns.setPacked(column, row, packed.start(place), packed.end(place));
-    } else if (place == PackedRow.NULL) {
+    PackedRow.Layout layout = layouts[row];
+    int valueIndex = layout.valueIndex(column);
+    if (valueIndex >= 0) {
+      packed.open(layout, block.values(), block.valueStart(row), block.valueEnd(row));
+      columns.setPacked(column, row, packed.start(valueIndex), packed.end(valueIndex));
+    } else if (valueIndex == PackedRow.NULL) {
       columns.setNull(column, row);
     } else {
       setMissing(column, row);
@@ -298,10 +298,10 @@ public final class TableRows implements RowReader {
     }
     packed.open(values, start, end);
     for (int column : stored) {
-      int place = packed.place(column);
-      if (place >= 0) {
-        columns.setPacked(column, row, packed.start(place), packed.end(place));
-      } else if (place == PackedRow.NULL) {
+      int valueIndex = packed.valueIndex(column);
+      if (valueIndex >= 0) {
+        columns.setPacked(column, row, packed.start(valueIndex), packed.end(valueIndex));
+      } else if (valueIndex == PackedRow.NULL) {
         columns.setNull(column, row);
       }
     }

@@ -29,8 +29,8 @@ public final class Checksum {
     if (request.getAlgorithm() != ChecksumAlgorithm.Crc64_Xor) {
       throw new PlanException("unknown checksum algorithm " + request.getAlgorithm());
     }
-    byte[] written = request.getRule().getOldPrefix().toByteArray();
-    byte[] stored = request.getRule().getNewPrefix().toByteArray();
+    byte[] oldPrefix = request.getRule().getOldPrefix().toByteArray();
+    byte[] newPrefix = request.getRule().getNewPrefix().toByteArray();
     RangeScan scan = new RangeScan(store.open(false, false, false), ranges, false, false);
     RowBlock block = new RowBlock(QueryMemory.current().batch());
     Crc64 crc = new Crc64();
@@ -38,20 +38,20 @@ public final class Checksum {
     long bytes = 0;
     boolean more = true;
     while (more) {
-      checkpoint.pass();
+      checkpoint.check();
       block.clear();
       more = scan.fill(block, BATCH_ROWS);
       for (int row = 0; row < block.size(); row++) {
         int start = block.keyStart(row);
         int end = block.keyEnd(row);
-        if (end - start < stored.length
+        if (end - start < newPrefix.length
             || !Arrays.equals(
-                block.keys(), start, start + stored.length, stored, 0, stored.length)) {
-          throw new PlanException("Wrong prefix expect: " + Arrays.toString(stored));
+                block.keys(), start, start + newPrefix.length, newPrefix, 0, newPrefix.length)) {
+          throw new PlanException("Wrong prefix expect: " + Arrays.toString(newPrefix));
         }
         crc.reset();
-        crc.update(written)
-            .update(block.keys(), start + stored.length, end)
+        crc.update(oldPrefix)
+            .update(block.keys(), start + newPrefix.length, end)
             .update(block.values(), block.valueStart(row), block.valueEnd(row));
         checksum ^= crc.value();
         bytes +=
@@ -59,8 +59,8 @@ public final class Checksum {
                 - start
                 + block.valueEnd(row)
                 - block.valueStart(row)
-                + written.length
-                - stored.length;
+                + oldPrefix.length
+                - newPrefix.length;
       }
     }
     return ChecksumResponse.newBuilder()

@@ -28,27 +28,27 @@ final class ColumnStatistics {
   private final int primaryColumns;
   private final EquiDepthHistogram handles;
   private final @Nullable IndexStatistics primary;
-  private final List<Samples> samples = new ArrayList<>();
-  private final ByteWriter joined = new ByteWriter(QueryMemory.current().fixed());
-  private final ByteWriter value = new ByteWriter(QueryMemory.current().fixed());
+  private final List<ColumnCollector> samples = new ArrayList<>();
+  private final ByteWriter primaryKeyBuffer = new ByteWriter(QueryMemory.current().fixed());
+  private final ByteWriter valueBuffer = new ByteWriter(QueryMemory.current().fixed());
 
   /** The samples and sketches of one column. */
-  private static final class Samples {
+  private static final class ColumnCollector {
     /** The object overhead of a sample. */
     private static final int SAMPLE_BYTES = 56;
 
     private final MemoryAccount memory = QueryMemory.current().retained();
-    private final long samplesMax;
+    private final long maxSamples;
     private final RandomGenerator random;
     private final DistinctSketch distinct;
-    private final @Nullable CountSketch counts;
+    private final @Nullable CountMinSketch counts;
     private final List<ByteString> values = new ArrayList<>();
     private long nulls;
     private long count;
     private long size;
 
-    Samples(AnalyzeColumnsReq request, RandomGenerator random) {
-      this.samplesMax = request.getSampleSize();
+    ColumnCollector(AnalyzeColumnsReq request, RandomGenerator random) {
+      this.maxSamples = request.getSampleSize();
       this.random = random;
       this.distinct = new DistinctSketch(request.getSketchSize());
       this.counts = IndexStatistics.sketch(request.getCmsketchDepth(), request.getCmsketchWidth());
@@ -61,10 +61,10 @@ final class ColumnStatistics {
         counts.add(bytes, 0, length);
       }
       size += length - 1;
-      if (values.size() < samplesMax) {
+      if (values.size() < maxSamples) {
         memory.reserve(SAMPLE_BYTES + (long) length);
         values.add(ByteString.copyFrom(bytes, 0, length));
-      } else if (samplesMax > 0 && random.nextLong(count) < samplesMax) {
+      } else if (maxSamples > 0 && random.nextLong(count) < maxSamples) {
         memory.reserve(length);
         int replaced = random.nextInt(values.size());
         memory.release(values.set(replaced, ByteString.copyFrom(bytes, 0, length)).size());
@@ -100,7 +100,7 @@ final class ColumnStatistics {
     this.handles = new EquiDepthHistogram(request.getBucketSize(), false);
     this.primary = primary;
     for (int i = hasHandle ? 1 : 0; i < table.count(); i++) {
-      samples.add(new Samples(request, random));
+      samples.add(new ColumnCollector(request, random));
     }
   }
 
@@ -124,29 +124,30 @@ final class ColumnStatistics {
       handles.add(Arrays.copyOfRange(datums[0].bytes(), datums[0].start(row), datums[0].end(row)));
     }
     if (primary != null) {
-      joined.clear();
+      primaryKeyBuffer.clear();
       for (int i = 0; i < primaryColumns; i++) {
         DatumColumn values = datums[first + i];
-        joined.write(values.bytes(), values.start(row), values.length(row));
+        primaryKeyBuffer.write(values.bytes(), values.start(row), values.length(row));
       }
-      primary.add(new ByteReader(joined.toByteArray()), primaryColumns);
+      primary.add(new ByteReader(primaryKeyBuffer.toByteArray()), primaryColumns);
     }
     for (int i = first; i < datums.length; i++) {
       addValue(samples.get(i - first), i, datums[i], row);
     }
   }
 
-  private void addValue(Samples column, int place, DatumColumn values, int row) {
+  private void addValue(ColumnCollector column, int columnIndex, DatumColumn values, int row) {
     if (values.isNull(row)) {
       column.nulls++;
       return;
     }
-    value.clear();
-    if (table.isText(place)) {
-      Datums.writeString(table.sortKey(place, row), value);
+    valueBuffer.clear();
+    if (table.isText(columnIndex)) {
+      Datums.writeString(table.sortKey(columnIndex, row), valueBuffer);
     } else {
-      Datums.writeShort(new ByteReader(values.bytes(), values.start(row), values.end(row)), value);
+      Datums.writeCompact(
+          new ByteReader(values.bytes(), values.start(row), values.end(row)), valueBuffer);
     }
-    column.add(value.array(), value.size());
+    column.add(valueBuffer.array(), valueBuffer.size());
   }
 }

@@ -51,7 +51,7 @@ final class DatumColumn {
   }
 
   /** Whether the row has the same datum as the one before it. */
-  boolean repeats(int row) {
+  boolean equalsPrevious(int row) {
     byte[] bytes = bytes();
     return row > 0
         && bytes[end(row - 1) - 1] == bytes[end(row) - 1]

@@ -17,14 +17,14 @@ final class DistinctSketch {
   private static final int HASH_BYTES = 64;
 
   private final MemoryAccount memory = QueryMemory.current().retained();
-  private final int size;
+  private final int maxSize;
   private LongHashSet hashes = new LongHashSet();
   private long mask;
   private long lastHash;
   private int reservedHashes;
 
-  DistinctSketch(long size) {
-    this.size = Math.clamp(size, 0, Integer.MAX_VALUE);
+  DistinctSketch(long maxSize) {
+    this.maxSize = Math.clamp(maxSize, 0, Integer.MAX_VALUE);
   }
 
   void add(byte[] bytes, int from, int to) {
@@ -36,8 +36,8 @@ final class DistinctSketch {
    * Adds the previous value again, without rehashing it. This has an effect only while the set
    * exceeds its maximum size.
    */
-  void addAgain() {
-    if (hashes.size() > size) {
+  void repeatLast() {
+    if (hashes.size() > maxSize) {
       add(lastHash);
     }
   }
@@ -48,9 +48,9 @@ final class DistinctSketch {
     }
     reserve(hashes.size() + 1);
     hashes.add(hash);
-    if (hashes.size() > size) {
+    if (hashes.size() > maxSize) {
       mask = mask << 1 | 1;
-      hashes.removeIfLong(kept -> (kept & mask) != 0);
+      hashes.removeIfLong(existing -> (existing & mask) != 0);
     }
   }
 
@@ -62,7 +62,7 @@ final class DistinctSketch {
   }
 
   /** Replaces this sketch's content with a copy of the other's. */
-  void copy(DistinctSketch other) {
+  void copyFrom(DistinctSketch other) {
     reserve(other.hashes.size());
     hashes = new LongHashSet();
     hashes.addAll(other.hashes);

@@ -20,9 +20,9 @@ final class EquiDepthHistogram {
   private static final int BUCKET_BYTES = 256;
 
   private final MemoryAccount memory = QueryMemory.current().retained();
-  private final int bucketsMax;
+  private final int maxBuckets;
   private final boolean countsDistinct;
-  private List<BucketState> parts = new ArrayList<>();
+  private List<BucketState> buckets = new ArrayList<>();
   private long depth = 1;
   private int longestValue;
   private long reservedBytes;
@@ -48,14 +48,14 @@ final class EquiDepthHistogram {
   /**
    * @param countsDistinct whether each bucket counts its distinct values
    */
-  EquiDepthHistogram(long buckets, boolean countsDistinct) {
-    this.bucketsMax = Math.clamp(buckets, 1, Integer.MAX_VALUE);
+  EquiDepthHistogram(long bucketLimit, boolean countsDistinct) {
+    this.maxBuckets = Math.clamp(bucketLimit, 1, Integer.MAX_VALUE);
     this.countsDistinct = countsDistinct;
   }
 
   /** Adds a value, which must not be less than any earlier one. */
   void add(byte[] value) {
-    BucketState last = parts.isEmpty() ? null : parts.getLast();
+    BucketState last = buckets.isEmpty() ? null : buckets.getLast();
     if (last != null && Arrays.equals(last.upper, value)) {
       last.count++;
       last.repeats++;
@@ -63,18 +63,19 @@ final class EquiDepthHistogram {
     }
     distinct++;
     reserve(value);
-    if (parts.size() >= bucketsMax && isLastFull()) {
-      mergeNeighbours();
+    if (buckets.size() >= maxBuckets && isLastFull()) {
+      mergeAdjacentBuckets();
     }
     int step = countsDistinct ? 1 : 0;
     if (isLastFull()) {
-      parts.add(new BucketState(value, parts.isEmpty() ? 1 : parts.getLast().count + 1, step));
+      buckets.add(
+          new BucketState(value, buckets.isEmpty() ? 1 : buckets.getLast().count + 1, step));
     } else {
-      BucketState open = parts.getLast();
-      open.upper = value;
-      open.count++;
-      open.repeats = 1;
-      open.distinct += step;
+      BucketState current = buckets.getLast();
+      current.upper = value;
+      current.count++;
+      current.repeats = 1;
+      current.distinct += step;
     }
   }
 
@@ -83,7 +84,7 @@ final class EquiDepthHistogram {
    */
   private void reserve(byte[] value) {
     longestValue = Math.max(longestValue, value.length);
-    long bytes = (parts.size() + 1) * (BUCKET_BYTES + 4L * longestValue);
+    long bytes = (buckets.size() + 1) * (BUCKET_BYTES + 4L * longestValue);
     if (bytes > reservedBytes) {
       memory.reserve(bytes - reservedBytes);
       reservedBytes = bytes;
@@ -91,39 +92,39 @@ final class EquiDepthHistogram {
   }
 
   private boolean isLastFull() {
-    if (parts.isEmpty()) {
+    if (buckets.isEmpty()) {
       return true;
     }
-    long before = parts.size() == 1 ? 0 : parts.get(parts.size() - 2).count;
-    return parts.getLast().count - before >= depth;
+    long previousCount = buckets.size() == 1 ? 0 : buckets.get(buckets.size() - 2).count;
+    return buckets.getLast().count - previousCount >= depth;
   }
 
-  private void mergeNeighbours() {
+  private void mergeAdjacentBuckets() {
     List<BucketState> merged = new ArrayList<>();
-    for (int i = 0; i < parts.size(); i += 2) {
-      BucketState part = parts.get(i);
-      if (i + 1 < parts.size()) {
-        BucketState next = parts.get(i + 1);
-        next.lower = part.lower;
-        next.distinct += part.distinct;
-        part = next;
+    for (int i = 0; i < buckets.size(); i += 2) {
+      BucketState bucket = buckets.get(i);
+      if (i + 1 < buckets.size()) {
+        BucketState next = buckets.get(i + 1);
+        next.lower = bucket.lower;
+        next.distinct += bucket.distinct;
+        bucket = next;
       }
-      merged.add(part);
+      merged.add(bucket);
     }
-    parts = merged;
+    buckets = merged;
     depth *= 2;
   }
 
   Histogram toProto() {
     Histogram.Builder histogram = Histogram.newBuilder().setNdv(distinct);
-    for (BucketState part : parts) {
+    for (BucketState bucket : buckets) {
       histogram.addBuckets(
           Bucket.newBuilder()
-              .setRepeats(part.repeats)
-              .setCount(part.count)
-              .setLowerBound(ByteString.copyFrom(part.lower))
-              .setUpperBound(ByteString.copyFrom(part.upper))
-              .setNdv(part.distinct));
+              .setRepeats(bucket.repeats)
+              .setCount(bucket.count)
+              .setLowerBound(ByteString.copyFrom(bucket.lower))
+              .setUpperBound(ByteString.copyFrom(bucket.upper))
+              .setNdv(bucket.distinct));
     }
     return histogram.build();
   }

@@ -36,13 +36,13 @@ final class IndexStatistics {
   private static final int TOP_N_VERSION = 2;
 
   /** A value and its frequency. */
-  private record Frequent(byte[] value, int count) {
+  private record TopNEntry(byte[] value, int count) {
     /** Its size, including object overhead and its copy in the response. */
     long bytes() {
       return 128 + 2L * value.length;
     }
 
-    static final Comparator<Frequent> ORDER =
+    static final Comparator<TopNEntry> ORDER =
         (a, b) ->
             a.count != b.count
                 ? Integer.compareUnsigned(a.count, b.count)
@@ -51,11 +51,11 @@ final class IndexStatistics {
 
   private final MemoryAccount memory = QueryMemory.current().retained();
   private final EquiDepthHistogram histogram;
-  private final @Nullable CountSketch counts;
+  private final @Nullable CountMinSketch counts;
   private final DistinctSketch distinct;
   private final boolean hasTopN;
   private final int topNSize;
-  private final PriorityQueue<Frequent> frequent = new PriorityQueue<>(Frequent.ORDER);
+  private final PriorityQueue<TopNEntry> topN = new PriorityQueue<>(TopNEntry.ORDER);
   private byte[] current = {};
   private int repeats;
 
@@ -78,8 +78,8 @@ final class IndexStatistics {
             .build());
   }
 
-  static @Nullable CountSketch sketch(int depth, int width) {
-    return depth <= 0 || width <= 0 ? null : new CountSketch(depth, width);
+  static @Nullable CountMinSketch sketch(int depth, int width) {
+    return depth <= 0 || width <= 0 ? null : new CountMinSketch(depth, width);
   }
 
   /** Scans all entries in the ranges and returns their statistics. */
@@ -96,7 +96,7 @@ final class IndexStatistics {
     RowBlock block = new RowBlock(QueryMemory.current().batch());
     boolean more = true;
     while (more) {
-      checkpoint.pass();
+      checkpoint.check();
       block.clear();
       more = scan.fill(block, BATCH_ROWS);
       for (int row = 0; row < block.size(); row++) {
@@ -143,18 +143,18 @@ final class IndexStatistics {
       repeats++;
       return;
     }
-    endCurrent();
+    finishRun();
     current = value;
     repeats = 1;
   }
 
-  private void endCurrent() {
+  private void finishRun() {
     if (repeats > 0) {
-      Frequent ended = new Frequent(current, repeats);
-      memory.reserve(ended.bytes());
-      frequent.add(ended);
-      if (frequent.size() > topNSize) {
-        memory.release(frequent.remove().bytes());
+      TopNEntry entry = new TopNEntry(current, repeats);
+      memory.reserve(entry.bytes());
+      topN.add(entry);
+      if (topN.size() > topNSize) {
+        memory.release(topN.remove().bytes());
       }
     }
   }
@@ -166,8 +166,8 @@ final class IndexStatistics {
             .setCollector(SampleCollector.newBuilder().setFmSketch(distinct.toProto()));
     if (counts != null) {
       if (hasTopN) {
-        endCurrent();
-        frequent.forEach(value -> counts.moveToTopN(value.value(), value.count()));
+        finishRun();
+        topN.forEach(value -> counts.moveToTopN(value.value(), value.count()));
       }
       response.setCms(counts.toProto());
     }

@@ -37,7 +37,7 @@ final class RowSamples {
   private final MemoryAccount memory = QueryMemory.current().retained();
   private final TableColumns table;
   private final List<AnalyzeColumnGroup> groups;
-  private final long samplesMax;
+  private final long maxSamples;
   private final double rate;
   private final RandomGenerator random;
 
@@ -45,26 +45,26 @@ final class RowSamples {
   private final PriorityQueue<Sample> reservoir =
       new PriorityQueue<>(Comparator.comparingLong(Sample::weight));
 
-  private final List<ByteString> chosen = new ArrayList<>();
+  private final List<ByteString> bernoulliSamples = new ArrayList<>();
   private final DistinctSketch[] distinct;
   private final long[] nulls;
   private final long[] sizes;
-  private final ByteWriter joined = new ByteWriter(QueryMemory.current().fixed());
+  private final ByteWriter tupleBuffer = new ByteWriter(QueryMemory.current().fixed());
   private long count;
 
   RowSamples(AnalyzeColumnsReq request, TableColumns table, RandomGenerator random) {
     this.table = table;
     this.groups = request.getColumnGroupsList();
-    this.samplesMax = request.getSampleSize();
+    this.maxSamples = request.getSampleSize();
     this.rate = request.getSampleRate();
     this.random = random;
-    int all = table.count() + groups.size();
-    this.distinct = new DistinctSketch[all];
-    for (int i = 0; i < all; i++) {
+    int slots = table.count() + groups.size();
+    this.distinct = new DistinctSketch[slots];
+    for (int i = 0; i < slots; i++) {
       distinct[i] = new DistinctSketch(request.getSketchSize());
     }
-    this.nulls = new long[all];
-    this.sizes = new long[all];
+    this.nulls = new long[slots];
+    this.sizes = new long[slots];
   }
 
   /** Reads all rows and returns the encoded {@link RowSampleCollector}. */
@@ -74,7 +74,7 @@ final class RowSamples {
       if (groups.get(i).getColumnOffsetsCount() == 1) {
         int column = (int) groups.get(i).getColumnOffsets(0);
         int group = table.count() + i;
-        distinct[group].copy(distinct[column]);
+        distinct[group].copyFrom(distinct[column]);
         nulls[group] = nulls[column];
         sizes[group] = sizes[column];
       }
@@ -103,8 +103,8 @@ final class RowSamples {
     for (int row = 0; row < rows; row++) {
       if (values.isNull(row)) {
         nulls[column]++;
-      } else if (values.repeats(row)) {
-        distinct[column].addAgain();
+      } else if (values.equalsPrevious(row)) {
+        distinct[column].repeatLast();
       } else if (text) {
         byte[] key = table.sortKey(column, row);
         distinct[column].add(key, 0, key.length);
@@ -115,48 +115,48 @@ final class RowSamples {
   }
 
   /** A group's distinct values are counted as tuples. Its NULLs are not counted. */
-  private void addGroup(DatumColumn[] columns, int rows, int place, AnalyzeColumnGroup group) {
+  private void addGroup(DatumColumn[] columns, int rows, int slot, AnalyzeColumnGroup group) {
     int[] members = group.getColumnOffsetsList().stream().mapToInt(Long::intValue).toArray();
     for (int row = 0; row < rows; row++) {
-      joined.clear();
+      tupleBuffer.clear();
       for (int column : members) {
         DatumColumn values = columns[column];
-        sizes[place] += values.length(row) - 1;
+        sizes[slot] += values.length(row) - 1;
         if (table.isText(column) && !values.isNull(row)) {
-          joined.write(table.sortKey(column, row));
+          tupleBuffer.write(table.sortKey(column, row));
         } else {
-          joined.write(values.bytes(), values.start(row), values.length(row));
+          tupleBuffer.write(values.bytes(), values.start(row), values.length(row));
         }
       }
-      distinct[place].add(joined.array(), 0, joined.size());
+      distinct[slot].add(tupleBuffer.array(), 0, tupleBuffer.size());
     }
   }
 
   private void sample(DatumColumn[] columns, int row) {
-    if (samplesMax <= 0) {
+    if (maxSamples <= 0) {
       if (random.nextDouble() < rate) {
-        chosen.add(keep(row(columns, row)));
+        bernoulliSamples.add(encodeAndReserve(toSample(columns, row)));
       }
       return;
     }
     long weight = random.nextLong(Long.MAX_VALUE);
-    if (reservoir.size() >= samplesMax) {
-      Sample least = reservoir.peek();
-      if (least != null && least.weight() >= weight) {
+    if (reservoir.size() >= maxSamples) {
+      Sample lightest = reservoir.peek();
+      if (lightest != null && lightest.weight() >= weight) {
         return;
       }
       memory.release(SAMPLE_BYTES + (long) reservoir.remove().encoded().size());
     }
-    reservoir.add(new Sample(weight, keep(row(columns, row).setWeight(weight))));
+    reservoir.add(new Sample(weight, encodeAndReserve(toSample(columns, row).setWeight(weight))));
   }
 
-  private ByteString keep(RowSample.Builder row) {
-    RowSampleCollector one = RowSampleCollector.newBuilder().addSamples(row).build();
-    memory.reserve(SAMPLE_BYTES + (long) one.getSerializedSize());
-    return one.toByteString();
+  private ByteString encodeAndReserve(RowSample.Builder row) {
+    RowSampleCollector collector = RowSampleCollector.newBuilder().addSamples(row).build();
+    memory.reserve(SAMPLE_BYTES + (long) collector.getSerializedSize());
+    return collector.toByteString();
   }
 
-  private static RowSample.Builder row(DatumColumn[] columns, int row) {
+  private static RowSample.Builder toSample(DatumColumn[] columns, int row) {
     RowSample.Builder sample = RowSample.newBuilder();
     for (DatumColumn values : columns) {
       sample.addRow(ByteString.copyFrom(values.bytes(), values.start(row), values.length(row)));
@@ -169,7 +169,7 @@ final class RowSamples {
     for (int i = 0; i < distinct.length; i++) {
       collector.addNullCounts(nulls[i]).addFmSketch(distinct[i].toProto()).addTotalSize(sizes[i]);
     }
-    List<ByteString> parts = new ArrayList<>(chosen);
+    List<ByteString> parts = new ArrayList<>(bernoulliSamples);
     reservoir.forEach(sample -> parts.add(sample.encoded()));
     parts.add(Analyze.encode(collector.build()));
     return ByteString.copyFrom(parts);

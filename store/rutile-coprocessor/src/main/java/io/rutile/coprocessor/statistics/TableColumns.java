@@ -41,11 +41,11 @@ final class TableColumns {
 
   /** Consumes batches of rows. */
   @FunctionalInterface
-  interface Batches {
+  interface BatchConsumer {
     /**
      * @param columns the columns, which are overwritten by the next batch
      */
-    void add(DatumColumn[] columns, int rows);
+    void accept(DatumColumn[] columns, int rows);
   }
 
   TableColumns(AnalyzeColumnsReq request, List<KeyRange> ranges, RowStore store, Clock clock) {
@@ -81,16 +81,16 @@ final class TableColumns {
     return datums.length;
   }
 
-  void read(Batches batches, Checkpoint checkpoint) {
+  void read(BatchConsumer consumer, Checkpoint checkpoint) {
     Batch batch;
     do {
-      checkpoint.pass();
+      checkpoint.check();
       batch = scan.next(BATCH_ROWS);
-      batch.check();
+      batch.throwIfFailed();
       for (int column = 0; column < datums.length; column++) {
         datums[column].load(context, batch, column);
       }
-      batches.add(datums, batch.size());
+      consumer.accept(datums, batch.size());
     } while (batch.end() == Batch.End.MORE);
   }
 

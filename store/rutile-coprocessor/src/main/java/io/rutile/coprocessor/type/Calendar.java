@@ -86,19 +86,19 @@ public final class Calendar {
     long first = dayNumber(year, 1, 1);
     long weekday = (first + (mondayFirst ? 5 : 6)) % 7;
     if (month == 1 && day <= 7 - weekday) {
-      if (!weekYear && startsLater(weekday, firstWeekday)) {
+      if (!weekYear && firstWeekStartsAfterJan1(weekday, firstWeekday)) {
         return year * 100;
       }
       weekYear = true;
       year--;
-      int days = daysIn(year);
+      int days = daysInYear(year);
       first -= days;
       weekday = (weekday + 53 * 7 - days) % 7;
     }
-    long days = today - first + weekday - (startsLater(weekday, firstWeekday) ? 7 : 0);
+    long days = today - first + weekday - (firstWeekStartsAfterJan1(weekday, firstWeekday) ? 7 : 0);
     if (weekYear && days >= 52 * 7) {
-      weekday = (weekday + daysIn(year)) % 7;
-      if (!startsLater(weekday, firstWeekday)) {
+      weekday = (weekday + daysInYear(year)) % 7;
+      if (!firstWeekStartsAfterJan1(weekday, firstWeekday)) {
         return (year + 1) * 100 + 1;
       }
     }
@@ -106,11 +106,11 @@ public final class Calendar {
   }
 
   /** Whether January 1 on this weekday belongs to the previous year's last week. */
-  private static boolean startsLater(long weekday, boolean firstWeekday) {
+  private static boolean firstWeekStartsAfterJan1(long weekday, boolean firstWeekday) {
     return firstWeekday ? weekday != 0 : weekday >= 4;
   }
 
-  private static int daysIn(long year) {
+  private static int daysInYear(long year) {
     return year != 0 && isLeapYear(year) ? 366 : 365;
   }
 }

@@ -178,7 +178,7 @@ public final class Decimal implements Comparable<Decimal> {
   }
 
   /** Returns this value with another outcome. */
-  Decimal with(Outcome other) {
+  Decimal withOutcome(Outcome other) {
     return outcome == other
         ? this
         : new Decimal(unscaled, words, integerDigits, fractionDigits, resultFraction, other);
@@ -222,7 +222,7 @@ public final class Decimal implements Comparable<Decimal> {
   }
 
   /** Returns 10^{@code exponent}. The exponent must be at most 18. */
-  static long power(int exponent) {
+  static long powerOfTen(int exponent) {
     return POWERS[exponent];
   }
 
@@ -279,19 +279,19 @@ public final class Decimal implements Comparable<Decimal> {
     int fractionWords = wordsOf(fractionDigits);
     int[] result = new int[integerWords + fractionWords];
     long magnitude = Math.abs(unscaled);
-    long whole = dropDigits(magnitude, fractionDigits);
-    fill(result, 0, integerWords, whole);
-    long fraction = magnitude - whole * POWERS[fractionDigits];
+    long integerPart = dropDigits(magnitude, fractionDigits);
+    fill(result, 0, integerWords, integerPart);
+    long fraction = magnitude - integerPart * POWERS[fractionDigits];
     long unit = POWERS[fractionWords * WORD_DIGITS - fractionDigits];
     fill(result, integerWords, result.length, fraction * unit);
     return result;
   }
 
   private static void fill(int[] words, int from, int to, long value) {
-    long rest = value;
-    for (int i = to - 1; i >= from && rest > 0; i--) {
-      words[i] = (int) (rest % WORD_BASE);
-      rest /= WORD_BASE;
+    long remainder = value;
+    for (int i = to - 1; i >= from && remainder > 0; i--) {
+      words[i] = (int) (remainder % WORD_BASE);
+      remainder /= WORD_BASE;
     }
   }
 
@@ -303,24 +303,24 @@ public final class Decimal implements Comparable<Decimal> {
     return sum(other, -other.unscaled, isNegative() != other.isNegative());
   }
 
-  private Decimal sum(Decimal other, long signed, boolean adds) {
+  private Decimal sum(Decimal other, long signedOther, boolean sameSign) {
     if (words == null && other.words == null) {
-      Decimal result = shortSum(other, signed, adds);
+      Decimal result = shortSum(other, signedOther, sameSign);
       if (result != null) {
         return result;
       }
     }
-    int shown = Math.max(resultFraction, other.resultFraction);
-    return (adds ? DecimalWords.add(this, other) : DecimalWords.subtract(this, other))
-        .withResultFraction(shown);
+    int displayDigits = Math.max(resultFraction, other.resultFraction);
+    return (sameSign ? DecimalWords.add(this, other) : DecimalWords.subtract(this, other))
+        .withResultFraction(displayDigits);
   }
 
   /** Returns null if the result or an intermediate value is not short. */
-  private @Nullable Decimal shortSum(Decimal other, long signed, boolean adds) {
+  private @Nullable Decimal shortSum(Decimal other, long signedOther, boolean sameSign) {
     int fraction = Math.max(fractionDigits, other.fractionDigits);
-    int shown = Math.max(resultFraction, other.resultFraction);
+    int displayDigits = Math.max(resultFraction, other.resultFraction);
     long left = unscaled;
-    long right = signed;
+    long right = signedOther;
     if (fractionDigits != other.fractionDigits) {
       if (!fits(left, fraction - fractionDigits) || !fits(right, fraction - other.fractionDigits)) {
         return null;
@@ -330,19 +330,19 @@ public final class Decimal implements Comparable<Decimal> {
     }
     long sum = left + right;
     long magnitude = Math.abs(sum);
-    if (adds) {
+    if (sameSign) {
       int integerWords = wordsOf(Math.max(integerDigits, other.integerDigits));
-      if (magnitude >= carryFree(integerWords, fraction)
+      if (magnitude >= carryFreeLimit(integerWords, fraction)
           || integerWords + wordsOf(fraction) > MAX_WORDS) {
         return null;
       }
-      return ofShort(sum, integerWords * WORD_DIGITS, fraction, shown);
+      return ofShort(sum, integerWords * WORD_DIGITS, fraction, displayDigits);
     }
     if (sum == 0) {
-      return ofShort(0, 1, 0, shown);
+      return ofShort(0, 1, 0, displayDigits);
     }
     long larger = Math.max(Math.abs(left), Math.abs(right));
-    return ofShort(sum, integerWords(larger, fraction) * WORD_DIGITS, fraction, shown);
+    return ofShort(sum, integerWords(larger, fraction) * WORD_DIGITS, fraction, displayDigits);
   }
 
   /** Whether the value times ten to this power is still short. */
@@ -362,7 +362,7 @@ public final class Decimal implements Comparable<Decimal> {
    * MySQL reserves an extra word when the operands' first words add up to 999,999,999 or more. Sums
    * below this bound need none.
    */
-  private static long carryFree(int integerWords, int fraction) {
+  private static long carryFreeLimit(int integerWords, int fraction) {
     int exponent = (integerWords - 1) * WORD_DIGITS + fraction;
     if (exponent < 0) {
       return POWERS[fraction];
@@ -386,8 +386,8 @@ public final class Decimal implements Comparable<Decimal> {
         }
         int needed = Math.max(1, integerWords(Math.abs(product), fraction));
         int integer = Math.min(reserved, needed) * WORD_DIGITS;
-        int shown = Math.min(resultFraction + other.resultFraction, MAX_FRACTION);
-        return ofShort(product, integer, fraction, shown);
+        int displayDigits = Math.min(resultFraction + other.resultFraction, MAX_FRACTION);
+        return ofShort(product, integer, fraction, displayDigits);
       }
     }
     return DecimalWords.multiply(this, other);
@@ -413,7 +413,7 @@ public final class Decimal implements Comparable<Decimal> {
   }
 
   public Decimal abs() {
-    return isNegative() ? negate() : with(Outcome.EXACT);
+    return isNegative() ? negate() : withOutcome(Outcome.EXACT);
   }
 
   public Decimal ceiling() {
@@ -443,12 +443,12 @@ public final class Decimal implements Comparable<Decimal> {
     }
     long unit = POWERS[fractionDigits - digits];
     long magnitude = dropDigits(Math.abs(unscaled), fractionDigits - digits);
-    long rest = Math.abs(unscaled) - magnitude * unit;
+    long remainder = Math.abs(unscaled) - magnitude * unit;
     boolean up =
         switch (rounding) {
-          case HALF_UP -> rest >= unit / 2;
+          case HALF_UP -> remainder >= unit / 2;
           case DOWN -> false;
-          case UP -> rest != 0;
+          case UP -> remainder != 0;
         };
     if (up) {
       magnitude++;
@@ -552,13 +552,14 @@ public final class Decimal implements Comparable<Decimal> {
     }
     if (words == null && other.words == null) {
       // Compare the integer parts first, so that no product overflows.
-      long whole = dropDigits(unscaled, fractionDigits);
-      long otherWhole = dropDigits(other.unscaled, other.fractionDigits);
-      return whole != otherWhole
-          ? Long.compare(whole, otherWhole)
+      long integerPart = dropDigits(unscaled, fractionDigits);
+      long otherIntegerPart = dropDigits(other.unscaled, other.fractionDigits);
+      return integerPart != otherIntegerPart
+          ? Long.compare(integerPart, otherIntegerPart)
           : Long.compare(
-              (unscaled - whole * POWERS[fractionDigits]) * POWERS[SHORT_DIGITS - fractionDigits],
-              (other.unscaled - otherWhole * POWERS[other.fractionDigits])
+              (unscaled - integerPart * POWERS[fractionDigits])
+                  * POWERS[SHORT_DIGITS - fractionDigits],
+              (other.unscaled - otherIntegerPart * POWERS[other.fractionDigits])
                   * POWERS[SHORT_DIGITS - other.fractionDigits]);
     }
     return sign * DecimalWords.compareMagnitudes(this, other);

@@ -44,27 +44,30 @@ public final class DecimalCodec {
     int precision = value.precision();
     int fraction = value.fractionDigits();
     int integer = precision - fraction;
-    int at = out.size() + 2;
+    int pos = out.size() + 2;
     out.writeByte(precision)
         .writeByte(fraction)
         .write(ZEROS, 0, digitBytes(integer) + digitBytes(fraction));
     byte[] bytes = out.array();
-    int first = at;
+    int first = pos;
     int mask = value.isNegative() ? -1 : 0;
     int[] words = value.words();
     int next = wordsOf(value.integerDigits()) - wordsOf(integer);
-    for (int left = precision; left > 0; ) {
-      boolean whole = left > fraction;
-      int digits = whole ? (left - fraction - 1) % WORD_DIGITS + 1 : Math.min(left, WORD_DIGITS);
+    for (int remaining = precision; remaining > 0; ) {
+      boolean inIntegerPart = remaining > fraction;
+      int digits =
+          inIntegerPart
+              ? (remaining - fraction - 1) % WORD_DIGITS + 1
+              : Math.min(remaining, WORD_DIGITS);
       // A value without integer digits has no word for the zero that is written in their place.
       int word = next >= 0 && next < words.length ? words[next] : 0;
-      int group = whole ? word : word / (int) Decimal.power(WORD_DIGITS - digits);
+      int group = inIntegerPart ? word : word / (int) Decimal.powerOfTen(WORD_DIGITS - digits);
       int length = GROUP_BYTES[digits];
       for (int i = length - 1; i >= 0; i--) {
-        bytes[at++] = (byte) ((group ^ mask) >>> (i * Byte.SIZE));
+        bytes[pos++] = (byte) ((group ^ mask) >>> (i * Byte.SIZE));
       }
       next++;
-      left -= digits;
+      remaining -= digits;
     }
     bytes[first] ^= (byte) 0x80;
   }
@@ -99,52 +102,56 @@ public final class DecimalCodec {
       throw corrupt("too short");
     }
     byte[] bytes = in.array();
-    int at = in.position();
+    int pos = in.position();
     in.skip(length - 2);
-    int mask = bytes[at] < 0 ? 0 : -1;
+    int mask = bytes[pos] < 0 ? 0 : -1;
     int flip = 0x80;
     long value = 0;
     int[] words = precision > Decimal.SHORT_DIGITS ? new int[MAX_WORDS] : NO_WORDS;
     int next = 0;
-    int kept = integer;
-    for (int left = precision; left > 0; ) {
-      boolean whole = left > fraction;
-      int digits = whole ? (left - fraction - 1) % WORD_DIGITS + 1 : Math.min(left, WORD_DIGITS);
-      int word = readWord(bytes, at, GROUP_BYTES[digits], flip, mask);
-      check(word, Decimal.power(digits));
-      at += GROUP_BYTES[digits];
+    int integerDigits = integer;
+    for (int remaining = precision; remaining > 0; ) {
+      boolean inIntegerPart = remaining > fraction;
+      int digits =
+          inIntegerPart
+              ? (remaining - fraction - 1) % WORD_DIGITS + 1
+              : Math.min(remaining, WORD_DIGITS);
+      int word = readWord(bytes, pos, GROUP_BYTES[digits], flip, mask);
+      checkWord(word, Decimal.powerOfTen(digits));
+      pos += GROUP_BYTES[digits];
       flip = 0;
-      left -= digits;
-      if (whole && word == 0 && kept == left + digits - fraction) {
-        kept -= digits;
+      remaining -= digits;
+      if (inIntegerPart && word == 0 && integerDigits == remaining + digits - fraction) {
+        integerDigits -= digits;
         continue;
       }
-      value = value * Decimal.power(digits) + word;
+      value = value * Decimal.powerOfTen(digits) + word;
       if (words.length > 0) {
-        words[next++] = whole ? word : word * (int) Decimal.power(WORD_DIGITS - digits);
+        words[next++] =
+            inIntegerPart ? word : word * (int) Decimal.powerOfTen(WORD_DIGITS - digits);
       }
     }
-    if (kept + fraction == 0) {
+    if (integerDigits + fraction == 0) {
       return Decimal.ZERO;
     }
     return words.length == 0
-        ? Decimal.ofShort(mask == 0 ? value : -value, kept, fraction, fraction)
-        : Decimal.ofWords(mask != 0, words, kept, fraction, fraction, Outcome.EXACT);
+        ? Decimal.ofShort(mask == 0 ? value : -value, integerDigits, fraction, fraction)
+        : Decimal.ofWords(mask != 0, words, integerDigits, fraction, fraction, Outcome.EXACT);
   }
 
-  private static int readWord(byte[] bytes, int at, int length, int flip, int mask) {
-    int first = (byte) (bytes[at] ^ flip);
+  private static int readWord(byte[] bytes, int pos, int length, int flip, int mask) {
+    int first = (byte) (bytes[pos] ^ flip);
     int word =
         switch (length) {
           case 1 -> first;
-          case 2 -> first << 8 | bytes[at + 1] & 0xFF;
-          case 3 -> first << 16 | (bytes[at + 1] & 0xFF) << 8 | bytes[at + 2] & 0xFF;
-          default -> Numbers.getInt(bytes, at) ^ flip << 24;
+          case 2 -> first << 8 | bytes[pos + 1] & 0xFF;
+          case 3 -> first << 16 | (bytes[pos + 1] & 0xFF) << 8 | bytes[pos + 2] & 0xFF;
+          default -> Numbers.getInt(bytes, pos) ^ flip << 24;
         };
     return word ^ mask;
   }
 
-  private static void check(int word, long limit) {
+  private static void checkWord(int word, long limit) {
     if (word < 0 || word >= limit) {
       throw corrupt("a group of digits is out of range");
     }
@@ -152,16 +159,16 @@ public final class DecimalCodec {
 
   /** Writes the chunk encoding. */
   public static void writeChunk(Decimal value, ByteWriter out) {
-    int at = out.size();
+    int pos = out.size();
     out.write(ZEROS, 0, CHUNK_SIZE);
     byte[] bytes = out.array();
-    bytes[at] = (byte) value.integerDigits();
-    bytes[at + 1] = (byte) value.fractionDigits();
-    bytes[at + 2] = (byte) value.resultFraction();
-    bytes[at + 3] = (byte) (value.isNegative() ? 1 : 0);
+    bytes[pos] = (byte) value.integerDigits();
+    bytes[pos + 1] = (byte) value.fractionDigits();
+    bytes[pos + 2] = (byte) value.resultFraction();
+    bytes[pos + 3] = (byte) (value.isNegative() ? 1 : 0);
     int[] words = value.words();
     for (int i = 0; i < words.length; i++) {
-      LITTLE_ENDIAN.set(bytes, at + Integer.BYTES * (i + 1), words[i]);
+      LITTLE_ENDIAN.set(bytes, pos + Integer.BYTES * (i + 1), words[i]);
     }
   }
 
@@ -169,10 +176,10 @@ public final class DecimalCodec {
   public static Decimal readChunk(ByteReader in) {
     int integer = in.readUnsignedByte();
     int fraction = in.readUnsignedByte();
-    int shown = in.readUnsignedByte();
+    int resultFraction = in.readUnsignedByte();
     boolean negative = in.readByte() != 0;
     int size = wordsOf(integer) + wordsOf(fraction);
-    if (size > MAX_WORDS || shown > Decimal.MAX_DIGITS) {
+    if (size > MAX_WORDS || resultFraction > Decimal.MAX_DIGITS) {
       throw corrupt(
           integer
               + " digits before the decimal point and "
@@ -183,14 +190,14 @@ public final class DecimalCodec {
     for (int i = 0; i < MAX_WORDS; i++) {
       int word = Integer.reverseBytes(in.readInt());
       if (i < size) {
-        check(word, WORD_BASE);
+        checkWord(word, WORD_BASE);
         words[i] = word;
       }
     }
-    return Decimal.ofWords(negative, words, integer, fraction, shown, Outcome.EXACT);
+    return Decimal.ofWords(negative, words, integer, fraction, resultFraction, Outcome.EXACT);
   }
 
-  private static CorruptionException corrupt(String why) {
-    return new CorruptionException(ErrorCodes.CODEC_IO, "a stored decimal is invalid: " + why);
+  private static CorruptionException corrupt(String reason) {
+    return new CorruptionException(ErrorCodes.CODEC_IO, "a stored decimal is invalid: " + reason);
   }
 }

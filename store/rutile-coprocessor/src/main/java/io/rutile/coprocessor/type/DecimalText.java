@@ -42,7 +42,7 @@ final class DecimalText {
     }
     for (int i = end; i < to; i++) {
       if (!isSpace(text[i])) {
-        return value.with(Outcome.TRUNCATED);
+        return value.withOutcome(Outcome.TRUNCATED);
       }
     }
     return value;
@@ -122,18 +122,18 @@ final class DecimalText {
       return overflow(negative);
     }
     if (exponent < -MAX_EXPONENT - 1) {
-      return Decimal.ZERO.with(Outcome.TRUNCATED);
+      return Decimal.ZERO.withOutcome(Outcome.TRUNCATED);
     }
-    Decimal moved = exponent == 0 ? value : shift(value, exponent);
-    return switch (moved.outcome()) {
+    Decimal shifted = exponent == 0 ? value : shift(value, exponent);
+    return switch (shifted.outcome()) {
       case OVERFLOWED -> overflow(negative);
-      case TRUNCATED -> moved;
-      case EXACT -> moved.with(value.outcome());
+      case TRUNCATED -> shifted;
+      case EXACT -> shifted.withOutcome(value.outcome());
     };
   }
 
   private static Decimal overflow(boolean negative) {
-    return Decimal.limit(negative, MAX_DIGITS, 0).with(Outcome.OVERFLOWED);
+    return Decimal.limit(negative, MAX_DIGITS, 0).withOutcome(Outcome.OVERFLOWED);
   }
 
   /** The value times ten to this power, with no more digits than it needs. */
@@ -142,35 +142,35 @@ final class DecimalText {
       return Decimal.ZERO;
     }
     if (power > MAX_SHIFT) {
-      return value.with(Outcome.OVERFLOWED);
+      return value.withOutcome(Outcome.OVERFLOWED);
     }
     if (power < -MAX_SHIFT) {
-      return Decimal.ZERO.with(Outcome.TRUNCATED);
+      return Decimal.ZERO.withOutcome(Outcome.TRUNCATED);
     }
-    BigDecimal moved =
+    BigDecimal shifted =
         value.toBigDecimal().abs().scaleByPowerOfTen((int) power).stripTrailingZeros();
-    int integer = Math.max(0, moved.precision() - moved.scale());
-    int fraction = Math.max(0, moved.scale());
+    int integer = Math.max(0, shifted.precision() - shifted.scale());
+    int fraction = Math.max(0, shifted.scale());
     Outcome outcome = Outcome.EXACT;
-    int lacking = wordsOf(integer) + wordsOf(fraction) - MAX_WORDS;
-    if (lacking > 0) {
-      if (wordsOf(fraction) < lacking) {
-        return value.with(Outcome.OVERFLOWED);
+    int excessWords = wordsOf(integer) + wordsOf(fraction) - MAX_WORDS;
+    if (excessWords > 0) {
+      if (wordsOf(fraction) < excessWords) {
+        return value.withOutcome(Outcome.OVERFLOWED);
       }
-      fraction = (wordsOf(fraction) - lacking) * WORD_DIGITS;
+      fraction = (wordsOf(fraction) - excessWords) * WORD_DIGITS;
       outcome = Outcome.TRUNCATED;
-      if (moved.scale() - moved.precision() >= fraction) {
-        return Decimal.ZERO.with(outcome);
+      if (shifted.scale() - shifted.precision() >= fraction) {
+        return Decimal.ZERO.withOutcome(outcome);
       }
-      moved = moved.setScale(fraction, RoundingMode.HALF_UP);
-      integer = Math.max(0, moved.precision() - moved.scale());
+      shifted = shifted.setScale(fraction, RoundingMode.HALF_UP);
+      integer = Math.max(0, shifted.precision() - shifted.scale());
       if (integer > MAX_DIGITS) {
-        return value.with(Outcome.OVERFLOWED);
+        return value.withOutcome(Outcome.OVERFLOWED);
       }
     }
     return DecimalWords.ofBig(
         value.isNegative(),
-        moved.setScale(fraction).unscaledValue(),
+        shifted.setScale(fraction).unscaledValue(),
         fraction,
         integer,
         fraction,
@@ -183,18 +183,18 @@ final class DecimalText {
     if (value.isShort()) {
       long magnitude = Math.abs(value.shortValue());
       byte[] text = new byte[Math.max(Decimal.digitsOf(magnitude), fraction + 1) + 2];
-      int at = text.length;
+      int pos = text.length;
       for (int i = 0; i <= fraction || magnitude > 0; i++) {
         if (i == fraction && i > 0) {
-          text[--at] = '.';
+          text[--pos] = '.';
         }
-        text[--at] = (byte) ('0' + magnitude % 10);
+        text[--pos] = (byte) ('0' + magnitude % 10);
         magnitude /= 10;
       }
       if (value.isNegative()) {
-        text[--at] = '-';
+        text[--pos] = '-';
       }
-      return new String(text, at, text.length - at, StandardCharsets.ISO_8859_1);
+      return new String(text, pos, text.length - pos, StandardCharsets.ISO_8859_1);
     }
     return value.toBigDecimal().setScale(fraction, RoundingMode.DOWN).toPlainString();
   }

@@ -27,32 +27,34 @@ final class DecimalWords {
   private DecimalWords() {}
 
   /** How the words of a result are shared between its integer digits and its fraction. */
-  private record Room(int integer, int fraction, Outcome outcome) {
-    static Room of(int integer, int fraction) {
+  private record WordLayout(int integer, int fraction, Outcome outcome) {
+    static WordLayout of(int integer, int fraction) {
       if (integer + fraction <= MAX_WORDS) {
-        return new Room(integer, fraction, Outcome.EXACT);
+        return new WordLayout(integer, fraction, Outcome.EXACT);
       }
       return integer > MAX_WORDS
-          ? new Room(MAX_WORDS, 0, Outcome.OVERFLOWED)
-          : new Room(integer, MAX_WORDS - integer, Outcome.TRUNCATED);
+          ? new WordLayout(MAX_WORDS, 0, Outcome.OVERFLOWED)
+          : new WordLayout(integer, MAX_WORDS - integer, Outcome.TRUNCATED);
     }
 
     int size() {
       return integer + fraction;
     }
 
-    int fractionDigits(int wanted) {
-      return outcome == Outcome.EXACT ? wanted : Math.min(wanted, fraction * WORD_DIGITS);
+    int fractionDigits(int requestedDigits) {
+      return outcome == Outcome.EXACT
+          ? requestedDigits
+          : Math.min(requestedDigits, fraction * WORD_DIGITS);
     }
   }
 
   /** Creates an integer from a sign and an unsigned magnitude. */
   static Decimal ofMagnitude(boolean negative, long magnitude) {
     int[] words = new int[3];
-    long rest = magnitude;
+    long remainder = magnitude;
     for (int i = 2; i >= 0; i--) {
-      words[i] = (int) Long.remainderUnsigned(rest, WORD_BASE);
-      rest = Long.divideUnsigned(rest, WORD_BASE);
+      words[i] = (int) Long.remainderUnsigned(remainder, WORD_BASE);
+      remainder = Long.divideUnsigned(remainder, WORD_BASE);
     }
     int first = words[0] != 0 ? 0 : words[1] != 0 ? 1 : 2;
     return Decimal.ofWords(
@@ -93,23 +95,24 @@ final class DecimalWords {
       }
       value = value * WORD_BASE + words[i];
     }
-    int rest = fractionDigits % WORD_DIGITS;
-    if (rest > 0) {
-      int unit = (int) Decimal.power(WORD_DIGITS - rest);
-      if (value >= Decimal.power(Decimal.SHORT_DIGITS - rest) || words[whole] % unit != 0) {
+    int remainder = fractionDigits % WORD_DIGITS;
+    if (remainder > 0) {
+      int unit = (int) Decimal.powerOfTen(WORD_DIGITS - remainder);
+      if (value >= Decimal.powerOfTen(Decimal.SHORT_DIGITS - remainder)
+          || words[whole] % unit != 0) {
         return -1;
       }
-      value = value * Decimal.power(rest) + words[whole] / unit;
+      value = value * Decimal.powerOfTen(remainder) + words[whole] / unit;
     }
     return value;
   }
 
   private static void fill(int[] words, BigInteger magnitude) {
-    BigInteger rest = magnitude;
-    for (int i = words.length - 1; i >= 0 && rest.signum() != 0; i--) {
-      BigInteger[] parts = rest.divideAndRemainder(BASE);
+    BigInteger remainder = magnitude;
+    for (int i = words.length - 1; i >= 0 && remainder.signum() != 0; i--) {
+      BigInteger[] parts = remainder.divideAndRemainder(BASE);
       words[i] = parts[1].intValue();
-      rest = parts[0];
+      remainder = parts[0];
     }
   }
 
@@ -125,7 +128,7 @@ final class DecimalWords {
   }
 
   /** Index of the first word that is not zero; the length if all are. */
-  private static int firstIndex(int[] words) {
+  private static int firstNonZeroIndex(int[] words) {
     int i = 0;
     while (i < words.length && words[i] == 0) {
       i++;
@@ -135,24 +138,25 @@ final class DecimalWords {
 
   /** Digits from the first that is not zero to the end of word {@code end - 1}. */
   static int significantDigits(int[] words, int end) {
-    int first = firstIndex(words);
+    int first = firstNonZeroIndex(words);
     return first >= end ? 0 : (end - first - 1) * WORD_DIGITS + Decimal.digitsOf(words[first]);
   }
 
   /** The word at an index relative to the point: 0 is the first fraction word. */
-  private static int wordAt(int[] words, int integerWords, int place) {
-    int i = integerWords + place;
+  private static int wordAt(int[] words, int integerWords, int position) {
+    int i = integerWords + position;
     return i >= 0 && i < words.length ? words[i] : 0;
   }
 
   static int compareMagnitudes(Decimal left, Decimal right) {
     int[] l = left.words();
     int[] r = right.words();
-    int li = wordsOf(left.integerDigits());
-    int ri = wordsOf(right.integerDigits());
-    int end = Math.max(l.length - li, r.length - ri);
-    for (int place = -Math.max(li, ri); place < end; place++) {
-      int order = Integer.compare(wordAt(l, li, place), wordAt(r, ri, place));
+    int leftIntWords = wordsOf(left.integerDigits());
+    int rightIntWords = wordsOf(right.integerDigits());
+    int end = Math.max(l.length - leftIntWords, r.length - rightIntWords);
+    for (int position = -Math.max(leftIntWords, rightIntWords); position < end; position++) {
+      int order =
+          Integer.compare(wordAt(l, leftIntWords, position), wordAt(r, rightIntWords, position));
       if (order != 0) {
         return order;
       }
@@ -164,27 +168,29 @@ final class DecimalWords {
   static Decimal add(Decimal left, Decimal right) {
     int[] l = left.words();
     int[] r = right.words();
-    int li = wordsOf(left.integerDigits());
-    int ri = wordsOf(right.integerDigits());
-    int first = (li >= ri ? wordAt(l, 0, 0) : 0) + (ri >= li ? wordAt(r, 0, 0) : 0);
-    Room room =
-        Room.of(
-            Math.max(li, ri) + (first >= WORD_BASE - 1 ? 1 : 0),
-            Math.max(l.length - li, r.length - ri));
-    if (room.outcome == Outcome.OVERFLOWED) {
-      return Decimal.limit(false, MAX_DIGITS, 0).with(Outcome.OVERFLOWED);
+    int leftIntWords = wordsOf(left.integerDigits());
+    int rightIntWords = wordsOf(right.integerDigits());
+    int first =
+        (leftIntWords >= rightIntWords ? wordAt(l, 0, 0) : 0)
+            + (rightIntWords >= leftIntWords ? wordAt(r, 0, 0) : 0);
+    WordLayout layout =
+        WordLayout.of(
+            Math.max(leftIntWords, rightIntWords) + (first >= WORD_BASE - 1 ? 1 : 0),
+            Math.max(l.length - leftIntWords, r.length - rightIntWords));
+    if (layout.outcome == Outcome.OVERFLOWED) {
+      return Decimal.limit(false, MAX_DIGITS, 0).withOutcome(Outcome.OVERFLOWED);
     }
-    int[] sum = new int[room.size()];
+    int[] sum = new int[layout.size()];
     int carry = 0;
     for (int i = sum.length - 1; i >= 0; i--) {
-      int place = i - room.integer;
-      int word = wordAt(l, li, place) + wordAt(r, ri, place) + carry;
+      int position = i - layout.integer;
+      int word = wordAt(l, leftIntWords, position) + wordAt(r, rightIntWords, position) + carry;
       carry = word >= WORD_BASE ? 1 : 0;
       sum[i] = word - carry * WORD_BASE;
     }
-    int fraction = room.fractionDigits(Math.max(left.fractionDigits(), right.fractionDigits()));
+    int fraction = layout.fractionDigits(Math.max(left.fractionDigits(), right.fractionDigits()));
     return Decimal.ofWords(
-        left.isNegative(), sum, room.integer * WORD_DIGITS, fraction, fraction, room.outcome);
+        left.isNegative(), sum, layout.integer * WORD_DIGITS, fraction, fraction, layout.outcome);
   }
 
   /** The difference of the magnitudes, negated when the left side is negative. */
@@ -196,46 +202,51 @@ final class DecimalWords {
     Decimal larger = order > 0 ? left : right;
     int[] l = larger.words();
     int[] s = (order > 0 ? right : left).words();
-    int li = wordsOf(larger.integerDigits());
-    int si = wordsOf((order > 0 ? right : left).integerDigits());
-    Room room = Room.of(Math.max(0, li - firstIndex(l)), Math.max(l.length - li, s.length - si));
-    int[] difference = new int[room.size()];
+    int leftIntWords = wordsOf(larger.integerDigits());
+    int smallerIntWords = wordsOf((order > 0 ? right : left).integerDigits());
+    WordLayout layout =
+        WordLayout.of(
+            Math.max(0, leftIntWords - firstNonZeroIndex(l)),
+            Math.max(l.length - leftIntWords, s.length - smallerIntWords));
+    int[] difference = new int[layout.size()];
     int borrow = 0;
     for (int i = difference.length - 1; i >= 0; i--) {
-      int place = i - room.integer;
-      int word = wordAt(l, li, place) - wordAt(s, si, place) - borrow;
+      int position = i - layout.integer;
+      int word = wordAt(l, leftIntWords, position) - wordAt(s, smallerIntWords, position) - borrow;
       borrow = word < 0 ? 1 : 0;
       difference[i] = word + borrow * WORD_BASE;
     }
-    int fraction = room.fractionDigits(Math.max(left.fractionDigits(), right.fractionDigits()));
+    int fraction = layout.fractionDigits(Math.max(left.fractionDigits(), right.fractionDigits()));
     return Decimal.ofWords(
         left.isNegative() == order > 0,
         difference,
-        room.integer * WORD_DIGITS,
+        layout.integer * WORD_DIGITS,
         fraction,
         fraction,
-        room.outcome);
+        layout.outcome);
   }
 
   static Decimal multiply(Decimal left, Decimal right) {
     int[] l = left.words();
     int[] r = right.words();
-    int lf = wordsOf(left.fractionDigits());
-    int rf = wordsOf(right.fractionDigits());
-    Room room = Room.of(wordsOf(left.integerDigits() + right.integerDigits()), lf + rf);
-    int shown = Math.min(left.resultFraction() + right.resultFraction(), MAX_FRACTION);
+    int leftFracWords = wordsOf(left.fractionDigits());
+    int rightFracWords = wordsOf(right.fractionDigits());
+    WordLayout layout =
+        WordLayout.of(
+            wordsOf(left.integerDigits() + right.integerDigits()), leftFracWords + rightFracWords);
+    int resultFraction = Math.min(left.resultFraction() + right.resultFraction(), MAX_FRACTION);
     int digits =
-        room.fractionDigits(
+        layout.fractionDigits(
             Math.min(left.fractionDigits() + right.fractionDigits(), MAX_PRODUCT_FRACTION));
-    if (room.outcome == Outcome.OVERFLOWED) {
+    if (layout.outcome == Outcome.OVERFLOWED) {
       return Decimal.limit(left.isNegative() != right.isNegative(), MAX_DIGITS, 0)
-          .with(Outcome.OVERFLOWED);
+          .withOutcome(Outcome.OVERFLOWED);
     }
     // Drop the words that the result has no room for from both operands before multiplying.
-    int excess = lf + rf - room.fraction;
-    int lEnd = l.length - (lf <= rf ? excess / 2 : excess - excess / 2);
-    int rEnd = r.length - (lf <= rf ? excess - excess / 2 : excess / 2);
-    int[] product = new int[room.size()];
+    int excess = leftFracWords + rightFracWords - layout.fraction;
+    int lEnd = l.length - (leftFracWords <= rightFracWords ? excess / 2 : excess - excess / 2);
+    int rEnd = r.length - (leftFracWords <= rightFracWords ? excess - excess / 2 : excess / 2);
+    int[] product = new int[layout.size()];
     for (int i = lEnd - 1; i >= 0; i--) {
       long carry = 0;
       int to = product.length - (lEnd - i);
@@ -249,20 +260,20 @@ final class DecimalWords {
       }
     }
     boolean negative = left.isNegative() != right.isNegative();
-    int first = firstIndex(product);
+    int first = firstNonZeroIndex(product);
     if (negative && first == product.length) {
-      return ZERO.with(room.outcome);
+      return ZERO.withOutcome(layout.outcome);
     }
-    int dropped = Math.max(0, Math.min(first, room.integer - 1));
-    int end = room.integer + wordsOf(digits);
+    int dropped = Math.max(0, Math.min(first, layout.integer - 1));
+    int end = layout.integer + wordsOf(digits);
     return Decimal.ofWords(
             negative,
             Arrays.copyOfRange(product, dropped, end),
-            (room.integer - dropped) * WORD_DIGITS,
+            (layout.integer - dropped) * WORD_DIGITS,
             digits,
             digits,
-            room.outcome)
-        .withResultFraction(shown);
+            layout.outcome)
+        .withResultFraction(resultFraction);
   }
 
   /** A magnitude, with its leading word and that word's position. */
@@ -272,7 +283,7 @@ final class DecimalWords {
       int fractionWords = wordsOf(decimal.fractionDigits());
       return new Operand(
           words,
-          words[firstIndex(words)],
+          words[firstNonZeroIndex(words)],
           significantDigits(words, words.length) - fractionWords * WORD_DIGITS,
           fractionWords);
     }
@@ -282,7 +293,7 @@ final class DecimalWords {
     }
 
     /** Spare digits in the last word of the fraction. */
-    int spare(Decimal decimal) {
+    int unusedFractionDigits(Decimal decimal) {
       return fractionWords * WORD_DIGITS - decimal.fractionDigits();
     }
 
@@ -295,10 +306,10 @@ final class DecimalWords {
      * The integer digits that a remainder reserves. Long division consumes the dividend's words one
      * by one, but the last of them still counts if it is nonzero at the end.
      */
-    int remainderDigits(Operand divisor, BigInteger rest, int restWords) {
+    int remainderDigits(Operand divisor, BigInteger remainder, int remainderWords) {
       int used = wordsOf(Math.max(0, quotientDigits(divisor))) + (first < divisor.first ? 1 : 0);
-      int place = wordsOf(integerDigits + fractionWords * WORD_DIGITS) - fractionWords - used;
-      if (used > 0 && rest.compareTo(BASE.pow(Math.max(0, place + restWords))) >= 0) {
+      int position = wordsOf(integerDigits + fractionWords * WORD_DIGITS) - fractionWords - used;
+      if (used > 0 && remainder.compareTo(BASE.pow(Math.max(0, position + remainderWords))) >= 0) {
         used--;
       }
       return wordsOf(Math.max(0, integerDigits - used * WORD_DIGITS)) * WORD_DIGITS;
@@ -307,30 +318,32 @@ final class DecimalWords {
 
   /** Returns the quotient. The divisor must not be zero. */
   static Decimal divide(Decimal left, Decimal right, int increment) {
-    int shown = Math.min(left.resultFraction() + increment, MAX_FRACTION);
+    int resultFraction = Math.min(left.resultFraction() + increment, MAX_FRACTION);
     if (left.isZero()) {
-      return zero(shown);
+      return zero(resultFraction);
     }
     Operand l = Operand.of(left);
     Operand r = Operand.of(right);
-    int more = Math.max(0, increment - l.spare(left) - r.spare(right));
+    int extraDigits =
+        Math.max(0, increment - l.unusedFractionDigits(left) - r.unusedFractionDigits(right));
     int integerWords = wordsOf(Math.max(0, l.quotientDigits(r)));
-    int fractionWords = l.fractionWords + r.fractionWords + wordsOf(more);
-    Room room = Room.of(integerWords, fractionWords);
-    int[] quotient = new int[room.size()];
-    if (room.outcome != Outcome.EXACT
-        || !divideShort(left, right, room.fraction * WORD_DIGITS, quotient)) {
-      int shift = room.fraction + r.fractionWords - l.fractionWords - (integerWords - room.integer);
+    int fractionWords = l.fractionWords + r.fractionWords + wordsOf(extraDigits);
+    WordLayout layout = WordLayout.of(integerWords, fractionWords);
+    int[] quotient = new int[layout.size()];
+    if (layout.outcome != Outcome.EXACT
+        || !divideShort(left, right, layout.fraction * WORD_DIGITS, quotient)) {
+      int shift =
+          layout.fraction + r.fractionWords - l.fractionWords - (integerWords - layout.integer);
       BigInteger dividend = l.value().multiply(BASE.pow(Math.max(shift, 0)));
       fill(quotient, dividend.divide(r.value().multiply(BASE.pow(Math.max(-shift, 0)))));
     }
     return Decimal.ofWords(
         left.isNegative() != right.isNegative(),
         quotient,
-        room.integer * WORD_DIGITS,
-        room.fraction * WORD_DIGITS,
-        shown,
-        room.outcome);
+        layout.integer * WORD_DIGITS,
+        layout.fraction * WORD_DIGITS,
+        resultFraction,
+        layout.outcome);
   }
 
   /**
@@ -352,12 +365,12 @@ final class DecimalWords {
     if (whole >= WORD_BASE) {
       return false;
     }
-    long unit = Decimal.power(digits % WORD_DIGITS);
-    long rest = Math.abs(left.shortValue()) % divisor * unit;
-    whole = whole * unit + rest / divisor;
+    long unit = Decimal.powerOfTen(digits % WORD_DIGITS);
+    long remainder = Math.abs(left.shortValue()) % divisor * unit;
+    whole = whole * unit + remainder / divisor;
     for (int i = quotient.length - words; i < quotient.length; i++) {
-      rest = rest % divisor * WORD_BASE;
-      quotient[i] = (int) (rest / divisor);
+      remainder = remainder % divisor * WORD_BASE;
+      quotient[i] = (int) (remainder / divisor);
     }
     for (int i = quotient.length - words - 1; i >= 0; i--) {
       quotient[i] = (int) (whole % WORD_BASE);
@@ -368,48 +381,49 @@ final class DecimalWords {
 
   /** Returns the remainder. The divisor must not be zero. */
   static Decimal remainder(Decimal left, Decimal right) {
-    int shown = Math.max(left.resultFraction(), right.resultFraction());
+    int resultFraction = Math.max(left.resultFraction(), right.resultFraction());
     if (left.isZero()) {
-      return zero(shown);
+      return zero(resultFraction);
     }
     Operand l = Operand.of(left);
     Operand r = Operand.of(right);
     int fractionWords = Math.max(l.fractionWords, r.fractionWords);
-    BigInteger rest =
+    BigInteger remainder =
         l.value()
             .multiply(BASE.pow(fractionWords - l.fractionWords))
             .mod(r.value().multiply(BASE.pow(fractionWords - r.fractionWords)));
-    int integerDigits = Math.min(l.remainderDigits(r, rest, fractionWords), right.integerDigits());
+    int integerDigits =
+        Math.min(l.remainderDigits(r, remainder, fractionWords), right.integerDigits());
     if (integerDigits + fractionWords == 0) {
-      return ZERO.withResultFraction(shown);
+      return ZERO.withResultFraction(resultFraction);
     }
-    Room room = Room.of(wordsOf(integerDigits), fractionWords);
+    WordLayout layout = WordLayout.of(wordsOf(integerDigits), fractionWords);
     int[] words = new int[wordsOf(integerDigits) + fractionWords];
-    fill(words, rest);
-    int digits = room.fractionDigits(Math.max(left.fractionDigits(), right.fractionDigits()));
+    fill(words, remainder);
+    int digits = layout.fractionDigits(Math.max(left.fractionDigits(), right.fractionDigits()));
     return Decimal.ofWords(
         left.isNegative(),
-        Arrays.copyOf(words, room.size()),
+        Arrays.copyOf(words, layout.size()),
         integerDigits,
         digits,
-        shown,
-        room.outcome);
+        resultFraction,
+        layout.outcome);
   }
 
   private static Decimal zero(int fraction) {
     return Decimal.ofWords(false, new int[wordsOf(fraction)], 0, fraction, fraction, Outcome.EXACT);
   }
 
-  static Decimal round(Decimal value, int wanted, Rounding rounding) {
+  static Decimal round(Decimal value, int requestedDigits, Rounding rounding) {
     int[] words = Arrays.copyOf(value.words(), MAX_WORDS + 1);
     int integerWords = wordsOf(value.integerDigits());
     int fractionWords = wordsOf(value.fractionDigits());
-    int digits = Math.min(wanted, MAX_FRACTION);
-    int kept = digits > 0 ? wordsOf(digits) : (digits + 1) / WORD_DIGITS;
+    int digits = Math.min(requestedDigits, MAX_FRACTION);
+    int keptWords = digits > 0 ? wordsOf(digits) : (digits + 1) / WORD_DIGITS;
     Outcome outcome = Outcome.EXACT;
-    if (integerWords + kept > MAX_WORDS) {
-      kept = MAX_WORDS - integerWords;
-      digits = kept * WORD_DIGITS;
+    if (integerWords + keptWords > MAX_WORDS) {
+      keptWords = MAX_WORDS - integerWords;
+      digits = keptWords * WORD_DIGITS;
       outcome = Outcome.TRUNCATED;
     } else if (value.integerDigits() + digits < 0) {
       return ZERO;
@@ -418,14 +432,14 @@ final class DecimalWords {
     if (digits >= value.fractionDigits()) {
       return Decimal.ofWords(
           value.isNegative(),
-          Arrays.copyOf(words, integerWords + kept),
+          Arrays.copyOf(words, integerWords + keptWords),
           reserved,
           digits,
           digits,
           outcome);
     }
-    int last = integerWords + kept - 1;
-    if (digits == kept * WORD_DIGITS) {
+    int last = integerWords + keptWords - 1;
+    if (digits == keptWords * WORD_DIGITS) {
       boolean up =
           switch (rounding) {
             case HALF_UP -> words[last + 1] >= WORD_BASE / 2;
@@ -440,7 +454,7 @@ final class DecimalWords {
         return ZERO;
       }
     } else {
-      int unit = (int) Decimal.power(kept * WORD_DIGITS - digits - 1);
+      int unit = (int) Decimal.powerOfTen(keptWords * WORD_DIGITS - digits - 1);
       int shifted = words[last] / unit;
       int digit = shifted % 10;
       boolean up =
@@ -458,10 +472,10 @@ final class DecimalWords {
       if (i > 0) {
         words[i - 1]++;
       } else {
-        return grown(value, integerWords, kept, digits);
+        return carryIntoNewWord(value, integerWords, keptWords, digits);
       }
     }
-    int size = integerWords + Math.max(0, kept);
+    int size = integerWords + Math.max(0, keptWords);
     boolean zero = !hasDigits(words, 0, size);
     if (zero) {
       return Decimal.ofWords(
@@ -472,11 +486,12 @@ final class DecimalWords {
   }
 
   /** Prepends a 1 after rounding up has carried out of every word. */
-  private static Decimal grown(Decimal value, int integerWords, int kept, int digits) {
+  private static Decimal carryIntoNewWord(
+      Decimal value, int integerWords, int keptWords, int digits) {
     Outcome outcome = Outcome.EXACT;
     int fraction = Math.max(0, digits);
-    if (integerWords + kept >= MAX_WORDS) {
-      fraction = Math.max(0, (kept - 1) * WORD_DIGITS);
+    if (integerWords + keptWords >= MAX_WORDS) {
+      fraction = Math.max(0, (keptWords - 1) * WORD_DIGITS);
       outcome = integerWords == MAX_WORDS ? Outcome.OVERFLOWED : Outcome.TRUNCATED;
     }
     int integerDigits = Math.min(integerWords * WORD_DIGITS + 1, MAX_DIGITS);

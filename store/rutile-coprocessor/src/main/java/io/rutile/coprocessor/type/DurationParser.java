@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
  * datetime, whose time of day is used.
  */
 final class DurationParser {
-  private static final int WHOLE_DATE_LENGTH = 12;
-  private static final long LARGEST_PART = 0xffff_ffffL;
+  private static final int FULL_DATETIME_LENGTH = 12;
+  private static final long MAX_FIELD_VALUE = 0xffff_ffffL;
   private static final long NONE = -1;
 
   private final String text;
-  private int at;
+  private int pos;
 
   DurationParser(String text) {
     this.text = Whitespace.trim(text);
@@ -27,44 +27,44 @@ final class DurationParser {
   /**
    * Returns the duration, or INVALID. May warn that the text was truncated or the duration clamped.
    *
-   * @param times whether to accept a datetime
+   * @param acceptDatetime whether to accept a datetime
    * @param tooLargeIsInvalid whether an overflow gives INVALID rather than the maximum
    */
-  long parse(EvalContext context, int fsp, boolean times, boolean tooLargeIsInvalid) {
+  long parse(EvalContext context, int fsp, boolean acceptDatetime, boolean tooLargeIsInvalid) {
     if (text.isEmpty()) {
       return Durations.INVALID;
     }
     boolean negative = skip('-');
     skipBlanks();
-    int start = at;
-    boolean maybeDatetime = times && looksLikeTime();
-    at = start;
-    long[] parts = readParts();
+    int start = pos;
+    boolean maybeDatetime = acceptDatetime && looksLikeDatetime();
+    pos = start;
+    long[] fields = readFields();
     skipBlanks();
-    long nanos = parts == null ? NONE : readFraction(fsp);
-    boolean rest = at < text.length();
-    if (parts == null
+    long nanos = fields == null ? NONE : readFraction(fsp);
+    boolean hasTrailing = pos < text.length();
+    if (fields == null
         || nanos == NONE
-        || (rest && (maybeDatetime || bytesFrom(start) >= WHOLE_DATE_LENGTH))) {
+        || (hasTrailing && (maybeDatetime || bytesFrom(start) >= FULL_DATETIME_LENGTH))) {
       return maybeDatetime ? timeOfDay(context, start, fsp) : Durations.INVALID;
     }
-    long duration = Durations.of(negative, parts[0], parts[1], parts[2], nanos, fsp);
+    long duration = Durations.of(negative, fields[0], fields[1], fields[2], nanos, fsp);
     if (duration == Durations.TOO_LARGE) {
-      if (tooLargeIsInvalid || !context.has(EvalContext.OVERFLOW_AS_WARNING)) {
+      if (tooLargeIsInvalid || !context.hasFlag(EvalContext.OVERFLOW_AS_WARNING)) {
         return Durations.INVALID;
       }
       context.warn(new EvalException(EvalException.DATA_OUT_OF_RANGE, "DURATION OVERFLOW"));
-      return Durations.longest(negative, fsp);
+      return Durations.maxValue(negative, fsp);
     }
-    if (duration != Durations.INVALID && rest && warnsOfTruncation(context)) {
+    if (duration != Durations.INVALID && hasTrailing && warnsOfTruncation(context)) {
       context.warn(EvalException.truncated());
     }
     return duration;
   }
 
   private static boolean warnsOfTruncation(EvalContext context) {
-    return context.has(EvalContext.TRUNCATE_AS_WARNING)
-        && !context.has(EvalContext.IGNORE_TRUNCATE);
+    return context.hasFlag(EvalContext.TRUNCATE_AS_WARNING)
+        && !context.hasFlag(EvalContext.IGNORE_TRUNCATE);
   }
 
   private int bytesFrom(int start) {
@@ -80,7 +80,7 @@ final class DurationParser {
    * Whether the text starts like a datetime: 12 or 14 digits, or three groups of digits followed by
    * a {@code T} or a space.
    */
-  private boolean looksLikeTime() {
+  private boolean looksLikeDatetime() {
     int digits = skipDigits();
     if (digits == 12 || digits == 14) {
       return true;
@@ -94,41 +94,41 @@ final class DurationParser {
   }
 
   /** Reads the hours, minutes and seconds. Returns null if they are invalid. */
-  private long @Nullable [] readParts() {
-    int start = at;
+  private long @Nullable [] readFields() {
+    int start = pos;
     long days = readNumber();
     if (days != NONE && skipBlanks()) {
-      long[] parts = readClock(false);
-      if (parts != null) {
-        parts[0] += days * 24;
-        if (parts[0] <= LARGEST_PART) {
-          return parts;
+      long[] fields = readColonSeparated(false);
+      if (fields != null) {
+        fields[0] += days * 24;
+        if (fields[0] <= MAX_FIELD_VALUE) {
+          return fields;
         }
       }
     }
-    at = start;
-    long[] parts = readClock(true);
-    if (parts != null) {
-      return parts;
+    pos = start;
+    long[] fields = readColonSeparated(true);
+    if (fields != null) {
+      return fields;
     }
-    at = start;
+    pos = start;
     long digits = readNumber();
     return digits == NONE ? null : new long[] {digits / 10_000, digits / 100 % 100, digits % 100};
   }
 
-  private long @Nullable [] readClock(boolean needsColon) {
-    long[] parts = {readNumber(), 0, 0};
-    for (int i = 1; i < 3 && parts[i - 1] != NONE; i++) {
-      int before = at;
+  private long @Nullable [] readColonSeparated(boolean needsColon) {
+    long[] fields = {readNumber(), 0, 0};
+    for (int i = 1; i < 3 && fields[i - 1] != NONE; i++) {
+      int before = pos;
       skipBlanks();
       if (!skip(':')) {
-        at = before;
-        return needsColon && i == 1 ? null : parts;
+        pos = before;
+        return needsColon && i == 1 ? null : fields;
       }
       skipBlanks();
-      parts[i] = readNumber();
+      fields[i] = readNumber();
     }
-    return parts[0] == NONE || parts[1] == NONE || parts[2] == NONE ? null : parts;
+    return fields[0] == NONE || fields[1] == NONE || fields[2] == NONE ? null : fields;
   }
 
   /** Returns nanoseconds, reading one digit more than {@code fsp} for rounding. */
@@ -136,7 +136,7 @@ final class DurationParser {
     if (!skip('.')) {
       return 0;
     }
-    int start = at;
+    int start = pos;
     int length = Math.min(skipDigits(), fsp + 1);
     if (length == 0) {
       return NONE;
@@ -149,40 +149,40 @@ final class DurationParser {
   }
 
   private long readNumber() {
-    int start = at;
+    int start = pos;
     int length = skipDigits();
     long number = 0;
-    for (int i = start; i < start + length && number <= LARGEST_PART; i++) {
+    for (int i = start; i < start + length && number <= MAX_FIELD_VALUE; i++) {
       number = number * 10 + text.charAt(i) - '0';
     }
-    return length == 0 || number > LARGEST_PART ? NONE : number;
+    return length == 0 || number > MAX_FIELD_VALUE ? NONE : number;
   }
 
   private int skipDigits() {
-    int start = at;
-    while (at < text.length() && isDigit(text.charAt(at))) {
-      at++;
+    int start = pos;
+    while (pos < text.length() && isDigit(text.charAt(pos))) {
+      pos++;
     }
-    return at - start;
+    return pos - start;
   }
 
   private boolean skipBlanks() {
-    int start = at;
-    while (at < text.length() && (text.charAt(at) == ' ' || text.charAt(at) == '\t')) {
-      at++;
+    int start = pos;
+    while (pos < text.length() && (text.charAt(pos) == ' ' || text.charAt(pos) == '\t')) {
+      pos++;
     }
-    return at > start;
+    return pos > start;
   }
 
   private boolean skipPunctuation() {
-    boolean found = at < text.length() && Characters.isPunctuation(text.charAt(at));
-    at += found ? 1 : 0;
+    boolean found = pos < text.length() && Characters.isPunctuation(text.charAt(pos));
+    pos += found ? 1 : 0;
     return found;
   }
 
   private boolean skip(char c) {
-    boolean found = at < text.length() && text.charAt(at) == c;
-    at += found ? 1 : 0;
+    boolean found = pos < text.length() && text.charAt(pos) == c;
+    pos += found ? 1 : 0;
     return found;
   }
 }

@@ -44,9 +44,9 @@ public final class Durations {
     }
     long seconds = nanos / NANOS_PER_SECOND;
     int fraction = (int) (nanos - seconds * NANOS_PER_SECOND);
-    int cut = fraction % UNITS[digits];
-    long rounded = nanos - cut;
-    if (Math.abs(cut) >= UNITS[digits] / 2) {
+    int remainder = fraction % UNITS[digits];
+    long rounded = nanos - remainder;
+    if (Math.abs(remainder) >= UNITS[digits] / 2) {
       rounded += nanos < 0 ? -UNITS[digits] : UNITS[digits];
     }
     boolean fits = Math.abs(nanos) <= MAX_NANOS && Math.abs(rounded) <= MAX_NANOS;
@@ -70,7 +70,7 @@ public final class Durations {
   }
 
   /** Returns 838:59:59, or -838:59:59 if {@code negative}. */
-  public static long longest(boolean negative, int fsp) {
+  public static long maxValue(boolean negative, int fsp) {
     return pack(negative ? -MAX_NANOS : MAX_NANOS, Math.max(fsp, 0));
   }
 
@@ -132,7 +132,7 @@ public final class Durations {
   }
 
   /** Sets the fsp to 6 if there is a fraction, and otherwise to 0. */
-  public static long withNeededFsp(long duration) {
+  public static long withMinimalFsp(long duration) {
     return withFsp(duration, micro(duration) == 0 ? 0 : Times.MAX_FSP);
   }
 
@@ -173,18 +173,18 @@ public final class Durations {
   }
 
   /** Like {@link #parse}, but does not accept a datetime. */
-  public static long parseOnly(EvalContext context, String text, int fsp) {
+  public static long parseExactly(EvalContext context, String text, int fsp) {
     return new DurationParser(text).parse(context, Math.max(fsp, 0), false, false);
   }
 
   /** Formats as {@code [-]hh:mm:ss}, with fsp fractional digits. */
   public static String toText(long duration) {
-    return print(duration, ":");
+    return format(duration, ":");
   }
 
   /** Formats as {@code [-]hhmmss}, with fsp fractional digits. */
   public static String toNumericText(long duration) {
-    return print(duration, "");
+    return format(duration, "");
   }
 
   /** Returns the signed number {@code hhmmss}, without the fraction. */
@@ -193,14 +193,14 @@ public final class Durations {
     return isNegative(duration) ? -digits : digits;
   }
 
-  private static String print(long duration, String separator) {
+  private static String format(long duration, String separator) {
     StringBuilder text = new StringBuilder(17);
     if (isNegative(duration)) {
       text.append('-');
     }
-    Times.digits(text, hour(duration), 2).append(separator);
-    Times.digits(text, minute(duration), 2).append(separator);
-    Times.digits(text, second(duration), 2);
-    return Times.fraction(text, micro(duration), fsp(duration)).toString();
+    Times.appendDigits(text, hour(duration), 2).append(separator);
+    Times.appendDigits(text, minute(duration), 2).append(separator);
+    Times.appendDigits(text, second(duration), 2);
+    return Times.appendFraction(text, micro(duration), fsp(duration)).toString();
   }
 }

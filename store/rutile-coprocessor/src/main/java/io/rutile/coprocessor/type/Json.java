@@ -138,18 +138,18 @@ public final class Json implements Comparable<Json> {
   }
 
   /** Wraps a newly built document without validating it. */
-  static Json built(byte[] document) {
+  static Json wrap(byte[] document) {
     return new Json(Type.of(document[0]), document, 1, document.length, 1);
   }
 
   /** Parses JSON text. Throws {@link EvalException} if it is not valid JSON or UTF-8. */
   public static Json parse(byte[] text) {
-    return new JsonParser(checkText(text)).parse();
+    return new JsonParser(requireUtf8(text)).parse();
   }
 
   /** Whether the text is valid JSON. Throws {@link EvalException} if it is not UTF-8. */
   public static boolean isValid(byte[] text) {
-    checkText(text);
+    requireUtf8(text);
     try {
       parse(text);
       return true;
@@ -159,7 +159,7 @@ public final class Json implements Comparable<Json> {
   }
 
   /** Returns the text. Throws {@link EvalException} if it is not UTF-8. */
-  public static byte[] checkText(byte[] text) {
+  public static byte[] requireUtf8(byte[] text) {
     if (!Utf8.isValid(text, 0, text.length)) {
       throw new EvalException(EvalException.UNKNOWN, "JSON text is not valid UTF-8");
     }
@@ -171,15 +171,15 @@ public final class Json implements Comparable<Json> {
   }
 
   public static Json of(long value) {
-    return eightBytes(Type.INTEGER, value);
+    return ofLongBits(Type.INTEGER, value);
   }
 
   public static Json ofUnsigned(long value) {
-    return eightBytes(Type.UNSIGNED, value);
+    return ofLongBits(Type.UNSIGNED, value);
   }
 
   public static Json of(double value) {
-    return eightBytes(Type.DOUBLE, Double.doubleToRawLongBits(value));
+    return ofLongBits(Type.DOUBLE, Double.doubleToRawLongBits(value));
   }
 
   /**
@@ -188,7 +188,7 @@ public final class Json implements Comparable<Json> {
    * @param type DATE, DATETIME or TIMESTAMP
    */
   public static Json ofTime(Type type, long chunkTime) {
-    return eightBytes(type, chunkTime);
+    return ofLongBits(type, chunkTime);
   }
 
   public static Json ofDuration(long nanos, int fraction) {
@@ -196,7 +196,7 @@ public final class Json implements Comparable<Json> {
     document[0] = (byte) Type.TIME.code;
     LONG.set(document, 1, nanos);
     INT.set(document, 1 + Long.BYTES, fraction);
-    return built(document);
+    return wrap(document);
   }
 
   public static Json ofString(byte[] utf8) {
@@ -206,25 +206,25 @@ public final class Json implements Comparable<Json> {
   public static Json ofString(byte[] utf8, int from, int to) {
     ByteWriter out = new ByteWriter(1 + Numbers.varintLength(to - from) + to - from);
     out.writeByte(Type.STRING.code).writeVarint(to - from).write(utf8, from, to - from);
-    return built(out.toByteArray());
+    return wrap(out.toByteArray());
   }
 
   /** Wraps the bytes of a value of this MySQL type. */
   public static Json ofOpaque(int mysqlType, byte[] bytes) {
     ByteWriter out = new ByteWriter(2 + Numbers.varintLength(bytes.length) + bytes.length);
     out.writeByte(Type.OPAQUE.code).writeByte(mysqlType).writeVarint(bytes.length).write(bytes);
-    return built(out.toByteArray());
+    return wrap(out.toByteArray());
   }
 
-  private static Json eightBytes(Type type, long value) {
+  private static Json ofLongBits(Type type, long value) {
     byte[] document = new byte[1 + Long.BYTES];
     document[0] = (byte) type.code;
     LONG.set(document, 1, value);
-    return built(document);
+    return wrap(document);
   }
 
   private static Json literal(int value) {
-    return built(new byte[] {(byte) Type.LITERAL.code, (byte) value});
+    return wrap(new byte[] {(byte) Type.LITERAL.code, (byte) value});
   }
 
   public Type type() {
@@ -247,8 +247,8 @@ public final class Json implements Comparable<Json> {
     return end - start;
   }
 
-  void copyValue(byte[] target, int at) {
-    System.arraycopy(data, start, target, at, end - start);
+  void copyValue(byte[] target, int pos) {
+    System.arraycopy(data, start, target, pos, end - start);
   }
 
   /** The value's offset in its array, which is unique within a document. */
@@ -257,7 +257,7 @@ public final class Json implements Comparable<Json> {
   }
 
   /** Whether the other value, of the same document, is this one or a descendant. */
-  boolean holds(Json other) {
+  boolean encloses(Json other) {
     return start <= other.start && other.end <= end;
   }
 
@@ -303,11 +303,11 @@ public final class Json implements Comparable<Json> {
 
   /** The start of a STRING's or OPAQUE value's bytes, which extend to its end. */
   int stringStart() {
-    int at = type == Type.OPAQUE ? start + 1 : start;
-    while (data[at] < 0) {
-      at++;
+    int pos = type == Type.OPAQUE ? start + 1 : start;
+    while (data[pos] < 0) {
+      pos++;
     }
-    return at + 1;
+    return pos + 1;
   }
 
   byte[] data() {
@@ -333,12 +333,12 @@ public final class Json implements Comparable<Json> {
     if (valueType == Type.LITERAL) {
       return new Json(valueType, data, entry + 1, entry + 2, depth + 1);
     }
-    int from = inside((int) INT.get(data, entry + 1));
+    int from = resolveOffset((int) INT.get(data, entry + 1));
     return new Json(valueType, data, from, valueEnd(valueType, data, from, end), depth + 1);
   }
 
   private int keyFrom(int index) {
-    return inside((int) INT.get(data, keyEntry(index)));
+    return resolveOffset((int) INT.get(data, keyEntry(index)));
   }
 
   private int keyTo(int index, int from) {
@@ -355,7 +355,7 @@ public final class Json implements Comparable<Json> {
   }
 
   /** Resolves an offset, which must point after the tables. */
-  private int inside(int offset) {
+  private int resolveOffset(int offset) {
     if (offset < tablesLength(type, count()) || offset > end - start) {
       throw corrupt("an offset points outside of the values");
     }
@@ -505,10 +505,10 @@ public final class Json implements Comparable<Json> {
   /** The size of a string, including its length prefix. */
   private static long stringLength(byte[] data, int from, int limit) {
     long length = 0;
-    for (int at = from; at < limit && at < from + Integer.BYTES + 1; at++) {
-      length |= (long) (data[at] & 0x7F) << (7 * (at - from));
-      if (data[at] >= 0) {
-        return length + at + 1 - from;
+    for (int pos = from; pos < limit && pos < from + Integer.BYTES + 1; pos++) {
+      length |= (long) (data[pos] & 0x7F) << (7 * (pos - from));
+      if (data[pos] >= 0) {
+        return length + pos + 1 - from;
       }
     }
     throw corrupt("a string length is truncated");
@@ -531,8 +531,8 @@ public final class Json implements Comparable<Json> {
     return HEADER_BYTES + count * entry;
   }
 
-  private static CorruptionException corrupt(String what) {
-    return new CorruptionException(ErrorCodes.CODEC_IO, "not a binary JSON document: " + what);
+  private static CorruptionException corrupt(String reason) {
+    return new CorruptionException(ErrorCodes.CODEC_IO, "not a binary JSON document: " + reason);
   }
 
   /** Reserves scratch memory for this many values held as objects at once. */

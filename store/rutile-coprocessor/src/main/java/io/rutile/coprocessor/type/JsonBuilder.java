@@ -19,8 +19,8 @@ public final class JsonBuilder {
   /** Begins with the type byte, which offsets do not count. */
   private final byte[] document;
 
-  private int at;
-  private int valueAt;
+  private int entryPos;
+  private int valuePos;
 
   private JsonBuilder(int type, int count, long size, int firstValue) {
     if (size >= Integer.MAX_VALUE - 8) {
@@ -31,8 +31,8 @@ public final class JsonBuilder {
     document[0] = (byte) type;
     INT.set(document, 1, count);
     INT.set(document, 1 + Integer.BYTES, (int) size);
-    at = 1 + Json.HEADER_BYTES;
-    valueAt = 1 + firstValue;
+    entryPos = 1 + Json.HEADER_BYTES;
+    valuePos = 1 + firstValue;
   }
 
   public static Json array(Collection<Json> elements) {
@@ -41,9 +41,9 @@ public final class JsonBuilder {
     JsonBuilder builder =
         new JsonBuilder(Json.Type.ARRAY.code(), elements.size(), size, (int) tables);
     for (Json element : elements) {
-      builder.value(element);
+      builder.writeValue(element);
     }
-    return Json.built(builder.document);
+    return Json.wrap(builder.document);
   }
 
   /**
@@ -65,14 +65,14 @@ public final class JsonBuilder {
     long size = keysEnd + valuesLength(members.values());
     JsonBuilder builder =
         new JsonBuilder(Json.Type.OBJECT.code(), members.size(), size, (int) keysEnd);
-    int keyAt = 1 + (int) tables;
+    int keyPos = 1 + (int) tables;
     for (byte[] key : members.keySet()) {
-      keyAt = builder.key(key, keyAt);
+      keyPos = builder.writeKey(key, keyPos);
     }
     for (Json value : members.values()) {
-      builder.value(value);
+      builder.writeValue(value);
     }
-    return Json.built(builder.document);
+    return Json.wrap(builder.document);
   }
 
   private static long valuesLength(Collection<Json> values) {
@@ -83,24 +83,24 @@ public final class JsonBuilder {
     return length;
   }
 
-  private int key(byte[] key, int keyAt) {
-    INT.set(document, at, keyAt - 1);
-    document[at + Integer.BYTES] = (byte) key.length;
-    document[at + Integer.BYTES + 1] = (byte) (key.length >> 8);
-    at += Json.KEY_ENTRY_BYTES;
-    System.arraycopy(key, 0, document, keyAt, key.length);
-    return keyAt + key.length;
+  private int writeKey(byte[] key, int keyPos) {
+    INT.set(document, entryPos, keyPos - 1);
+    document[entryPos + Integer.BYTES] = (byte) key.length;
+    document[entryPos + Integer.BYTES + 1] = (byte) (key.length >> 8);
+    entryPos += Json.KEY_ENTRY_BYTES;
+    System.arraycopy(key, 0, document, keyPos, key.length);
+    return keyPos + key.length;
   }
 
-  private void value(Json value) {
-    document[at] = (byte) value.type().code();
+  private void writeValue(Json value) {
+    document[entryPos] = (byte) value.type().code();
     if (value.type() == Json.Type.LITERAL) {
-      value.copyValue(document, at + 1);
+      value.copyValue(document, entryPos + 1);
     } else {
-      INT.set(document, at + 1, valueAt - 1);
-      value.copyValue(document, valueAt);
-      valueAt += value.valueLength();
+      INT.set(document, entryPos + 1, valuePos - 1);
+      value.copyValue(document, valuePos);
+      valuePos += value.valueLength();
     }
-    at += Json.VALUE_ENTRY_BYTES;
+    entryPos += Json.VALUE_ENTRY_BYTES;
   }
 }

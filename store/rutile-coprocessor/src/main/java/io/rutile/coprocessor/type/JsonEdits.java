@@ -104,11 +104,12 @@ public final class JsonEdits {
     }
     if (document.type() == Json.Type.OBJECT) {
       TreeMap<byte[], Json> members = members(document);
-      members.replaceAll((_, member) -> member.holds(old) ? replace(member, old, value) : member);
+      members.replaceAll(
+          (_, member) -> member.encloses(old) ? replace(member, old, value) : member);
       return JsonBuilder.object(members);
     }
     List<Json> elements = elements(document);
-    elements.replaceAll(element -> element.holds(old) ? replace(element, old, value) : element);
+    elements.replaceAll(element -> element.encloses(old) ? replace(element, old, value) : element);
     return JsonBuilder.array(elements);
   }
 

@@ -75,15 +75,15 @@ final class JsonOrder {
   }
 
   private static int compareElements(Json a, Json b) {
-    Json.Members mine = a.members();
-    Json.Members others = b.members();
+    Json.Members left = a.members();
+    Json.Members right = b.members();
     while (true) {
-      boolean more = mine.next();
-      boolean othersMore = others.next();
-      if (!more || !othersMore) {
-        return Boolean.compare(more, othersMore);
+      boolean leftHasNext = left.next();
+      boolean rightHasNext = right.next();
+      if (!leftHasNext || !rightHasNext) {
+        return Boolean.compare(leftHasNext, rightHasNext);
       }
-      int order = compare(mine.value(), others.value());
+      int order = compare(left.value(), right.value());
       if (order != 0) {
         return order;
       }

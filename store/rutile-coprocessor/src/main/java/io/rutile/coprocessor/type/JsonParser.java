@@ -20,19 +20,19 @@ final class JsonParser {
   /** Returned by {@link #peek} at the end of the input. */
   private static final int END = -1;
 
-  private static final int LARGEST_POWER = 308;
-  private static final double[] POWERS_OF_TEN = new double[LARGEST_POWER + 1];
+  private static final int MAX_POWER = 308;
+  private static final double[] POWERS_OF_TEN = new double[MAX_POWER + 1];
 
   static {
-    for (int i = 0; i <= LARGEST_POWER; i++) {
+    for (int i = 0; i <= MAX_POWER; i++) {
       POWERS_OF_TEN[i] = Double.parseDouble("1e" + i);
     }
   }
 
   private final byte[] text;
-  private int at;
+  private int pos;
   private int nesting;
-  private long values;
+  private long valueCount;
 
   JsonParser(byte[] text) {
     this.text = text;
@@ -42,13 +42,13 @@ final class JsonParser {
   Json parse() {
     Json value = value();
     if (skipSpaces() != END) {
-      throw illegal("trailing characters");
+      throw syntaxError("trailing characters");
     }
     return value;
   }
 
   private int peek() {
-    return at < text.length ? text[at] & 0xFF : END;
+    return pos < text.length ? text[pos] & 0xFF : END;
   }
 
   /** Skips whitespace and peeks at the next byte. */
@@ -58,34 +58,34 @@ final class JsonParser {
       if (next != ' ' && next != '\n' && next != '\t' && next != '\r') {
         return next;
       }
-      at++;
+      pos++;
     }
   }
 
   private Json value() {
-    Json.reserveObjects(++values);
+    Json.reserveObjects(++valueCount);
     int next = skipSpaces();
     return switch (next) {
       case '{' -> object();
       case '[' -> array();
       case '"' -> Json.ofString(string());
-      case 'n' -> word("null", Json.NULL);
-      case 't' -> word("true", Json.of(true));
-      case 'f' -> word("false", Json.of(false));
+      case 'n' -> literal("null", Json.NULL);
+      case 't' -> literal("true", Json.of(true));
+      case 'f' -> literal("false", Json.of(false));
       default -> {
         if (next == '-' || isDigit(next)) {
           yield number();
         }
-        throw illegal(
+        throw syntaxError(
             next == END ? "unexpected end of input, expected a value" : "expected a value");
       }
     };
   }
 
-  private Json word(String word, Json value) {
-    for (int i = 0; i < word.length(); i++, at++) {
+  private Json literal(String word, Json value) {
+    for (int i = 0; i < word.length(); i++, pos++) {
       if (peek() != word.charAt(i)) {
-        throw illegal("expected a value");
+        throw syntaxError("expected a value");
       }
     }
     return value;
@@ -93,20 +93,20 @@ final class JsonParser {
 
   private void enter() {
     if (++nesting > MAX_NESTING) {
-      throw illegal("arrays and objects are nested too deeply");
+      throw syntaxError("arrays and objects are nested too deeply");
     }
-    at++;
+    pos++;
   }
 
   private Json array() {
     enter();
     List<Json> elements = new ArrayList<>();
     if (skipSpaces() == ']') {
-      at++;
+      pos++;
     } else {
       do {
         elements.add(value());
-      } while (another(']'));
+      } while (consumeSeparator(']'));
     }
     nesting--;
     return JsonBuilder.array(elements);
@@ -116,70 +116,70 @@ final class JsonParser {
     enter();
     TreeMap<byte[], Json> members = new TreeMap<>(Bytes.ORDER);
     if (skipSpaces() == '}') {
-      at++;
+      pos++;
     } else {
       do {
         if (skipSpaces() != '"') {
-          throw illegal("a key must be a string");
+          throw syntaxError("a key must be a string");
         }
         byte[] key = string();
         if (skipSpaces() != ':') {
-          throw illegal("expected a colon");
+          throw syntaxError("expected a colon");
         }
-        at++;
+        pos++;
         members.put(key, value());
-      } while (another('}'));
+      } while (consumeSeparator('}'));
     }
     nesting--;
     return JsonBuilder.object(members);
   }
 
   /** Consumes a comma and returns true, or the closing bracket and returns false. */
-  private boolean another(int last) {
+  private boolean consumeSeparator(int closingBracket) {
     int next = skipSpaces();
-    if (next != ',' && next != last) {
-      throw illegal("expected a comma or '" + (char) last + "'");
+    if (next != ',' && next != closingBracket) {
+      throw syntaxError("expected a comma or '" + (char) closingBracket + "'");
     }
-    at++;
+    pos++;
     return next == ',';
   }
 
   /** Parses a string, starting at its opening quote. */
   byte[] string() {
-    at++;
-    int plain = at;
+    pos++;
+    int runStart = pos;
     ByteWriter out = null;
     while (true) {
       int next = peek();
       if (next == END) {
-        throw illegal("unterminated string");
+        throw syntaxError("unterminated string");
       }
       if (next < ' ') {
-        throw illegal("control character in a string");
+        throw syntaxError("control character in a string");
       }
       if (next != '"' && next != '\\') {
-        at++;
+        pos++;
         continue;
       }
       if (next == '"' && out == null) {
-        return Arrays.copyOfRange(text, plain, at++);
+        return Arrays.copyOfRange(text, runStart, pos++);
       }
       if (out == null) {
         out = new ByteWriter();
       }
-      out.write(text, plain, at - plain);
-      at++;
+      out.write(text, runStart, pos - runStart);
+      pos++;
       if (next == '"') {
         return out.toByteArray();
       }
-      escaped(out);
-      plain = at;
+      readEscape(out);
+      runStart = pos;
     }
   }
 
-  private void escaped(ByteWriter out) {
+  private void readEscape(ByteWriter out) {
     int next = peek();
-    at++;
+    pos++;
     switch (next) {
       case '"', '\\', '/' -> out.writeByte(next);
       case 'b' -> out.writeByte('\b');
@@ -188,7 +188,7 @@ final class JsonParser {
       case 'r' -> out.writeByte('\r');
       case 't' -> out.writeByte('\t');
       case 'u' -> Utf8.write(out, escapedCharacter());
-      default -> throw illegal("invalid escape sequence");
+      default -> throw syntaxError("invalid escape sequence");
     }
   }
 
@@ -198,24 +198,24 @@ final class JsonParser {
       return first;
     }
     if (first <= Character.MAX_HIGH_SURROGATE && peek() == '\\') {
-      at++;
+      pos++;
       if (peek() == 'u') {
-        at++;
+        pos++;
         int second = fourHexDigits();
         if (second >= Character.MIN_LOW_SURROGATE && second <= Character.MAX_LOW_SURROGATE) {
           return Character.toCodePoint((char) first, (char) second);
         }
       }
     }
-    throw illegal("unpaired surrogate");
+    throw syntaxError("unpaired surrogate");
   }
 
   private int fourHexDigits() {
     int value = 0;
-    for (int i = 0; i < 4; i++, at++) {
+    for (int i = 0; i < 4; i++, pos++) {
       int digit = peek() < 0x80 ? Character.digit(peek(), 16) : -1;
       if (digit < 0) {
-        throw illegal("expected four hexadecimal digits");
+        throw syntaxError("expected four hexadecimal digits");
       }
       value = value << 4 | digit;
     }
@@ -229,19 +229,19 @@ final class JsonParser {
   private Json number() {
     boolean negative = peek() == '-';
     if (negative) {
-      at++;
+      pos++;
     }
     int first = peek();
     if (!isDigit(first)) {
-      throw illegal("expected a digit");
+      throw syntaxError("expected a digit");
     }
     long significand = (long) first - '0';
-    at++;
+    pos++;
     if (first == '0' && isDigit(peek())) {
-      throw illegal("leading zero in a number");
+      throw syntaxError("leading zero in a number");
     }
     int dropped = 0;
-    for (; isDigit(peek()); at++) {
+    for (; isDigit(peek()); pos++) {
       if (dropped > 0 || !fits(significand, peek())) {
         dropped++;
       } else {
@@ -274,14 +274,14 @@ final class JsonParser {
   }
 
   private double fraction(long integral, int exponent) {
-    at++;
+    pos++;
     if (!isDigit(peek())) {
-      throw illegal("expected a digit after the decimal point");
+      throw syntaxError("expected a digit after the decimal point");
     }
     long significand = integral;
     int scale = exponent;
     boolean full = false;
-    for (; isDigit(peek()); at++) {
+    for (; isDigit(peek()); pos++) {
       full |= !fits(significand, peek());
       if (!full) {
         significand = significand * 10 + peek() - '0';
@@ -296,16 +296,16 @@ final class JsonParser {
     if (peek() != 'e' && peek() != 'E') {
       return scaled(significand, scale);
     }
-    at++;
+    pos++;
     boolean negative = peek() == '-';
     if (negative || peek() == '+') {
-      at++;
+      pos++;
     }
     if (!isDigit(peek())) {
-      throw illegal("expected a digit in the exponent");
+      throw syntaxError("expected a digit in the exponent");
     }
     long exponent = 0;
-    for (; isDigit(peek()); at++) {
+    for (; isDigit(peek()); pos++) {
       exponent = Math.min(exponent * 10 + peek() - '0', Integer.MAX_VALUE);
     }
     long total = scale + (negative ? -exponent : exponent);
@@ -314,20 +314,22 @@ final class JsonParser {
 
   private double scaled(long significand, int exponent) {
     double value = unsignedToDouble(significand);
-    int rest = exponent;
-    while (rest < -LARGEST_POWER && value != 0) {
-      value /= POWERS_OF_TEN[LARGEST_POWER];
-      rest += LARGEST_POWER;
+    int remainingExponent = exponent;
+    while (remainingExponent < -MAX_POWER && value != 0) {
+      value /= POWERS_OF_TEN[MAX_POWER];
+      remainingExponent += MAX_POWER;
     }
     if (value == 0) {
       return value;
     }
     value =
-        rest < 0
-            ? value / POWERS_OF_TEN[-rest]
-            : rest <= LARGEST_POWER ? value * POWERS_OF_TEN[rest] : Double.POSITIVE_INFINITY;
+        remainingExponent < 0
+            ? value / POWERS_OF_TEN[-remainingExponent]
+            : remainingExponent <= MAX_POWER
+                ? value * POWERS_OF_TEN[remainingExponent]
+                : Double.POSITIVE_INFINITY;
     if (Double.isInfinite(value)) {
-      throw illegal("a number is out of range");
+      throw syntaxError("a number is out of range");
     }
     return value;
   }
@@ -337,10 +339,10 @@ final class JsonParser {
     return value >= 0 ? value : (value >>> 1 | value & 1) * 2.0;
   }
 
-  private EvalException illegal(String what) {
+  private EvalException syntaxError(String reason) {
     int line = 1;
     int column = 1;
-    for (int i = 0; i < at && i < text.length; i++) {
+    for (int i = 0; i < pos && i < text.length; i++) {
       column++;
       if (text[i] == '\n') {
         line++;
@@ -349,6 +351,6 @@ final class JsonParser {
     }
     return new EvalException(
         EvalException.UNKNOWN,
-        "Illegal Json text: " + what + " at line " + line + ", column " + column);
+        "Illegal Json text: " + reason + " at line " + line + ", column " + column);
   }
 }

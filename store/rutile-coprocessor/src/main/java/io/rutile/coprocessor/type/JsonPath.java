@@ -38,7 +38,7 @@ public final class JsonPath {
   /** An array index, counted from the first element or back from the last. */
   record Index(long number, boolean fromLast) {
     /** Resolves it for an array of {@code count} elements. The result may be out of bounds. */
-    long in(int count) {
+    long resolve(int count) {
       return fromLast ? count - 1 - number : number;
     }
 
@@ -55,7 +55,7 @@ public final class JsonPath {
 
   /** Throws {@link EvalException} if the text is not a valid path. */
   public static JsonPath compile(byte[] text) {
-    return new JsonPathParser(new String(Json.checkText(text), StandardCharsets.UTF_8)).parse();
+    return new JsonPathParser(new String(Json.requireUtf8(text), StandardCharsets.UTF_8)).parse();
   }
 
   /** Whether the path has {@code *} or {@code **}. */
@@ -170,8 +170,8 @@ public final class JsonPath {
         return;
       }
       int count = value.count();
-      long first = from.in(count);
-      long last = Math.min(to.in(count), count - 1L);
+      long first = from.resolve(count);
+      long last = Math.min(to.resolve(count), count - 1L);
       for (long i = first; i >= 0 && i <= last; i++) {
         add(value.valueAt((int) i));
       }

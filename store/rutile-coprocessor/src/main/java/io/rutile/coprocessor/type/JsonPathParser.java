@@ -20,10 +20,10 @@ import java.util.List;
  * with {@code **}.
  */
 final class JsonPathParser {
-  private static final long LARGEST_INDEX = 0xFFFF_FFFFL;
+  private static final long MAX_INDEX = 0xFFFF_FFFFL;
 
   private final String text;
-  private int at;
+  private int pos;
 
   JsonPathParser(String text) {
     this.text = text;
@@ -33,30 +33,30 @@ final class JsonPathParser {
     skipSpaces();
     expect('$');
     List<Leg> legs = new ArrayList<>();
-    int end = at;
+    int end = pos;
     skipSpaces();
-    while (at < text.length()) {
+    while (pos < text.length()) {
       legs.add(leg());
       skipSpaces();
-      end = at;
+      end = pos;
     }
     if (end < text.length()) {
-      throw illegal(end);
+      throw syntaxError(end);
     }
     if (!legs.isEmpty() && legs.getLast() instanceof JsonPath.Descendants) {
-      throw illegal(text.length() - 1);
+      throw syntaxError(text.length() - 1);
     }
     return new JsonPath(legs);
   }
 
   private Leg leg() {
-    if (take('.')) {
+    if (consume('.')) {
       skipSpaces();
-      return take('*') ? new JsonPath.EachMember() : new JsonPath.Key(key());
+      return consume('*') ? new JsonPath.EachMember() : new JsonPath.Key(key());
     }
-    if (take('[')) {
+    if (consume('[')) {
       skipSpaces();
-      Leg leg = take('*') ? new JsonPath.EachElement() : elements();
+      Leg leg = consume('*') ? new JsonPath.EachElement() : elements();
       skipSpaces();
       expect(']');
       return leg;
@@ -68,73 +68,73 @@ final class JsonPathParser {
 
   private Leg elements() {
     Index from = index();
-    int end = at;
-    if (skipSpaces() && text.startsWith("to", at)) {
-      at += 2;
-      int second = at + 1;
+    int end = pos;
+    if (skipSpaces() && text.startsWith("to", pos)) {
+      pos += 2;
+      int toPosition = pos + 1;
       if (!skipSpaces()) {
-        throw illegal(at);
+        throw syntaxError(pos);
       }
       Index to = index();
       boolean comparable = from.fromLast() == to.fromLast();
-      if (comparable && from.in(0) > to.in(0)) {
-        throw illegal(second);
+      if (comparable && from.resolve(0) > to.resolve(0)) {
+        throw syntaxError(toPosition);
       }
       return new JsonPath.Elements(from, to);
     }
-    at = end;
+    pos = end;
     return new JsonPath.Element(from);
   }
 
   private Index index() {
-    if (!text.startsWith("last", at)) {
+    if (!text.startsWith("last", pos)) {
       return new Index(number(), false);
     }
-    at += 4;
-    int end = at;
+    pos += 4;
+    int end = pos;
     skipSpaces();
-    if (take('-')) {
+    if (consume('-')) {
       skipSpaces();
       return new Index(number(), true);
     }
-    at = end;
+    pos = end;
     return new Index(0, true);
   }
 
   private long number() {
-    int start = at;
+    int start = pos;
     long number = 0;
-    while (at < text.length() && isDigit(text.charAt(at)) && number <= LARGEST_INDEX) {
-      number = number * 10 + text.charAt(at++) - '0';
+    while (pos < text.length() && isDigit(text.charAt(pos)) && number <= MAX_INDEX) {
+      number = number * 10 + text.charAt(pos++) - '0';
     }
-    if (at == start || number > LARGEST_INDEX) {
-      throw illegal(start);
+    if (pos == start || number > MAX_INDEX) {
+      throw syntaxError(start);
     }
     return number;
   }
 
   private byte[] key() {
-    int start = at;
-    if (take('"')) {
-      int end = text.indexOf('"', at);
-      if (end <= at) {
-        throw illegal(start);
+    int start = pos;
+    if (consume('"')) {
+      int end = text.indexOf('"', pos);
+      if (end <= pos) {
+        throw syntaxError(start);
       }
-      byte[] quoted = text.substring(at, end).getBytes(StandardCharsets.UTF_8);
+      byte[] quoted = text.substring(pos, end).getBytes(StandardCharsets.UTF_8);
       byte[] key = JsonQuotes.unescape(quoted, 0, quoted.length);
       if (new String(key, StandardCharsets.UTF_8).chars().anyMatch(Character::isISOControl)) {
-        throw illegal(start);
+        throw syntaxError(start);
       }
-      at = end + 1;
+      pos = end + 1;
       return key;
     }
-    while (at < text.length() && isNameCharacter(text.charAt(at))) {
-      at++;
+    while (pos < text.length() && isNameCharacter(text.charAt(pos))) {
+      pos++;
     }
-    if (at == start || isDigit(text.charAt(start))) {
-      throw illegal(start);
+    if (pos == start || isDigit(text.charAt(start))) {
+      throw syntaxError(start);
     }
-    return text.substring(start, at).getBytes(StandardCharsets.UTF_8);
+    return text.substring(start, pos).getBytes(StandardCharsets.UTF_8);
   }
 
   /** Letters, digits, {@code _}, {@code $}, and any non-ASCII character except whitespace. */
@@ -149,26 +149,26 @@ final class JsonPathParser {
   }
 
   private boolean skipSpaces() {
-    int start = at;
-    while (at < text.length() && (text.charAt(at) == ' ' || text.charAt(at) == '\t')) {
-      at++;
+    int start = pos;
+    while (pos < text.length() && (text.charAt(pos) == ' ' || text.charAt(pos) == '\t')) {
+      pos++;
     }
-    return at > start;
+    return pos > start;
   }
 
-  private boolean take(char c) {
-    boolean taken = at < text.length() && text.charAt(at) == c;
-    at += taken ? 1 : 0;
-    return taken;
+  private boolean consume(char c) {
+    boolean matched = pos < text.length() && text.charAt(pos) == c;
+    pos += matched ? 1 : 0;
+    return matched;
   }
 
   private void expect(char c) {
-    if (!take(c)) {
-      throw illegal(at);
+    if (!consume(c)) {
+      throw syntaxError(pos);
     }
   }
 
-  private static EvalException illegal(int position) {
+  private static EvalException syntaxError(int position) {
     return new EvalException(
         EvalException.UNKNOWN,
         "Invalid JSON path expression. The error is around character position "

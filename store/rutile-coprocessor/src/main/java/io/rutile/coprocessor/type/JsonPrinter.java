@@ -29,65 +29,65 @@ final class JsonPrinter {
 
   static byte[] print(Json json) {
     JsonPrinter printer = new JsonPrinter();
-    printer.value(json);
+    printer.writeValue(json);
     return printer.out.toByteArray();
   }
 
-  private void value(Json json) {
+  private void writeValue(Json json) {
     switch (json.type()) {
-      case LITERAL -> ascii(json.isNull() ? "null" : json.booleanValue() ? "true" : "false");
-      case INTEGER -> ascii(Long.toString(json.longValue()));
-      case UNSIGNED -> ascii(Long.toUnsignedString(json.longValue()));
-      case DOUBLE -> ascii(number(json.doubleValue()));
-      case STRING -> string(json.data(), json.stringStart(), json.end());
-      case ARRAY -> array(json);
-      case OBJECT -> object(json);
-      case OPAQUE -> opaque(json);
-      case DATE, DATETIME, TIMESTAMP -> time(json.longValue());
-      case TIME -> duration(json.durationNanos());
+      case LITERAL -> writeAscii(json.isNull() ? "null" : json.booleanValue() ? "true" : "false");
+      case INTEGER -> writeAscii(Long.toString(json.longValue()));
+      case UNSIGNED -> writeAscii(Long.toUnsignedString(json.longValue()));
+      case DOUBLE -> writeAscii(formatDouble(json.doubleValue()));
+      case STRING -> writeString(json.data(), json.stringStart(), json.end());
+      case ARRAY -> writeArray(json);
+      case OBJECT -> writeObject(json);
+      case OPAQUE -> writeOpaque(json);
+      case DATE, DATETIME, TIMESTAMP -> writeTime(json.longValue());
+      case TIME -> writeDuration(json.durationNanos());
     }
   }
 
-  private void array(Json json) {
+  private void writeArray(Json json) {
     String separator = "[";
     for (Json.Members members = json.members(); members.next(); separator = ", ") {
-      ascii(separator);
-      value(members.value());
+      writeAscii(separator);
+      writeValue(members.value());
     }
-    ascii(json.count() == 0 ? "[]" : "]");
+    writeAscii(json.count() == 0 ? "[]" : "]");
   }
 
-  private void object(Json json) {
+  private void writeObject(Json json) {
     String separator = "{";
     for (Json.Members members = json.members(); members.next(); separator = ", ") {
-      ascii(separator);
-      string(json.data(), members.keyStart(), members.keyEnd());
-      ascii(": ");
-      value(members.value());
+      writeAscii(separator);
+      writeString(json.data(), members.keyStart(), members.keyEnd());
+      writeAscii(": ");
+      writeValue(members.value());
     }
-    ascii(json.count() == 0 ? "{}" : "}");
+    writeAscii(json.count() == 0 ? "{}" : "}");
   }
 
-  private void string(byte[] data, int from, int to) {
+  private void writeString(byte[] data, int from, int to) {
     if (!Utf8.isValid(data, from, to)) {
       throw new EvalException(EvalException.UNKNOWN, "A string in a JSON document is not UTF-8");
     }
     out.writeByte('"');
-    int plain = from;
-    for (int at = from; at < to; at++) {
-      byte b = data[at];
+    int runStart = from;
+    for (int pos = from; pos < to; pos++) {
+      byte b = data[pos];
       if (b >= ' ' && b != '"' && b != '\\' || b < 0) {
         continue;
       }
-      out.write(data, plain, at - plain);
-      plain = at + 1;
-      escaped(b);
+      out.write(data, runStart, pos - runStart);
+      runStart = pos + 1;
+      writeEscaped(b);
     }
-    out.write(data, plain, to - plain);
+    out.write(data, runStart, to - runStart);
     out.writeByte('"');
   }
 
-  private void escaped(byte b) {
+  private void writeEscaped(byte b) {
     out.writeByte('\\');
     switch (b) {
       case '"', '\\' -> out.writeByte(b);
@@ -97,62 +97,62 @@ final class JsonPrinter {
       case '\r' -> out.writeByte('r');
       case '\t' -> out.writeByte('t');
       default -> {
-        ascii("u00");
+        writeAscii("u00");
         out.writeByte(HEX[b >> 4]).writeByte(HEX[b & 0xF]);
       }
     }
   }
 
-  private void opaque(Json json) {
-    ascii("\"base64:type" + json.opaqueType() + ":");
+  private void writeOpaque(Json json) {
+    writeAscii("\"base64:type" + json.opaqueType() + ":");
     out.write(Base64.getEncoder().encode(json.stringBytes()));
     out.writeByte('"');
   }
 
   /** Year 14 bits, month 4, day 5, hour 5, minute 6, second 6, microsecond 20, type 4. */
-  private void time(long chunk) {
+  private void writeTime(long chunk) {
     out.writeByte('"');
-    padded(chunk >>> 50, 4);
+    writePadded(chunk >>> 50, 4);
     out.writeByte('-');
-    padded(chunk >>> 46 & 0xF, 2);
+    writePadded(chunk >>> 46 & 0xF, 2);
     out.writeByte('-');
-    padded(chunk >>> 41 & 0x1F, 2);
+    writePadded(chunk >>> 41 & 0x1F, 2);
     if ((chunk >>> 1 & 0b111) != DATE_BITS) {
       out.writeByte(' ');
-      padded(chunk >>> 36 & 0x1F, 2);
+      writePadded(chunk >>> 36 & 0x1F, 2);
       out.writeByte(':');
-      padded(chunk >>> 30 & 0x3F, 2);
+      writePadded(chunk >>> 30 & 0x3F, 2);
       out.writeByte(':');
-      padded(chunk >>> 24 & 0x3F, 2);
+      writePadded(chunk >>> 24 & 0x3F, 2);
       out.writeByte('.');
-      padded(chunk >>> TIME_TYPE_BITS & 0xFFFFF, 6);
+      writePadded(chunk >>> TIME_TYPE_BITS & 0xFFFFF, 6);
     }
     out.writeByte('"');
   }
 
-  private void duration(long nanos) {
-    ascii(nanos < 0 ? "\"-" : "\"");
+  private void writeDuration(long nanos) {
+    writeAscii(nanos < 0 ? "\"-" : "\"");
     long micros = Math.abs(nanos / 1000);
     long seconds = micros / 1_000_000;
-    padded(seconds / 3600, 2);
+    writePadded(seconds / 3600, 2);
     out.writeByte(':');
-    padded(seconds / 60 % 60, 2);
+    writePadded(seconds / 60 % 60, 2);
     out.writeByte(':');
-    padded(seconds % 60, 2);
+    writePadded(seconds % 60, 2);
     out.writeByte('.');
-    padded(micros % 1_000_000, 6);
+    writePadded(micros % 1_000_000, 6);
     out.writeByte('"');
   }
 
-  private void padded(long number, int digits) {
+  private void writePadded(long number, int digits) {
     String text = Long.toString(number);
     for (int i = text.length(); i < digits; i++) {
       out.writeByte('0');
     }
-    ascii(text);
+    writeAscii(text);
   }
 
-  private void ascii(String text) {
+  private void writeAscii(String text) {
     for (int i = 0; i < text.length(); i++) {
       out.writeByte(text.charAt(i));
     }
@@ -162,7 +162,7 @@ final class JsonPrinter {
    * The shortest decimal that reads back as the same number: {@code 1.0}, {@code 0.00001}, {@code
    * 1e-6}, {@code 1e16}.
    */
-  static String number(double value) {
+  static String formatDouble(double value) {
     if (Double.isNaN(value) || Double.isInfinite(value)) {
       return "null";
     }

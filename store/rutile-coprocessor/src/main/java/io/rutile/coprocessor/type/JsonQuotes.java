@@ -36,7 +36,7 @@ public final class JsonQuotes {
 
   /** Unquotes the text if it is quoted, in which case it must be a valid JSON string. */
   public static byte[] unquote(byte[] text) {
-    Json.checkText(text);
+    Json.requireUtf8(text);
     int last = text.length - 1;
     if (last < 1 || text[0] != '"' || text[last] != '"') {
       return text;
@@ -51,25 +51,25 @@ public final class JsonQuotes {
    */
   static byte[] unescape(byte[] text, int from, int to) {
     ByteWriter out = new ByteWriter(to - from);
-    for (int at = from; at < to; at++) {
-      if (text[at] != '\\') {
-        out.writeByte(text[at]);
+    for (int pos = from; pos < to; pos++) {
+      if (text[pos] != '\\') {
+        out.writeByte(text[pos]);
         continue;
       }
-      if (++at == to) {
+      if (++pos == to) {
         throw new EvalException(EvalException.UNKNOWN, "Incomplete escaped sequence");
       }
-      switch (text[at]) {
+      switch (text[pos]) {
         case 'b' -> out.writeByte('\b');
         case 'f' -> out.writeByte('\f');
         case 'n' -> out.writeByte('\n');
         case 'r' -> out.writeByte('\r');
         case 't' -> out.writeByte('\t');
         case 'u' -> {
-          Utf8.write(out, character(text, at + 1, to));
-          at += 4;
+          Utf8.write(out, character(text, pos + 1, to));
+          pos += 4;
         }
-        default -> out.writeByte(text[at]);
+        default -> out.writeByte(text[pos]);
       }
     }
     return out.toByteArray();

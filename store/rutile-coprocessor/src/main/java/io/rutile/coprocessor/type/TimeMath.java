@@ -10,16 +10,16 @@ import io.rutile.coprocessor.eval.Zone;
  * intervals also report the error to the context, because they can fail for several reasons.
  */
 public final class TimeMath {
-  private static final long DAY = 86_400;
+  private static final long SECONDS_PER_DAY = 86_400;
   public static final long MICROS_PER_SECOND = 1_000_000;
 
   private static final long NANOS_PER_SECOND = 1_000_000_000;
 
   /** Exceeds the difference between any two times. */
-  private static final long MAX_SECONDS = 10_000 * 365 * DAY;
+  private static final long MAX_SECONDS = 10_000 * 365 * SECONDS_PER_DAY;
 
   /** MySQL's YEARWEEK for days before the first week of year 0. */
-  public static final long BEFORE_ALL_WEEKS = 0xffff_ffffL;
+  public static final long INVALID_YEAR_WEEK = 0xffff_ffffL;
 
   private TimeMath() {}
 
@@ -37,41 +37,43 @@ public final class TimeMath {
 
   private static long shift(EvalContext context, long time, long micros) {
     boolean isTimestamp = Times.isTimestamp(time);
-    long start = isTimestamp ? Times.epochSecond(context, time) : normalSecond(context, time);
-    if (start == Zone.SKIPPED) {
+    long start =
+        isTimestamp ? Times.epochSecond(context, time) : normalizedLocalSecond(context, time);
+    if (start == Zone.IN_GAP) {
       return Times.INVALID;
     }
     long sum = start * MICROS_PER_SECOND + Times.micro(time) + micros;
     long second = Math.floorDiv(sum, MICROS_PER_SECOND);
     long micro = Math.floorMod(sum, MICROS_PER_SECOND);
-    long parts =
+    long fields =
         isTimestamp
             ? Times.ofEpochSecond(context, second, micro)
             : Times.ofLocalSecond(second, micro);
-    return parts == Times.INVALID
-        ? parts
-        : Times.check(context, parts, MysqlType.TIMESTAMP, Times.fsp(time));
+    return fields == Times.INVALID
+        ? fields
+        : Times.check(context, fields, MysqlType.TIMESTAMP, Times.fsp(time));
   }
 
   /**
    * Normalizes out-of-range fields: day 0 precedes the 1st, April 31 is May 1, and month 0 is the
    * previous December.
    */
-  private static long normalSecond(EvalContext context, long time) {
-    if (Times.isReal(time)) {
+  private static long normalizedLocalSecond(EvalContext context, long time) {
+    if (Times.isValidDatetime(time)) {
       return Times.localSecond(time);
     }
-    boolean before = Times.month(time) == 0;
-    int year = Times.year(time) - (before ? 1 : 0);
+    boolean monthIsZero = Times.month(time) == 0;
+    int year = Times.year(time) - (monthIsZero ? 1 : 0);
     if (year < 0) {
-      return Zone.SKIPPED;
+      return Zone.IN_GAP;
     }
-    long day = Calendar.epochDay(year, before ? 12 : Times.month(time), Times.day(time));
-    long second = day * DAY + Times.secondOfDay(time);
-    long parts = Times.ofLocalSecond(second, 0);
+    long day = Calendar.epochDay(year, monthIsZero ? 12 : Times.month(time), Times.day(time));
+    long second = day * SECONDS_PER_DAY + Times.secondOfDay(time);
+    long fields = Times.ofLocalSecond(second, 0);
     boolean valid =
-        parts != Times.INVALID && Times.check(context, parts, Times.type(time), 0) != Times.INVALID;
-    return valid ? second : Zone.SKIPPED;
+        fields != Times.INVALID
+            && Times.check(context, fields, Times.type(time), 0) != Times.INVALID;
+    return valid ? second : Zone.IN_GAP;
   }
 
   /**
@@ -79,22 +81,22 @@ public final class TimeMath {
    */
   public static long addSeconds(EvalContext context, long time, long seconds, long micros) {
     if (seconds > MAX_SECONDS || seconds < -MAX_SECONDS) {
-      return overflow(context);
+      return reportOverflow(context);
     }
-    if (!Times.isReal(time)) {
-      context.invalidTime(EvalException.truncated());
+    if (!Times.isValidDatetime(time)) {
+      context.handleInvalidTime(EvalException.truncated());
       return Times.INVALID;
     }
     long sum = (Times.localSecond(time) + seconds) * MICROS_PER_SECOND + Times.micro(time) + micros;
     long second = Math.floorDiv(sum, MICROS_PER_SECOND);
     long micro = Math.floorMod(sum, MICROS_PER_SECOND);
-    long parts = Times.ofLocalSecond(second, micro);
+    long fields = Times.ofLocalSecond(second, micro);
     int type = Times.type(time);
     int fsp = Times.fsp(time);
-    long result = parts == Times.INVALID ? parts : Times.check(context, parts, type, fsp);
+    long result = fields == Times.INVALID ? fields : Times.check(context, fields, type, fsp);
     if (result == Times.INVALID) {
-      long wrapped = Times.typed(Times.wrapped(second, micro), type, fsp);
-      context.invalidTime(EvalException.incorrectTime(Times.toText(wrapped)));
+      long wrapped = Times.withTypeAndFsp(Times.ofLocalSecondWrapping(second, micro), type, fsp);
+      context.handleInvalidTime(EvalException.incorrectTime(Times.toText(wrapped)));
       return result;
     }
     return Times.year(result) == 0 ? Times.withDate(result, 0, 0, 0) : result;
@@ -105,7 +107,7 @@ public final class TimeMath {
     long month = Times.month(time) - 1 + months;
     long year = Times.year(time) + Math.floorDiv(month, 12L);
     if (year < 0 || year > 9999) {
-      return overflow(context);
+      return reportOverflow(context);
     }
     if (year == 0) {
       return Times.withDate(time, 0, 0, 0);
@@ -115,15 +117,17 @@ public final class TimeMath {
     return Times.withDate(time, year, newMonth, day);
   }
 
-  private static long overflow(EvalContext context) {
-    context.invalidTime(EvalException.datetimeOverflow());
+  private static long reportOverflow(EvalContext context) {
+    context.handleInvalidTime(EvalException.datetimeOverflow());
     return Times.INVALID;
   }
 
   /** The microseconds from one time to the other, ignoring time zones. */
   public static long microsBetween(long from, long to) {
     long seconds =
-        (dayNumber(to) - dayNumber(from)) * DAY + Times.secondOfDay(to) - Times.secondOfDay(from);
+        (dayNumber(to) - dayNumber(from)) * SECONDS_PER_DAY
+            + Times.secondOfDay(to)
+            - Times.secondOfDay(from);
     return seconds * MICROS_PER_SECOND + Times.micro(to) - Times.micro(from);
   }
 
@@ -139,9 +143,10 @@ public final class TimeMath {
 
   /** Converts a {@code TO_DAYS} number to a DATE; the zero date before year 1 or after 9999. */
   public static long ofDayNumber(EvalContext context, long dayNumber) {
-    boolean known = dayNumber > 365 && dayNumber < 3_652_425;
-    long parts = known ? Times.ofLocalSecond(Calendar.epochDayOf(dayNumber) * DAY, 0) : 0;
-    return Times.check(context, parts, MysqlType.DATE, 0);
+    boolean inRange = dayNumber > 365 && dayNumber < 3_652_425;
+    long fields =
+        inRange ? Times.ofLocalSecond(Calendar.epochDayOf(dayNumber) * SECONDS_PER_DAY, 0) : 0;
+    return Times.check(context, fields, MysqlType.DATE, 0);
   }
 
   /**
@@ -150,9 +155,9 @@ public final class TimeMath {
    */
   public static long lastDay(long time) {
     long day = Calendar.lastDay(Times.year(time), Times.month(time));
-    long[] parts = {Times.year(time), Times.month(time), day, 0, 0, 0, 0};
+    long[] fields = {Times.year(time), Times.month(time), day, 0, 0, 0, 0};
     int type = Times.day(time) == 0 ? MysqlType.TIMESTAMP : Times.type(time);
-    return Times.of(parts, type, Times.fsp(time));
+    return Times.of(fields, type, Times.fsp(time));
   }
 
   public static long dayOfYear(long time) {
@@ -175,7 +180,7 @@ public final class TimeMath {
     long yearWeek =
         Calendar.yearWeek(
             Times.year(time), Times.month(time), Times.day(time), mode | Calendar.WEEK_YEAR);
-    return yearWeek < 0 ? BEFORE_ALL_WEEKS : yearWeek;
+    return yearWeek < 0 ? INVALID_YEAR_WEEK : yearWeek;
   }
 
   /** Converts a Unix time to a DATETIME in the request's time zone. */
@@ -185,10 +190,10 @@ public final class TimeMath {
       unit /= 10;
     }
     long rounded = (nanos + unit / 2) / unit * unit;
-    long full = second + rounded / NANOS_PER_SECOND;
+    long roundedSecond = second + rounded / NANOS_PER_SECOND;
     long micro = rounded % NANOS_PER_SECOND / 1000;
-    long parts = Times.ofEpochSecond(context, full, micro);
-    return Times.check(context, parts, MysqlType.DATETIME, fsp);
+    long fields = Times.ofEpochSecond(context, roundedSecond, micro);
+    return Times.check(context, fields, MysqlType.DATETIME, fsp);
   }
 
   /**
@@ -197,20 +202,20 @@ public final class TimeMath {
    * zones more than 12 hours from UTC.)
    */
   public static long unixMicros(EvalContext context, long time) {
-    if (!Times.isReal(time)) {
+    if (!Times.isValidDatetime(time)) {
       return 0;
     }
     long local = Times.localSecond(time);
     long second = context.zone().toEpochSecond(local);
-    return second == Zone.SKIPPED
-        ? context.zone().skippedAt(local) * MICROS_PER_SECOND
+    return second == Zone.IN_GAP
+        ? context.zone().gapTransition(local) * MICROS_PER_SECOND
         : second * MICROS_PER_SECOND + Times.micro(time);
   }
 
   /** Whether this local time falls in a gap of the request's time zone. */
-  public static boolean isSkipped(EvalContext context, long time) {
-    return Times.isReal(time)
-        && context.zone().toEpochSecond(Times.localSecond(time)) == Zone.SKIPPED;
+  public static boolean isInGap(EvalContext context, long time) {
+    return Times.isValidDatetime(time)
+        && context.zone().toEpochSecond(Times.localSecond(time)) == Zone.IN_GAP;
   }
 
   /** Whole months from one time to the other, negative if that is earlier. */

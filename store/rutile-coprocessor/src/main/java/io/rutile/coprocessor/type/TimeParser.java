@@ -13,7 +13,7 @@ import io.rutile.coprocessor.eval.MysqlType;
  */
 final class TimeParser {
   private static final int MAX_GROUPS = 9;
-  private static final long LARGEST_PART = 0xffff_ffffL;
+  private static final long MAX_FIELD_VALUE = 0xffff_ffffL;
 
   private final String text;
   private final int[] starts = new int[MAX_GROUPS + 1];
@@ -42,22 +42,23 @@ final class TimeParser {
     if (!split() || !readOffset() || !hasPointBeforeFraction()) {
       return Times.INVALID;
     }
-    int kind = type == 0 ? apparentType() : type;
-    long[] parts = new long[7];
-    boolean read = groups < 3 ? readCompact(parts, fsp, round) : readSeparated(parts, fsp, round);
-    if (!read || (parts[6] == Times.SECOND && !Times.carry(parts))) {
+    int resultType = type == 0 ? inferType() : type;
+    long[] fields = new long[7];
+    boolean parsed =
+        groups < 3 ? readCompact(fields, fsp, round) : readSeparated(fields, fsp, round);
+    if (!parsed || (fields[6] == Times.MICROS_PER_SECOND && !Times.carry(fields))) {
       return Times.INVALID;
     }
-    long time = Times.check(context, Times.parts(parts), kind, fsp);
+    long time = Times.check(context, Times.packFields(fields), resultType, fsp);
     if (!hasOffset || time == Times.INVALID) {
       return time;
     }
-    if (!Times.isReal(time)) {
+    if (!Times.isValidDatetime(time)) {
       return Times.INVALID;
     }
     long second = Times.localSecond(time) - offsetSeconds;
-    long here = Times.ofEpochSecond(context, second, Times.micro(time));
-    return here == Times.INVALID ? here : Times.check(context, here, kind, fsp);
+    long local = Times.ofEpochSecond(context, second, Times.micro(time));
+    return local == Times.INVALID ? local : Times.check(context, local, resultType, fsp);
   }
 
   /** Parses the text of a real or decimal number as a time. */
@@ -67,7 +68,7 @@ final class TimeParser {
     }
     int length = ends[0];
     long whole = length > 19 ? -1 : Long.parseUnsignedLong(text, 0, length, 10);
-    if (whole < 0 && context.has(EvalContext.OVERFLOW_AS_WARNING)) {
+    if (whole < 0 && context.hasFlag(EvalContext.OVERFLOW_AS_WARNING)) {
       context.warn(EvalException.outOfRange("BIGINT", text.substring(0, length)));
     }
     long time = Times.fromNumber(context, whole, type, fsp);
@@ -82,46 +83,46 @@ final class TimeParser {
       }
       return time;
     }
-    long[] parts = Times.split(time);
-    parts[6] = groups == 2 && length >= 9 && length <= 14 ? fraction(1, fsp, round) : 0;
-    if (parts[6] == Times.SECOND && !Times.carry(parts)) {
+    long[] fields = Times.split(time);
+    fields[6] = groups == 2 && length >= 9 && length <= 14 ? fraction(1, fsp, round) : 0;
+    if (fields[6] == Times.MICROS_PER_SECOND && !Times.carry(fields)) {
       return Times.INVALID;
     }
-    return Times.check(context, Times.parts(parts), type, fsp);
+    return Times.check(context, Times.packFields(fields), type, fsp);
   }
 
   /**
    * Splits the text into groups and separators. Returns false on an invalid or misplaced character.
    */
   private boolean split() {
-    int at = 0;
-    while (at < text.length()) {
-      int start = at;
-      at = skipDigits(at);
-      if (at == start || groups == MAX_GROUPS) {
+    int pos = 0;
+    while (pos < text.length()) {
+      int start = pos;
+      pos = skipDigits(pos);
+      if (pos == start || groups == MAX_GROUPS) {
         return false;
       }
       starts[groups] = start;
-      ends[groups++] = at;
-      if (at < text.length()) {
-        int next = skipSeparator(at);
-        if (next == at) {
+      ends[groups++] = pos;
+      if (pos < text.length()) {
+        int next = skipSeparator(pos);
+        if (next == pos) {
           return false;
         }
-        at = next;
+        pos = next;
         separators++;
       }
     }
-    starts[groups] = at;
+    starts[groups] = pos;
     return groups > 0;
   }
 
   private int skipDigits(int from) {
-    int at = from;
-    while (at < text.length() && isDigit(text.charAt(at))) {
-      at++;
+    int pos = from;
+    while (pos < text.length() && isDigit(text.charAt(pos))) {
+      pos++;
     }
-    return at;
+    return pos;
   }
 
   /**
@@ -129,27 +130,27 @@ final class TimeParser {
    */
   private int skipSeparator(int from) {
     char first = text.charAt(from);
-    int at = from;
+    int pos = from;
     if (Whitespace.isAsciiSpace(first)) {
-      while (groups == 3 && Whitespace.isAsciiSpace(text.charAt(at))) {
-        at++;
+      while (groups == 3 && Whitespace.isAsciiSpace(text.charAt(pos))) {
+        pos++;
       }
     } else if (first == 'T') {
-      at += groups == 3 ? 1 : 0;
+      pos += groups == 3 ? 1 : 0;
     } else if (first == 'Z') {
-      at += groups == 6 || groups == 7 ? 1 : 0;
+      pos += groups == 6 || groups == 7 ? 1 : 0;
     } else {
-      while (at < text.length() && Characters.isPunctuation(text.charAt(at))) {
-        at++;
+      while (pos < text.length() && Characters.isPunctuation(text.charAt(pos))) {
+        pos++;
       }
-      return at == text.length() ? from : at;
+      return pos == text.length() ? from : pos;
     }
-    return at;
+    return pos;
   }
 
-  /** Whether the separator after this group is a single character of {@code any}. */
-  private boolean isSeparator(int group, String any) {
-    return starts[group + 1] - ends[group] == 1 && any.indexOf(text.charAt(ends[group])) >= 0;
+  /** Whether the separator after this group is a single character of {@code allowed}. */
+  private boolean isSeparator(int group, String allowed) {
+    return starts[group + 1] - ends[group] == 1 && allowed.indexOf(text.charAt(ends[group])) >= 0;
   }
 
   /** Reads {@code Z}, {@code +hh}, {@code +hhmm} or {@code +hh:mm} after the seconds. */
@@ -168,7 +169,7 @@ final class TimeParser {
     } else {
       return groups < 8;
     }
-    boolean apart = hour + 1 < groups;
+    boolean separateMinutes = hour + 1 < groups;
     groups = hour;
     hasOffset = true;
     int length = ends[hour] - starts[hour];
@@ -176,9 +177,9 @@ final class TimeParser {
     long minutes = 0;
     if (length == 4) {
       minutes = number(starts[hour] + 2, ends[hour]);
-    } else if (length != 2 || (apart && ends[hour + 1] - starts[hour + 1] != 2)) {
+    } else if (length != 2 || (separateMinutes && ends[hour + 1] - starts[hour + 1] != 2)) {
       return false;
-    } else if (apart) {
+    } else if (separateMinutes) {
       minutes = number(starts[hour + 1], ends[hour + 1]);
     }
     boolean west = isSeparator(hour - 1, "-");
@@ -191,7 +192,7 @@ final class TimeParser {
     return (groups != 2 && groups != 7) || isSeparator(groups - 2, ".");
   }
 
-  private int apparentType() {
+  private int inferType() {
     int length = ends[0] - starts[0];
     boolean date = groups == 1 ? length == 8 || length == 6 || length == 5 : groups == 3;
     return date ? MysqlType.DATE : MysqlType.DATETIME;
@@ -200,39 +201,39 @@ final class TimeParser {
   /**
    * Reads {@code [YY]YYMMDD[hh[mm[ss]]]}, with an optional fraction after the minutes or seconds.
    */
-  private boolean readCompact(long[] parts, int fsp, boolean round) {
+  private boolean readCompact(long[] fields, int fsp, boolean round) {
     int length = ends[0];
-    boolean century = length == 14 || length == 8;
+    boolean fourDigitYear = length == 14 || length == 8;
     if (length < 5 || length > 14 || length == 13) {
       return false;
     }
-    int at = century ? 4 : 2;
-    parts[0] = century ? number(0, 4) : Times.withCentury(number(0, 2));
-    for (int part = 1; at < length; part++, at += 2) {
-      parts[part] = number(at, Math.min(at + 2, length));
+    int pos = fourDigitYear ? 4 : 2;
+    fields[0] = fourDigitYear ? number(0, 4) : Times.withCentury(number(0, 2));
+    for (int field = 1; pos < length; field++, pos += 2) {
+      fields[field] = number(pos, Math.min(pos + 2, length));
     }
     if (groups == 2) {
-      parts[6] = fraction(1, fsp, round);
+      fields[6] = fraction(1, fsp, round);
       return length == 10 || length == 12 || length == 14;
     }
     return true;
   }
 
   /** Reads separate year, month and day groups, and any time-of-day groups. */
-  private boolean readSeparated(long[] parts, int fsp, boolean round) {
+  private boolean readSeparated(long[] fields, int fsp, boolean round) {
     boolean allZero = true;
     for (int i = 0; i < Math.min(groups, 6); i++) {
-      parts[i] = number(starts[i], ends[i]);
-      if (parts[i] > LARGEST_PART) {
+      fields[i] = number(starts[i], ends[i]);
+      if (fields[i] > MAX_FIELD_VALUE) {
         return false;
       }
-      allZero &= parts[i] == 0;
+      allZero &= fields[i] == 0;
     }
     if (groups == 7) {
-      parts[6] = fraction(6, fsp, round);
+      fields[6] = fraction(6, fsp, round);
     }
-    if (ends[0] - starts[0] == 2 && !(allZero && parts[6] == 0)) {
-      parts[0] = Times.withCentury(parts[0]);
+    if (ends[0] - starts[0] == 2 && !(allZero && fields[6] == 0)) {
+      fields[0] = Times.withCentury(fields[0]);
     }
     return true;
   }
@@ -247,10 +248,10 @@ final class TimeParser {
     return round ? Times.roundMicros(digits, fsp) : digits;
   }
 
-  /** Returns more than {@link #LARGEST_PART} on overflow. */
+  /** Returns more than {@link #MAX_FIELD_VALUE} on overflow. */
   private long number(int start, int end) {
     long number = 0;
-    for (int i = start; i < end && number <= LARGEST_PART; i++) {
+    for (int i = start; i < end && number <= MAX_FIELD_VALUE; i++) {
       number = number * 10 + text.charAt(i) - '0';
     }
     return number;

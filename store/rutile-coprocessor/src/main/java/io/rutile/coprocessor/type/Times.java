@@ -37,16 +37,16 @@ public final class Times {
   private static final int DATE_SHIFT = 41;
 
   /** The date bits of an out-of-range date: day 31 of month 15. */
-  private static final long NO_DATE = 15 << 5 | 31;
+  private static final long INVALID_DATE_BITS = 15 << 5 | 31;
 
-  private static final long CLOCK_BITS = 0x1ffffL << 24;
-  private static final long LAST_TIMESTAMP = Integer.MAX_VALUE;
+  private static final long TIME_OF_DAY_MASK = 0x1ffffL << 24;
+  private static final long MAX_TIMESTAMP = Integer.MAX_VALUE;
 
-  private static final long DAY = 86_400;
+  private static final long SECONDS_PER_DAY = 86_400;
 
-  static final long SECOND = 1_000_000;
+  static final long MICROS_PER_SECOND = 1_000_000;
 
-  private static final long[] POWERS = {1, 10, 100, 1_000, 10_000, 100_000, SECOND};
+  private static final long[] POWERS = {1, 10, 100, 1_000, 10_000, 100_000, MICROS_PER_SECOND};
 
   private Times() {}
 
@@ -106,7 +106,7 @@ public final class Times {
   }
 
   /** Whether the month or the day is 0. */
-  public static boolean hasNoDay(long time) {
+  public static boolean hasZeroInDate(long time) {
     return month(time) == 0 || day(time) == 0;
   }
 
@@ -124,8 +124,8 @@ public final class Times {
   // Construction
 
   /** Packs the fields from year to microsecond, without validation. */
-  public static long of(long[] parts, int type, int fsp) {
-    return typed(parts(parts), type, fsp);
+  public static long of(long[] fields, int type, int fsp) {
+    return withTypeAndFsp(packFields(fields), type, fsp);
   }
 
   /** Maps a two-digit year to 1970 through 2069. */
@@ -134,8 +134,9 @@ public final class Times {
   }
 
   /** Packs the fields without fsp and type. Out-of-range fields stay out of range. */
-  static long parts(long[] parts) {
-    return parts(parts[0], parts[1], parts[2], parts[3], parts[4], parts[5]) | parts[6] << 4;
+  static long packFields(long[] fields) {
+    return packFields(fields[0], fields[1], fields[2], fields[3], fields[4], fields[5])
+        | fields[6] << 4;
   }
 
   static long[] split(long time) {
@@ -144,19 +145,20 @@ public final class Times {
     };
   }
 
-  private static long parts(long year, long month, long day, long hour, long minute, long second) {
+  private static long packFields(
+      long year, long month, long day, long hour, long minute, long second) {
     boolean fits = year <= 9999 && month <= 12 && day <= 31;
-    long date = fits ? (year << 4 | month) << 5 | day : NO_DATE;
-    long clock = (Math.min(hour, 31) << 6 | Math.min(minute, 63)) << 6 | Math.min(second, 63);
-    return date << DATE_SHIFT | clock << 24;
+    long date = fits ? (year << 4 | month) << 5 | day : INVALID_DATE_BITS;
+    long timeOfDay = (Math.min(hour, 31) << 6 | Math.min(minute, 63)) << 6 | Math.min(second, 63);
+    return date << DATE_SHIFT | timeOfDay << 24;
   }
 
   /** Sets the fsp and type. A DATE loses its time of day. */
-  static long typed(long parts, int type, int fsp) {
+  static long withTypeAndFsp(long fields, int type, int fsp) {
     return switch (type) {
-      case MysqlType.DATE -> parts >>> DATE_SHIFT << DATE_SHIFT | DATE_BITS;
-      case MysqlType.DATETIME -> parts & ~0xfL | (long) fsp << 1 | DATETIME_BITS;
-      case MysqlType.TIMESTAMP -> parts & ~0xfL | (long) fsp << 1 | TIMESTAMP_BITS;
+      case MysqlType.DATE -> fields >>> DATE_SHIFT << DATE_SHIFT | DATE_BITS;
+      case MysqlType.DATETIME -> fields & ~0xfL | (long) fsp << 1 | DATETIME_BITS;
+      case MysqlType.TIMESTAMP -> fields & ~0xfL | (long) fsp << 1 | TIMESTAMP_BITS;
       default -> throw new IllegalArgumentException("not a time type: " + type);
     };
   }
@@ -171,13 +173,13 @@ public final class Times {
   }
 
   /** Sets the fsp to 6 if there is a fraction, and otherwise to 0. */
-  public static long withNeededFsp(long time) {
+  public static long withMinimalFsp(long time) {
     return withFsp(time, micro(time) == 0 ? 0 : MAX_FSP);
   }
 
   static long withDate(long time, long year, long month, long day) {
-    long clock = time & ((1L << DATE_SHIFT) - 1);
-    return ((year << 4 | month) << 5 | day) << DATE_SHIFT | clock;
+    long timeOfDay = time & ((1L << DATE_SHIFT) - 1);
+    return ((year << 4 | month) << 5 | day) << DATE_SHIFT | timeOfDay;
   }
 
   static long withMicro(long time, long micro) {
@@ -192,7 +194,7 @@ public final class Times {
     if (type == type(time)) {
       return time;
     }
-    return type == MysqlType.TIMESTAMP ? INVALID : typed(time, type, fsp(time));
+    return type == MysqlType.TIMESTAMP ? INVALID : withTypeAndFsp(time, type, fsp(time));
   }
 
   /** Whether the SQL mode allows this time. May warn. */
@@ -209,53 +211,53 @@ public final class Times {
    * Validates the fields and returns the time, or INVALID. The SQL mode governs the zero date, a
    * zero month or day, and days past the end of the month. May warn.
    */
-  static long check(EvalContext context, long parts, int type, int fsp) {
+  static long check(EvalContext context, long fields, int type, int fsp) {
     long checked =
-        type == MysqlType.TIMESTAMP ? checkTimestamp(context, parts) : checkDate(context, parts);
-    return checked == INVALID ? INVALID : typed(checked, type, fsp);
+        type == MysqlType.TIMESTAMP ? checkTimestamp(context, fields) : checkDate(context, fields);
+    return checked == INVALID ? INVALID : withTypeAndFsp(checked, type, fsp);
   }
 
-  private static long checkDate(EvalContext context, long parts) {
-    long kept = parts;
-    if (isZero(parts) && context.hasMode(NO_ZERO_DATE)) {
-      return clear(context);
+  private static long checkDate(EvalContext context, long fields) {
+    long result = fields;
+    if (isZero(fields) && context.hasMode(NO_ZERO_DATE)) {
+      return handleForbiddenZero(context);
     }
-    if (hasNoDay(parts) && context.hasMode(NO_ZERO_IN_DATE)) {
-      kept = clear(context);
-      if (kept == INVALID || context.hasMode(NO_ZERO_DATE)) {
-        return kept == INVALID ? INVALID : clear(context);
+    if (hasZeroInDate(fields) && context.hasMode(NO_ZERO_IN_DATE)) {
+      result = handleForbiddenZero(context);
+      if (result == INVALID || context.hasMode(NO_ZERO_DATE)) {
+        return result == INVALID ? INVALID : handleForbiddenZero(context);
       }
     }
-    boolean anyDay = context.hasMode(INVALID_DATES);
-    if (month(parts) > 12
-        || (!anyDay && day(parts) > Calendar.lastDay(year(parts), month(parts)))
-        || !isClock(kept)) {
-      return impossible(context);
+    boolean allowInvalidDates = context.hasMode(INVALID_DATES);
+    if (month(fields) > 12
+        || (!allowInvalidDates && day(fields) > Calendar.lastDay(year(fields), month(fields)))
+        || !isValidTimeOfDay(result)) {
+      return handleInvalidDate(context);
     }
-    return kept;
+    return result;
   }
 
   /** A TIMESTAMP must be an instant from 1970 to 2038 in the request's time zone. */
-  private static long checkTimestamp(EvalContext context, long parts) {
-    if (isZero(parts)) {
-      return context.hasMode(NO_ZERO_DATE) ? clear(context) : parts;
+  private static long checkTimestamp(EvalContext context, long fields) {
+    if (isZero(fields)) {
+      return context.hasMode(NO_ZERO_DATE) ? handleForbiddenZero(context) : fields;
     }
-    long second = epochSecond(context, parts);
-    return second < 0 || second > LAST_TIMESTAMP ? impossible(context) : parts;
+    long second = epochSecond(context, fields);
+    return second < 0 || second > MAX_TIMESTAMP ? handleInvalidDate(context) : fields;
   }
 
-  private static long impossible(EvalContext context) {
+  private static long handleInvalidDate(EvalContext context) {
     if (!context.hasMode(INVALID_DATES)) {
       return INVALID;
     }
-    return context.hasMode(NO_ZERO_DATE) ? clear(context) : 0;
+    return context.hasMode(NO_ZERO_DATE) ? handleForbiddenZero(context) : 0;
   }
 
   /**
    * Replaces a time that the SQL mode forbids with zero and a warning, or INVALID in strict mode.
    */
-  private static long clear(EvalContext context) {
-    if (context.isStrict() && !context.has(IGNORE_TRUNCATE)) {
+  private static long handleForbiddenZero(EvalContext context) {
+    if (context.isStrict() && !context.hasFlag(IGNORE_TRUNCATE)) {
       return INVALID;
     }
     context.warn(EvalException.truncated());
@@ -264,9 +266,10 @@ public final class Times {
 
   // Instants
 
-  /** The epoch second of the time, taken as UTC. Meaningless unless {@link #isReal}. */
+  /** The epoch second of the time, taken as UTC. Meaningless unless {@link #isValidDatetime}. */
   static long localSecond(long time) {
-    return Calendar.epochDay(year(time), month(time), day(time)) * DAY + secondOfDay(time);
+    return Calendar.epochDay(year(time), month(time), day(time)) * SECONDS_PER_DAY
+        + secondOfDay(time);
   }
 
   public static int secondOfDay(long time) {
@@ -274,40 +277,40 @@ public final class Times {
   }
 
   /** Whether this is a valid calendar date and time of day. */
-  public static boolean isReal(long time) {
-    return !hasNoDay(time)
+  public static boolean isValidDatetime(long time) {
+    return !hasZeroInDate(time)
         && month(time) <= 12
         && day(time) <= Calendar.lastDay(year(time), month(time))
-        && isClock(time);
+        && isValidTimeOfDay(time);
   }
 
-  private static boolean isClock(long time) {
+  private static boolean isValidTimeOfDay(long time) {
     return hour(time) <= 23 && minute(time) <= 59 && second(time) <= 59;
   }
 
   /** The fields of an epoch second in UTC; INVALID before year 0 or after 9999. */
   static long ofLocalSecond(long second, long micro) {
-    long date = Calendar.date(Math.floorDiv(second, DAY));
-    return date < 0 || date >= 10_000 << 9 ? INVALID : wrapped(second, micro);
+    long date = Calendar.date(Math.floorDiv(second, SECONDS_PER_DAY));
+    return date < 0 || date >= 10_000 << 9 ? INVALID : ofLocalSecondWrapping(second, micro);
   }
 
   /** Like {@link #ofLocalSecond}, but wraps an out-of-range year. Only for messages. */
-  static long wrapped(long second, long micro) {
-    long date = Calendar.date(Math.floorDiv(second, DAY));
-    return date << DATE_SHIFT | clockBits(Math.floorMod(second, DAY)) | micro << 4;
+  static long ofLocalSecondWrapping(long second, long micro) {
+    long date = Calendar.date(Math.floorDiv(second, SECONDS_PER_DAY));
+    return date << DATE_SHIFT | timeOfDayBits(Math.floorMod(second, SECONDS_PER_DAY)) | micro << 4;
   }
 
-  private static long clockBits(long secondOfDay) {
+  private static long timeOfDayBits(long secondOfDay) {
     int second = (int) secondOfDay;
     return ((second / 3600 << 6 | second / 60 % 60) << 6 | second % 60) * (1L << 24);
   }
 
   /**
-   * The earliest epoch second of this local time in the request's time zone, or {@link
-   * Zone#SKIPPED} if there is none.
+   * The earliest epoch second of this local time in the request's time zone, or {@link Zone#IN_GAP}
+   * if there is none.
    */
   public static long epochSecond(EvalContext context, long time) {
-    return isReal(time) ? context.zone().toEpochSecond(localSecond(time)) : Zone.SKIPPED;
+    return isValidDatetime(time) ? context.zone().toEpochSecond(localSecond(time)) : Zone.IN_GAP;
   }
 
   /** The fields of an epoch second in the request's time zone. */
@@ -317,18 +320,19 @@ public final class Times {
 
   /** Adds a duration to today's midnight in UTC. */
   public static long today(EvalContext context, long duration, int type) {
-    long midnight = Math.floorDiv(context.now().getEpochSecond(), DAY) * DAY;
+    long midnight =
+        Math.floorDiv(context.now().getEpochSecond(), SECONDS_PER_DAY) * SECONDS_PER_DAY;
     long micros = Math.floorDiv(Durations.nanos(duration), 1000L);
-    long second = midnight + Math.floorDiv(micros, SECOND);
-    long parts = ofLocalSecond(second, Math.floorMod(micros, SECOND));
-    return check(context, parts, type, Durations.fsp(duration));
+    long second = midnight + Math.floorDiv(micros, MICROS_PER_SECOND);
+    long fields = ofLocalSecond(second, Math.floorMod(micros, MICROS_PER_SECOND));
+    return check(context, fields, type, Durations.fsp(duration));
   }
 
   /** The current time in the request's time zone. The fraction is truncated. */
   public static long now(EvalContext context, int fsp) {
     Instant now = context.now();
-    long parts = ofEpochSecond(context, now.getEpochSecond(), now.getNano() / 1000);
-    return check(context, parts, MysqlType.DATETIME, fsp);
+    long fields = ofEpochSecond(context, now.getEpochSecond(), now.getNano() / 1000);
+    return check(context, fields, MysqlType.DATETIME, fsp);
   }
 
   // Packed form of rows, keys and datums
@@ -347,32 +351,32 @@ public final class Times {
     }
     long date = packed >>> 41;
     long month = date >>> 5;
-    long clock = packed >>> 24 & 0x1ffff;
-    long parts =
+    long timeOfDay = packed >>> 24 & 0x1ffff;
+    long fields =
         ((month / 13 << 4 | month % 13) << 5 | date & 0x1f) << DATE_SHIFT
-            | clock << 24
+            | timeOfDay << 24
             | (packed & 0xfffff) << 4;
     if (type != MysqlType.TIMESTAMP) {
-      return parts | (type == MysqlType.DATE ? DATE_BITS : (long) digits << 1);
+      return fields | (type == MysqlType.DATE ? DATE_BITS : (long) digits << 1);
     }
-    if (!isReal(parts)) {
+    if (!isValidDatetime(fields)) {
       return INVALID;
     }
-    long second = localSecond(parts);
-    long local = plusSeconds(parts, context.zone().offsetAt(second));
+    long second = localSecond(fields);
+    long local = plusSeconds(fields, context.zone().offsetAt(second));
     // An ambiguous local time can matter only at the ends of the range.
-    boolean inRange = second > DAY && second <= LAST_TIMESTAMP;
+    boolean inRange = second > SECONDS_PER_DAY && second <= MAX_TIMESTAMP;
     return inRange || local == INVALID
-        ? typed(local, type, digits)
+        ? withTypeAndFsp(local, type, digits)
         : check(context, local, type, digits);
   }
 
   /** Adds an offset of less than a day, which may be negative. */
-  private static long plusSeconds(long parts, int seconds) {
-    long clock = (long) secondOfDay(parts) + seconds;
-    return clock >= 0 && clock < DAY
-        ? parts & ~CLOCK_BITS | clockBits(clock)
-        : ofLocalSecond(localSecond(parts) + seconds, micro(parts));
+  private static long plusSeconds(long fields, int seconds) {
+    long timeOfDay = (long) secondOfDay(fields) + seconds;
+    return timeOfDay >= 0 && timeOfDay < SECONDS_PER_DAY
+        ? fields & ~TIME_OF_DAY_MASK | timeOfDayBits(timeOfDay)
+        : ofLocalSecond(localSecond(fields) + seconds, micro(fields));
   }
 
   /** Encodes in TiDB's packed form; INVALID for a TIMESTAMP that the request's time zone skips. */
@@ -380,34 +384,34 @@ public final class Times {
     if (isZero(time)) {
       return 0;
     }
-    long parts = time;
+    long fields = time;
     if (isTimestamp(time)) {
       long second = epochSecond(context, time);
-      if (second == Zone.SKIPPED) {
+      if (second == Zone.IN_GAP) {
         return INVALID;
       }
-      parts = ofLocalSecond(second, micro(time));
+      fields = ofLocalSecond(second, micro(time));
     }
-    long date = (year(parts) * 13L + month(parts)) << 5 | day(parts);
-    return date << 41 | (parts >>> 24 & 0x1ffff) << 24 | micro(parts);
+    long date = (year(fields) * 13L + month(fields)) << 5 | day(fields);
+    return date << 41 | (fields >>> 24 & 0x1ffff) << 24 | micro(fields);
   }
 
   // Numbers
 
   /** Converts a number such as 20200131 or 200131235959. Two-digit years are 1970 to 2069. */
   public static long fromNumber(EvalContext context, long number, int type, int fsp) {
-    long digits = number == 0 ? 0 : align(number);
+    long digits = number == 0 ? 0 : expandTo14Digits(number);
     return digits == INVALID ? INVALID : check(context, fromDigits(digits), type, Math.max(fsp, 0));
   }
 
   /** Converts a number, inferring the type from its length. */
   public static long fromNumber(EvalContext context, long number) {
-    boolean clock = number >= 101_000_000;
-    return fromNumber(context, number, clock ? MysqlType.DATETIME : MysqlType.DATE, 0);
+    boolean hasTimeOfDay = number >= 101_000_000;
+    return fromNumber(context, number, hasTimeOfDay ? MysqlType.DATETIME : MysqlType.DATE, 0);
   }
 
   /** Expands a number to the 14 digits of YYYYMMDDhhmmss. */
-  private static long align(long number) {
+  private static long expandTo14Digits(long number) {
     if (number < 101) {
       return INVALID;
     }
@@ -441,14 +445,14 @@ public final class Times {
   private static long fromDigits(long digits) {
     // TiKV keeps 32 bits of the date.
     long date = digits / 1_000_000 & 0xffff_ffffL;
-    long clock = digits % 1_000_000;
-    return parts(
+    long timeOfDay = digits % 1_000_000;
+    return packFields(
         date / 10_000,
         date / 100 % 100,
         date % 100,
-        clock / 10_000,
-        clock / 100 % 100,
-        clock % 100);
+        timeOfDay / 10_000,
+        timeOfDay / 100 % 100,
+        timeOfDay % 100);
   }
 
   /** YYYYMMDD of a DATE, else YYYYMMDDhhmmss; the fraction is left out. */
@@ -466,8 +470,8 @@ public final class Times {
       return "0";
     }
     StringBuilder text = new StringBuilder(21);
-    digits(text, toNumber(time), isDate(time) ? 8 : 14);
-    return fraction(text, micro(time), fsp(time)).toString();
+    appendDigits(text, toNumber(time), isDate(time) ? 8 : 14);
+    return appendFraction(text, micro(time), fsp(time)).toString();
   }
 
   // Text
@@ -475,26 +479,26 @@ public final class Times {
   /** Formats as MySQL does, with fsp fractional digits. */
   public static String toText(long time) {
     StringBuilder text = new StringBuilder(26);
-    digits(text, year(time), 4).append('-');
-    digits(text, month(time), 2).append('-');
-    digits(text, day(time), 2);
+    appendDigits(text, year(time), 4).append('-');
+    appendDigits(text, month(time), 2).append('-');
+    appendDigits(text, day(time), 2);
     if (isDate(time)) {
       return text.toString();
     }
-    digits(text.append(' '), hour(time), 2).append(':');
-    digits(text, minute(time), 2).append(':');
-    digits(text, second(time), 2);
-    return fraction(text, micro(time), fsp(time)).toString();
+    appendDigits(text.append(' '), hour(time), 2).append(':');
+    appendDigits(text, minute(time), 2).append(':');
+    appendDigits(text, second(time), 2);
+    return appendFraction(text, micro(time), fsp(time)).toString();
   }
 
   /** Appends a number with leading zeros. */
-  public static StringBuilder digits(StringBuilder text, long number, int width) {
+  public static StringBuilder appendDigits(StringBuilder text, long number, int width) {
     if (width < 2) {
       return text.append(number);
     }
     long rest = number / 100;
     if (width > 2) {
-      digits(text, rest, width - 2);
+      appendDigits(text, rest, width - 2);
     } else if (rest > 0) {
       text.append(rest);
     }
@@ -502,8 +506,8 @@ public final class Times {
     return text.append((char) ('0' + pair / 10)).append((char) ('0' + pair % 10));
   }
 
-  static StringBuilder fraction(StringBuilder text, long micros, int fsp) {
-    return fsp == 0 ? text : digits(text.append('.'), micros / POWERS[MAX_FSP - fsp], fsp);
+  static StringBuilder appendFraction(StringBuilder text, long micros, int fsp) {
+    return fsp == 0 ? text : appendDigits(text.append('.'), micros / POWERS[MAX_FSP - fsp], fsp);
   }
 
   /** Parses any of MySQL's date and time formats; see {@link TimeParser}. */
@@ -528,19 +532,19 @@ public final class Times {
       return withFsp(time, digits);
     }
     long micro = roundMicros(micro(time), digits);
-    if (micro < SECOND) {
+    if (micro < MICROS_PER_SECOND) {
       return check(context, withMicro(time, micro), type(time), digits);
     }
-    long[] parts = split(time);
-    parts[6] = micro;
-    return carry(parts)
-        ? check(context, parts(parts), type(time), digits)
+    long[] fields = split(time);
+    fields[6] = micro;
+    return carry(fields)
+        ? check(context, packFields(fields), type(time), digits)
         : zero(context, type(time), digits);
   }
 
   /** Rounds half up to {@code fsp} digits. A seven-digit value has one extra digit to round off. */
   static long roundMicros(long micros, int fsp) {
-    if (micros >= SECOND) {
+    if (micros >= MICROS_PER_SECOND) {
       return (micros + 5) / 10;
     }
     if (micros == 0 || fsp == MAX_FSP) {
@@ -554,15 +558,17 @@ public final class Times {
    * Propagates overflow from the microseconds upward. Returns false if the receiving field is a
    * zero day, month or year, or is itself too large.
    */
-  static boolean carry(long[] parts) {
-    long[] limits = {Long.MAX_VALUE, 12, Calendar.lastDay(parts[0], parts[1]), 24, 60, 60, SECOND};
+  static boolean carry(long[] fields) {
+    long[] limits = {
+      Long.MAX_VALUE, 12, Calendar.lastDay(fields[0], fields[1]), 24, 60, 60, MICROS_PER_SECOND
+    };
     for (int i = 6; i > 0; i--) {
-      if (parts[i] >= limits[i] + (i < 3 ? 1 : 0)) {
-        parts[i] -= limits[i];
-        if ((i < 4 && parts[i - 1] == 0) || parts[i - 1] > limits[i - 1]) {
+      if (fields[i] >= limits[i] + (i < 3 ? 1 : 0)) {
+        fields[i] -= limits[i];
+        if ((i < 4 && fields[i - 1] == 0) || fields[i - 1] > limits[i - 1]) {
           return false;
         }
-        parts[i - 1]++;
+        fields[i - 1]++;
       }
     }
     return true;

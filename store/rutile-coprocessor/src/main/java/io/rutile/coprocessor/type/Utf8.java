@@ -11,39 +11,39 @@ public final class Utf8 {
   private Utf8() {}
 
   /**
-   * The code point at {@code at}, or {@link #INVALID} for a surrogate or an overlong, truncated or
+   * The code point at {@code pos}, or {@link #INVALID} for a surrogate or an overlong, truncated or
    * otherwise malformed sequence.
    */
-  public static int codePoint(byte[] text, int at, int end) {
-    int first = text[at];
+  public static int codePoint(byte[] text, int pos, int end) {
+    int first = text[pos];
     if (first >= 0) {
       return first;
     }
-    int rest = end - at;
+    int remaining = end - pos;
     if (first < (byte) 0xE0) {
-      return first >= (byte) 0xC2 && rest > 1 && isTail(text[at + 1])
-          ? (first & 0x1F) << 6 | text[at + 1] & 0x3F
+      return first >= (byte) 0xC2 && remaining > 1 && isContinuation(text[pos + 1])
+          ? (first & 0x1F) << 6 | text[pos + 1] & 0x3F
           : INVALID;
     }
     if (first < (byte) 0xF0) {
-      if (rest < 3 || !isTail(text[at + 1]) || !isTail(text[at + 2])) {
+      if (remaining < 3 || !isContinuation(text[pos + 1]) || !isContinuation(text[pos + 2])) {
         return INVALID;
       }
-      int value = (first & 0xF) << 12 | (text[at + 1] & 0x3F) << 6 | text[at + 2] & 0x3F;
+      int value = (first & 0xF) << 12 | (text[pos + 1] & 0x3F) << 6 | text[pos + 2] & 0x3F;
       return value < 0x800 || value >= 0xD800 && value < 0xE000 ? INVALID : value;
     }
     if (first > (byte) 0xF4
-        || rest < 4
-        || !isTail(text[at + 1])
-        || !isTail(text[at + 2])
-        || !isTail(text[at + 3])) {
+        || remaining < 4
+        || !isContinuation(text[pos + 1])
+        || !isContinuation(text[pos + 2])
+        || !isContinuation(text[pos + 3])) {
       return INVALID;
     }
     int value =
         (first & 7) << 18
-            | (text[at + 1] & 0x3F) << 12
-            | (text[at + 2] & 0x3F) << 6
-            | text[at + 3] & 0x3F;
+            | (text[pos + 1] & 0x3F) << 12
+            | (text[pos + 2] & 0x3F) << 6
+            | text[pos + 3] & 0x3F;
     return value < 0x10000 || value > 0x10FFFF ? INVALID : value;
   }
 
@@ -62,32 +62,32 @@ public final class Utf8 {
    * The number of bytes that one replacement character stands for in an invalid sequence: the valid
    * prefix of a truncated character, or a single byte.
    */
-  public static int malformedWidth(byte[] text, int at, int end) {
-    int first = text[at] & 0xFF;
-    if (first < 0xC2 || first > 0xF4 || at + 1 == end) {
+  public static int malformedWidth(byte[] text, int pos, int end) {
+    int first = text[pos] & 0xFF;
+    if (first < 0xC2 || first > 0xF4 || pos + 1 == end) {
       return 1;
     }
-    int second = text[at + 1] & 0xFF;
+    int second = text[pos + 1] & 0xFF;
     int min = first == 0xE0 ? 0xA0 : first == 0xF0 ? 0x90 : 0x80;
     int max = first == 0xED ? 0x9F : first == 0xF4 ? 0x8F : 0xBF;
     if (first < 0xE0 || second < min || second > max) {
       return 1;
     }
-    return first >= 0xF0 && at + 2 < end && isTail(text[at + 2]) ? 3 : 2;
+    return first >= 0xF0 && pos + 2 < end && isContinuation(text[pos + 2]) ? 3 : 2;
   }
 
   public static boolean isValid(byte[] text, int from, int to) {
-    int at = from;
-    while (at < to) {
-      if (text[at] >= 0) {
-        at++;
+    int pos = from;
+    while (pos < to) {
+      if (text[pos] >= 0) {
+        pos++;
         continue;
       }
-      int codePoint = codePoint(text, at, to);
+      int codePoint = codePoint(text, pos, to);
       if (codePoint == INVALID) {
         return false;
       }
-      at += width(codePoint);
+      pos += width(codePoint);
     }
     return true;
   }
@@ -95,23 +95,23 @@ public final class Utf8 {
   /** The number of characters. Throws if the text is not valid UTF-8. */
   public static int count(byte[] text, int from, int to) {
     int count = 0;
-    int at = from;
-    while (at < to) {
-      at += text[at] >= 0 ? 1 : width(requireCodePoint(text, at, to));
+    int pos = from;
+    while (pos < to) {
+      pos += text[pos] >= 0 ? 1 : width(requireCodePoint(text, pos, to));
       count++;
     }
     return count;
   }
 
   /** Throws if the text is not valid UTF-8. */
-  public static void require(byte[] text, int from, int to) {
+  public static void requireValid(byte[] text, int from, int to) {
     if (!isValid(text, from, to)) {
       throw invalid();
     }
   }
 
-  private static int requireCodePoint(byte[] text, int at, int to) {
-    int codePoint = codePoint(text, at, to);
+  private static int requireCodePoint(byte[] text, int pos, int to) {
+    int codePoint = codePoint(text, pos, to);
     if (codePoint == INVALID) {
       throw invalid();
     }
@@ -124,24 +124,24 @@ public final class Utf8 {
 
   /** The byte offset of the character at index {@code number} in valid text, or the end. */
   public static int offset(byte[] text, int from, int to, long number) {
-    int at = from;
-    for (long i = 0; i < number && at < to; i++) {
+    int pos = from;
+    for (long i = 0; i < number && pos < to; i++) {
       do {
-        at++;
-      } while (at < to && isTail(text[at]));
+        pos++;
+      } while (pos < to && isContinuation(text[pos]));
     }
-    return at;
+    return pos;
   }
 
   /** The byte offset of the last {@code number} characters. */
   public static int offsetFromEnd(byte[] text, int from, int to, long number) {
-    int at = to;
-    for (long i = 0; i < number && at > from; i++) {
+    int pos = to;
+    for (long i = 0; i < number && pos > from; i++) {
       do {
-        at--;
-      } while (at > from && isTail(text[at]));
+        pos--;
+      } while (pos > from && isContinuation(text[pos]));
     }
-    return at;
+    return pos;
   }
 
   /** Writes a code point, which must not be a surrogate. */
@@ -162,7 +162,7 @@ public final class Utf8 {
     }
   }
 
-  private static boolean isTail(byte value) {
+  private static boolean isContinuation(byte value) {
     return (value & 0xC0) == 0x80;
   }
 }

@@ -35,19 +35,19 @@ public final class Vectors {
     }
     int count = (int) INT.get(bytes, start);
     for (int i = 0; i < count; i++) {
-      if (!Float.isFinite(at(bytes, start, i))) {
+      if (!Float.isFinite(element(bytes, start, i))) {
         throw corrupt("it contains NaN or infinity");
       }
     }
     return count;
   }
 
-  private static float at(byte[] bytes, int start, int dimension) {
+  private static float element(byte[] bytes, int start, int dimension) {
     return (float) FLOAT.get(bytes, start + Integer.BYTES + dimension * Float.BYTES);
   }
 
-  private static CorruptionException corrupt(String what) {
-    return new CorruptionException(ErrorCodes.CODEC_IO, "invalid vector: " + what);
+  private static CorruptionException corrupt(String reason) {
+    return new CorruptionException(ErrorCodes.CODEC_IO, "invalid vector: " + reason);
   }
 
   /** Compares lexicographically. A prefix sorts first. */
@@ -55,8 +55,8 @@ public final class Vectors {
     int aCount = dimensions(a, aStart, aEnd);
     int bCount = dimensions(b, bStart, bEnd);
     for (int i = 0; i < Math.min(aCount, bCount); i++) {
-      float x = at(a, aStart, i);
-      float y = at(b, bStart, i);
+      float x = element(a, aStart, i);
+      float y = element(b, bStart, i);
       if (x != y) {
         return x < y ? -1 : 1;
       }
@@ -69,13 +69,14 @@ public final class Vectors {
     int count = dimensions(bytes, start, end);
     StringBuilder text = new StringBuilder("[");
     for (int i = 0; i < count; i++) {
-      text.append(i == 0 ? "" : ",").append(Reals.toText(at(bytes, start, i)));
+      text.append(i == 0 ? "" : ",").append(Reals.toText(element(bytes, start, i)));
     }
     return text.append(']').toString().getBytes(StandardCharsets.US_ASCII);
   }
 
   /** Returns the common dimension count. Throws {@link EvalException} if the counts differ. */
-  private static int common(byte[] a, int aStart, int aEnd, byte[] b, int bStart, int bEnd) {
+  private static int commonDimensions(
+      byte[] a, int aStart, int aEnd, byte[] b, int bStart, int bEnd) {
     int aCount = dimensions(a, aStart, aEnd);
     int bCount = dimensions(b, bStart, bEnd);
     if (aCount != bCount) {
@@ -87,20 +88,20 @@ public final class Vectors {
 
   /** The Manhattan distance. */
   public static double l1Distance(byte[] a, int aStart, int aEnd, byte[] b, int bStart, int bEnd) {
-    int count = common(a, aStart, aEnd, b, bStart, bEnd);
+    int count = commonDimensions(a, aStart, aEnd, b, bStart, bEnd);
     float sum = 0;
     for (int i = 0; i < count; i++) {
-      sum += Math.abs(at(a, aStart, i) - at(b, bStart, i));
+      sum += Math.abs(element(a, aStart, i) - element(b, bStart, i));
     }
     return sum;
   }
 
   /** The Euclidean distance. */
   public static double l2Distance(byte[] a, int aStart, int aEnd, byte[] b, int bStart, int bEnd) {
-    int count = common(a, aStart, aEnd, b, bStart, bEnd);
+    int count = commonDimensions(a, aStart, aEnd, b, bStart, bEnd);
     float sum = 0;
     for (int i = 0; i < count; i++) {
-      float difference = at(a, aStart, i) - at(b, bStart, i);
+      float difference = element(a, aStart, i) - element(b, bStart, i);
       sum += difference * difference;
     }
     return Math.sqrt(sum);
@@ -108,10 +109,10 @@ public final class Vectors {
 
   public static double innerProduct(
       byte[] a, int aStart, int aEnd, byte[] b, int bStart, int bEnd) {
-    int count = common(a, aStart, aEnd, b, bStart, bEnd);
+    int count = commonDimensions(a, aStart, aEnd, b, bStart, bEnd);
     float sum = 0;
     for (int i = 0; i < count; i++) {
-      sum += at(a, aStart, i) * at(b, bStart, i);
+      sum += element(a, aStart, i) * element(b, bStart, i);
     }
     return sum;
   }
@@ -119,13 +120,13 @@ public final class Vectors {
   /** 0 for the same direction, 2 for opposite ones, and NaN if either is a zero vector. */
   public static double cosineDistance(
       byte[] a, int aStart, int aEnd, byte[] b, int bStart, int bEnd) {
-    int count = common(a, aStart, aEnd, b, bStart, bEnd);
+    int count = commonDimensions(a, aStart, aEnd, b, bStart, bEnd);
     float product = 0;
     float aNorm = 0;
     float bNorm = 0;
     for (int i = 0; i < count; i++) {
-      float x = at(a, aStart, i);
-      float y = at(b, bStart, i);
+      float x = element(a, aStart, i);
+      float y = element(b, bStart, i);
       product += x * y;
       aNorm += x * x;
       bNorm += y * y;
@@ -139,7 +140,7 @@ public final class Vectors {
     int count = dimensions(bytes, start, end);
     double sum = 0;
     for (int i = 0; i < count; i++) {
-      double value = at(bytes, start, i);
+      double value = element(bytes, start, i);
       sum += value * value;
     }
     return Math.sqrt(sum);

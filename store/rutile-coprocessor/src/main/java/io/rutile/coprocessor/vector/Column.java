@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the thread that runs the request.
  */
 public final class Column {
-  private static final int FIRST_CAPACITY = Threshold.of(32);
-  private static final int FIRST_BYTES = Threshold.of(256);
+  private static final int INITIAL_CAPACITY = Threshold.of(32);
+  private static final int INITIAL_BYTES = Threshold.of(256);
 
   /** The approximate memory of a typical decimal, including the reference to it. */
   private static final int DECIMAL_BYTES = 64;
@@ -33,8 +33,8 @@ public final class Column {
 
   private int size;
 
-  /** The number of rows over which a constant's value is repeated, see {@link #spread}. */
-  private int spread;
+  /** The number of rows over which a constant's value is repeated, see {@link #broadcast}. */
+  private int broadcastRows;
 
   private boolean[] nulls;
   private long[] longs = {};
@@ -55,7 +55,7 @@ public final class Column {
       longs = new long[capacity];
     }
     if (type.hasBytes()) {
-      bytes = new byte[constant ? 16 : FIRST_BYTES];
+      bytes = new byte[constant ? 16 : INITIAL_BYTES];
       ends = new int[capacity + 1];
     }
     if (type == EvalType.REAL) {
@@ -68,12 +68,12 @@ public final class Column {
 
   /** A column for the rows of one batch; see {@link QueryMemory#batch}. */
   public static Column of(EvalType type) {
-    return new Column(type, FIRST_CAPACITY, false, QueryMemory.current().batch());
+    return new Column(type, INITIAL_CAPACITY, false, QueryMemory.current().batch());
   }
 
   /** A column that collects values of many batches; see {@link QueryMemory#retained}. */
   public static Column retained(EvalType type) {
-    return new Column(type, FIRST_CAPACITY, false, QueryMemory.current().retained());
+    return new Column(type, INITIAL_CAPACITY, false, QueryMemory.current().retained());
   }
 
   /** A constant column. The caller appends its single value. */
@@ -96,15 +96,15 @@ public final class Column {
 
   public void clear() {
     size = 0;
-    spread = 0;
+    broadcastRows = 0;
   }
 
   /**
    * Repeats a constant's value across the null and numeric arrays, so that loops can index them by
    * row. Does nothing for other columns.
    */
-  public void spread(int rows) {
-    if (!isConstant() || spread >= rows) {
+  public void broadcast(int rows) {
+    if (!isConstant() || broadcastRows >= rows) {
       return;
     }
     if (nulls.length < rows) {
@@ -120,7 +120,7 @@ public final class Column {
     if (type == EvalType.DECIMAL) {
       Arrays.fill(decimals, 1, rows, decimals[0]);
     }
-    spread = rows;
+    broadcastRows = rows;
   }
 
   /** Releases the memory of a column that is dropped before its request ends. */
@@ -135,7 +135,7 @@ public final class Column {
   }
 
   /** The length of its longest value, for types that have bytes; else 0. */
-  public int longestValue() {
+  public int maxValueLength() {
     int longest = 0;
     for (int row = 0; ends.length > 0 && row < size; row++) {
       longest = Math.max(longest, ends[row + 1] - ends[row]);
@@ -181,7 +181,7 @@ public final class Column {
   }
 
   /**
-   * The backing arrays, for vectorized loops; at least {@link #size} long. Call {@link #spread}
+   * The backing arrays, for vectorized loops; at least {@link #size} long. Call {@link #broadcast}
    * first.
    */
   public boolean[] nulls() {
@@ -214,7 +214,7 @@ public final class Column {
   }
 
   public void appendNull() {
-    int row = next();
+    int row = addRow();
     nulls[row] = true;
     if (type.hasBytes()) {
       ends[row + 1] = ends[row];
@@ -222,7 +222,7 @@ public final class Column {
   }
 
   public void appendLong(long value) {
-    int row = next();
+    int row = addRow();
     nulls[row] = false;
     longs[row] = value;
   }
@@ -232,13 +232,13 @@ public final class Column {
   }
 
   public void appendDouble(double value) {
-    int row = next();
+    int row = addRow();
     nulls[row] = false;
     doubles[row] = value;
   }
 
   public void appendDecimal(Decimal value) {
-    int row = next();
+    int row = addRow();
     nulls[row] = false;
     decimals[row] = value;
   }
@@ -249,7 +249,7 @@ public final class Column {
 
   /** Appends {@code source[from, to)} as one value. */
   public void appendBytes(byte[] source, int from, int to) {
-    int row = next();
+    int row = addRow();
     nulls[row] = false;
     int start = ends[row];
     int length = to - from;
@@ -305,7 +305,7 @@ public final class Column {
    *
    * @param rows the ascending indexes of the rows to keep; only the first {@code count} are used
    */
-  public void keep(int[] rows, int count) {
+  public void retainRows(int[] rows, int count) {
     if (isConstant()) {
       return;
     }
@@ -335,15 +335,15 @@ public final class Column {
    * any order, and frees this column.
    */
   public Column compact(int[] rows, int count) {
-    Column kept = retained(type);
+    Column compacted = retained(type);
     for (int i = 0; i < count; i++) {
-      kept.appendFrom(this, rows[i]);
+      compacted.appendFrom(this, rows[i]);
     }
     free();
-    return kept;
+    return compacted;
   }
 
-  private int next() {
+  private int addRow() {
     if (isConstant() && size > 0) {
       throw new IllegalStateException("cannot append a second value to a constant column");
     }
@@ -359,9 +359,9 @@ public final class Column {
             + (type.hasLongs() || type == EvalType.REAL ? Long.BYTES : 0)
             + (type == EvalType.DECIMAL ? DECIMAL_BYTES : 0)
             + (type.hasBytes() ? Integer.BYTES : 0);
-    long more = rowBytes * (capacity - nulls.length);
-    memory.reserve(more);
-    reservedBytes += more;
+    long additionalBytes = rowBytes * (capacity - nulls.length);
+    memory.reserve(additionalBytes);
+    reservedBytes += additionalBytes;
     nulls = Arrays.copyOf(nulls, capacity);
     if (longs.length > 0) {
       longs = Arrays.copyOf(longs, capacity);

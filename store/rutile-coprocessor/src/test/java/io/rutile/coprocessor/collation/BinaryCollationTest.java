@@ -11,13 +11,13 @@ import org.junit.jupiter.api.Test;
 class BinaryCollationTest {
   private static final int BINARY = 63;
   private static final int UTF8MB4_BIN = -46;
-  private static final int OLD = 46;
+  private static final int LEGACY_UTF8MB4_BIN = 46;
 
   @Test
   void onlyPadSpaceCollationsIgnoreTrailingSpaces() {
     assertThat(compare(UTF8MB4_BIN, "a", "a  ")).isZero();
     assertThat(compare(BINARY, "a", "a  ")).isNegative();
-    assertThat(compare(OLD, "a", "a  ")).isNegative();
+    assertThat(compare(LEGACY_UTF8MB4_BIN, "a", "a  ")).isNegative();
     assertThat(hash(UTF8MB4_BIN, "long enough a text")).isEqualTo(hash(-83, "long enough a text "));
     assertThat(Collation.of(UTF8MB4_BIN).sortKey("xa ".getBytes(UTF_8), 1, 3)).containsExactly('a');
   }
@@ -29,15 +29,15 @@ class BinaryCollationTest {
 
   @Test
   void validatesUtf8() {
-    byte[] half = {'a', (byte) 0xC3};
-    Collation.of(BINARY).validate(half, 0, 2);
-    Collation.of(UTF8MB4_BIN).validate(half, 0, 1);
-    assertThatThrownBy(() -> Collation.of(UTF8MB4_BIN).validate(half, 0, 2))
+    byte[] truncated = {'a', (byte) 0xC3};
+    Collation.of(BINARY).validate(truncated, 0, 2);
+    Collation.of(UTF8MB4_BIN).validate(truncated, 0, 1);
+    assertThatThrownBy(() -> Collation.of(UTF8MB4_BIN).validate(truncated, 0, 2))
         .isInstanceOf(EvalException.class);
   }
 
   @Test
-  void unknownNewCollationsAreRefused() {
+  void unknownNewCollationsAreRejected() {
     assertThatThrownBy(() -> Collation.of(-1)).isInstanceOf(PlanException.class);
   }
 

@@ -23,7 +23,7 @@ class Gb18030CollationsTest {
     "😃, 9439fc39, ff03d84b",
     "x𝌆 ☃, 789432ef32208137a330, 58ff03b54e20ff0023c8",
   })
-  void keys(String text, String binary, String chinese) {
+  void sortKeysMatch(String text, String binary, String chinese) {
     assertThat(key(-249, text)).isEqualTo(binary);
     assertThat(key(-248, text)).isEqualTo(chinese);
   }

@@ -19,14 +19,14 @@ class SortKeyTest {
   @Test
   void keysMatchTikv() throws IOException {
     List<Integer> ids = new ArrayList<>();
-    List<String> wrong = new ArrayList<>();
+    List<String> mismatches = new ArrayList<>();
     for (Text text : texts(ids)) {
       for (int i = 0; i < ids.size(); i++) {
         String expected = text.keys.get(i);
         byte[] key = Collation.of(ids.get(i)).sortKey(text.bytes, 0, text.bytes.length);
         String actual = HexFormat.of().formatHex(key);
         if (!actual.equals(expected)) {
-          wrong.add(
+          mismatches.add(
               ids.get(i)
                   + " '"
                   + new String(text.bytes, UTF_8)
@@ -37,7 +37,7 @@ class SortKeyTest {
         }
       }
     }
-    assertThat(wrong).isEmpty();
+    assertThat(mismatches).isEmpty();
   }
 
   @Test

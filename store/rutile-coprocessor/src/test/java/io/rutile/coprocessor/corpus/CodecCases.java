@@ -40,22 +40,22 @@ final class CodecCases {
       }
       String[] cells = line.split("\t", -1);
       String type = cells[0].substring(0, cells[0].indexOf(':'));
-      String newRow =
+      String rowV2 =
           cells[3].equals("-")
               ? "80000000010002"
               : "80000100000002" + shortHex(cells[3].length() / 2) + cells[3];
-      String oldRow = "0804" + cells[1];
+      String rowV1 = "0804" + cells[1];
       StringBuilder differences = new StringBuilder();
-      check(differences, "v1", type, ROW, oldRow, EncodeType.TypeDefault, cells[4]);
-      check(differences, "v1", type, ROW, oldRow, EncodeType.TypeChunk, cells[5]);
-      check(differences, "v2", type, ROW, newRow, EncodeType.TypeChunk, cells[5]);
+      check(differences, "v1", type, ROW, rowV1, EncodeType.TypeDefault, cells[4]);
+      check(differences, "v1", type, ROW, rowV1, EncodeType.TypeChunk, cells[5]);
+      check(differences, "v2", type, ROW, rowV2, EncodeType.TypeChunk, cells[5]);
       if (!cells[2].equals("-")) {
         check(differences, "index", type, INDEX + cells[2], "30", EncodeType.TypeChunk, cells[5]);
       }
       if (differences.isEmpty()) {
-        report.equal();
+        report.recordMatch();
       } else {
-        report.different(cells[0] + differences);
+        report.recordDifference(cells[0] + differences);
       }
     }
     return report;

@@ -70,7 +70,7 @@ record CorpusContext(
   }
 
   /** Throws for an unknown time zone, as a request would. */
-  EvalContext open() {
+  EvalContext newEvalContext() {
     return new EvalContext(flags, mode, TimeZones.of(zone, offset), divPrecision, 64)
         .withClock(InstantSource.fixed(RECORDED));
   }

@@ -44,14 +44,14 @@ final class CorpusTest {
   }
 
   private static Stream<DynamicTest> tests(String kind, Replay replay) throws IOException {
-    List<String> only = List.of(System.getProperty("rutile.corpus.file", "").split(","));
+    List<String> selectedFiles = List.of(System.getProperty("rutile.corpus.file", "").split(","));
     List<Path> files;
     try (Stream<Path> folder = Files.list(CorpusFiles.ROOT.resolve(kind))) {
       files = folder.filter(Files::isRegularFile).sorted().toList();
     }
     assertThat(files).isNotEmpty();
     return files.stream()
-        .filter(file -> only.contains("") || only.contains(name(file)))
+        .filter(file -> selectedFiles.contains("") || selectedFiles.contains(name(file)))
         .map(
             file -> DynamicTest.dynamicTest(name(file), () -> check(replay.run(file), name(file))));
   }

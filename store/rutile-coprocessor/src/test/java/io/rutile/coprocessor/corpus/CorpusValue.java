@@ -16,7 +16,7 @@ interface CorpusValue {
   String print(Column column, int row, FieldType type);
 
   /** Returns the part of a recorded result that is compared. */
-  default String normal(String text) {
+  default String normalize(String text) {
     return text;
   }
 

@@ -15,7 +15,8 @@ final class DecimalValues implements CorpusValue {
   @Override
   public String print(Column column, int row, FieldType type) {
     Decimal value = column.decimalAt(row);
-    int shown = value.resultFraction();
-    return value.toPlainString() + (shown == value.fractionDigits() ? "" : "(" + shown + ")");
+    int displayScale = value.resultFraction();
+    return value.toPlainString()
+        + (displayScale == value.fractionDigits() ? "" : "(" + displayScale + ")");
   }
 }

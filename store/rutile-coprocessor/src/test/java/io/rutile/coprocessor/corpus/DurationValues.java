@@ -12,11 +12,11 @@ final class DurationValues implements CorpusValue {
   public void append(EvalContext context, String text, FieldType type, Column column) {
     // A constant does not specify its fsp, so it has the maximum.
     int fsp = column.isConstant() ? Times.MAX_FSP : type.decimal();
-    column.appendLong(Durations.parseOnly(context, text, fsp));
+    column.appendLong(Durations.parseExactly(context, text, fsp));
   }
 
   @Override
   public String print(Column column, int row, FieldType type) {
-    return Durations.toText(Durations.withNeededFsp(column.longAt(row)));
+    return Durations.toText(Durations.withMinimalFsp(column.longAt(row)));
   }
 }

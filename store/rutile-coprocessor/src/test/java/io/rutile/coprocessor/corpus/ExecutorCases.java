@@ -35,16 +35,16 @@ final class ExecutorCases {
         difference = block.find("other_error") == null ? "refused: " + e.getMessage() : null;
         if (String.valueOf(e.getMessage()).contains("is not supported in batch mode")
             && difference != null) {
-          report.missing(e.getMessage());
+          report.recordMissing(e.getMessage());
           continue;
         }
       } catch (RuntimeException e) {
         difference = e + " at " + Arrays.asList(e.getStackTrace()).subList(0, 4);
       }
       if (difference == null) {
-        report.equal();
+        report.recordMatch();
       } else {
-        report.different(block + "\n    " + difference);
+        report.recordDifference(block + "\n    " + difference);
       }
     }
     return report;
@@ -59,7 +59,7 @@ final class ExecutorCases {
                 block.ranges(),
                 block.find("local_until") == null
                     ? rows
-                    : rows.withPlaceUntil(block.bytes("local_until")),
+                    : rows.withLocalRowsBelow(block.bytes("local_until")),
                 page,
                 Clock.system())
             .run(() -> {});
@@ -107,30 +107,32 @@ final class ExecutorCases {
     if (actual.hasError()) {
       return "error " + actual.getError();
     }
-    List<String> wanted =
+    List<String> expectedRows =
         ResponseRows.of(expected.getChunksList(), expected.getEncodeType(), types);
-    List<String> got = ResponseRows.of(actual.getChunksList(), actual.getEncodeType(), types);
+    List<String> actualRows =
+        ResponseRows.of(actual.getChunksList(), actual.getEncodeType(), types);
     if ("any".equals(block.find("order"))) {
-      wanted = wanted.stream().sorted().toList();
-      got = got.stream().sorted().toList();
+      expectedRows = expectedRows.stream().sorted().toList();
+      actualRows = actualRows.stream().sorted().toList();
     }
-    if (!wanted.equals(got)) {
-      int at = 0;
-      while (at < Math.min(wanted.size(), got.size()) && wanted.get(at).equals(got.get(at))) {
-        at++;
+    if (!expectedRows.equals(actualRows)) {
+      int row = 0;
+      while (row < Math.min(expectedRows.size(), actualRows.size())
+          && expectedRows.get(row).equals(actualRows.get(row))) {
+        row++;
       }
       return "%d rows instead of %d; row %d is%n      %s, not%n      %s"
           .formatted(
-              got.size(),
-              wanted.size(),
-              at,
-              at < got.size() ? got.get(at) : "missing",
-              at < wanted.size() ? wanted.get(at) : "missing");
+              actualRows.size(),
+              expectedRows.size(),
+              row,
+              row < actualRows.size() ? actualRows.get(row) : "missing",
+              row < expectedRows.size() ? expectedRows.get(row) : "missing");
     }
-    SelectResponse restExpected = expected.toBuilder().clearChunks().build();
-    SelectResponse restActual = actual.toBuilder().clearChunks().build();
-    if (!restExpected.equals(restActual)) {
-      return restActual + "instead of " + restExpected;
+    SelectResponse expectedMetadata = expected.toBuilder().clearChunks().build();
+    SelectResponse actualMetadata = actual.toBuilder().clearChunks().build();
+    if (!expectedMetadata.equals(actualMetadata)) {
+      return actualMetadata + "instead of " + expectedMetadata;
     }
     return "any".equals(block.find("order")) || expected.getChunksCount() == actual.getChunksCount()
         ? null

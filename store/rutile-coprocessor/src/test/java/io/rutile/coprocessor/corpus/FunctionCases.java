@@ -43,28 +43,28 @@ final class FunctionCases {
   private static void replay(String line, String[] cells, CorpusReport report) {
     ScalarFuncSig signature = ScalarFuncSig.valueOf(cells[0]);
     if (Functions.all().find(signature) == null) {
-      report.missing(cells[0]);
+      report.recordMissing(cells[0]);
       return;
     }
     int arrow = Arrays.asList(cells).indexOf("=>");
     CorpusContext context = CorpusContext.parse(cells[1]);
-    Map<String, List<String>> wrong = new LinkedHashMap<>();
+    Map<String, List<String>> mismatches = new LinkedHashMap<>();
     try {
       String expected = expected(cells, arrow);
       for (String form : context.forms()) {
         String actual = new Call(signature, context, cells, arrow).run(form);
-        if (!normalError(actual).equals(normalError(expected))) {
-          wrong.computeIfAbsent(actual, key -> new ArrayList<>()).add(form);
+        if (!normalizeError(actual).equals(normalizeError(expected))) {
+          mismatches.computeIfAbsent(actual, key -> new ArrayList<>()).add(form);
         }
       }
     } catch (UnsupportedOperationException e) {
-      report.missing(String.valueOf(e.getMessage()));
+      report.recordMissing(String.valueOf(e.getMessage()));
       return;
     }
-    if (wrong.isEmpty()) {
-      report.equal();
+    if (mismatches.isEmpty()) {
+      report.recordMatch();
     } else {
-      report.different(line.replace('\t', ' ') + "\n    " + wrong);
+      report.recordDifference(line.replace('\t', ' ') + "\n    " + mismatches);
     }
   }
 
@@ -72,13 +72,13 @@ final class FunctionCases {
     String result = cells[arrow + 1];
     String value =
         result.equals("NULL") || result.startsWith("ERROR:") || result.startsWith("REJECT:")
-            ? PlainValues.normalText(result)
-            : CorpusValue.of(CorpusType.parse(cells[2]).type()).normal(result);
-    return value + "  " + PlainValues.normalText(cells[arrow + 2]);
+            ? PlainValues.normalizeText(result)
+            : CorpusValue.of(CorpusType.parse(cells[2]).type()).normalize(result);
+    return value + "  " + PlainValues.normalizeText(cells[arrow + 2]);
   }
 
   /** Strips the error messages that are specific to TiKV. */
-  private static String normalError(String text) {
+  private static String normalizeError(String text) {
     return text.replaceFirst("(?s)^(REJECT|ERROR:10000):'.*", "$1");
   }
 
@@ -88,7 +88,7 @@ final class FunctionCases {
       EvalContext evaluation;
       String value;
       try {
-        evaluation = context.open();
+        evaluation = context.newEvalContext();
         value = evaluate(evaluation, form, 1).getFirst();
       } catch (PlanException e) {
         return "REJECT:" + text(e.getMessage()) + "  -";
@@ -102,9 +102,9 @@ final class FunctionCases {
             + Arrays.asList(e.getStackTrace()).subList(0, Math.min(3, e.getStackTrace().length));
       }
       // Several identical rows must give the same result as one.
-      List<String> many = evaluate(context.open(), form, 3);
-      if (!many.equals(List.of(value, value, value))) {
-        return "three rows give " + many;
+      List<String> repeatedResults = evaluate(context.newEvalContext(), form, 3);
+      if (!repeatedResults.equals(List.of(value, value, value))) {
+        return "three rows give " + repeatedResults;
       }
       return value + "  " + warnings(evaluation);
     }

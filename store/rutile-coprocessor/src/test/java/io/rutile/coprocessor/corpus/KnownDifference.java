@@ -23,7 +23,7 @@ enum KnownDifference {
     this.prefix = prefix;
   }
 
-  static boolean has(String difference) {
-    return List.of(values()).stream().anyMatch(one -> difference.startsWith(one.prefix));
+  static boolean matches(String difference) {
+    return List.of(values()).stream().anyMatch(known -> difference.startsWith(known.prefix));
   }
 }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class MemoryRows implements RowStore {
   private static final long START_TS = 1;
   private static final long COMMIT_TS = 2;
-  private static final int SHORT_VALUE_MAX = 255;
+  private static final int MAX_SHORT_VALUE = 255;
 
   private final MemoryKvEngine engine = new MemoryKvEngine();
 
@@ -43,7 +43,7 @@ public final class MemoryRows implements RowStore {
 
   public void put(byte[] key, byte[] value) {
     byte[] encoded = KeyCodec.encode(key);
-    boolean isShort = value.length <= SHORT_VALUE_MAX;
+    boolean isShort = value.length <= MAX_SHORT_VALUE;
     WriteBatch batch = engine.newWriteBatch();
     if (!isShort) {
       batch.put(Cf.DEFAULT, KeyCodec.appendTimestamp(encoded, START_TS), value);
@@ -59,7 +59,7 @@ public final class MemoryRows implements RowStore {
   }
 
   /** A view in which an index lookup can reach the rows with keys below {@code end}. */
-  RowStore withPlaceUntil(byte[] end) {
+  RowStore withLocalRowsBelow(byte[] end) {
     return new RowStore() {
       @Override
       public BlockScanner open(boolean backward, boolean keyOnly, boolean commitTs) {
@@ -67,11 +67,11 @@ public final class MemoryRows implements RowStore {
       }
 
       @Override
-      public @Nullable Place placeOf(byte[] key, KeyRange table) {
-        Place place =
-            new Place() {
+      public @Nullable Location locate(byte[] key, KeyRange table) {
+        Location location =
+            new Location() {
               @Override
-              public boolean has(byte[] row) {
+              public boolean contains(byte[] row) {
                 return Arrays.compareUnsigned(row, end) < 0;
               }
 
@@ -80,7 +80,7 @@ public final class MemoryRows implements RowStore {
                 return scanner(false, keyOnly);
               }
             };
-        return place.has(key) ? place : null;
+        return location.contains(key) ? location : null;
       }
     };
   }

@@ -32,7 +32,7 @@ final class PlainValues {
   static final class Real implements CorpusValue {
     @Override
     public void append(EvalContext context, String text, FieldType type, Column column) {
-      column.appendDouble(Double.longBitsToDouble(HexFormat.fromHexDigitsToLong(normal(text))));
+      column.appendDouble(Double.longBitsToDouble(HexFormat.fromHexDigitsToLong(normalize(text))));
     }
 
     @Override
@@ -45,7 +45,7 @@ final class PlainValues {
     }
 
     @Override
-    public String normal(String text) {
+    public String normalize(String text) {
       return text.substring(text.lastIndexOf('#') + 1);
     }
   }
@@ -63,7 +63,7 @@ final class PlainValues {
     }
 
     @Override
-    public String normal(String text) {
+    public String normalize(String text) {
       return quote(unquote(text));
     }
   }
@@ -87,7 +87,7 @@ final class PlainValues {
   static final class Json implements CorpusValue {
     @Override
     public void append(EvalContext context, String text, FieldType type, Column column) {
-      column.appendBytes(HexFormat.of().parseHex(normal(text)));
+      column.appendBytes(HexFormat.of().parseHex(normalize(text)));
     }
 
     @Override
@@ -96,7 +96,7 @@ final class PlainValues {
     }
 
     @Override
-    public String normal(String text) {
+    public String normalize(String text) {
       return text.substring(text.lastIndexOf('#') + 1);
     }
   }
@@ -147,7 +147,7 @@ final class PlainValues {
   }
 
   /** Normalizes a recorded message to the form of {@link #quote}. */
-  static String normalText(String text) {
+  static String normalizeText(String text) {
     StringBuilder normal = new StringBuilder();
     for (byte b : text.replace("\\\\", "\\x5c").getBytes(StandardCharsets.UTF_8)) {
       normal.append(b >= 0 ? String.valueOf((char) b) : "\\x" + HexFormat.of().toHexDigits(b));

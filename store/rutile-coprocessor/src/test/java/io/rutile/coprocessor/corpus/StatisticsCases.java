@@ -45,9 +45,9 @@ final class StatisticsCases {
         difference = e + " at " + Arrays.asList(e.getStackTrace()).subList(0, 4);
       }
       if (difference == null) {
-        report.equal();
+        report.recordMatch();
       } else {
-        report.different(block.get("case") + "\n    " + difference);
+        report.recordDifference(block.get("case") + "\n    " + difference);
       }
     }
     return report;
@@ -72,17 +72,18 @@ final class StatisticsCases {
     if (expected.equals(actual)) {
       return null;
     }
-    String got = actual.toString();
-    String wanted = expected.toString();
-    int at = 0;
-    while (at < Math.min(got.length(), wanted.length()) && got.charAt(at) == wanted.charAt(at)) {
-      at++;
+    String actualText = actual.toString();
+    String expectedText = expected.toString();
+    int pos = 0;
+    while (pos < Math.min(actualText.length(), expectedText.length())
+        && actualText.charAt(pos) == expectedText.charAt(pos)) {
+      pos++;
     }
-    int from = Math.max(0, at - 100);
+    int from = Math.max(0, pos - 100);
     return "%s%n    instead of%n%s"
         .formatted(
-            got.substring(from, Math.min(got.length(), at + 100)),
-            wanted.substring(from, Math.min(wanted.length(), at + 100)));
+            actualText.substring(from, Math.min(actualText.length(), pos + 100)),
+            expectedText.substring(from, Math.min(expectedText.length(), pos + 100)));
   }
 
   private static @Nullable String analyze(RequestBlock block, MemoryRows rows) throws IOException {
@@ -99,51 +100,53 @@ final class StatisticsCases {
       case TypeIndex, TypeCommonHandle, TypeSampleIndex ->
           compare(
               block,
-              ordered(AnalyzeIndexResp.parseFrom(response(block))),
-              ordered(AnalyzeIndexResp.parseFrom(actual)));
+              normalize(AnalyzeIndexResp.parseFrom(response(block))),
+              normalize(AnalyzeIndexResp.parseFrom(actual)));
       case TypeColumn, TypeFullSampling ->
           compare(
               block,
-              ordered(AnalyzeColumnsResp.parseFrom(response(block))),
-              ordered(AnalyzeColumnsResp.parseFrom(actual)));
+              normalize(AnalyzeColumnsResp.parseFrom(response(block))),
+              normalize(AnalyzeColumnsResp.parseFrom(actual)));
       case TypeMixed -> {
         AnalyzeMixedResp expected = AnalyzeMixedResp.parseFrom(response(block));
         AnalyzeMixedResp mixed = AnalyzeMixedResp.parseFrom(actual);
         String columns =
-            compare(block, ordered(expected.getColumnsResp()), ordered(mixed.getColumnsResp()));
+            compare(block, normalize(expected.getColumnsResp()), normalize(mixed.getColumnsResp()));
         yield columns != null
             ? columns
-            : compare(block, ordered(expected.getIndexResp()), ordered(mixed.getIndexResp()));
+            : compare(block, normalize(expected.getIndexResp()), normalize(mixed.getIndexResp()));
       }
     };
   }
 
-  private static AnalyzeIndexResp ordered(AnalyzeIndexResp response) {
+  private static AnalyzeIndexResp normalize(AnalyzeIndexResp response) {
     AnalyzeIndexResp.Builder builder =
-        response.toBuilder().setCollector(ordered(response.getCollector()));
-    return response.hasCms() ? builder.setCms(ordered(response.getCms())).build() : builder.build();
+        response.toBuilder().setCollector(normalize(response.getCollector()));
+    return response.hasCms()
+        ? builder.setCms(normalize(response.getCms())).build()
+        : builder.build();
   }
 
-  private static AnalyzeColumnsResp ordered(AnalyzeColumnsResp response) {
+  private static AnalyzeColumnsResp normalize(AnalyzeColumnsResp response) {
     AnalyzeColumnsResp.Builder builder = response.toBuilder().clearCollectors();
-    response.getCollectorsList().forEach(column -> builder.addCollectors(ordered(column)));
+    response.getCollectorsList().forEach(column -> builder.addCollectors(normalize(column)));
     if (response.hasRowCollector()) {
-      builder.setRowCollector(ordered(response.getRowCollector()));
+      builder.setRowCollector(normalize(response.getRowCollector()));
     }
     return builder.build();
   }
 
-  private static SampleCollector ordered(SampleCollector collector) {
+  private static SampleCollector normalize(SampleCollector collector) {
     SampleCollector.Builder builder =
-        collector.toBuilder().setFmSketch(ordered(collector.getFmSketch()));
+        collector.toBuilder().setFmSketch(normalize(collector.getFmSketch()));
     return collector.hasCmSketch()
-        ? builder.setCmSketch(ordered(collector.getCmSketch())).build()
+        ? builder.setCmSketch(normalize(collector.getCmSketch())).build()
         : builder.build();
   }
 
-  private static RowSampleCollector ordered(RowSampleCollector collector) {
+  private static RowSampleCollector normalize(RowSampleCollector collector) {
     RowSampleCollector.Builder builder = collector.toBuilder().clearSamples().clearFmSketch();
-    collector.getFmSketchList().forEach(sketch -> builder.addFmSketch(ordered(sketch)));
+    collector.getFmSketchList().forEach(sketch -> builder.addFmSketch(normalize(sketch)));
     collector.getSamplesList().stream()
         .map(sample -> sample.toBuilder().setWeight(0).build())
         .sorted(Comparator.comparing(RowSample::toString))
@@ -151,14 +154,14 @@ final class StatisticsCases {
     return builder.build();
   }
 
-  private static FMSketch ordered(FMSketch sketch) {
+  private static FMSketch normalize(FMSketch sketch) {
     List<Long> hashes = sketch.getHashsetList().stream().sorted().toList();
     return sketch.toBuilder().clearHashset().addAllHashset(hashes).build();
   }
 
-  private static CMSketch ordered(CMSketch sketch) {
-    List<CMSketchTopN> listed =
+  private static CMSketch normalize(CMSketch sketch) {
+    List<CMSketchTopN> sortedTopN =
         sketch.getTopNList().stream().sorted(Comparator.comparing(CMSketchTopN::toString)).toList();
-    return sketch.toBuilder().clearTopN().addAllTopN(listed).build();
+    return sketch.toBuilder().clearTopN().addAllTopN(sortedTopN).build();
   }
 }

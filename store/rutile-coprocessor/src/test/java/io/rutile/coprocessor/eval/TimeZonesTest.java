@@ -26,7 +26,7 @@ class TimeZonesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"Factory", "roc", "CTT"})
-  void refusesNamesThatTikvDoesNotKnow(String name) {
+  void rejectsNamesUnknownToTikv(String name) {
     assertThatThrownBy(() -> TimeZones.of(name, 0)).isInstanceOf(PlanException.class);
   }
 }

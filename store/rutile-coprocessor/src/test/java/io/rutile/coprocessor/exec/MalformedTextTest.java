@@ -39,9 +39,8 @@ class MalformedTextTest {
 
   @Test
   void topNSortsInvalidUtf8() {
-    TopN.Builder first =
-        TopN.newBuilder().setLimit(2).addOrderBy(ByItem.newBuilder().setExpr(TEXT));
-    SelectResponse response = run(Executor.newBuilder().setTp(ExecType.TypeTopN).setTopN(first));
+    TopN.Builder topN = TopN.newBuilder().setLimit(2).addOrderBy(ByItem.newBuilder().setExpr(TEXT));
+    SelectResponse response = run(Executor.newBuilder().setTp(ExecType.TypeTopN).setTopN(topN));
     assertThat(rows(response)).containsSubsequence("a", "b\377").doesNotContain("c");
   }
 
@@ -65,13 +64,13 @@ class MalformedTextTest {
     return response.getChunks(0).getRowsData().toString(ISO_8859_1);
   }
 
-  private static SelectResponse group(ExecType how, int keys) {
-    Aggregation.Builder by =
+  private static SelectResponse group(ExecType type, int keys) {
+    Aggregation.Builder aggregation =
         Aggregation.newBuilder().addAllGroupBy(Collections.nCopies(keys, TEXT));
-    return run(Executor.newBuilder().setTp(how).setAggregation(by));
+    return run(Executor.newBuilder().setTp(type).setAggregation(aggregation));
   }
 
-  private static SelectResponse run(Executor.Builder step) {
+  private static SelectResponse run(Executor.Builder executor) {
     MemoryRows store = new MemoryRows();
     for (int handle = 0; handle < TEXTS.size(); handle++) {
       store.put(key(handle), row(TEXTS.get(handle)));
@@ -83,8 +82,9 @@ class MalformedTextTest {
         .addExecutorsBuilder()
         .setTp(ExecType.TypeTableScan)
         .setTblScan(TableScan.newBuilder().setTableId(1).addColumns(column));
-    List<KeyRange> all = List.of(new KeyRange(key(0), key(TEXTS.size())));
-    return new Query(request.addExecutors(step).build(), all, store, Query.Page.ALL, Clock.system())
+    List<KeyRange> ranges = List.of(new KeyRange(key(0), key(TEXTS.size())));
+    return new Query(
+            request.addExecutors(executor).build(), ranges, store, Query.Page.ALL, Clock.system())
         .run(() -> {})
         .response();
   }
@@ -96,6 +96,6 @@ class MalformedTextTest {
   }
 
   private static byte[] key(long handle) {
-    return TableKeys.record(1, handle);
+    return TableKeys.recordKey(1, handle);
   }
 }

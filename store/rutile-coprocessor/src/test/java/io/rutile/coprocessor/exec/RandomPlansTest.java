@@ -115,12 +115,12 @@ class RandomPlansTest {
   }
 
   /** Evaluates an expression for one row. */
-  private interface Term {
+  private interface Evaluator {
     @Nullable Long of(@Nullable Long[] row);
   }
 
-  private record Formula(Expr expr, Term term) {
-    boolean holds(@Nullable Long[] row) {
+  private record RandomExpr(Expr expr, Evaluator term) {
+    boolean isTrue(@Nullable Long[] row) {
       Long value = term.of(row);
       return value != null && value != 0;
     }
@@ -132,13 +132,13 @@ class RandomPlansTest {
     private final boolean backward;
     private List<@Nullable Long[]> rows;
     private int width = 3;
-    private int stepsLeft;
+    private int remainingExecutors;
 
     /** Whether the order of the rows is known. */
     private boolean ordered = true;
 
     /** Whether the plan so far has a limit, sort or aggregation. */
-    private boolean gathers;
+    private boolean hasBlockingExecutor;
 
     /**
      * How TiDB combines partial results. Null if another executor follows a limit, sort or
@@ -159,8 +159,8 @@ class RandomPlansTest {
                 .setTp(MysqlType.LONG_LONG)
                 .setPkHandle(id == 1));
       }
-      step(ExecType.TypeTableScan).setTblScan(scan);
-      for (stepsLeft = random.nextInt(5); stepsLeft > 0; stepsLeft--) {
+      addExecutor(ExecType.TypeTableScan).setTblScan(scan);
+      for (remainingExecutors = random.nextInt(5); remainingExecutors > 0; remainingExecutors--) {
         switch (random.nextInt(6)) {
           case 0, 1 -> select();
           case 2 -> project();
@@ -172,37 +172,37 @@ class RandomPlansTest {
       IntStream.range(0, width).forEach(request::addOutputOffsets);
     }
 
-    private io.rutile.proto.tipb.Executor.Builder step(ExecType type) {
-      if (gathers) {
+    private io.rutile.proto.tipb.Executor.Builder addExecutor(ExecType type) {
+      if (hasBlockingExecutor) {
         merge = null;
       }
       return request.addExecutorsBuilder().setTp(type);
     }
 
-    private void gather(UnaryOperator<List<@Nullable Long[]>> finalStage) {
-      merge = gathers ? null : finalStage;
-      gathers = true;
+    private void setFinalStage(UnaryOperator<List<@Nullable Long[]>> finalStage) {
+      merge = hasBlockingExecutor ? null : finalStage;
+      hasBlockingExecutor = true;
     }
 
     private void select() {
-      List<Formula> conditions = formulas(1 + random.nextInt(2));
+      List<RandomExpr> conditions = formulas(1 + random.nextInt(2));
       Selection.Builder selection = Selection.newBuilder();
       conditions.forEach(condition -> selection.addConditions(condition.expr()));
-      step(ExecType.TypeSelection).setSelection(selection);
-      rows.removeIf(row -> !conditions.stream().allMatch(condition -> condition.holds(row)));
+      addExecutor(ExecType.TypeSelection).setSelection(selection);
+      rows.removeIf(row -> !conditions.stream().allMatch(condition -> condition.isTrue(row)));
     }
 
     private void project() {
-      List<Formula> columns = formulas(1 + random.nextInt(4));
+      List<RandomExpr> columns = formulas(1 + random.nextInt(4));
       Projection.Builder projection = Projection.newBuilder();
       columns.forEach(column -> projection.addExprs(column.expr()));
-      step(ExecType.TypeProjection).setProjection(projection);
+      addExecutor(ExecType.TypeProjection).setProjection(projection);
       rows.replaceAll(row -> values(columns, row));
       width = columns.size();
     }
 
     /** Unsigned, as in SQL, so -1 means no limit. */
-    private long limitOfRows() {
+    private long randomLimit() {
       return random.nextInt(10) == 0 ? -1 : 1 + random.nextInt(random.nextBoolean() ? 10 : 2000);
     }
 
@@ -213,10 +213,10 @@ class RandomPlansTest {
 
     private void limit() {
       if (ordered) {
-        long count = limitOfRows();
-        step(ExecType.TypeLimit).setLimit(Limit.newBuilder().setLimit(count));
+        long count = randomLimit();
+        addExecutor(ExecType.TypeLimit).setLimit(Limit.newBuilder().setLimit(count));
         rows = first(rows, count);
-        gather(partial -> first(partial, count));
+        setFinalStage(partial -> first(partial, count));
       }
     }
 
@@ -224,22 +224,22 @@ class RandomPlansTest {
     private void sort() {
       List<Integer> columns = new ArrayList<>(IntStream.range(0, width).boxed().toList());
       Collections.shuffle(columns, random);
-      long count = limitOfRows();
+      long count = randomLimit();
       TopN.Builder top = TopN.newBuilder().setLimit(count);
       Comparator<@Nullable Long[]> order = (_, _) -> 0;
       for (int column : columns) {
-        boolean down = random.nextBoolean();
-        top.addOrderBy(ByItem.newBuilder().setExpr(reference(column).expr()).setDesc(down));
+        boolean descending = random.nextBoolean();
+        top.addOrderBy(ByItem.newBuilder().setExpr(reference(column).expr()).setDesc(descending));
         Comparator<@Nullable Long[]> next = Comparator.comparing(row -> row[column], BY_VALUE);
-        order = order.thenComparing(down ? next.reversed() : next);
+        order = order.thenComparing(descending ? next.reversed() : next);
       }
-      step(ExecType.TypeTopN).setTopN(top);
+      addExecutor(ExecType.TypeTopN).setTopN(top);
       Comparator<@Nullable Long[]> sorted = order;
       UnaryOperator<List<@Nullable Long[]>> topN =
           all -> first(all.stream().sorted(sorted).toList(), count);
       rows = topN.apply(rows);
       ordered = true;
-      gather(topN);
+      setFinalStage(topN);
       if (random.nextInt(3) == 0) {
         aggregate(columns.subList(0, random.nextInt(width + 1)), true);
       }
@@ -251,15 +251,15 @@ class RandomPlansTest {
     }
 
     private void aggregate(List<Integer> groupBy, boolean sorted) {
-      List<Formula> keys = groupBy.stream().map(column -> reference(column)).toList();
-      List<Formula> inputs = formulas(3);
+      List<RandomExpr> keys = groupBy.stream().map(column -> reference(column)).toList();
+      List<RandomExpr> inputs = formulas(3);
       Aggregation.Builder aggregation = Aggregation.newBuilder();
       keys.forEach(key -> aggregation.addGroupBy(key.expr()));
       // Use COUNT only in the last executor, because its result is unsigned, unlike every other
       // value here.
-      boolean counts = stepsLeft == 1;
+      boolean useCount = remainingExecutors == 1;
       List<ExprType> functions =
-          List.of(counts ? ExprType.Count : ExprType.Max, ExprType.Max, ExprType.Min);
+          List.of(useCount ? ExprType.Count : ExprType.Max, ExprType.Max, ExprType.Min);
       for (int i = 0; i < functions.size(); i++) {
         aggregation.addAggFunc(
             Expr.newBuilder()
@@ -268,8 +268,9 @@ class RandomPlansTest {
                 .addChildren(inputs.get(i).expr()));
       }
       // The final stage also merges the separate runs that a stream aggregation emits for a group.
-      boolean streams = sorted || (counts && !gathers && random.nextBoolean());
-      step(streams ? ExecType.TypeStreamAgg : ExecType.TypeAggregation).setAggregation(aggregation);
+      boolean streaming = sorted || (useCount && !hasBlockingExecutor && random.nextBoolean());
+      addExecutor(streaming ? ExecType.TypeStreamAgg : ExecType.TypeAggregation)
+          .setAggregation(aggregation);
       Map<List<@Nullable Long>, List<@Nullable Long[]>> groups = new LinkedHashMap<>();
       for (Long[] row : rows) {
         groups
@@ -279,15 +280,15 @@ class RandomPlansTest {
       rows = new ArrayList<>();
       groups.forEach((key, group) -> {
         List<@Nullable Long> row = new ArrayList<>();
-        row.add(counts ? (Long) present(group, 0).count() : largest(group, 0));
-        row.add(largest(group, 1));
-        row.add(present(group, 2).min(Comparator.naturalOrder()).orElse(null));
+        row.add(useCount ? (Long) nonNullValues(group, 0).count() : max(group, 0));
+        row.add(max(group, 1));
+        row.add(nonNullValues(group, 2).min(Comparator.naturalOrder()).orElse(null));
         row.addAll(key);
         rows.add(row.toArray(Long[]::new));
       });
       width = functions.size() + keys.size();
       ordered = sorted || keys.isEmpty();
-      gather(partial -> mergeGroups(partial, counts));
+      setFinalStage(partial -> mergeGroups(partial, useCount));
     }
 
     /**
@@ -295,7 +296,7 @@ class RandomPlansTest {
      * key.
      */
     private static List<@Nullable Long[]> mergeGroups(
-        List<@Nullable Long[]> partial, boolean counts) {
+        List<@Nullable Long[]> partial, boolean useCount) {
       Map<List<@Nullable Long>, List<@Nullable Long[]>> groups = new LinkedHashMap<>();
       for (Long[] row : partial) {
         groups
@@ -305,36 +306,37 @@ class RandomPlansTest {
       List<@Nullable Long[]> merged = new ArrayList<>();
       for (List<@Nullable Long[]> group : groups.values()) {
         Long[] row = group.getFirst().clone();
-        row[0] = counts ? present(group, 0).reduce(0L, Long::sum) : largest(group, 0);
-        row[1] = largest(group, 1);
-        row[2] = present(group, 2).min(Comparator.naturalOrder()).orElse(null);
+        row[0] = useCount ? nonNullValues(group, 0).reduce(0L, Long::sum) : max(group, 0);
+        row[1] = max(group, 1);
+        row[2] = nonNullValues(group, 2).min(Comparator.naturalOrder()).orElse(null);
         merged.add(row);
       }
       return merged;
     }
 
-    private static @Nullable Long largest(List<@Nullable Long[]> group, int column) {
-      return present(group, column).max(Comparator.naturalOrder()).orElse(null);
+    private static @Nullable Long max(List<@Nullable Long[]> group, int column) {
+      return nonNullValues(group, column).max(Comparator.naturalOrder()).orElse(null);
     }
 
-    private static java.util.stream.Stream<Long> present(List<@Nullable Long[]> group, int column) {
+    private static java.util.stream.Stream<Long> nonNullValues(
+        List<@Nullable Long[]> group, int column) {
       return group.stream().map(values -> values[column]).filter(Objects::nonNull);
     }
 
-    private static @Nullable Long[] values(List<Formula> formulas, @Nullable Long[] row) {
+    private static @Nullable Long[] values(List<RandomExpr> formulas, @Nullable Long[] row) {
       return formulas.stream().map(formula -> formula.term().of(row)).toArray(Long[]::new);
     }
 
-    private List<Formula> formulas(int count) {
+    private List<RandomExpr> formulas(int count) {
       return IntStream.range(0, count).mapToObj(i -> formula(2)).toList();
     }
 
-    private Formula formula(int depth) {
+    private RandomExpr formula(int depth) {
       if (depth == 0 || random.nextInt(4) == 0) {
         return random.nextInt(4) == 0 ? constant() : reference(random.nextInt(width));
       }
-      Formula a = formula(depth - 1);
-      Formula b = formula(depth - 1);
+      RandomExpr a = formula(depth - 1);
+      RandomExpr b = formula(depth - 1);
       return switch (random.nextInt(9)) {
         case 0 -> call(ScalarFuncSig.PlusInt, strict(a, b, Long::sum), a, b);
         case 1 -> call(ScalarFuncSig.MinusInt, strict(a, b, (x, y) -> x - y), a, b);
@@ -353,8 +355,8 @@ class RandomPlansTest {
         case 6 ->
             call(ScalarFuncSig.LogicalAnd, row -> and(a.term().of(row), b.term().of(row)), a, b);
         case 7 -> {
-          Formula c = formula(depth - 1);
-          yield call(ScalarFuncSig.IfInt, row -> (a.holds(row) ? b : c).term().of(row), a, b, c);
+          RandomExpr c = formula(depth - 1);
+          yield call(ScalarFuncSig.IfInt, row -> (a.isTrue(row) ? b : c).term().of(row), a, b, c);
         }
         default -> call(ScalarFuncSig.GEInt, strict(a, b, (x, y) -> x >= y ? 1L : 0L), a, b);
       };
@@ -367,8 +369,8 @@ class RandomPlansTest {
       return a == null || b == null ? null : 1L;
     }
 
-    private static Term strict(
-        Formula a, Formula b, java.util.function.BinaryOperator<Long> operation) {
+    private static Evaluator strict(
+        RandomExpr a, RandomExpr b, java.util.function.BinaryOperator<Long> operation) {
       return row -> {
         Long x = a.term().of(row);
         Long y = b.term().of(row);
@@ -376,16 +378,16 @@ class RandomPlansTest {
       };
     }
 
-    private static Formula call(ScalarFuncSig name, Term term, Formula... arguments) {
+    private static RandomExpr call(ScalarFuncSig name, Evaluator term, RandomExpr... arguments) {
       Expr.Builder expr =
           Expr.newBuilder().setTp(ExprType.ScalarFunc).setSig(name).setFieldType(type());
-      for (Formula argument : arguments) {
+      for (RandomExpr argument : arguments) {
         expr.addChildren(argument.expr());
       }
-      return new Formula(expr.build(), term);
+      return new RandomExpr(expr.build(), term);
     }
 
-    private Formula constant() {
+    private RandomExpr constant() {
       Long value = value(random, 5);
       Expr.Builder expr = Expr.newBuilder().setFieldType(type());
       if (value == null) {
@@ -393,11 +395,11 @@ class RandomPlansTest {
       } else {
         expr.setTp(ExprType.Int64).setVal(comparable(value));
       }
-      return new Formula(expr.build(), row -> value);
+      return new RandomExpr(expr.build(), row -> value);
     }
 
-    private static Formula reference(int column) {
-      return new Formula(
+    private static RandomExpr reference(int column) {
+      return new RandomExpr(
           Expr.newBuilder()
               .setTp(ExprType.ColumnRef)
               .setFieldType(type())
@@ -424,18 +426,19 @@ class RandomPlansTest {
       if (responses == null || session.weak()) {
         return;
       }
-      List<@Nullable Long[]> found = new ArrayList<>();
+      List<@Nullable Long[]> actualRows = new ArrayList<>();
       for (SelectResponse response : responses) {
         assertFalse(response.hasError(), () -> response + "for " + request);
-        response.getChunksList().forEach(chunk -> read(chunk, found));
+        response.getChunksList().forEach(chunk -> read(chunk, actualRows));
       }
       List<List<@Nullable Long>> expected = lists(rows);
-      List<List<@Nullable Long>> actual = lists(merge == null ? found : merge.apply(found));
+      List<List<@Nullable Long>> actual =
+          lists(merge == null ? actualRows : merge.apply(actualRows));
       if (!ordered) {
         Comparator<List<@Nullable Long>> order = (_, _) -> 0;
         for (int column = 0; column < width; column++) {
-          int place = column;
-          order = order.thenComparing(row -> row.get(place), BY_VALUE);
+          int index = column;
+          order = order.thenComparing(row -> row.get(index), BY_VALUE);
         }
         expected.sort(order);
         actual.sort(order);
@@ -447,7 +450,7 @@ class RandomPlansTest {
       return new ArrayList<>(rows.stream().map(row -> Arrays.asList(row)).toList());
     }
 
-    private void read(Chunk chunk, List<@Nullable Long[]> found) {
+    private void read(Chunk chunk, List<@Nullable Long[]> actualRows) {
       ByteReader in = new ByteReader(chunk.getRowsData().toByteArray());
       while (in.hasRemaining()) {
         List<@Nullable Long> row = new ArrayList<>();
@@ -456,7 +459,7 @@ class RandomPlansTest {
           Datums.read(CONTEXT, BIGINT, in, value);
           row.add(value.isNull(0) ? null : value.longAt(0));
         }
-        found.add(row.toArray(Long[]::new));
+        actualRows.add(row.toArray(Long[]::new));
       }
     }
   }

@@ -108,10 +108,10 @@ final class TidbModel {
                     .setIsolationLevel(session.weak() ? IsolationLevel.RC : IsolationLevel.SI))
             .setPagingSize(session.pageRows())
             .setPagingSizeBytes(session.pageBytes());
-    List<KeyRange> left = ranges;
+    List<KeyRange> remainingRanges = ranges;
     if (session.batches() && ranges.size() > 1) {
       List<KeyRange> tasks = backward ? ranges.reversed() : ranges;
-      left = tasks.subList(0, 1);
+      remainingRanges = tasks.subList(0, 1);
       request.clearPagingSize();
       for (KeyRange task : tasks.subList(1, tasks.size())) {
         request.addTasks(
@@ -120,17 +120,19 @@ final class TidbModel {
     }
     List<SelectResponse> results = new ArrayList<>();
     long keys = 0;
-    while (!left.isEmpty()) {
+    while (!remainingRanges.isEmpty()) {
       // TiDB's worker may ask for the next page before it notices that the limit is reached.
       request.setMaxKeysRead(session.maxKeys() == 0 ? 0 : Math.max(1, session.maxKeys() - keys));
-      request.clearRanges().addAllRanges(left.stream().map(TableRanges::toProto).toList());
-      Response sent = send(request);
+      request
+          .clearRanges()
+          .addAllRanges(remainingRanges.stream().map(TableRanges::toProto).toList());
+      Response rawResponse = send(request);
       // TiDB decides this before it restores the range of a cached page.
-      boolean continues = session.pageRows() > 0 || sent.hasRange();
-      Response response = throughCache(session, request, sent);
+      boolean continues = session.pageRows() > 0 || rawResponse.hasRange();
+      Response response = throughCache(session, request, rawResponse);
       results.add(parse(response.getData()));
-      long read = keysRead(sent.getExecDetailsV2());
-      for (StoreBatchTaskResponse task : sent.getBatchResponsesList()) {
+      long read = keysRead(rawResponse.getExecDetailsV2());
+      for (StoreBatchTaskResponse task : rawResponse.getBatchResponsesList()) {
         assertThat(task.hasRegionError()).isFalse();
         results.add(parse(task.getData()));
         read += keysRead(task.getExecDetailsV2());
@@ -140,9 +142,9 @@ final class TidbModel {
         return null;
       }
       // The next request carries the batched tasks again.
-      left =
+      remainingRanges =
           continues && response.hasRange()
-              ? remaining(left, TableRanges.fromProto(response.getRange()), backward)
+              ? remaining(remainingRanges, TableRanges.fromProto(response.getRange()), backward)
               : List.of();
       request.setPagingSize(Math.min(2 * request.getPagingSize(), 50_000));
     }
@@ -191,17 +193,17 @@ final class TidbModel {
   }
 
   private static List<KeyRange> remaining(List<KeyRange> ranges, KeyRange page, boolean backward) {
-    List<KeyRange> left = new ArrayList<>();
+    List<KeyRange> remainingRanges = new ArrayList<>();
     for (KeyRange range : ranges) {
       byte[] start =
           !backward && Bytes.compare(range.start(), page.end()) < 0 ? page.end() : range.start();
       byte[] end =
           backward && Bytes.compare(page.start(), range.end()) < 0 ? page.start() : range.end();
       if (Bytes.compare(start, end) < 0) {
-        left.add(new KeyRange(start, end));
+        remainingRanges.add(new KeyRange(start, end));
       }
     }
-    return left;
+    return remainingRanges;
   }
 
   private static SelectResponse parse(ByteString data) {

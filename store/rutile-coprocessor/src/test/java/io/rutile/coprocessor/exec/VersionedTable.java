@@ -108,7 +108,8 @@ final class VersionedTable implements AutoCloseable {
         CommitRequest.newBuilder().setContext(CONTEXT).setStartVersion(startTs);
     for (Long[] row : rows) {
       ByteString key = ByteString.copyFrom(key(Objects.requireNonNull(row[0])));
-      prewrite.addMutations(Mutation.newBuilder().setOp(Op.Put).setKey(key).setValue(stored(row)));
+      prewrite.addMutations(
+          Mutation.newBuilder().setOp(Op.Put).setKey(key).setValue(encodeRow(row)));
       commit.addKeys(key);
     }
     assertThat(await(store.storage().txn().prewrite(prewrite.build())).getErrorsList()).isEmpty();
@@ -118,10 +119,10 @@ final class VersionedTable implements AutoCloseable {
   }
 
   private static byte[] key(long handle) {
-    return TableKeys.record(ID, handle);
+    return TableKeys.recordKey(ID, handle);
   }
 
-  private static ByteString stored(@Nullable Long[] row) {
+  private static ByteString encodeRow(@Nullable Long[] row) {
     ByteWriter out = new ByteWriter();
     for (int column = 1; column < row.length; column++) {
       out.writeByte(VAR_INT).writeSignedVarint(column + 1);

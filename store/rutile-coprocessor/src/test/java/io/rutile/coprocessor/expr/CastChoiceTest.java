@@ -11,22 +11,22 @@ import org.junit.jupiter.api.Test;
 class CastChoiceTest {
   @Test
   void typesOverrideTheSignature() {
-    assertThat(chosen(ScalarFuncSig.CastStringAsString, MysqlType.BIT, MysqlType.VARCHAR))
+    assertThat(selectCast(ScalarFuncSig.CastStringAsString, MysqlType.BIT, MysqlType.VARCHAR))
         .as("TiDB casts a BIT column by this name")
         .isEqualTo(ScalarFuncSig.CastIntAsString);
-    assertThat(chosen(ScalarFuncSig.CastIntAsInt, MysqlType.JSON, MysqlType.NEW_DECIMAL))
+    assertThat(selectCast(ScalarFuncSig.CastIntAsInt, MysqlType.JSON, MysqlType.NEW_DECIMAL))
         .isEqualTo(ScalarFuncSig.CastJsonAsDecimal);
   }
 
   @Test
   void enumCastsAndOtherFunctionsKeepTheirSignature() {
-    assertThat(chosen(ScalarFuncSig.CastStringAsInt, MysqlType.ENUM, MysqlType.LONG_LONG))
+    assertThat(selectCast(ScalarFuncSig.CastStringAsInt, MysqlType.ENUM, MysqlType.LONG_LONG))
         .isEqualTo(ScalarFuncSig.CastStringAsInt);
-    assertThat(chosen(ScalarFuncSig.Length, MysqlType.BIT, MysqlType.LONG_LONG))
+    assertThat(selectCast(ScalarFuncSig.Length, MysqlType.BIT, MysqlType.LONG_LONG))
         .isEqualTo(ScalarFuncSig.Length);
   }
 
-  private static ScalarFuncSig chosen(ScalarFuncSig name, int from, int to) {
+  private static ScalarFuncSig selectCast(ScalarFuncSig name, int from, int to) {
     return CastChoice.of(name, type(to), List.of(new Expression.Reference(type(from), 0)));
   }
 

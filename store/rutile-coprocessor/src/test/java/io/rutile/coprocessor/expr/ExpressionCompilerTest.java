@@ -24,7 +24,7 @@ class ExpressionCompilerTest {
   /** Functions such as LOWER depend on the character set, and a scan does not specify it. */
   @Test
   void columnTakesItsCharacterSetFromTheExpression() {
-    io.rutile.proto.tipb.FieldType named =
+    io.rutile.proto.tipb.FieldType typeWithCharset =
         io.rutile.proto.tipb.FieldType.newBuilder()
             .setTp(MysqlType.VARCHAR)
             .setCollate(COLLATION)
@@ -34,11 +34,11 @@ class ExpressionCompilerTest {
         Expr.newBuilder()
             .setTp(ExprType.ScalarFunc)
             .setSig(ScalarFuncSig.LowerUTF8)
-            .setFieldType(named)
+            .setFieldType(typeWithCharset)
             .addChildren(
                 Expr.newBuilder()
                     .setTp(ExprType.ColumnRef)
-                    .setFieldType(named)
+                    .setFieldType(typeWithCharset)
                     .setVal(
                         ByteString.copyFrom(new ByteWriter().writeComparableLong(0).toByteArray())))
             .build();

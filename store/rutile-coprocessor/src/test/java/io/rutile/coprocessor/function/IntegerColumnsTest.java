@@ -52,7 +52,7 @@ class IntegerColumnsTest {
     Argument left = new Argument(random);
     Argument right = new Argument(random);
     boolean unsigned = left.type.isUnsigned() || right.type.isUnsigned();
-    boolean compares = !name.name().matches("(Plus|Minus|Multiply)Int");
+    boolean isComparison = !name.name().matches("(Plus|Minus|Multiply)Int");
     Function function = function(name, List.of(left, right));
     Column result = Column.of(EvalType.INT);
     // The same constants serve batches of several sizes.
@@ -64,14 +64,14 @@ class IntegerColumnsTest {
         BigInteger b = right.value(row);
         BigInteger value = a == null || b == null ? null : operation.apply(a, b);
         expected.add(value);
-        if (value != null && !compares) {
+        if (value != null && !isComparison) {
           // TiKV rejects multiplying a negative number by an unsigned one, even if the unsigned one
           // is 0.
-          boolean refused =
+          boolean rejected =
               name == ScalarFuncSig.MultiplyInt && unsigned && (a.signum() < 0 || b.signum() < 0);
           fits &=
               unsigned ? value.signum() >= 0 && value.bitLength() <= 64 : value.bitLength() < 64;
-          fits &= !refused;
+          fits &= !rejected;
         }
       }
       result.clear();
@@ -84,7 +84,7 @@ class IntegerColumnsTest {
       assertEquals(rows, result.size());
       for (int row = 0; row < rows; row++) {
         BigInteger value =
-            result.isNull(row) ? null : number(result.longAt(row), unsigned && !compares);
+            result.isNull(row) ? null : number(result.longAt(row), unsigned && !isComparison);
         assertEquals(expected.get(row), value, name + " row " + row);
       }
     }

@@ -19,17 +19,19 @@ class SearchTest {
     SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < ROUNDS; i++) {
       String text = text(random, 200, "ab");
-      String part = text(random, 12, i % 3 == 0 ? "a" : "ab");
-      byte[] all = ("x" + text + "a").getBytes(ISO_8859_1);
-      byte[] wanted = part.getBytes(ISO_8859_1);
-      int first = Search.first(all, 1, all.length - 1, wanted, 0, wanted.length);
-      assertThat(first).as("%s in %s", part, text).isEqualTo(oneMore(text.indexOf(part)));
-      int last = Search.last(all, 1, all.length - 1, wanted, 0, wanted.length);
-      assertThat(last).as("%s in %s", part, text).isEqualTo(oneMore(text.lastIndexOf(part)));
+      String needle = text(random, 12, i % 3 == 0 ? "a" : "ab");
+      byte[] haystack = ("x" + text + "a").getBytes(ISO_8859_1);
+      byte[] needleBytes = needle.getBytes(ISO_8859_1);
+      int first =
+          Search.indexOf(haystack, 1, haystack.length - 1, needleBytes, 0, needleBytes.length);
+      assertThat(first).as("%s in %s", needle, text).isEqualTo(shiftByOne(text.indexOf(needle)));
+      int last =
+          Search.lastIndexOf(haystack, 1, haystack.length - 1, needleBytes, 0, needleBytes.length);
+      assertThat(last).as("%s in %s", needle, text).isEqualTo(shiftByOne(text.lastIndexOf(needle)));
     }
   }
 
-  private static int oneMore(int found) {
+  private static int shiftByOne(int found) {
     return found < 0 ? Search.NONE : found + 1;
   }
 
@@ -40,19 +42,19 @@ class SearchTest {
       String text = text(random, 9, "abé");
       String pattern = text(random, 8, i % 2 == 0 ? "ab%é" : "ab%_é\\");
       for (int id : new int[] {46, -45, -63}) {
-        String seen = id == -63 ? bytewise(text) : text;
-        String wanted = id == -63 ? bytewise(pattern) : pattern;
+        String foldedText = id == -63 ? bytewise(text) : text;
+        String foldedPattern = id == -63 ? bytewise(pattern) : pattern;
         if (id == -45) {
-          seen = seen.replace('é', 'e');
-          wanted = wanted.replace('é', 'e');
+          foldedText = foldedText.replace('é', 'e');
+          foldedPattern = foldedPattern.replace('é', 'e');
         }
         byte[] bytes = pattern.getBytes(UTF_8);
-        byte[] given = text.getBytes(UTF_8);
+        byte[] textBytes = text.getBytes(UTF_8);
         assertThat(
                 new LikePattern(Collation.of(id), bytes, 0, bytes.length, '\\')
-                    .matches(given, 0, given.length))
+                    .matches(textBytes, 0, textBytes.length))
             .as("%s like %s in %s", text, pattern, id)
-            .isEqualTo(matches(seen, 0, wanted, 0));
+            .isEqualTo(matches(foldedText, 0, foldedPattern, 0));
       }
     }
   }
@@ -61,33 +63,34 @@ class SearchTest {
     return new String(text.getBytes(UTF_8), ISO_8859_1);
   }
 
-  private static boolean matches(String text, int at, String pattern, int from) {
+  private static boolean matches(String text, int pos, String pattern, int from) {
     if (from == pattern.length()) {
-      return at == text.length();
+      return pos == text.length();
     }
     char next = pattern.charAt(from);
     if (next == '%') {
-      return matches(text, at, pattern, from + 1)
-          || at < text.length() && matches(text, at + 1, pattern, from);
+      return matches(text, pos, pattern, from + 1)
+          || pos < text.length() && matches(text, pos + 1, pattern, from);
     }
     boolean escapes = next == '\\' && from + 1 < pattern.length();
-    char wanted = escapes ? pattern.charAt(from + 1) : next;
-    return at < text.length()
-        && (next == '_' || text.charAt(at) == wanted)
-        && matches(text, at + 1, pattern, from + (escapes ? 2 : 1));
+    char expected = escapes ? pattern.charAt(from + 1) : next;
+    return pos < text.length()
+        && (next == '_' || text.charAt(pos) == expected)
+        && matches(text, pos + 1, pattern, from + (escapes ? 2 : 1));
   }
 
   @Test
   void repetitiveTextTakesLinearTime() {
     byte[] text = new byte[2_000_000];
     Arrays.fill(text, (byte) 'a');
-    byte[] part = new byte[500_000];
-    Arrays.fill(part, (byte) 'a');
-    part[part.length - 1] = 'b';
-    assertThat(Search.first(text, 0, text.length, part, 0, part.length)).isEqualTo(Search.NONE);
-    part[0] = '%';
+    byte[] needle = new byte[500_000];
+    Arrays.fill(needle, (byte) 'a');
+    needle[needle.length - 1] = 'b';
+    assertThat(Search.indexOf(text, 0, text.length, needle, 0, needle.length))
+        .isEqualTo(Search.NONE);
+    needle[0] = '%';
     assertThat(
-            new LikePattern(Collation.of(-45), part, 0, part.length, '\\')
+            new LikePattern(Collation.of(-45), needle, 0, needle.length, '\\')
                 .matches(text, 0, text.length))
         .isFalse();
   }

@@ -42,7 +42,7 @@ class TimeFunctionsTest {
     EvalContext.NO_ZERO_DATE | EvalContext.NO_ZERO_IN_DATE
   };
 
-  private static final int ONE_PART_UNITS = IntervalUnit.SECOND_MICROSECOND.ordinal();
+  private static final int SIMPLE_UNIT_COUNT = IntervalUnit.SECOND_MICROSECOND.ordinal();
   private static final EvalContext PLAIN = new EvalContext(0, 0, Zone.UTC, 4, 64);
 
   private final FunctionTable table = new FunctionTable();
@@ -82,10 +82,11 @@ class TimeFunctionsTest {
     for (int i = 0; i < arguments.size(); i++) {
       types.add(type(arguments.get(i)));
       constants.add(null);
-      boolean difference = name == ScalarFuncSig.TimestampDiff;
-      boolean unit = difference ? i == 0 : i == 2 && arguments.get(i) == EvalType.BYTES;
+      boolean isTimestampDiff = name == ScalarFuncSig.TimestampDiff;
+      boolean unit = isTimestampDiff ? i == 0 : i == 2 && arguments.get(i) == EvalType.BYTES;
       if (unit) {
-        constants.set(i, unit(random, difference ? ONE_PART_UNITS : IntervalUnit.values().length));
+        constants.set(
+            i, unit(random, isTimestampDiff ? SIMPLE_UNIT_COUNT : IntervalUnit.values().length));
       }
     }
     Function function =
@@ -108,9 +109,9 @@ class TimeFunctionsTest {
     }
   }
 
-  private static Column unit(Random random, int among) {
+  private static Column unit(Random random, int unitCount) {
     Column unit = Column.constant(EvalType.BYTES);
-    String name = IntervalUnit.values()[random.nextInt(among)].name();
+    String name = IntervalUnit.values()[random.nextInt(unitCount)].name();
     unit.appendBytes(name.getBytes(StandardCharsets.US_ASCII));
     return unit;
   }

@@ -208,7 +208,7 @@ class QueryMemoryTest {
               for (int i = 0; i < text.length; i++) {
                 text[i] = (byte) ('a' + random.nextInt(2));
               }
-              assertThat(regexp.isIn(text, 0, text.length)).isFalse();
+              assertThat(regexp.matches(text, 0, text.length)).isFalse();
             }
           }
           return quota.usedBytes();
@@ -219,11 +219,11 @@ class QueryMemoryTest {
 
   @Test
   void regexpCharacterClassesAreReserved() {
-    Executor[] many = new Executor[20];
-    Arrays.fill(many, where(ScalarFuncSig.RegexpLikeSig, text("a"), text("\\W".repeat(200))));
-    assertTooLarge(() -> ids(plan(many), table(1, 4), LARGE_PAGE));
-    Executor one = where(ScalarFuncSig.RegexpLikeSig, text("a"), text("\\W".repeat(4000)));
-    assertTooLarge(() -> ids(plan(one), table(1, 4), LARGE_PAGE));
+    Executor[] selections = new Executor[20];
+    Arrays.fill(selections, where(ScalarFuncSig.RegexpLikeSig, text("a"), text("\\W".repeat(200))));
+    assertTooLarge(() -> ids(plan(selections), table(1, 4), LARGE_PAGE));
+    Executor selection = where(ScalarFuncSig.RegexpLikeSig, text("a"), text("\\W".repeat(4000)));
+    assertTooLarge(() -> ids(plan(selection), table(1, 4), LARGE_PAGE));
   }
 
   @Test
@@ -302,9 +302,9 @@ class QueryMemoryTest {
   /** The first column of all pages, which are requested as TiDB does. */
   private static List<Long> ids(DAGRequest.Builder plan, MemoryRows rows, Query.Page page) {
     List<Long> ids = new ArrayList<>();
-    KeyRange rest = TABLE;
+    KeyRange remaining = TABLE;
     while (true) {
-      List<KeyRange> ranges = List.of(rest);
+      List<KeyRange> ranges = List.of(remaining);
       Query.Result result =
           withinQuota(
               () -> new Query(plan.build(), ranges, rows, page, Clock.system()).run(() -> {}));
@@ -320,7 +320,7 @@ class QueryMemoryTest {
       if (scanned == null) {
         return ids;
       }
-      rest = new KeyRange(scanned.end(), TABLE.end());
+      remaining = new KeyRange(scanned.end(), TABLE.end());
     }
   }
 
@@ -351,7 +351,7 @@ class QueryMemoryTest {
     return table;
   }
 
-  private static DAGRequest.Builder plan(Executor... steps) {
+  private static DAGRequest.Builder plan(Executor... executors) {
     TableScan.Builder scan =
         TableScan.newBuilder()
             .setTableId(1)
@@ -361,7 +361,7 @@ class QueryMemoryTest {
         .setEncodeType(EncodeType.TypeChunk)
         .addOutputOffsets(0)
         .addExecutors(Executor.newBuilder().setTp(ExecType.TypeTableScan).setTblScan(scan))
-        .addAllExecutors(List.of(steps));
+        .addAllExecutors(List.of(executors));
   }
 
   private static Executor aggregation(ExecType type, Aggregation.Builder aggregation) {
@@ -426,6 +426,6 @@ class QueryMemoryTest {
   }
 
   private static byte[] key(long id) {
-    return TableKeys.record(1, id);
+    return TableKeys.recordKey(1, id);
   }
 }

@@ -27,7 +27,7 @@ class RegexpTest {
       assertThat(matches(pattern, text)).as(line).isEqualTo(cells[2]);
       Regexp regexp = Regexp.compile(pattern, 0);
       for (int i = 0; i < WARMUP_SEARCHES; i++) {
-        assertThat(regexp.isIn(text, 0, text.length)).as(line).isEqualTo(!cells[2].equals("-"));
+        assertThat(regexp.matches(text, 0, text.length)).as(line).isEqualTo(!cells[2].equals("-"));
       }
     }
   }
@@ -54,7 +54,7 @@ class RegexpTest {
         StringBuilder text = new StringBuilder();
         random.ints(random.nextInt(8), 0, 5).forEach(c -> text.append("ab中1\n".charAt(c)));
         byte[] bytes = text.toString().getBytes(UTF_8);
-        assertThat(warmed.isIn(bytes, 0, bytes.length))
+        assertThat(warmed.matches(bytes, 0, bytes.length))
             .as("seed %d: %s in %s", seed, pattern, text)
             .isEqualTo(search.find(bytes, 0, bytes.length, 0, new int[2]));
       }
@@ -71,34 +71,35 @@ class RegexpTest {
       letters[i] = (byte) (random.nextBoolean() ? 'a' : 'b');
     }
     for (int i = 0; i < WARMUP_SEARCHES; i++) {
-      assertThat(regexp.isIn(letters, 0, letters.length)).isFalse();
+      assertThat(regexp.matches(letters, 0, letters.length)).isFalse();
     }
     letters[5000] = 'a';
     letters[5016] = 'c';
-    assertThat(regexp.isIn(letters, 0, letters.length)).isTrue();
+    assertThat(regexp.matches(letters, 0, letters.length)).isTrue();
   }
 
   private static String matches(String pattern, byte[] text) throws RegexpException {
     // Pad the text, to check that the search ignores bytes outside its range.
-    byte[] longer = new byte[text.length + 2];
-    Arrays.fill(longer, (byte) 'a');
-    System.arraycopy(text, 0, longer, 1, text.length);
+    byte[] padded = new byte[text.length + 2];
+    Arrays.fill(padded, (byte) 'a');
+    System.arraycopy(text, 0, padded, 1, text.length);
     int[] found = new int[POSITIONS];
     Matches matches =
-        new Matches(Regexp.compile(pattern, POSITIONS), longer, 1, text.length + 1, found);
-    StringBuilder all = new StringBuilder();
+        new Matches(Regexp.compile(pattern, POSITIONS), padded, 1, text.length + 1, found);
+    StringBuilder result = new StringBuilder();
     while (matches.next()) {
       int length = POSITIONS;
       while (length > 2 && found[length - 1] < 0) {
         length--;
       }
-      all.append(all.isEmpty() ? "" : " ")
+      result
+          .append(result.isEmpty() ? "" : " ")
           .append(
               Arrays.stream(found, 0, length)
                   .mapToObj(position -> position < 0 ? "-1" : String.valueOf(position - 1))
                   .collect(Collectors.joining(",")));
     }
-    return all.isEmpty() ? "-" : all.toString();
+    return result.isEmpty() ? "-" : result.toString();
   }
 
   @Test
@@ -116,12 +117,12 @@ class RegexpTest {
   void pathologicalPatternsTakeLinearTime() throws RegexpException {
     byte[] text = "a".repeat(30_000).getBytes(UTF_8);
     for (String pattern : List.of("(a*)*b", "(a|a)*b", "(a|aa)+$b", "(.*)(.*)(.*)(.*)(.*)x")) {
-      assertThat(Regexp.compile(pattern, 0).isIn(text, 0, text.length)).isFalse();
+      assertThat(Regexp.compile(pattern, 0).matches(text, 0, text.length)).isFalse();
     }
   }
 
   @Test
-  void patternsThatWouldTakeTooMuchMemoryAreRefused() {
+  void oversizedPatternsAreRejected() {
     for (String pattern : List.of("((a{1000}){1000}){1000}", "(?:){4000000000}a{900000}")) {
       assertThatThrownBy(() -> Regexp.compile(pattern, 0)).hasMessageContaining("TooBig");
     }

@@ -158,8 +158,8 @@ class DirectColumnsTest {
   }
 
   private static void addInPlace(DirectColumns direct, List<Row> rows) {
-    RowsInPlace shown = new RowsInPlace();
-    shown.clear(rows.size());
+    RowsInPlace inPlace = new RowsInPlace();
+    inPlace.clear(rows.size());
     List<OffHeapBuffer> buffers = new ArrayList<>();
     for (Row row : rows) {
       OffHeapBuffer key = new OffHeapBuffer();
@@ -167,9 +167,9 @@ class DirectColumnsTest {
       buffers.add(key);
       buffers.add(value);
       byte[] encoded = KeyCodec.encode(row.key());
-      shown.add(key.set(encoded), encoded.length, value.set(row.value()), row.value().length, 5);
+      inPlace.add(key.set(encoded), encoded.length, value.set(row.value()), row.value().length, 5);
     }
-    direct.add(shown);
+    direct.add(inPlace);
     buffers.forEach(OffHeapBuffer::close);
   }
 
@@ -185,8 +185,8 @@ class DirectColumnsTest {
         big = random.nextInt(4) == 0;
       }
       values.replaceAll((id, old) -> old.length == 0 ? old : value(random, id));
-      byte[] key = Bytes.concat(new byte[keyspaceBytes], TableKeys.record(TABLE, handle));
-      byte[] value = random.nextInt(50) == 0 ? old(random) : packed(values, big);
+      byte[] key = Bytes.concat(new byte[keyspaceBytes], TableKeys.recordKey(TABLE, handle));
+      byte[] value = random.nextInt(50) == 0 ? rowV1(random) : rowV2(values, big);
       rows.add(new Row(key, keyOnly ? Bytes.EMPTY : value));
     }
     return rows;
@@ -217,21 +217,21 @@ class DirectColumnsTest {
     return bytes;
   }
 
-  private static byte[] packed(Map<Integer, byte[]> values, boolean big) {
-    List<Integer> filled =
+  private static byte[] rowV2(Map<Integer, byte[]> values, boolean big) {
+    List<Integer> nonNullIds =
         values.keySet().stream().filter(id -> values.get(id).length > 0).toList();
-    List<Integer> nulls = values.keySet().stream().filter(id -> !filled.contains(id)).toList();
+    List<Integer> nulls = values.keySet().stream().filter(id -> !nonNullIds.contains(id)).toList();
     ByteBuffer out = ByteBuffer.allocate(1000).order(ByteOrder.LITTLE_ENDIAN);
     out.put((byte) 128).put((byte) (big ? 1 : 0));
-    out.putShort((short) filled.size()).putShort((short) nulls.size());
-    filled.forEach(id -> number(out, id, big, 1));
-    nulls.forEach(id -> number(out, id, big, 1));
+    out.putShort((short) nonNullIds.size()).putShort((short) nulls.size());
+    nonNullIds.forEach(id -> writeNumber(out, id, big, 1));
+    nulls.forEach(id -> writeNumber(out, id, big, 1));
     int end = 0;
-    for (int id : filled) {
+    for (int id : nonNullIds) {
       end += length(values.get(id));
-      number(out, end, big, 2);
+      writeNumber(out, end, big, 2);
     }
-    filled.forEach(id -> out.put(values.get(id)));
+    nonNullIds.forEach(id -> out.put(values.get(id)));
     return Arrays.copyOf(out.array(), out.position());
   }
 
@@ -239,7 +239,7 @@ class DirectColumnsTest {
     return value == null ? 0 : value.length;
   }
 
-  private static void number(ByteBuffer out, int number, boolean big, int smallBytes) {
+  private static void writeNumber(ByteBuffer out, int number, boolean big, int smallBytes) {
     if (big) {
       out.putInt(number);
     } else if (smallBytes == 2) {
@@ -250,7 +250,7 @@ class DirectColumnsTest {
   }
 
   /** A row in format v1. */
-  private static byte[] old(Random random) {
+  private static byte[] rowV1(Random random) {
     ByteWriter out = new ByteWriter();
     out.writeByte(VAR_INT).writeSignedVarint(2);
     out.writeByte(VAR_INT).writeSignedVarint(random.nextInt());
@@ -261,30 +261,30 @@ class DirectColumnsTest {
   void rejectsTheSameRowsAsTableRows() {
     TableScan scan =
         TableScan.newBuilder().addColumns(COLUMNS.get(1)).addColumns(COLUMNS.get(3)).build();
-    Row good = new Row(TableKeys.record(TABLE, 1), packed(Map.of(2, new byte[8]), false));
+    Row good = new Row(TableKeys.recordKey(TABLE, 1), rowV2(Map.of(2, new byte[8]), false));
     for (Row bad :
         List.of(
-            new Row(good.key(), packed(Map.of(2, new byte[3]), false)),
-            new Row(good.key(), packed(Map.of(4, new byte[7]), false)),
+            new Row(good.key(), rowV2(Map.of(2, new byte[3]), false)),
+            new Row(good.key(), rowV2(Map.of(4, new byte[7]), false)),
             new Row(good.key(), Arrays.copyOf(good.value(), 12)),
             new Row(good.key(), new byte[] {(byte) 128, 0, 9}),
             new Row("t1234567_i12345678".getBytes(US_ASCII), good.value()))) {
       DirectColumns direct = Objects.requireNonNull(new TableRows(scan, 0).direct(CONTEXT));
       direct.add(good.key(), good.value(), 5);
-      Throwable refusal = catchThrowable(() -> copied(scan, bad));
+      Throwable expectedError = catchThrowable(() -> decodeWithTableRows(scan, bad));
       assertThatThrownBy(() -> direct.add(bad.key(), bad.value(), 5))
-          .isInstanceOf(refusal.getClass())
-          .hasMessage(refusal.getMessage());
+          .isInstanceOf(expectedError.getClass())
+          .hasMessage(expectedError.getMessage());
       assertThat(direct.size()).isEqualTo(1);
 
       direct.clear();
       assertThatThrownBy(() -> addInPlace(direct, List.of(good, good, bad)))
-          .hasMessage(refusal.getMessage());
+          .hasMessage(expectedError.getMessage());
       assertThat(direct.size()).as("rows before the corrupt one").isEqualTo(2);
     }
   }
 
-  private static void copied(TableScan scan, Row row) {
+  private static void decodeWithTableRows(TableScan scan, Row row) {
     TableRows reader = new TableRows(scan, 0);
     RowBlock block = new RowBlock();
     block.add(row.key(), row.value(), 5);
@@ -299,7 +299,8 @@ class DirectColumnsTest {
   void leavesUnsupportedScansToTableRows() {
     TableScan date = TableScan.newBuilder().addColumns(column(2, MysqlType.DATE)).build();
     assertThat(new TableRows(date, 0).direct(CONTEXT)).isNull();
-    TableScan many = TableScan.newBuilder().addAllColumns(COLUMNS).addAllColumns(COLUMNS).build();
-    assertThat(new TableRows(many, 0).direct(CONTEXT)).isNull();
+    TableScan wideScan =
+        TableScan.newBuilder().addAllColumns(COLUMNS).addAllColumns(COLUMNS).build();
+    assertThat(new TableRows(wideScan, 0).direct(CONTEXT)).isNull();
   }
 }

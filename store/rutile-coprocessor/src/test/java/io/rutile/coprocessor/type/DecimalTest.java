@@ -57,17 +57,17 @@ class DecimalTest {
     for (int i = 0; i < ROUNDS; i++) {
       Decimal a = decimal(random, 11);
       Decimal b = random.nextInt(10) == 0 ? a : decimal(random, 11);
-      boolean same = a.isNegative() == b.isNegative();
-      int shown = Math.max(a.resultFraction(), b.resultFraction());
-      Decimal sum = same ? DecimalWords.add(a, b) : DecimalWords.subtract(a, b);
-      Decimal difference = same ? DecimalWords.subtract(a, b) : DecimalWords.add(a, b);
-      assertSame(sum.withResultFraction(shown), a.plus(b));
-      assertSame(difference.withResultFraction(shown), a.minus(b));
+      boolean sameSign = a.isNegative() == b.isNegative();
+      int displayDigits = Math.max(a.resultFraction(), b.resultFraction());
+      Decimal sum = sameSign ? DecimalWords.add(a, b) : DecimalWords.subtract(a, b);
+      Decimal difference = sameSign ? DecimalWords.subtract(a, b) : DecimalWords.add(a, b);
+      assertSame(sum.withResultFraction(displayDigits), a.plus(b));
+      assertSame(difference.withResultFraction(displayDigits), a.minus(b));
       assertSame(DecimalWords.multiply(a, b), a.times(b));
       int digits = random.nextInt(20);
       for (Rounding rounding : Rounding.values()) {
-        int wanted = rounding == Rounding.UP ? 0 : digits;
-        assertSame(DecimalWords.round(a, wanted, rounding), a.round(wanted, rounding));
+        int scale = rounding == Rounding.UP ? 0 : digits;
+        assertSame(DecimalWords.round(a, scale, rounding), a.round(scale, rounding));
       }
     }
   }
@@ -77,9 +77,9 @@ class DecimalTest {
     SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < ROUNDS; i++) {
       Decimal value = decimal(random, 35);
-      Decimal back = Decimal.parse(value.toPlainString());
-      assertEquals(value, back);
-      assertEquals(value.hashCode(), back.hashCode());
+      Decimal parsedBack = Decimal.parse(value.toPlainString());
+      assertEquals(value, parsedBack);
+      assertEquals(value.hashCode(), parsedBack.hashCode());
       Decimal longer = value.round(25, Rounding.HALF_UP);
       if (longer.equals(value)) {
         assertEquals(longer.hashCode(), value.hashCode());
@@ -206,13 +206,13 @@ class DecimalTest {
     int integer = random.nextInt(max + 1);
     int fraction = random.nextInt(max / 2 + 1);
     StringBuilder text = new StringBuilder(random.nextBoolean() ? "-" : "");
-    char only = random.nextInt(4) == 0 ? '9' : random.nextInt(8) == 0 ? '0' : 0;
+    char repeatedDigit = random.nextInt(4) == 0 ? '9' : random.nextInt(8) == 0 ? '0' : 0;
     for (int i = 0; i < integer; i++) {
-      text.append(only != 0 ? only : (char) ('0' + random.nextInt(10)));
+      text.append(repeatedDigit != 0 ? repeatedDigit : (char) ('0' + random.nextInt(10)));
     }
     text.append(integer == 0 && fraction == 0 ? "0." : ".");
     for (int i = 0; i < fraction; i++) {
-      text.append(only != 0 ? only : (char) ('0' + random.nextInt(10)));
+      text.append(repeatedDigit != 0 ? repeatedDigit : (char) ('0' + random.nextInt(10)));
     }
     return Decimal.parse(text.toString());
   }

@@ -25,10 +25,11 @@ class DurationsTest {
     "10:60:00, 0, none, 0",
     "abc, 0, none, 0",
   })
-  void parsesText(String written, int fsp, String read, int warnings) {
+  void parsesText(String input, int fsp, String expected, int warnings) {
     EvalContext context = new EvalContext(FLAGS, 0, ZoneOffset.UTC, 4, 64);
-    long duration = Durations.parse(context, written, fsp);
-    assertThat(duration == Durations.INVALID ? "none" : Durations.toText(duration)).isEqualTo(read);
+    long duration = Durations.parse(context, input, fsp);
+    assertThat(duration == Durations.INVALID ? "none" : Durations.toText(duration))
+        .isEqualTo(expected);
     assertThat(context.warningCount()).isEqualTo(warnings);
   }
 }

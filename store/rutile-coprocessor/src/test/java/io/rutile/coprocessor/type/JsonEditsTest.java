@@ -62,8 +62,8 @@ class JsonEditsTest {
         "{\"a\": 1} | $.a[0] | {\"a\": 1}",
         "{\"a\": 1} | $.b | {\"a\": 1}",
       })
-  void removes(String document, String path, String left) {
-    assertJson(left, JsonEdits.remove(parse(document), path(path)));
+  void removes(String document, String path, String expected) {
+    assertJson(expected, JsonEdits.remove(parse(document), path(path)));
   }
 
   @Test
@@ -73,19 +73,20 @@ class JsonEditsTest {
     assertThrows(EvalException.class, () -> JsonEdits.checkRemovable(path("$")));
   }
 
-  private static List<Json> all(String... texts) {
+  private static List<Json> parseAll(String... texts) {
     return Arrays.stream(texts).map(JsonEditsTest::parse).toList();
   }
 
   @Test
   void merges() {
-    assertJson("[1, 2]", JsonEdits.merge(all("1", "2")));
-    assertJson("[1, 2, 3]", JsonEdits.merge(all("[1, 2]", "3")));
-    assertJson("[{}]", JsonEdits.merge(all("[]", "{}")));
-    assertJson("{\"a\": [1, 2], \"b\": 3}", JsonEdits.merge(all("{\"a\":1}", "{\"a\":2,\"b\":3}")));
+    assertJson("[1, 2]", JsonEdits.merge(parseAll("1", "2")));
+    assertJson("[1, 2, 3]", JsonEdits.merge(parseAll("[1, 2]", "3")));
+    assertJson("[{}]", JsonEdits.merge(parseAll("[]", "{}")));
+    assertJson(
+        "{\"a\": [1, 2], \"b\": 3}", JsonEdits.merge(parseAll("{\"a\":1}", "{\"a\":2,\"b\":3}")));
     assertJson(
         "[{\"a\": 1, \"b\": 2}, 3, {\"a\": 4}]",
-        JsonEdits.merge(all("{\"a\":1}", "{\"b\":2}", "3", "{\"a\":4}")));
+        JsonEdits.merge(parseAll("{\"a\":1}", "{\"b\":2}", "3", "{\"a\":4}")));
   }
 
   @Test

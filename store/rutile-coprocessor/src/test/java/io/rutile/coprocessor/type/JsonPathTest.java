@@ -56,8 +56,8 @@ class JsonPathTest {
         // Each value is reached many times, but selected once.
         "$**[0]**[0].a | [[1, [2, 3], {\"b\": 4}], 5]",
       })
-  void findsValues(String path, String found) {
-    assertEquals(found, extract(DOCUMENT, path));
+  void findsValues(String path, String expected) {
+    assertEquals(expected, extract(DOCUMENT, path));
   }
 
   @Test

@@ -85,7 +85,7 @@ class JsonTest {
   }
 
   @Test
-  void refusesDeepText() {
+  void rejectsDeeplyNestedText() {
     parse("[".repeat(127) + "]".repeat(127));
     assertThrows(EvalException.class, () -> parse("[".repeat(128) + "]".repeat(128)));
     assertThrows(EvalException.class, () -> parse("[".repeat(1_000_000)));
@@ -103,7 +103,7 @@ class JsonTest {
     "9.9e-324, 1e-323",
     "1.7976931348623157e308, 1.7976931348623157e308",
   })
-  void printsNumbersShortest(double number, String printed) {
+  void printsShortestRoundTripNumbers(double number, String printed) {
     assertEquals(printed, Json.of(number).toString());
   }
 
@@ -186,12 +186,12 @@ class JsonTest {
 
   /** Both elements point to the same child. Nested, that encodes 2^100 elements in a few bytes. */
   @Test
-  void refusesSharedValues() {
-    byte[] twice =
+  void rejectsOverlappingValues() {
+    byte[] overlapping =
         HexFormat.of()
             .parseHex(
                 "03" + "02000000" + "1a000000" + "0312000000" + "0312000000" + "0000000008000000");
-    assertThrows(CorruptionException.class, () -> Json.of(twice).text());
-    assertArrayEquals(twice, Json.of(twice).toBytes());
+    assertThrows(CorruptionException.class, () -> Json.of(overlapping).text());
+    assertArrayEquals(overlapping, Json.of(overlapping).toBytes());
   }
 }

@@ -22,7 +22,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class TimesTest {
-  private static final DateTimeFormatter SHOWN = DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss");
+  private static final DateTimeFormatter FORMAT =
+      DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss");
 
   private static EvalContext context(ZoneId zone) {
     return new EvalContext(EvalContext.IN_SELECT, 0, zone, 4, 64);
@@ -50,9 +51,9 @@ class TimesTest {
     "2020-01-02 25:00, 0, none",
     "noon, 0, none",
   })
-  void parsesText(String written, int fsp, String read) {
+  void parsesText(String input, int fsp, String expected) {
     EvalContext context = context(ZoneOffset.UTC);
-    assertThat(text(Times.parse(context, written, MysqlType.DATETIME, fsp))).isEqualTo(read);
+    assertThat(text(Times.parse(context, input, MysqlType.DATETIME, fsp))).isEqualTo(expected);
   }
 
   @Seeds(5)
@@ -65,8 +66,8 @@ class TimesTest {
       ZonedDateTime instant =
           Instant.ofEpochSecond(random.nextInt(1, Integer.MAX_VALUE)).atZone(zone);
       if (instant.withEarlierOffsetAtOverlap().getOffset().equals(instant.getOffset())) {
-        String written = instant.toLocalDateTime().toString();
-        long time = Times.parse(context, written, MysqlType.TIMESTAMP, 0);
+        String input = instant.toLocalDateTime().toString();
+        long time = Times.parse(context, input, MysqlType.TIMESTAMP, 0);
         long packed = Times.toPacked(context, time);
         assertThat(Times.epochSecond(context, time)).isEqualTo(instant.toEpochSecond());
         assertThat(Times.fromPacked(context, packed, MysqlType.TIMESTAMP, 0)).isEqualTo(time);
@@ -96,8 +97,8 @@ class TimesTest {
   void detectsADaylightSavingGap() {
     Zone berlin = Zone.of(ZoneId.of("Europe/Berlin"));
     long local = LocalDate.of(2023, 3, 26).toEpochDay() * 86_400 + 9_000;
-    assertThat(berlin.toEpochSecond(local)).isEqualTo(Zone.SKIPPED);
-    assertThat(berlin.skippedAt(local)).isEqualTo(local - 5_400);
+    assertThat(berlin.toEpochSecond(local)).isEqualTo(Zone.IN_GAP);
+    assertThat(berlin.gapTransition(local)).isEqualTo(local - 5_400);
     assertThat(berlin.toEpochSecond(local + 1_800)).isEqualTo(local - 5_400);
   }
 
@@ -112,9 +113,9 @@ class TimesTest {
       long seconds = random.nextLong(-1L << 34, 1L << 34);
       int months = random.nextInt(-6_000, 6_000);
       assertThat(text(TimeMath.addSeconds(context, time, seconds, 0)))
-          .isEqualTo(SHOWN.format(start.plusSeconds(seconds)));
+          .isEqualTo(FORMAT.format(start.plusSeconds(seconds)));
       assertThat(text(TimeMath.addMonths(context, time, months)))
-          .isEqualTo(SHOWN.format(start.plusMonths(months)));
+          .isEqualTo(FORMAT.format(start.plusMonths(months)));
       LocalDateTime end = start.plusSeconds(seconds);
       if (start.getDayOfMonth() <= 28 && end.getDayOfMonth() <= 28) {
         assertThat(TimeMath.monthsBetween(time, TimeMath.addSeconds(context, time, seconds, 0)))

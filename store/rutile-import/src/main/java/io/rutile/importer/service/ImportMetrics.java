@@ -30,7 +30,7 @@ final class ImportMetrics implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    long began = clock.monotonicNanos();
+    long startNanos = clock.monotonicNanos();
     ServerCall<Q, R> timed =
         new SimpleForwardingServerCall<>(call) {
           @Override
@@ -39,7 +39,7 @@ final class ImportMetrics implements ServerInterceptor {
                 .labels(
                     ServiceMethods.metricName(getMethodDescriptor()),
                     status.isOk() ? "ok" : "error")
-                .observeNanos(clock.monotonicNanos() - began);
+                .observeNanos(clock.monotonicNanos() - startNanos);
             super.close(status, trailers);
           }
         };

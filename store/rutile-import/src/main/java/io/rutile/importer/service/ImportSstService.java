@@ -97,9 +97,9 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
         ServiceMethods.replace(
             bindService(),
             ChunkStream.serve(
-                ImportSSTGrpc.getWriteMethod(), TxnPairs::new, executor, memory, streams),
+                ImportSSTGrpc.getWriteMethod(), TxnPairSink::new, executor, memory, streams),
             ChunkStream.serve(
-                ImportSSTGrpc.getRawWriteMethod(), RawPairs::new, executor, memory, streams),
+                ImportSSTGrpc.getRawWriteMethod(), RawPairSink::new, executor, memory, streams),
             ChunkStream.serve(
                 ImportSSTGrpc.getUploadMethod(), UploadSink::new, executor, memory, streams));
     return ServerInterceptors.intercept(service, new ImportMetrics(metrics, clock));
@@ -119,7 +119,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
   @Override
   public void suspendImportRPC(
       SuspendImportRPCRequest request, StreamObserver<SuspendImportRPCResponse> call) {
-    answer(
+    respondAsync(
         call,
         () -> {
           long seconds = request.getShouldSuspendImports() ? request.getDurationInSecs() : 0;
@@ -133,7 +133,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
    * Builds SST files from a stream. The first message has their metadata, and the rest have
    * key-value pairs.
    */
-  private abstract static class Pairs<Q, B, R> implements ChunkStream.Sink<Q, R> {
+  private abstract static class PairSink<Q, B, R> implements ChunkStream.Sink<Q, R> {
     private @Nullable PairWriter<B> writer;
 
     abstract @Nullable PairWriter<B> begin(Q first);
@@ -143,7 +143,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
     abstract R response(List<SSTMeta> files);
 
     @Override
-    public void take(Q chunk) {
+    public void consume(Q chunk) {
       if (writer == null) {
         writer = begin(chunk);
         if (writer == null) {
@@ -186,7 +186,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
     return 3 * largest;
   }
 
-  private final class TxnPairs extends Pairs<WriteRequest, WriteBatch, WriteResponse> {
+  private final class TxnPairSink extends PairSink<WriteRequest, WriteBatch, WriteResponse> {
     @Override
     public long retainedBytes(WriteRequest chunk) {
       return writerBytes(chunk.getBatch().getPairsList());
@@ -208,7 +208,8 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
     }
   }
 
-  private final class RawPairs extends Pairs<RawWriteRequest, RawWriteBatch, RawWriteResponse> {
+  private final class RawPairSink
+      extends PairSink<RawWriteRequest, RawWriteBatch, RawWriteResponse> {
     @Override
     public long retainedBytes(RawWriteRequest chunk) {
       return writerBytes(chunk.getBatch().getPairsList());
@@ -235,12 +236,12 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
 
     /** Before an ingest, a leader probes each replica; see {@link GrpcReplicaFiles}. */
     @Override
-    public boolean allowsProbes() {
+    public boolean isSingleChunkExempt() {
       return true;
     }
 
     @Override
-    public void take(UploadRequest chunk) {
+    public void consume(UploadRequest chunk) {
       if (upload == null && chunk.hasMeta()) {
         upload = importer.upload(chunk.getMeta());
       } else if (upload != null && chunk.hasData()) {
@@ -269,7 +270,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
 
   @Override
   public void download(DownloadRequest request, StreamObserver<DownloadResponse> call) {
-    answer(
+    respondAsync(
         call,
         () -> {
           DownloadResponse.Builder response = DownloadResponse.newBuilder();
@@ -287,7 +288,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
   @Override
   public void setDownloadSpeedLimit(
       SetDownloadSpeedLimitRequest request, StreamObserver<SetDownloadSpeedLimitResponse> call) {
-    answer(
+    respondAsync(
         call,
         () -> {
           importer
@@ -299,7 +300,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
 
   @Override
   public void clearFiles(ClearRequest request, StreamObserver<ClearResponse> call) {
-    answer(
+    respondAsync(
         call,
         () -> {
           try {
@@ -313,7 +314,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
 
   @Override
   public void compact(CompactRequest request, StreamObserver<CompactResponse> call) {
-    answer(
+    respondAsync(
         call,
         () -> {
           importer.compact(request.getRange());
@@ -325,7 +326,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
   @Override
   public void addForcePartitionRange(
       AddPartitionRangeRequest request, StreamObserver<AddPartitionRangeResponse> call) {
-    answer(
+    respondAsync(
         call,
         () -> {
           Importer.checkPartition(request.getRange());
@@ -336,7 +337,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
   @Override
   public void removeForcePartitionRange(
       RemovePartitionRangeRequest request, StreamObserver<RemovePartitionRangeResponse> call) {
-    answer(
+    respondAsync(
         call,
         () -> {
           Importer.checkPartition(request.getRange());
@@ -346,7 +347,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
 
   @Override
   public void apply(ApplyRequest request, StreamObserver<ApplyResponse> call) {
-    answer(
+    respondAsync(
         call,
         () -> {
           try {
@@ -382,7 +383,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
             importer.ingest(context, files),
             (error, failure) -> {
               if (failure != null) {
-                call.onError(ChunkStream.status(failure));
+                call.onError(ChunkStream.toStatus(failure));
               } else {
                 IngestResponse.Builder response = IngestResponse.newBuilder();
                 if (error != null) {
@@ -399,7 +400,8 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
     ReadyStream<DuplicateDetectResponse> call = new ReadyStream<>(observer);
     CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
     io.grpc.Context.current().addListener(_ -> cancelled.complete(true), Runnable::run);
-    executor.execute(() -> importer.inScanSlot(cancelled, () -> sendDuplicates(request, call)));
+    executor.execute(
+        () -> importer.runDuplicateScan(cancelled, () -> sendDuplicates(request, call)));
   }
 
   private void sendDuplicates(
@@ -408,7 +410,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
     try {
       snapshot = importer.snapshot(request.getContext());
     } catch (RuntimeException e) {
-      refuse(call, e);
+      sendFailure(call, e);
       return;
     }
     try (DuplicateScan scan = importer.duplicates(snapshot, request)) {
@@ -429,22 +431,22 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
     call.complete();
   }
 
-  private static void refuse(ReadyStream<DuplicateDetectResponse> call, Throwable cause) {
+  private static void sendFailure(ReadyStream<DuplicateDetectResponse> call, Throwable cause) {
     if (cause instanceof RegionErrorException region) {
       call.send(DuplicateDetectResponse.newBuilder().setRegionError(region.error()).build());
       call.complete();
     } else {
-      call.fail(ChunkStream.status(cause));
+      call.fail(ChunkStream.toStatus(cause));
     }
   }
 
-  private <R> void answer(StreamObserver<R> call, Supplier<R> serve) {
+  private <R> void respondAsync(StreamObserver<R> call, Supplier<R> serve) {
     executor.execute(() -> {
       R response;
       try {
         response = serve.get();
       } catch (RuntimeException e) {
-        call.onError(ChunkStream.status(e));
+        call.onError(ChunkStream.toStatus(e));
         return;
       }
       respond(call, response);

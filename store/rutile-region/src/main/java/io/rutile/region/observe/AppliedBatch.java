@@ -2,7 +2,7 @@ package io.rutile.region.observe;
 
 import io.rutile.proto.metapb.Region;
 import io.rutile.region.Modify;
-import io.rutile.region.ValueBefore;
+import io.rutile.region.OldValue;
 import java.util.List;
 
 /**
@@ -10,7 +10,7 @@ import java.util.List;
  *
  * @param onePc whether the entry was written by a one-phase commit: committed rows come without a
  *     lock before them
- * @param before the old values that the writers knew, in the order of the changes; empty unless
+ * @param oldValues the old values that the writers knew, in the order of the changes; empty unless
  *     this store proposed the entry
  */
 public record AppliedBatch(
@@ -19,4 +19,4 @@ public record AppliedBatch(
     long index,
     boolean onePc,
     List<Modify> modifies,
-    List<ValueBefore> before) {}
+    List<OldValue> oldValues) {}

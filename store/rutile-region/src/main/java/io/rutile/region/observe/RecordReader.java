@@ -51,35 +51,35 @@ public interface RecordReader {
       new RecordReader() {
         @Override
         public void readWrite(byte[] value) {
-          throw none();
+          throw unsupported();
         }
 
         @Override
         public long startTs() {
-          throw none();
+          throw unsupported();
         }
 
         @Override
         public boolean changesValue() {
-          throw none();
+          throw unsupported();
         }
 
         @Override
         public boolean hasValueAt(long readTs) {
-          throw none();
+          throw unsupported();
         }
 
         @Override
         public boolean hasShortValue() {
-          throw none();
+          throw unsupported();
         }
 
         @Override
         public long lockStartTs(byte[] value) {
-          throw none();
+          throw unsupported();
         }
 
-        private CorruptionException none() {
+        private CorruptionException unsupported() {
           return new CorruptionException(
               "KV:Storage:Corruption",
               "cannot read a transactional record: this store has no transaction layer");

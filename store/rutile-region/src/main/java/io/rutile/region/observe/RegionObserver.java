@@ -13,7 +13,7 @@ public interface RegionObserver {
    * check before they propose, so writes already in flight may lack them. May be called on any
    * thread.
    */
-  default boolean wantsBefore(long regionId) {
+  default boolean needsOldValues(long regionId) {
     return false;
   }
 

@@ -26,7 +26,7 @@ public interface TxnHooks {
   Optional<LockInfo> memoryLock(long regionId, long startTs, List<KeyRange> ranges);
 
   /** The error for a read that is blocked by {@code lock}. */
-  RuntimeException blocked(LockInfo lock);
+  RuntimeException lockedError(LockInfo lock);
 
   /** A new MVCC record reader, for use by one thread. */
   RecordReader recordReader();
@@ -36,24 +36,24 @@ public interface TxnHooks {
    * may differ in versions that are invisible at or above it. Never decreases; empty while unknown.
    * Any thread.
    */
-  OptionalLong collectedUpTo();
+  OptionalLong gcSafePoint();
 
   /**
    * A snapshot is about to be applied. Its sender may have run GC at a safe point that this store
    * has not seen yet. Called on apply workers.
    */
-  void onForeignData();
+  void beforeApplySnapshot();
 
   /**
    * Called when a stale read arrives above a region's safe ts, which should therefore advance soon.
    */
-  default void onEarlyRead() {}
+  default void onReadAboveSafeTs() {}
 
   /**
    * Whether the leader may serve a read at the client-supplied {@code readTs}. If so, every later
    * commit_ts is above it, and no memory lock blocks the read.
    */
-  default boolean admitsEarlyRead(long regionId, long readTs, KeyRange range) {
+  default boolean allowsReadAboveSafeTs(long regionId, long readTs, KeyRange range) {
     return false;
   }
 
@@ -62,7 +62,7 @@ public interface TxnHooks {
    * pessimistic locks. Replicates them, and new ones for the next few seconds. The stage completes
    * when they are applied or lost; a call right after that returns a completed stage.
    */
-  default CompletionStage<?> handOverLocks(long regionId) {
+  default CompletionStage<?> replicatePessimisticLocks(long regionId) {
     return CompletableFuture.completedFuture(null);
   }
 
@@ -79,7 +79,7 @@ public interface TxnHooks {
         }
 
         @Override
-        public RuntimeException blocked(LockInfo lock) {
+        public RuntimeException lockedError(LockInfo lock) {
           return new IllegalStateException("found a lock, but this store has no transaction layer");
         }
 
@@ -89,11 +89,11 @@ public interface TxnHooks {
         }
 
         @Override
-        public OptionalLong collectedUpTo() {
+        public OptionalLong gcSafePoint() {
           return OptionalLong.of(0);
         }
 
         @Override
-        public void onForeignData() {}
+        public void beforeApplySnapshot() {}
       };
 }

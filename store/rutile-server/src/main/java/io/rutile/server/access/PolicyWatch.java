@@ -29,36 +29,37 @@ public final class PolicyWatch implements AutoCloseable {
   private static final byte[] KEY = AccessPolicy.KEY.getBytes(UTF_8);
 
   private final PdClient pd;
-  private final Consumer<Policy> enforce;
+  private final Consumer<Policy> onPolicy;
   private final Timers timers;
   private final LogThrottle failures;
   private volatile boolean closed;
 
-  private PolicyWatch(PdClient pd, Consumer<Policy> enforce, Clock clock, Timers timers) {
+  private PolicyWatch(PdClient pd, Consumer<Policy> onPolicy, Clock clock, Timers timers) {
     this.pd = pd;
-    this.enforce = enforce;
+    this.onPolicy = onPolicy;
     this.timers = timers;
     this.failures = new LogThrottle(clock, Duration.ofMinutes(1));
   }
 
   /** Waits for the first policy, so that the store never serves without one. */
   public static PolicyWatch start(
-      PdClient pd, Consumer<Policy> enforce, Clock clock, Timers timers) {
-    PolicyWatch watch = new PolicyWatch(pd, enforce, clock, timers);
-    enforce.accept(new BlockingPdCalls(clock).await(watch::read));
+      PdClient pd, Consumer<Policy> onPolicy, Clock clock, Timers timers) {
+    PolicyWatch watch = new PolicyWatch(pd, onPolicy, clock, timers);
+    onPolicy.accept(new BlockingPdCalls(clock).await(watch::read));
     watch.schedule();
     return watch;
   }
 
   private CompletableFuture<Policy> read() {
     return pd.metaGet(KEY, Bytes.next(KEY))
-        .thenApply(found -> found.isEmpty() ? null : found.getFirst().getValue().toByteArray())
+        .thenApply(
+            entries -> entries.isEmpty() ? null : entries.getFirst().getValue().toByteArray())
         .thenApply(AccessPolicy::parse)
-        .exceptionally(PolicyWatch::offIfUnsupported);
+        .exceptionally(PolicyWatch::emptyPolicyIfUnsupported);
   }
 
   /** A PD that is too old to support the RPC has no access policy. */
-  private static Policy offIfUnsupported(Throwable failure) {
+  private static Policy emptyPolicyIfUnsupported(Throwable failure) {
     if (failure.getCause() instanceof PdException cause
         && cause.kind() == PdException.Kind.UNIMPLEMENTED) {
       return Policy.getDefaultInstance();
@@ -74,7 +75,7 @@ public final class PolicyWatch implements AutoCloseable {
 
   private void refresh() {
     Async.whenComplete(
-        read().thenAccept(enforce),
+        read().thenAccept(onPolicy),
         (done, failure) -> {
           if (failure != null && !closed && failures.record() > 0) {
             LOG.atWarn()

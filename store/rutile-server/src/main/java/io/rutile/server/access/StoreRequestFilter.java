@@ -99,7 +99,7 @@ public final class StoreRequestFilter implements RequestFilter {
       case FlushRequest flush ->
           checkLocking(tenant, flush.getMutationsList(), flush.getPrimaryKey());
       case BufferBatchGetRequest uncommitted -> writable(tenant).require(uncommitted.getKeysList());
-      case TxnHeartBeatRequest beat -> writable(tenant).require(beat.getPrimaryLock());
+      case TxnHeartBeatRequest heartbeat -> writable(tenant).require(heartbeat.getPrimaryLock());
       case BatchRollbackRequest rollback -> writable(tenant).require(rollback.getKeysList());
       case CleanupRequest cleanup -> writable(tenant).require(cleanup.getKey());
       case DeleteRangeRequest delete ->
@@ -123,7 +123,8 @@ public final class StoreRequestFilter implements RequestFilter {
               readable(tenant).inColumnFamily(scan.getCf()),
               scan.getRangesList(),
               scan.getReverse());
-      case RawChecksumRequest sum -> checkRanges(readable(tenant), sum.getRangesList(), false);
+      case RawChecksumRequest checksum ->
+          checkRanges(readable(tenant), checksum.getRangesList(), false);
       case RawPutRequest put -> writable(tenant).inColumnFamily(put.getCf()).require(put.getKey());
       case RawBatchPutRequest put -> {
         TenantKeys keys = writable(tenant).inColumnFamily(put.getCf());

@@ -30,27 +30,27 @@ public final class StoreTransactions implements Transactions {
    */
   private static final long UNEXPIRED_TTL_MILLIS = Long.MAX_VALUE / 2;
 
-  public record Parts(ConcurrencyManager concurrency, Cluster cluster) {}
+  public record Dependencies(ConcurrencyManager concurrency, Cluster cluster) {}
 
   private final Set<LockInfo> inFlight = ConcurrentHashMap.newKeySet();
-  private final Supplier<@Nullable Parts> serving;
+  private final Supplier<@Nullable Dependencies> dependencies;
 
   /**
-   * @param serving supplies the dependencies, or null while the store is starting
+   * @param dependencies supplies the dependencies, or null while the store is starting
    */
-  public StoreTransactions(Supplier<@Nullable Parts> serving) {
-    this.serving = serving;
+  public StoreTransactions(Supplier<@Nullable Dependencies> dependencies) {
+    this.dependencies = dependencies;
   }
 
   @Override
   public long tsoMillis() {
-    Parts parts = serving.get();
-    return parts == null ? 0 : parts.concurrency.estimatedTsoMillis();
+    Dependencies deps = dependencies.get();
+    return deps == null ? 0 : deps.concurrency.estimatedTsoMillis();
   }
 
   @Override
   public void resolve(ByteString primary, long startTs) {
-    Parts parts = serving.get();
+    Dependencies deps = dependencies.get();
     LockInfo lock =
         LockInfo.newBuilder()
             .setKey(primary)
@@ -58,14 +58,14 @@ public final class StoreTransactions implements Transactions {
             .setLockVersion(startTs)
             .setLockTtl(UNEXPIRED_TTL_MILLIS)
             .build();
-    if (parts == null || inFlight.size() >= MAX_IN_FLIGHT || !inFlight.add(lock)) {
+    if (deps == null || inFlight.size() >= MAX_IN_FLIGHT || !inFlight.add(lock)) {
       return;
     }
     // Stores check only the API version of these requests, and V2 stores accept V1.
-    Router router = new Router(parts.cluster, Keyspace.TXN_V1);
+    Router router = new Router(deps.cluster, Keyspace.TXN_V1);
     Async.whenComplete(
         new LockResolver(router).resolveRegion(lock, router.backoff(TIMEOUT)),
-        (ended, failure) -> {
+        (result, failure) -> {
           inFlight.remove(lock);
           if (failure != null) {
             LOG.atDebug()

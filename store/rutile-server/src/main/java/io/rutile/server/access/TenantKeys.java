@@ -13,10 +13,10 @@ import java.util.List;
  * The keys on which a tenant may perform one kind of operation. Each {@code require} throws {@link
  * AccessDeniedException} for other keys.
  *
- * @param verb names the operation in error messages
+ * @param operation names the operation in error messages
  */
-public record TenantKeys(Caller tenant, KeySet allowed, String verb) {
-  private static final int SHOWN_KEY_BYTES = 64;
+public record TenantKeys(Caller tenant, KeySet allowed, String operation) {
+  private static final int MAX_LOGGED_KEY_BYTES = 64;
 
   public static TenantKeys readable(Caller tenant) {
     return new TenantKeys(tenant, tenant.privileges().readable(), "read");
@@ -47,7 +47,7 @@ public record TenantKeys(Caller tenant, KeySet allowed, String verb) {
 
   public void require(byte[] key) {
     if (!allowed.contains(key)) {
-      throw tenant.deny(verb + " key " + shown(key));
+      throw tenant.deny(operation + " key " + formatKey(key));
     }
   }
 
@@ -70,18 +70,18 @@ public record TenantKeys(Caller tenant, KeySet allowed, String verb) {
   }
 
   AccessDeniedException deny(KeyRange range, String advice) {
-    String start = range.start().length == 0 ? "-inf" : shown(range.start());
-    String end = range.end().length == 0 ? "+inf" : shown(range.end());
-    return tenant.deny(verb + " the range [" + start + ", " + end + ")" + advice);
+    String start = range.start().length == 0 ? "-inf" : formatKey(range.start());
+    String end = range.end().length == 0 ? "+inf" : formatKey(range.end());
+    return tenant.deny(operation + " the range [" + start + ", " + end + ")" + advice);
   }
 
   /**
    * Formats a key for an error. A long key is truncated, because the error is logged and sent in a
    * gRPC trailer.
    */
-  private static String shown(byte[] key) {
-    return key.length <= SHOWN_KEY_BYTES
+  private static String formatKey(byte[] key) {
+    return key.length <= MAX_LOGGED_KEY_BYTES
         ? Redaction.key(key)
-        : Redaction.key(Arrays.copyOf(key, SHOWN_KEY_BYTES)) + "...";
+        : Redaction.key(Arrays.copyOf(key, MAX_LOGGED_KEY_BYTES)) + "...";
   }
 }

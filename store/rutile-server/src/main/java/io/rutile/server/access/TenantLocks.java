@@ -23,7 +23,7 @@ import java.util.List;
  */
 final class TenantLocks {
   /** The shortest TTL that clients give a lock by default. */
-  private static final long USUAL_TTL_MILLIS = 3_000;
+  private static final long DEFAULT_TTL_MILLIS = 3_000;
 
   private static final long ESTIMATE_ERROR_MILLIS = 500;
 
@@ -49,8 +49,9 @@ final class TenantLocks {
     return check.toBuilder()
         .setVerifyIsPrimary(true)
         .setForceSyncCommit(false)
-        .setRollbackIfNotExist(check.getRollbackIfNotExist() && isOld(check.getLockTs()))
-        .setCallerStartTs(isAhead(check.getCallerStartTs()) ? 0 : check.getCallerStartTs())
+        .setRollbackIfNotExist(
+            check.getRollbackIfNotExist() && isOlderThanDefaultTtl(check.getLockTs()))
+        .setCallerStartTs(isInFuture(check.getCallerStartTs()) ? 0 : check.getCallerStartTs())
         .setCurrentTs(
             Long.compareUnsigned(check.getCurrentTs(), now) < 0 ? check.getCurrentTs() : now)
         .build();
@@ -62,7 +63,7 @@ final class TenantLocks {
    */
   CheckSecondaryLocksRequest confine(Caller tenant, CheckSecondaryLocksRequest check) {
     TenantKeys.related(tenant).require(check.getKeysList());
-    if (!isOld(check.getStartVersion())) {
+    if (!isOlderThanDefaultTtl(check.getStartVersion())) {
       new TenantKeys(tenant, tenant.privileges().readable(), "abort a running transaction on")
           .require(check.getKeysList());
     }
@@ -73,18 +74,18 @@ final class TenantLocks {
    * Whether the reader's timestamp is in the future. Such a reader must wait for the lock, because
    * pushing min_commit_ts would stall the writer until that time.
    */
-  private boolean isAhead(long callerStartTs) {
+  private boolean isInFuture(long callerStartTs) {
     return !TimeStamp.isMax(callerStartTs)
-        && TimeStamp.physicalMillis(callerStartTs) > transactions.tsoMillis() + USUAL_TTL_MILLIS;
+        && TimeStamp.physicalMillis(callerStartTs) > transactions.tsoMillis() + DEFAULT_TTL_MILLIS;
   }
 
   /**
    * Whether the transaction is older than the default TTL. Allows for the TSO estimate lagging
    * slightly behind a timestamp that a client has just received.
    */
-  private boolean isOld(long startTs) {
+  private boolean isOlderThanDefaultTtl(long startTs) {
     long ageMillis = transactions.tsoMillis() - TimeStamp.physicalMillis(startTs);
-    return ageMillis >= USUAL_TTL_MILLIS - ESTIMATE_ERROR_MILLIS;
+    return ageMillis >= DEFAULT_TTL_MILLIS - ESTIMATE_ERROR_MILLIS;
   }
 
   ResolveLockRequest confine(Caller tenant, ResolveLockRequest resolve) {

@@ -82,13 +82,13 @@ final class TenantScans {
       throw keys.deny(range, "");
     }
     KeyRange inRegion = range.intersection(region.orElse(KeyRange.ALL));
-    List<KeyRange> parts = keys.allowed().intersect(inRegion);
-    if (parts.size() > 1) {
+    List<KeyRange> ranges = keys.allowed().intersect(inRegion);
+    if (ranges.size() > 1) {
       // Serving only the first range would tell the client that the region has no more keys.
       throw keys.deny(range, ": it spans several granted prefixes, so scan them one by one");
     }
     return Bounds.of(
-        parts.isEmpty() ? nothingAt(inRegion, requested.reverse) : parts.getFirst(),
+        ranges.isEmpty() ? emptyRangeAtStart(inRegion, requested.reverse) : ranges.getFirst(),
         requested.reverse);
   }
 
@@ -115,7 +115,7 @@ final class TenantScans {
   }
 
   /** Returns an empty range at the scan's start, since a scan must start inside its region. */
-  private static KeyRange nothingAt(KeyRange range, boolean reverse) {
+  private static KeyRange emptyRangeAtStart(KeyRange range, boolean reverse) {
     byte[] start = reverse && range.end().length > 0 ? range.end() : range.start();
     byte[] key = start.length > 0 ? start : Bytes.next(start);
     return new KeyRange(key, key);

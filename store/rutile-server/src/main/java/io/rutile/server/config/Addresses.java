@@ -26,16 +26,16 @@ final class Addresses {
   /**
    * Rejects a wildcard address, which cannot be advertised.
    *
-   * @param remedy the setting that the error message tells the operator to change
+   * @param settingToChange the setting that the error message tells the operator to change
    */
-  static void requireReachable(String item, String address, String remedy) {
+  static void requireReachable(String item, String address, String settingToChange) {
     if (WildcardHost.isWildcard(address.substring(0, address.lastIndexOf(':')))) {
       throw new ConfigException(
           item
               + " = \""
               + address
               + "\": a wildcard address cannot be advertised; set "
-              + remedy
+              + settingToChange
               + " to an address of this machine that other nodes can reach");
     }
   }

@@ -39,13 +39,13 @@ public final class LiveConfig implements OnlineConfig {
   private volatile TikvConfig current;
 
   /**
-   * @param started the result of {@link TikvConfig#load}
+   * @param initial the result of {@link TikvConfig#load}
    * @param file where changes are saved; null if the store was started without a file
    * @param logLevel applies {@code log.level}; the process that owns the log passes {@code
    *     Logging::setLevel}
    */
-  public LiveConfig(TikvConfig started, @Nullable Path file, Consumer<String> logLevel) {
-    this.current = started;
+  public LiveConfig(TikvConfig initial, @Nullable Path file, Consumer<String> logLevel) {
+    this.current = initial;
     this.file = file;
     this.logLevel = logLevel;
     onChange(config -> {
@@ -64,7 +64,7 @@ public final class LiveConfig implements OnlineConfig {
   }
 
   /** The settings that differ from their defaults, with their values. */
-  public Map<String, @Nullable Object> unusual() {
+  public Map<String, @Nullable Object> nonDefaultValues() {
     Map<String, @Nullable Object> values = mapper.values(current);
     values.keySet().retainAll(mapper.changedKeys(current, mapper.defaults()));
     return values;
@@ -100,7 +100,7 @@ public final class LiveConfig implements OnlineConfig {
   @Override
   public synchronized void change(Map<String, String> requested, boolean persist) {
     TikvConfig before = current;
-    Map<String, String> items = withMaxima(before, requested);
+    Map<String, String> items = withRegionLimits(before, requested);
     TikvConfig changed = mapper.change(before, items);
     publish(changed);
     boolean saved = false;
@@ -135,25 +135,26 @@ public final class LiveConfig implements OnlineConfig {
    */
   private void requireLoadable(String text) {
     Draft<TikvConfig> draft = mapper.parse(String.valueOf(file), text, _ -> {});
-    RegionLimits.requirePartsFit(TikvConfig.withRegionLimits(draft).config().raftstore().split());
+    RegionLimits.checkSplitWithinMax(
+        TikvConfig.withRegionLimits(draft).config().raftstore().split());
   }
 
   /** Adds the region limits that must grow with the requested changes. */
-  private Map<String, String> withMaxima(TikvConfig before, Map<String, String> requested) {
+  private Map<String, String> withRegionLimits(TikvConfig before, Map<String, String> requested) {
     Map<String, String> items = new LinkedHashMap<>(requested);
     Split changed = mapper.change(before, requested).raftstore().split();
-    RegionLimits.grown(before.raftstore().split(), changed).forEach(items::putIfAbsent);
+    RegionLimits.adjustedMaxima(before.raftstore().split(), changed).forEach(items::putIfAbsent);
     return items;
   }
 
   private void log(TikvConfig before, TikvConfig after, boolean persisted) {
-    Map<String, @Nullable Object> old = mapper.values(before);
-    Map<String, @Nullable Object> now = mapper.values(after);
+    Map<String, @Nullable Object> oldValues = mapper.values(before);
+    Map<String, @Nullable Object> newValues = mapper.values(after);
     for (String key : mapper.changedKeys(before, after)) {
       LOG.atInfo()
           .addKeyValue("item", key)
-          .addKeyValue("from", old.get(key))
-          .addKeyValue("to", now.get(key))
+          .addKeyValue("from", oldValues.get(key))
+          .addKeyValue("to", newValues.get(key))
           .log(persisted ? "setting changed" : "setting changed until the next restart");
     }
   }
@@ -167,16 +168,16 @@ public final class LiveConfig implements OnlineConfig {
     if (file == null) {
       throw new ConfigException("the store was started without a configuration file");
     }
-    Draft<TikvConfig> read = TikvConfig.withRegionLimits(mapper.read(file));
+    Draft<TikvConfig> fromFile = TikvConfig.withRegionLimits(mapper.read(file));
     Set<String> online =
         mapper.items().stream()
             .filter(item -> item.online())
             .map(item -> item.key())
             .collect(Collectors.toCollection(TreeSet::new));
-    Map<String, @Nullable Object> values = mapper.values(read.config());
+    Map<String, @Nullable Object> values = mapper.values(fromFile.config());
     Map<String, String> changes = new LinkedHashMap<>();
-    for (String key : mapper.changedKeys(current, read.config())) {
-      if (online.contains(key) && !read.pendingKeys().contains(key)) {
+    for (String key : mapper.changedKeys(current, fromFile.config())) {
+      if (online.contains(key) && !fromFile.pendingKeys().contains(key)) {
         changes.put(key, String.valueOf(values.get(key)));
       }
     }
@@ -187,7 +188,7 @@ public final class LiveConfig implements OnlineConfig {
 
   /** Notifies all listeners. If one rejects the change, all are rolled back. */
   private void publish(TikvConfig changed) {
-    RegionLimits.requirePartsFit(changed.raftstore().split());
+    RegionLimits.checkSplitWithinMax(changed.raftstore().split());
     TikvConfig before = current;
     current = changed;
     try {

@@ -12,7 +12,7 @@ import java.lang.management.ManagementFactory;
  * @param heapBytes maximum size of the Java heap
  */
 public record Machine(int cores, long memoryBytes, long heapBytes) {
-  Machine withMemoryAtMost(long bytes) {
+  Machine withMemoryLimit(long bytes) {
     return new Machine(cores, Math.min(memoryBytes, bytes), heapBytes);
   }
 
@@ -22,7 +22,7 @@ public record Machine(int cores, long memoryBytes, long heapBytes) {
   }
 
   /** The machine that this process runs on. */
-  public static Machine here() {
+  public static Machine current() {
     Runtime runtime = Runtime.getRuntime();
     long memory =
         ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system

@@ -33,8 +33,9 @@ public record SecuritySection(
         String redactInfoLog) {
 
   public SecuritySection {
-    long set = List.of(caPath, certPath, keyPath).stream().filter(path -> !path.isEmpty()).count();
-    if (set != 0 && set != 3) {
+    long pathCount =
+        List.of(caPath, certPath, keyPath).stream().filter(path -> !path.isEmpty()).count();
+    if (pathCount != 0 && pathCount != 3) {
       throw new IllegalArgumentException("ca-path, cert-path and key-path must be set together");
     }
   }

@@ -90,7 +90,7 @@ public record TikvConfig(
     ImportSettings imports,
     SecuritySection security,
     EncryptionSettings encryption) {
-  private static final String WITHOUT_EFFECT = "keys-without-effect.txt";
+  private static final String IGNORED_KEYS_RESOURCE = "keys-without-effect.txt";
   private static final String MEMORY = "memory-usage-limit";
   private static final String BLOCK_CACHE = "storage.block-cache.capacity";
   private static final String MEMTABLES = "rocksdb.write-buffer-limit";
@@ -135,7 +135,8 @@ public record TikvConfig(
 
   /** The parser and schema of {@code tikv.toml}. */
   public static ConfigMapper<TikvConfig> mapper() {
-    InputStream list = Objects.requireNonNull(TikvConfig.class.getResourceAsStream(WITHOUT_EFFECT));
+    InputStream list =
+        Objects.requireNonNull(TikvConfig.class.getResourceAsStream(IGNORED_KEYS_RESOURCE));
     return new ConfigMapper<>(TikvConfig.class, OtherKeys.read(list));
   }
 
@@ -166,7 +167,7 @@ public record TikvConfig(
       Draft<TikvConfig> file, Map<String, String> items, Machine machine) {
     Draft<TikvConfig> draft = withRegionLimits(file.with(items));
     draft.config().server.requireReachable(draft.config().security.tls().isPresent());
-    RegionLimits.requirePartsFit(draft.config().raftstore.split());
+    RegionLimits.checkSplitWithinMax(draft.config().raftstore.split());
     return draft.complete(draft.config().derived(machine, draft.pendingKeys()));
   }
 
@@ -179,17 +180,17 @@ public record TikvConfig(
   /**
    * The defaults that derive from the machine and from other settings.
    *
-   * @param open the settings that are not set explicitly
+   * @param unsetKeys the settings that are not set explicitly
    */
-  private Map<String, String> derived(Machine whole, Set<String> open) {
-    Machine machine = limited(whole);
+  private Map<String, String> derived(Machine host, Set<String> unsetKeys) {
+    Machine machine = applyMemoryLimit(host);
     int cores = machine.cores();
     Map<String, String> items = new HashMap<>();
     items.put(MEMORY, String.valueOf(machine.memoryBytes()));
-    MemoryBudget memory = memory(machine, open);
-    boolean scarce = memory.memtableBytes() < rocksdb.fullMemtablesBytes();
+    MemoryBudget memory = memory(machine, unsetKeys);
+    boolean limitMemtables = memory.memtableBytes() < rocksdb.fullMemtablesBytes();
     items.put(BLOCK_CACHE, String.valueOf(memory.blockCacheBytes()));
-    items.put(MEMTABLES, scarce ? memory.memtableBytes() + "" : "0");
+    items.put(MEMTABLES, limitMemtables ? memory.memtableBytes() + "" : "0");
     items.put("server.grpc-concurrency", String.valueOf(eventLoops(cores)));
     // On two cores, use one thread, which sends a transaction's entries in one frame and with one
     // sync.
@@ -205,7 +206,8 @@ public record TikvConfig(
         String.valueOf(Math.clamp(machine.memoryBytes() / 64, 256L << 20, 2L << 30)));
     items.put("gc.num-threads", String.valueOf(Math.clamp(cores / 4, 2, 8)));
     String jobs = "rocksdb.max-background-jobs";
-    int jobCount = open.contains(jobs) ? Math.clamp(cores - 1, 2, 9) : rocksdb.maxBackgroundJobs();
+    int jobCount =
+        unsetKeys.contains(jobs) ? Math.clamp(cores - 1, 2, 9) : rocksdb.maxBackgroundJobs();
     items.put(jobs, String.valueOf(jobCount));
     items.put("rocksdb.max-sub-compactions", String.valueOf(Math.clamp(jobCount / 3, 1, 3)));
     QUOTAS.forEach((key, share) -> items.put(key, share.bytes(machine.heapBytes()) + ""));
@@ -229,19 +231,22 @@ public record TikvConfig(
 
   /** The memory budget on the given machine. */
   public MemoryBudget memory(Machine machine) {
-    return memory(limited(machine), Set.of());
+    return memory(applyMemoryLimit(machine), Set.of());
   }
 
-  private Machine limited(Machine whole) {
-    return memoryUsageLimit == null ? whole : whole.withMemoryAtMost(memoryUsageLimit.bytes());
+  private Machine applyMemoryLimit(Machine host) {
+    return memoryUsageLimit == null ? host : host.withMemoryLimit(memoryUsageLimit.bytes());
   }
 
-  private MemoryBudget memory(Machine machine, Set<String> open) {
+  private MemoryBudget memory(Machine machine, Set<String> unsetKeys) {
     MemoryBudget budget = machine.budget();
-    long limit = open.contains(MEMTABLES) ? budget.memtableBytes() : rocksdb.dbWriteBufferBytes();
-    long full = rocksdb.fullMemtablesBytes();
-    budget = budget.withMemtables(limit == 0 ? full : Math.min(limit, full));
-    return open.contains(BLOCK_CACHE) ? budget : budget.withBlockCache(rocksdb.blockCacheBytes());
+    long limit =
+        unsetKeys.contains(MEMTABLES) ? budget.memtableBytes() : rocksdb.dbWriteBufferBytes();
+    long fullBytes = rocksdb.fullMemtablesBytes();
+    budget = budget.withMemtables(limit == 0 ? fullBytes : Math.min(limit, fullBytes));
+    return unsetKeys.contains(BLOCK_CACHE)
+        ? budget
+        : budget.withBlockCache(rocksdb.blockCacheBytes());
   }
 
   public Path engineDir() {
@@ -265,12 +270,12 @@ public record TikvConfig(
 
   /** The KV engine's options, including the I/O rate limit and flow control from other sections. */
   public RocksConfig rocks() {
-    long own = rocksdb.rateBytesPerSecond();
+    long engineLimit = rocksdb.rateBytesPerSecond();
     long limit = storage.ioBytesPerSecond();
     return rocksdb.with(
         Map.of(
             "rocksdb.rate-bytes-per-sec",
-            limit > 0 && (own == 0 || limit < own) ? limit : own,
+            limit > 0 && (engineLimit == 0 || limit < engineLimit) ? limit : engineLimit,
             "rocksdb.flow-control",
             flowControl.enabled()));
   }

@@ -51,24 +51,28 @@ final class Backend {
   long heldBytes;
 
   private final ChannelPool channels;
-  private final Runnable onSuspected;
+  private final Runnable onSuspectedFailure;
   private final AtomicBoolean probing = new AtomicBoolean();
   private final ConnectionLeases leases = new ConnectionLeases();
-  private final IntSupplier connectionsMax;
+  private final IntSupplier maxConnections;
   private volatile boolean respondedDuringProbe;
   private volatile boolean up = true;
 
   /**
-   * @param connectionsMax the maximum number of connections; beyond it, clients have to share
+   * @param maxConnections the maximum number of connections; beyond it, clients have to share
    *     connections
-   * @param onSuspected runs when a call fails as if the server had stopped, moved or stepped down
+   * @param onSuspectedFailure runs when a call fails as if the server had stopped, moved or stepped
+   *     down
    */
   Backend(
-      ServerTarget target, ChannelPool channels, IntSupplier connectionsMax, Runnable onSuspected) {
+      ServerTarget target,
+      ChannelPool channels,
+      IntSupplier maxConnections,
+      Runnable onSuspectedFailure) {
     this.target = target;
     this.channels = channels;
-    this.connectionsMax = connectionsMax;
-    this.onSuspected = onSuspected;
+    this.maxConnections = maxConnections;
+    this.onSuspectedFailure = onSuspectedFailure;
   }
 
   boolean isUp() {
@@ -90,7 +94,7 @@ final class Backend {
     UnsentResponses.exemptCurrentCall();
     SocketAddress client =
         Objects.requireNonNull(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
-    String connection = Integer.toString(leases.acquire(client) % connectionsMax.getAsInt());
+    String connection = Integer.toString(leases.acquire(client) % maxConnections.getAsInt());
     Channel channel =
         ClientInterceptors.intercept(
             channels.channel(target, connection), new CallObserver(client));
@@ -105,7 +109,7 @@ final class Backend {
       channels.reconnect(target); // The follower may have taken over the leader's IP address.
     }
     if (follower || status.getCode() == Status.Code.UNAVAILABLE) {
-      onSuspected.run();
+      onSuspectedFailure.run();
     }
   }
 
@@ -119,7 +123,7 @@ final class Backend {
     }
   }
 
-  void retire() {
+  void close() {
     up = false;
     channels.closeChannels(target);
   }
@@ -144,8 +148,8 @@ final class Backend {
     @Override
     public void onError(Throwable failure) {
       Status.Code code = Status.fromThrowable(failure).getCode();
-      boolean silent = code == Status.Code.DEADLINE_EXCEEDED && !respondedDuringProbe;
-      finish(code != Status.Code.UNAVAILABLE && !silent, CallFailures.describe(failure));
+      boolean unresponsive = code == Status.Code.DEADLINE_EXCEEDED && !respondedDuringProbe;
+      finish(code != Status.Code.UNAVAILABLE && !unresponsive, CallFailures.describe(failure));
     }
 
     private void finish(boolean healthy, String reason) {
@@ -187,7 +191,7 @@ final class Backend {
                 @Override
                 public void onClose(Status status, Metadata trailers) {
                   onCallClosed(client, status);
-                  super.onClose(explain(status), trailers);
+                  super.onClose(clarifyStatus(status), trailers);
                 }
               },
               headers);
@@ -199,7 +203,7 @@ final class Backend {
      * Rewords gRPC's error descriptions, which would otherwise appear to be about the caller's own
      * connection.
      */
-    private Status explain(Status status) {
+    private Status clarifyStatus(Status status) {
       String text = String.valueOf(status.getDescription());
       if (text.contains("gRPC message exceeds maximum size")) {
         return Status.OUT_OF_RANGE.withDescription(

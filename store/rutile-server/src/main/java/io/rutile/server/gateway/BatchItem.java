@@ -28,12 +28,12 @@ record BatchItem(long id, int command, long storeId, ByteString encoded, @Nullab
    * Far above the batch size of any client. It bounds the number of objects and error responses
    * that one frame can produce.
    */
-  static final int PER_FRAME_MAX = 1 << 15;
+  static final int MAX_ITEMS_PER_FRAME = 1 << 15;
 
   // The tags are the same in requests and responses.
-  private static final int ITEM = 1 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
-  private static final int ID = 2 << 3 | WireFormat.WIRETYPE_VARINT;
-  private static final int PACKED_IDS = 2 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
+  private static final int ITEM_TAG = 1 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
+  private static final int ID_TAG = 2 << 3 | WireFormat.WIRETYPE_VARINT;
+  private static final int PACKED_IDS_TAG = 2 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
   /**
    * Splits a frame into items. Each item is a copy, so that a queued item does not keep the whole
@@ -44,7 +44,7 @@ record BatchItem(long id, int command, long storeId, ByteString encoded, @Nullab
     List<BatchItem> items = new ArrayList<>(ids.size());
     CodedInputStream in = CodedInputStream.newInstance(frame);
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-      if (tag != ITEM) {
+      if (tag != ITEM_TAG) {
         in.skipField(tag);
       } else if (items.size() < ids.size()) {
         items.add(of(ids.get(items.size()), in.readBytes()));
@@ -77,9 +77,9 @@ record BatchItem(long id, int command, long storeId, ByteString encoded, @Nullab
     List<Long> ids = new ArrayList<>();
     CodedInputStream in = CodedInputStream.newInstance(frame);
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-      if (tag == ID) {
+      if (tag == ID_TAG) {
         readId(in, ids);
-      } else if (tag == PACKED_IDS) {
+      } else if (tag == PACKED_IDS_TAG) {
         int outer = in.pushLimit(in.readRawVarint32());
         while (!in.isAtEnd()) {
           readId(in, ids);
@@ -93,8 +93,8 @@ record BatchItem(long id, int command, long storeId, ByteString encoded, @Nullab
   }
 
   private static void readId(CodedInputStream in, List<Long> ids) throws IOException {
-    if (ids.size() == PER_FRAME_MAX) {
-      throw new IOException("more than " + PER_FRAME_MAX + " requests");
+    if (ids.size() == MAX_ITEMS_PER_FRAME) {
+      throw new IOException("more than " + MAX_ITEMS_PER_FRAME + " requests");
     }
     ids.add(in.readUInt64());
   }
@@ -111,10 +111,10 @@ record BatchItem(long id, int command, long storeId, ByteString encoded, @Nullab
     CodedOutputStream out = CodedOutputStream.newInstance(frame);
     try {
       for (BatchItem item : items) {
-        out.writeUInt32NoTag(ITEM);
+        out.writeUInt32NoTag(ITEM_TAG);
         out.writeBytesNoTag(item.encoded);
       }
-      out.writeUInt32NoTag(PACKED_IDS);
+      out.writeUInt32NoTag(PACKED_IDS_TAG);
       out.writeUInt32NoTag(idBytes);
       for (BatchItem item : items) {
         out.writeUInt64NoTag(item.id);
@@ -129,7 +129,7 @@ record BatchItem(long id, int command, long storeId, ByteString encoded, @Nullab
    * Builds the error response. A command whose response has no region error field gets an empty
    * item, which clients treat as a transport error.
    */
-  Response refusal(Error error) {
+  Response errorResponse(Error error) {
     FieldDescriptor field = Response.getDescriptor().findFieldByNumber(command);
     Message response = field == null ? null : Messages.withError(field.getMessageType(), error);
     return response == null

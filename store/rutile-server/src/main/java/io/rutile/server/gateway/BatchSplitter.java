@@ -42,13 +42,13 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
       new LogThrottle(Clock.system(), Duration.ofSeconds(1));
 
   /** The memory overhead of tracking a request until it is answered. */
-  private static final int ITEM_BYTES = 128;
+  private static final int ITEM_OVERHEAD_BYTES = 128;
 
-  private static final int FRAME_BYTES = 256 << 10;
-  private static final int FRAME_ITEMS = 128;
+  private static final int MAX_FRAME_BYTES = 256 << 10;
+  private static final int MAX_FRAME_ITEMS = 128;
 
   /** Statuses that are passed on to the client, since a new stream would fail in the same way. */
-  private static final Set<Status.Code> FINAL =
+  private static final Set<Status.Code> FATAL_CODES =
       Set.of(
           Status.Code.PERMISSION_DENIED,
           Status.Code.UNAUTHENTICATED,
@@ -64,8 +64,8 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
   private final MemoryQuota quota;
   private final Executor loop;
   private final Thread loopThread = Thread.currentThread();
-  private final Map<Long, Branch> branches = new HashMap<>();
-  private final BatchCommandsResponse.Builder ownAnswers = BatchCommandsResponse.newBuilder();
+  private final Map<Long, Upstream> upstreams = new HashMap<>();
+  private final BatchCommandsResponse.Builder localResponses = BatchCommandsResponse.newBuilder();
   private boolean paused;
   private boolean halfClosed;
   private boolean ended;
@@ -100,7 +100,7 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
       close(Status.INTERNAL.withDescription("invalid BatchCommands message: " + e.getMessage()));
       return;
     }
-    sendOwnAnswers();
+    sendLocalResponses();
     paused = true;
     resume();
   }
@@ -108,43 +108,46 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
   private void route(BatchItem item) {
     if (item.stub() != null) {
       long bytes = item.stub().excessiveBytes();
-      answer(item.id(), item.refusal(bytes == 0 ? BUSY : Messages.tooLarge(bytes)));
+      respond(item.id(), item.errorResponse(bytes == 0 ? BUSY : Messages.tooLarge(bytes)));
       return;
     }
     if (item.storeId() == 0) {
-      answer(item.id(), item.refusal(NO_STORE));
+      respond(item.id(), item.errorResponse(NO_STORE));
       return;
     }
     Backend store = topology.store(item.storeId());
-    Branch branch = branches.get(item.storeId());
+    Upstream upstream = upstreams.get(item.storeId());
     if (store == null) {
-      refuseUnsent(item);
-      if (branch != null) {
-        branch.refuseQueued();
+      rejectUnsent(item);
+      if (upstream != null) {
+        upstream.rejectQueued();
       }
       return;
     }
-    if (branch == null) {
-      branch = new Branch(store);
-      branches.put(item.storeId(), branch);
+    if (upstream == null) {
+      upstream = new Upstream(store);
+      upstreams.put(item.storeId(), upstream);
     }
-    branch.offer(item);
+    upstream.offer(item);
   }
 
-  private void refuseUnsent(BatchItem item) {
-    answer(item.id(), item.refusal(Messages.notLeader(topology.unreachable(item.storeId()))));
+  private void rejectUnsent(BatchItem item) {
+    respond(
+        item.id(),
+        item.errorResponse(Messages.notLeader(topology.unreachableMessage(item.storeId()))));
   }
 
-  private void answer(long id, Response response) {
-    if (ownAnswers.addRequestIds(id).addResponses(response).getResponsesCount() == FRAME_ITEMS) {
-      sendOwnAnswers();
+  private void respond(long id, Response response) {
+    if (localResponses.addRequestIds(id).addResponses(response).getResponsesCount()
+        == MAX_FRAME_ITEMS) {
+      sendLocalResponses();
     }
   }
 
-  private void sendOwnAnswers() {
-    if (ownAnswers.getResponsesCount() > 0) {
-      call.sendMessage(ownAnswers.build().toByteArray());
-      ownAnswers.clear();
+  private void sendLocalResponses() {
+    if (localResponses.getResponsesCount() > 0) {
+      call.sendMessage(localResponses.build().toByteArray());
+      localResponses.clear();
     }
   }
 
@@ -161,17 +164,17 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
     resume();
     // Run these as separate tasks, since a branch may deliver its last response immediately and end
     // the stream.
-    branches.values().forEach(branch -> loop.execute(branch.proxy::onReady));
+    upstreams.values().forEach(upstream -> loop.execute(upstream.proxy::onReady));
   }
 
   @Override
   public void onHalfClose() {
     halfClosed = true;
-    closeIfAnswered();
+    closeIfDrained();
   }
 
-  private void closeIfAnswered() {
-    if (halfClosed && branches.values().stream().allMatch(Branch::isIdle)) {
+  private void closeIfDrained() {
+    if (halfClosed && upstreams.values().stream().allMatch(Upstream::isIdle)) {
       close(Status.OK);
     }
   }
@@ -191,7 +194,7 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
   @Override
   public void onCancel() {
     ended = true;
-    List.copyOf(branches.values()).forEach(Branch::discard);
+    List.copyOf(upstreams.values()).forEach(Upstream::discard);
   }
 
   /**
@@ -199,16 +202,16 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
    * separate call. The proxy requests a frame only once it is connected, and may call this object
    * from any thread.
    */
-  private final class Branch extends SimpleForwardingServerCall<byte[], byte[]> {
+  private final class Upstream extends SimpleForwardingServerCall<byte[], byte[]> {
     private final Backend store;
     private final Deque<BatchItem> queued = new ArrayDeque<>();
     private final Set<Long> inFlight = new HashSet<>();
     private final ServerCall.Listener<byte[]> proxy;
     private long heldBytes;
-    private boolean frameWanted;
+    private boolean frameRequested;
     private volatile boolean broken;
 
-    Branch(Backend store) {
+    Upstream(Backend store) {
       super(call);
       this.store = store;
       Metadata copy = new Metadata();
@@ -221,20 +224,20 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
     }
 
     void offer(BatchItem item) {
-      long bytes = ITEM_BYTES + (long) item.encoded().size();
+      long bytes = ITEM_OVERHEAD_BYTES + (long) item.encoded().size();
       if (!MemoryQuota.fitsFairShare(
           store.heldBytes, bytes, quota.limitBytes() - quota.usedBytes())) {
-        answer(item.id(), item.refusal(BUSY));
+        respond(item.id(), item.errorResponse(BUSY));
         return;
       }
-      hold(bytes);
-      if (frameWanted && queued.isEmpty()) {
+      chargeQuota(bytes);
+      if (frameRequested && queued.isEmpty()) {
         loop.execute(this::flush); // Deferred, to batch with the other frames of this socket read.
       }
       queued.add(item);
     }
 
-    private void hold(long bytes) {
+    private void chargeQuota(long bytes) {
       heldBytes += bytes;
       store.heldBytes += bytes;
       quota.charge(bytes);
@@ -243,29 +246,29 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
     @Override
     public void request(int frames) {
       loop.execute(() -> {
-        frameWanted = true;
+        frameRequested = true;
         flush();
       });
     }
 
     private void flush() {
-      if (broken || !frameWanted || queued.isEmpty()) {
+      if (broken || !frameRequested || queued.isEmpty()) {
         return;
       }
       List<BatchItem> items = new ArrayList<>();
       long bytes = 0;
-      while (bytes < FRAME_BYTES && items.size() < FRAME_ITEMS && !queued.isEmpty()) {
+      while (bytes < MAX_FRAME_BYTES && items.size() < MAX_FRAME_ITEMS && !queued.isEmpty()) {
         BatchItem item = queued.remove();
         items.add(item);
-        bytes += item.encoded().size() + (inFlight.add(item.id()) ? 0 : ITEM_BYTES);
+        bytes += item.encoded().size() + (inFlight.add(item.id()) ? 0 : ITEM_OVERHEAD_BYTES);
       }
-      hold(-bytes); // The proxy counts these bytes as network buffers from here on.
-      frameWanted = false;
+      chargeQuota(-bytes); // The proxy counts these bytes as network buffers from here on.
+      frameRequested = false;
       proxy.onMessage(BatchItem.join(items));
     }
 
     @Override
-    public void sendHeaders(Metadata ofStore) {}
+    public void sendHeaders(Metadata storeHeaders) {}
 
     /**
      * Sends inline where possible, because the proxy then checks whether the client is still ready.
@@ -281,9 +284,9 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
         } catch (IOException e) {
           throw new UncheckedIOException(e); // gRPC cancels the store's stream.
         }
-        hold((long) (inFlight.size() - before) * ITEM_BYTES);
+        chargeQuota((long) (inFlight.size() - before) * ITEM_OVERHEAD_BYTES);
         call.sendMessage(frame);
-        closeIfAnswered();
+        closeIfDrained();
       }
     }
 
@@ -297,10 +300,10 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
       if (ended) {
         return;
       }
-      if (FINAL.contains(status.getCode())) {
+      if (FATAL_CODES.contains(status.getCode())) {
         // The status says nothing about the requests for other stores.
         discard();
-        List.copyOf(branches.values()).forEach(Branch::fail);
+        List.copyOf(upstreams.values()).forEach(Upstream::fail);
         BatchSplitter.this.close(status);
         return;
       }
@@ -311,29 +314,29 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
             .log("stream to store ended with {}: {}", status.getCode(), status.getDescription());
       }
       fail();
-      closeIfAnswered();
+      closeIfDrained();
     }
 
-    void refuseQueued() {
+    void rejectQueued() {
       for (BatchItem item = queued.poll(); item != null; item = queued.poll()) {
-        hold(-ITEM_BYTES - item.encoded().size());
-        refuseUnsent(item);
+        chargeQuota(-ITEM_OVERHEAD_BYTES - item.encoded().size());
+        rejectUnsent(item);
       }
     }
 
     private void fail() {
-      refuseQueued();
-      inFlight.forEach(id -> answer(id, Response.getDefaultInstance()));
-      sendOwnAnswers();
+      rejectQueued();
+      inFlight.forEach(id -> respond(id, Response.getDefaultInstance()));
+      sendLocalResponses();
       discard();
     }
 
     void discard() {
       broken = true;
-      branches.remove(store.target.storeId());
+      upstreams.remove(store.target.storeId());
       queued.clear();
       inFlight.clear();
-      hold(-heldBytes);
+      chargeQuota(-heldBytes);
       proxy.onCancel();
     }
   }

@@ -16,22 +16,24 @@ final class ConnectionLeases {
   private record Lease(int number, int calls) {}
 
   private final Map<SocketAddress, Lease> leases = new HashMap<>();
-  private final BitSet taken = new BitSet();
+  private final BitSet inUse = new BitSet();
 
   /** Returns the number of the onward connection for a new call. */
   synchronized int acquire(SocketAddress client) {
-    Lease held = leases.get(client);
+    Lease existing = leases.get(client);
     Lease lease =
-        held == null ? new Lease(taken.nextClearBit(0), 1) : new Lease(held.number, held.calls + 1);
+        existing == null
+            ? new Lease(inUse.nextClearBit(0), 1)
+            : new Lease(existing.number, existing.calls + 1);
     leases.put(client, lease);
-    taken.set(lease.number);
+    inUse.set(lease.number);
     return lease.number;
   }
 
   synchronized void release(SocketAddress client) {
     Lease lease = Objects.requireNonNull(leases.remove(client));
     if (lease.calls == 1) {
-      taken.clear(lease.number);
+      inUse.clear(lease.number);
     } else {
       leases.put(client, new Lease(lease.number, lease.calls - 1));
     }

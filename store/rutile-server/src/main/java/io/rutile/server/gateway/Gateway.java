@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Gateway implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Gateway.class);
-  private static final Duration PD_ATTEMPT = Duration.ofSeconds(5);
+  private static final Duration PD_CONNECT_TIMEOUT = Duration.ofSeconds(5);
   private static final long SHUTDOWN_GRACE_MILLIS = 1_000;
 
   /**
@@ -49,7 +49,7 @@ public final class Gateway implements AutoCloseable {
       List<String> pdEndpoints,
       @Nullable TlsFiles tls) {}
 
-  private final Deque<Runnable> stops = new ArrayDeque<>();
+  private final Deque<Runnable> closeActions = new ArrayDeque<>();
   private int port;
 
   private Gateway() {}
@@ -73,19 +73,19 @@ public final class Gateway implements AutoCloseable {
   private void open(Config config, MemoryQuota quota) {
     TlsIdentity tls = config.tls() == null ? null : TlsIdentity.load(config.tls());
     if (tls != null) {
-      stops.push(tls::close);
+      closeActions.push(tls::close);
     }
     EventLoops loop = EventLoops.create("gateway", 1);
-    stops.push(loop::close);
-    ChannelPool own = new ChannelPool(ChannelOptions.of(tls), loop);
-    stops.push(own::close);
-    PdClient pd = awaitPd(own, config.pdEndpoints());
-    stops.push(pd::close);
-    ChannelPool onward = ChannelPool.forForwarding(forwardingOptions(tls, quota), loop);
-    stops.push(onward::close);
+    closeActions.push(loop::close);
+    ChannelPool pdChannels = new ChannelPool(ChannelOptions.of(tls), loop);
+    closeActions.push(pdChannels::close);
+    PdClient pd = awaitPd(pdChannels, config.pdEndpoints());
+    closeActions.push(pd::close);
+    ChannelPool forwardingChannels = ChannelPool.forForwarding(forwardingOptions(tls, quota), loop);
+    closeActions.push(forwardingChannels::close);
     ThreadTimers timers = new ThreadTimers("gateway-timer");
-    stops.push(timers::close);
-    Topology topology = Topology.follow(pd, onward, timers);
+    closeActions.push(timers::close);
+    Topology topology = Topology.start(pd, forwardingChannels, timers);
 
     OnePortServer.Builder builder =
         OnePortServer.builder()
@@ -101,7 +101,7 @@ public final class Gateway implements AutoCloseable {
     new PdCalls(topology, config.advertised()).services().forEach(builder::service);
     new StoreCalls(topology, quota, loop.current()).services().forEach(builder::service);
     OnePortServer server = builder.start();
-    stops.push(() -> server.shutdown(SHUTDOWN_GRACE_MILLIS));
+    closeActions.push(() -> server.shutdown(SHUTDOWN_GRACE_MILLIS));
     port = server.port();
     LOG.atInfo()
         .addKeyValue("address", config.listen().host() + ":" + port)
@@ -112,7 +112,7 @@ public final class Gateway implements AutoCloseable {
   private static PdClient awaitPd(ChannelPool channels, List<String> endpoints) {
     while (true) {
       try {
-        return GrpcPdClient.connect(channels, endpoints, Clock.system(), PD_ATTEMPT);
+        return GrpcPdClient.connect(channels, endpoints, Clock.system(), PD_CONNECT_TIMEOUT);
       } catch (PdException e) {
         if (e.kind() != PdException.Kind.UNAVAILABLE) {
           throw e;
@@ -123,13 +123,13 @@ public final class Gateway implements AutoCloseable {
   }
 
   private static ChannelOptions forwardingOptions(@Nullable TlsIdentity tls, MemoryQuota quota) {
-    ChannelOptions usual = ChannelOptions.of(tls);
+    ChannelOptions defaults = ChannelOptions.of(tls);
     return new ChannelOptions(
-        usual.keepAliveMillis(),
-        usual.keepAliveTimeoutMillis(),
+        defaults.keepAliveMillis(),
+        defaults.keepAliveTimeoutMillis(),
         CallProxy.WINDOW_BYTES,
         Math.clamp(quota.messageLimitBytes(), 1, Integer.MAX_VALUE),
-        usual.ssl(),
+        defaults.ssl(),
         null);
   }
 
@@ -159,8 +159,8 @@ public final class Gateway implements AutoCloseable {
 
   @Override
   public void close() {
-    while (!stops.isEmpty()) {
-      stops.pop().run();
+    while (!closeActions.isEmpty()) {
+      closeActions.pop().run();
     }
   }
 }

@@ -96,12 +96,12 @@ final class Messages {
     return found;
   }
 
-  private static boolean seek(CodedInputStream in, int wanted) throws IOException {
+  private static boolean seek(CodedInputStream in, int targetTag) throws IOException {
     int tag = in.readTag();
-    while (tag != wanted && tag != 0 && in.skipField(tag)) {
+    while (tag != targetTag && tag != 0 && in.skipField(tag)) {
       tag = in.readTag();
     }
-    return tag == wanted;
+    return tag == targetTag;
   }
 
   /**
@@ -139,7 +139,7 @@ final class Messages {
         : DynamicMessage.newBuilder(response).setField(field, error).build();
   }
 
-  static <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call, Status status, String reason) {
+  static <Q> ServerCall.Listener<Q> reject(ServerCall<Q, ?> call, Status status, String reason) {
     call.close(status.withDescription(reason), new Metadata());
     return new ServerCall.Listener<>() {};
   }

@@ -62,16 +62,20 @@ record PdCalls(Topology topology, @Nullable String advertised) {
     }
     services.add(
         ServerServiceDefinition.builder(ClusterGrpc.SERVICE_NAME)
-            .addMethod(rewriting(ClusterGrpc.getMemberListMethod(), Address::inEtcdMembers))
+            .addMethod(
+                defineWithRewrite(ClusterGrpc.getMemberListMethod(), Address::rewriteEtcdMembers))
             .build());
     return services;
   }
 
   private ServerMethodDefinition<?, ?> define(MethodDescriptor<?, ?> method) {
     return switch (method.getFullMethodName()) {
-      case "pdpb.PD/GetMembers" -> rewriting(PDGrpc.getGetMembersMethod(), Address::inMembers);
-      case "pdpb.PD/GetStore" -> rewriting(PDGrpc.getGetStoreMethod(), Address::inStore);
-      case "pdpb.PD/GetAllStores" -> rewriting(PDGrpc.getGetAllStoresMethod(), Address::inStores);
+      case "pdpb.PD/GetMembers" ->
+          defineWithRewrite(PDGrpc.getGetMembersMethod(), Address::rewriteMembers);
+      case "pdpb.PD/GetStore" ->
+          defineWithRewrite(PDGrpc.getGetStoreMethod(), Address::rewriteStore);
+      case "pdpb.PD/GetAllStores" ->
+          defineWithRewrite(PDGrpc.getGetAllStoresMethod(), Address::rewriteStores);
       default ->
           ServerMethodDefinition.create(
               Messages.opaque(method),
@@ -79,22 +83,22 @@ record PdCalls(Topology topology, @Nullable String advertised) {
     };
   }
 
-  private <Q, R> ServerMethodDefinition<Q, R> rewriting(
+  private <Q, R> ServerMethodDefinition<Q, R> defineWithRewrite(
       MethodDescriptor<Q, R> method, BiFunction<Address, R, R> rewrite) {
     return ServerMethodDefinition.create(
         method,
         (call, headers) -> {
-          String dialed = advertised == null ? call.getAuthority() : advertised;
-          if (dialed == null || !HAS_PORT.matcher(dialed).matches()) {
-            return Messages.refuse(
+          String authority = advertised == null ? call.getAuthority() : advertised;
+          if (authority == null || !HAS_PORT.matcher(authority).matches()) {
+            return Messages.reject(
                 call,
                 Status.FAILED_PRECONDITION,
                 "the call's authority \""
-                    + dialed
+                    + authority
                     + "\" is not HOST:PORT; start the gateway with --advertise-addr");
           }
           boolean tls = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION) != null;
-          Address address = new Address(dialed, (tls ? "https://" : "http://") + dialed);
+          Address address = new Address(authority, (tls ? "https://" : "http://") + authority);
           ServerCall<Q, R> rewritten =
               new SimpleForwardingServerCall<>(call) {
                 @Override
@@ -107,18 +111,18 @@ record PdCalls(Topology topology, @Nullable String advertised) {
   }
 
   private record Address(String hostPort, String url) {
-    GetMembersResponse inMembers(GetMembersResponse response) {
+    GetMembersResponse rewriteMembers(GetMembersResponse response) {
       var result = GetMembersResponse.newBuilder().setHeader(response.getHeader());
       if (response.hasLeader()) {
-        Member leader = in(response.getLeader());
+        Member leader = rewrite(response.getLeader());
         result.addMembers(leader).setLeader(leader).setEtcdLeader(leader);
       } else if (response.getMembersCount() > 0) {
-        result.addMembers(in(response.getMembers(0)));
+        result.addMembers(rewrite(response.getMembers(0)));
       }
       return result.build();
     }
 
-    MemberListResponse inEtcdMembers(MemberListResponse response) {
+    MemberListResponse rewriteEtcdMembers(MemberListResponse response) {
       var result = response.toBuilder().clearMembers();
       response.getMembersList().stream()
           .filter(member -> !member.getIsLearner() && !member.getName().isEmpty())
@@ -129,23 +133,23 @@ record PdCalls(Topology topology, @Nullable String advertised) {
       return result.build();
     }
 
-    GetStoreResponse inStore(GetStoreResponse response) {
+    GetStoreResponse rewriteStore(GetStoreResponse response) {
       return response.hasStore()
-          ? response.toBuilder().setStore(in(response.getStore())).build()
+          ? response.toBuilder().setStore(rewrite(response.getStore())).build()
           : response;
     }
 
-    GetAllStoresResponse inStores(GetAllStoresResponse response) {
+    GetAllStoresResponse rewriteStores(GetAllStoresResponse response) {
       var result = response.toBuilder().clearStores();
-      response.getStoresList().forEach(store -> result.addStores(in(store)));
+      response.getStoresList().forEach(store -> result.addStores(rewrite(store)));
       return result.build();
     }
 
-    private Member in(Member member) {
+    private Member rewrite(Member member) {
       return member.toBuilder().clearPeerUrls().clearClientUrls().addClientUrls(url).build();
     }
 
-    private Store in(Store store) {
+    private Store rewrite(Store store) {
       return store.toBuilder()
           .setAddress(hostPort)
           .setPeerAddress(hostPort)

@@ -35,7 +35,7 @@ record StoreCalls(Topology topology, MemoryQuota quota, Executor loop) {
    * commit by its last attempt alone, so a region error would hide that an earlier attempt has an
    * unknown outcome.
    */
-  private static final Set<String> DECIDING = Set.of("KvPrewrite", "KvCommit");
+  private static final Set<String> COMMIT_POINT_RPCS = Set.of("KvPrewrite", "KvCommit");
 
   List<ServerServiceDefinition> services() {
     var tikv = ServerServiceDefinition.builder(TikvGrpc.SERVICE_NAME);
@@ -68,11 +68,11 @@ record StoreCalls(Topology topology, MemoryQuota quota, Executor loop) {
     try {
       storeId = Long.parseUnsignedLong(String.valueOf(headers.get(IdentityCheck.STORE)));
     } catch (NumberFormatException e) {
-      return Messages.refuse(call, Status.INVALID_ARGUMENT, NO_STORE);
+      return Messages.reject(call, Status.INVALID_ARGUMENT, NO_STORE);
     }
     Backend store = topology.store(storeId);
     return store == null
-        ? Messages.refuse(call, Status.UNAVAILABLE, topology.unreachable(storeId))
+        ? Messages.reject(call, Status.UNAVAILABLE, topology.unreachableMessage(storeId))
         : store.forward(call, headers);
   }
 
@@ -81,7 +81,7 @@ record StoreCalls(Topology topology, MemoryQuota quota, Executor loop) {
     private final ServerCall<byte[], byte[]> call;
     private final Metadata headers;
     private final Descriptors.MethodDescriptor schema;
-    private ServerCall.Listener<byte[]> onward = new ServerCall.Listener<>() {};
+    private ServerCall.Listener<byte[]> upstream = new ServerCall.Listener<>() {};
     private Runnable release = () -> {};
     private boolean received;
 
@@ -94,7 +94,7 @@ record StoreCalls(Topology topology, MemoryQuota quota, Executor loop) {
 
     @Override
     protected ServerCall.Listener<byte[]> delegate() {
-      return onward;
+      return upstream;
     }
 
     @Override
@@ -102,8 +102,8 @@ record StoreCalls(Topology topology, MemoryQuota quota, Executor loop) {
       if (!received) {
         received = true;
         route(request);
-        onward.onMessage(request);
-        onward.onHalfClose();
+        upstream.onMessage(request);
+        upstream.onHalfClose();
       }
     }
 
@@ -129,41 +129,41 @@ record StoreCalls(Topology topology, MemoryQuota quota, Executor loop) {
     private void route(byte[] request) {
       long storeId = Messages.storeId(CodedInputStream.newInstance(request));
       if (storeId == 0) {
-        onward = Messages.refuse(call, Status.INVALID_ARGUMENT, NO_STORE);
+        upstream = Messages.reject(call, Status.INVALID_ARGUMENT, NO_STORE);
         return;
       }
       Backend store = topology.store(storeId);
       if (store == null) {
-        refuseUnsent(storeId);
+        rejectUnsent(storeId);
         return;
       }
       // The server has charged the request to the quota, until the call ends.
       int bytes = request.length;
       if (!MemoryQuota.fitsFairShare(
           store.heldBytes, bytes, quota.limitBytes() - quota.usedBytes() + bytes)) {
-        onward = Messages.refuse(call, Status.RESOURCE_EXHAUSTED, FULL);
+        upstream = Messages.reject(call, Status.RESOURCE_EXHAUSTED, FULL);
         return;
       }
       store.heldBytes += bytes;
       release = () -> store.heldBytes -= bytes;
-      ServerCall<byte[], byte[]> watched =
+      ServerCall<byte[], byte[]> wrappedCall =
           new SimpleForwardingServerCall<>(call) {
             @Override
             public void close(Status status, Metadata trailers) {
               if (Backend.neverArrived(status)) {
-                refuseUnsent(storeId);
+                rejectUnsent(storeId);
               } else {
                 super.close(status, trailers);
               }
             }
           };
-      onward = store.forward(watched, headers);
+      upstream = store.forward(wrappedCall, headers);
     }
 
-    private void refuseUnsent(long storeId) {
-      String reason = topology.unreachable(storeId);
+    private void rejectUnsent(long storeId) {
+      String reason = topology.unreachableMessage(storeId);
       Message response = Messages.withError(schema.getOutputType(), Messages.notLeader(reason));
-      if (response == null || DECIDING.contains(schema.getName())) {
+      if (response == null || COMMIT_POINT_RPCS.contains(schema.getName())) {
         call.close(Status.UNAVAILABLE.withDescription(reason), new Metadata());
       } else {
         call.sendHeaders(new Metadata());

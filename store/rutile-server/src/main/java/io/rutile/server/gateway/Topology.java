@@ -31,13 +31,13 @@ final class Topology {
   private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final int TICKS_PER_POLL = 10;
   private static final int HEAP_BYTES_PER_CONNECTION = 256 << 10;
-  private static final int CONNECTIONS_PER_SERVER_MAX = 256;
+  private static final int MAX_CONNECTIONS_PER_SERVER = 256;
 
   private final PdClient pd;
   private final ChannelPool channels;
   private final Timers timers;
   private final LogThrottle warnings = new LogThrottle(Clock.system(), Duration.ofSeconds(30));
-  private final AtomicBoolean suspected = new AtomicBoolean();
+  private final AtomicBoolean failureSuspected = new AtomicBoolean();
   private volatile Map<Long, Backend> stores = Map.of();
 
   /** Guarded by {@code this}. */
@@ -45,7 +45,7 @@ final class Topology {
 
   // Owned by the timer thread.
   private int ticks;
-  private CompletableFuture<Void> listing = CompletableFuture.completedFuture(null);
+  private CompletableFuture<Void> pendingList = CompletableFuture.completedFuture(null);
 
   private Topology(PdClient pd, ChannelPool channels, Timers timers) {
     this.pd = pd;
@@ -55,7 +55,7 @@ final class Topology {
   }
 
   /** Returns after the first attempt to list the stores. Polling ends with the timers. */
-  static Topology follow(PdClient pd, ChannelPool channels, Timers timers) {
+  static Topology start(PdClient pd, ChannelPool channels, Timers timers) {
     Topology topology = new Topology(pd, channels, timers);
     topology.listStores().join();
     timers.after(0, topology::tick);
@@ -69,7 +69,7 @@ final class Topology {
   synchronized Backend pdLeader() {
     String address = pd.leaderAddress();
     if (!address.isEmpty() && !address.equals(leader.target.address())) {
-      leader.retire();
+      leader.close();
       leader = backend(0, address);
     }
     return leader;
@@ -81,12 +81,12 @@ final class Topology {
     if (store != null && store.isUp()) {
       return store;
     }
-    suspected.set(true);
+    failureSuspected.set(true);
     return null;
   }
 
   /** Returns the error message for a request that did not reach its store. */
-  String unreachable(long storeId) {
+  String unreachableMessage(long storeId) {
     Backend store = stores.get(storeId);
     return "the gateway cannot reach store "
         + Long.toUnsignedString(storeId)
@@ -98,20 +98,20 @@ final class Topology {
         new ServerTarget(pd.clusterId(), storeId, address),
         channels,
         this::connectionsPerServer,
-        () -> suspected.set(true));
+        () -> failureSuspected.set(true));
   }
 
   private int connectionsPerServer() {
-    long all = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_CONNECTION;
-    return Math.clamp(all / (stores.size() + 1), 1, CONNECTIONS_PER_SERVER_MAX);
+    long total = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_CONNECTION;
+    return Math.clamp(total / (stores.size() + 1), 1, MAX_CONNECTIONS_PER_SERVER);
   }
 
   private void tick() {
     timers.after(TICK_NANOS, this::tick);
-    if (suspected.getAndSet(false) || ticks++ % TICKS_PER_POLL == 0) {
+    if (failureSuspected.getAndSet(false) || ticks++ % TICKS_PER_POLL == 0) {
       stores.values().forEach(Backend::probe);
-      if (listing.isDone()) {
-        listing = listStores(); // This also makes the PD client look for a new leader.
+      if (pendingList.isDone()) {
+        pendingList = listStores(); // This also makes the PD client look for a new leader.
       }
     }
   }
@@ -128,17 +128,17 @@ final class Topology {
   }
 
   private void update(List<Store> listed) {
-    Map<Long, Backend> before = stores;
-    Map<Long, Backend> now = new HashMap<>();
+    Map<Long, Backend> previous = stores;
+    Map<Long, Backend> updated = new HashMap<>();
     for (Store store : listed) {
-      Backend known = before.get(store.getId());
+      Backend known = previous.get(store.getId());
       boolean same = known != null && known.target.address().equals(store.getAddress());
-      now.put(store.getId(), same ? known : backend(store.getId(), store.getAddress()));
+      updated.put(store.getId(), same ? known : backend(store.getId(), store.getAddress()));
     }
-    stores = now;
-    before.forEach((id, store) -> {
-      if (!store.equals(now.get(id))) {
-        store.retire();
+    stores = updated;
+    previous.forEach((id, store) -> {
+      if (!store.equals(updated.get(id))) {
+        store.close();
       }
     });
   }

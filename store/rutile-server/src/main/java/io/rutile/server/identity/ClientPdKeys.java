@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 public record ClientPdKeys(PdClient client) implements PdKeys {
   @Override
   public @Nullable String get(String key) {
-    var found = await(client.metaGet(key.getBytes(UTF_8), Bytes.EMPTY));
-    return found.isEmpty() ? null : found.getFirst().getValue().toStringUtf8();
+    var entries = await(client.metaGet(key.getBytes(UTF_8), Bytes.EMPTY));
+    return entries.isEmpty() ? null : entries.getFirst().getValue().toStringUtf8();
   }
 
   @Override

@@ -1,7 +1,7 @@
 package io.rutile.server.identity;
 
 import io.rutile.proto.kvrpcpb.APIVersion;
-import io.rutile.store.StoreRefusedException;
+import io.rutile.store.StoreIdentityException;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -22,24 +22,28 @@ public final class ClusterApiVersion {
   /**
    * @param isMember whether the store has joined before. A member is never refused, since its
    *     regions may need it for a quorum.
-   * @param others supplies the version of the existing stores, for clusters whose release did not
-   *     record one
-   * @throws StoreRefusedException if a new store's version differs from the cluster's
+   * @param existingVersion supplies the version of the existing stores, for clusters whose release
+   *     did not record one
+   * @throws StoreIdentityException if a new store's version differs from the cluster's
    */
   public static void check(
-      PdKeys pd, APIVersion own, boolean isMember, Supplier<Optional<APIVersion>> others) {
-    String wanted = settings(own);
+      PdKeys pd,
+      APIVersion localVersion,
+      boolean isMember,
+      Supplier<Optional<APIVersion>> existingVersion) {
+    String localSettings = settings(localVersion);
     String recorded = pd.get(KEY);
     if (recorded == null) {
-      String first = settings(isMember ? own : others.get().orElse(own));
-      recorded = pd.compareAndSet(KEY, null, first) ? first : pd.get(KEY);
+      String initial =
+          settings(isMember ? localVersion : existingVersion.get().orElse(localVersion));
+      recorded = pd.compareAndSet(KEY, null, initial) ? initial : pd.get(KEY);
     }
-    if (recorded == null || recorded.equals(wanted)) {
+    if (recorded == null || recorded.equals(localSettings)) {
       return;
     }
-    String mismatch = "the cluster has " + recorded + ", but this store has " + wanted;
+    String mismatch = "the cluster has " + recorded + ", but this store has " + localSettings;
     if (!isMember) {
-      throw new StoreRefusedException(
+      throw new StoreIdentityException(
           "this store cannot join the cluster: " + mismatch + "; give it the cluster's settings");
     }
     LOG.error(

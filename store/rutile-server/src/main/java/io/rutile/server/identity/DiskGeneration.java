@@ -3,7 +3,7 @@ package io.rutile.server.identity;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.text.Texts;
-import io.rutile.store.StoreRefusedException;
+import io.rutile.store.StoreIdentityException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.OptionalLong;
@@ -30,7 +30,7 @@ public final class DiskGeneration {
   public static final Duration INTERVAL = Duration.ofSeconds(3);
 
   private static final Logger LOG = LoggerFactory.getLogger(DiskGeneration.class);
-  private static final Duration ORIGINAL_SILENCE = INTERVAL.multipliedBy(2).plusSeconds(1);
+  private static final Duration DUPLICATE_CHECK_PERIOD = INTERVAL.multipliedBy(2).plusSeconds(1);
   private static final Duration POLL = Duration.ofMillis(250);
 
   /** The local storage of the generation. */
@@ -45,12 +45,12 @@ public final class DiskGeneration {
    * One run of a store.
    *
    * @param incarnation a random number that differs after every restart
-   * @param place the store's address and data directory
+   * @param location the store's address and data directory
    */
-  public record Run(long storeId, long incarnation, String place) {}
+  public record Run(long storeId, long incarnation, String location) {}
 
   /** PD's record of a store. */
-  private record Record(long generation, long incarnation, boolean running, String place) {
+  private record Record(long generation, long incarnation, boolean running, String location) {
     static final Record NONE = new Record(0, 0, false, "");
 
     static Record parse(@Nullable String text) {
@@ -69,7 +69,7 @@ public final class DiskGeneration {
     }
 
     String text() {
-      return generation + " " + incarnation + (running ? " running " : " stopped ") + place;
+      return generation + " " + incarnation + (running ? " running " : " stopped ") + location;
     }
   }
 
@@ -99,37 +99,37 @@ public final class DiskGeneration {
    * Checks the data directory. Call it before any peer starts, and {@link #advance} right after.
    *
    * @param isOnlyStore whether the cluster has no other store, so that no newer data exists
-   * @throws StoreRefusedException if it is a copy; nothing has been changed then
+   * @throws StoreIdentityException if it is a copy; nothing has been changed then
    */
   public void check(boolean isOnlyStore) throws IOException {
-    OptionalLong own = disk.read();
+    OptionalLong onDisk = disk.read();
     recorded = pd.get(key);
     Record last = Record.parse(recorded);
-    boolean behind = own.isPresent() && own.getAsLong() < last.generation;
+    boolean behind = onDisk.isPresent() && onDisk.getAsLong() < last.generation;
     if (behind && !isOnlyStore) {
-      throw outdated(own.getAsLong(), last);
+      throw outdatedCopyError(onDisk.getAsLong(), last);
     }
-    if (last.running && !last.place.equals(self.place)) {
-      awaitSilence(last);
+    if (last.running && !last.location.equals(self.location)) {
+      checkNotRunningElsewhere(last);
     }
     if (behind) {
       LOG.atWarn()
           .addKeyValue("store_id", self.storeId)
           .log("the data directory of the only store is an old copy, later writes are lost");
     }
-    confirmed = Math.max(own.orElse(0), last.generation);
+    confirmed = Math.max(onDisk.orElse(0), last.generation);
   }
 
-  private void awaitSilence(Record last) {
+  private void checkNotRunningElsewhere(Record last) {
     LOG.atInfo()
-        .addKeyValue("last_seen", last.place)
+        .addKeyValue("last_seen", last.location)
         .log("the store has moved without a clean stop, checking that it no longer runs there");
-    long deadline = clock.monotonicNanos() + ORIGINAL_SILENCE.toNanos();
+    long deadline = clock.monotonicNanos() + DUPLICATE_CHECK_PERIOD.toNanos();
     while (clock.monotonicNanos() - deadline < 0
         && clock.awaitMonotonic(clock.monotonicNanos() + POLL.toNanos())) {
-      Record now = Record.parse(pd.get(key));
-      if (!now.equals(last)) {
-        throw duplicate(now);
+      Record current = Record.parse(pd.get(key));
+      if (!current.equals(last)) {
+        throw duplicateStoreError(current);
       }
     }
   }
@@ -138,29 +138,29 @@ public final class DiskGeneration {
    * Increments the generation.
    *
    * @param running false for the last call, after the store has stopped
-   * @throws StoreRefusedException if another process has taken over this store's identity
+   * @throws StoreIdentityException if another process has taken over this store's identity
    * @throws RutileException if PD did not record it; the next call catches up
    */
   public void advance(boolean running) throws IOException {
     disk.write(confirmed + 1);
     for (int attempt = 0; attempt < 2; attempt++) {
-      Record next = new Record(confirmed + 1, self.incarnation, running, self.place);
+      Record next = new Record(confirmed + 1, self.incarnation, running, self.location);
       if (pd.compareAndSet(key, recorded, next.text())) {
         recorded = next.text();
         confirmed = next.generation;
         return;
       }
-      String found = pd.get(key);
-      Record other = Record.parse(found);
+      String currentText = pd.get(key);
+      Record other = Record.parse(currentText);
       if (other.incarnation != self.incarnation && other.generation > confirmed) {
-        throw duplicate(other);
+        throw duplicateStoreError(other);
       }
-      recorded = found;
+      recorded = currentText;
     }
   }
 
-  private StoreRefusedException outdated(long generation, Record last) {
-    return new StoreRefusedException(
+  private StoreIdentityException outdatedCopyError(long generation, Record last) {
+    return new StoreIdentityException(
         Texts.format(
             "the data directory is an old copy of store %d, such as a disk snapshot or a clone: it"
                 + " has generation %d, but the store reached %d at %s. It has lost writes and votes,"
@@ -169,14 +169,14 @@ public final class DiskGeneration {
                 + " If all other stores are lost or old copies too, as after restoring a whole cluster from"
                 + " snapshots of different instants, restore a backup, or give them up with `rutile pd-ctl unsafe"
                 + " remove-failed-stores` and then start only this one",
-            self.storeId, generation, last.generation, last.place, self.storeId));
+            self.storeId, generation, last.generation, last.location, self.storeId));
   }
 
-  private StoreRefusedException duplicate(Record other) {
-    return new StoreRefusedException(
+  private StoreIdentityException duplicateStoreError(Record other) {
+    return new StoreIdentityException(
         Texts.format(
             "store %d is also running at %s, so one data directory is a copy of the other. To add a"
                 + " store, start it with an empty data directory",
-            self.storeId, other.place));
+            self.storeId, other.location));
   }
 }

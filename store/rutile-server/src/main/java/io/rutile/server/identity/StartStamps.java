@@ -2,7 +2,7 @@ package io.rutile.server.identity;
 
 import io.rutile.base.file.MarkFile;
 import io.rutile.base.text.Texts;
-import io.rutile.store.StoreRefusedException;
+import io.rutile.store.StoreIdentityException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,13 +24,14 @@ public final class StartStamps {
   private record Stamp(long clusterId, long storeId, long start) {}
 
   private final Path dataDirectory;
-  private final List<Path> others;
+  private final List<Path> otherDirectories;
   private final long clusterId;
   private final long storeId;
 
-  public StartStamps(Path dataDirectory, List<Path> others, long clusterId, long storeId) {
+  public StartStamps(
+      Path dataDirectory, List<Path> otherDirectories, long clusterId, long storeId) {
     this.dataDirectory = dataDirectory;
-    this.others = others;
+    this.otherDirectories = otherDirectories;
     this.clusterId = clusterId;
     this.storeId = storeId;
   }
@@ -38,20 +39,20 @@ public final class StartStamps {
   /**
    * Returns whether the stamps prove that this store last ran with these directories.
    *
-   * @throws StoreRefusedException if they prove the opposite
+   * @throws StoreIdentityException if they prove the opposite
    */
   public boolean check() throws IOException {
     Stamp last = read(dataDirectory).filter(this::isOwn).orElse(null);
     if (last == null) {
       return false;
     }
-    boolean proven = true;
-    for (Path directory : others) {
+    boolean verified = true;
+    for (Path directory : otherDirectories) {
       Optional<Stamp> found = read(directory);
       if (found.isEmpty() && Files.exists(directory.resolve(NAME))) {
-        proven = false; // the stamp is corrupt
+        verified = false; // the stamp is corrupt
       } else if (found.filter(stamp -> isOwn(stamp) && stamp.start >= last.start).isEmpty()) {
-        throw new StoreRefusedException(
+        throw new StoreIdentityException(
             Texts.format(
                 "%s is not the directory that store %d last ran with: mount or restore the right one, and"
                     + " check raft-engine.dir. If it is lost and the other stores are serving, run `rutile pd-ctl store"
@@ -60,7 +61,7 @@ public final class StartStamps {
                 directory, storeId, storeId, dataDirectory.resolve(NAME)));
       }
     }
-    return proven;
+    return verified;
   }
 
   /**
@@ -79,10 +80,10 @@ public final class StartStamps {
    */
   public void advance() throws IOException {
     long next = read(dataDirectory).map(Stamp::start).orElse(0L) + 1;
-    for (Path directory : others) {
+    for (Path directory : otherDirectories) {
       next = Math.max(next, read(directory).map(Stamp::start).orElse(0L) + 1);
     }
-    for (Path directory : others) {
+    for (Path directory : otherDirectories) {
       MarkFile.writeSynced(directory.resolve(NAME), clusterId, storeId, next);
     }
     MarkFile.writeSynced(dataDirectory.resolve(NAME), clusterId, storeId, next);

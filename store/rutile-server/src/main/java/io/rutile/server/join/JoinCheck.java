@@ -83,18 +83,18 @@ public final class JoinCheck {
   }
 
   /** Whether the cluster has no store but this one. */
-  public boolean hasOnly(long storeId) {
+  public boolean isOnlyStore(long storeId) {
     return stores.stream().allMatch(store -> store.getId() == storeId);
   }
 
   /** Fetches the settings of all TiKV stores on the first call, and caches them. */
   private Map<Long, TikvSettings> tikvSettings() {
-    Map<Long, TikvSettings> known = tikvSettings;
-    if (known == null) {
-      known = new LinkedHashMap<>();
+    Map<Long, TikvSettings> cached = tikvSettings;
+    if (cached == null) {
+      cached = new LinkedHashMap<>();
       for (Store store : tikvStores()) {
         try {
-          known.put(store.getId(), TikvSettings.read(store.getStatusAddress(), tls));
+          cached.put(store.getId(), TikvSettings.read(store.getStatusAddress(), tls));
         } catch (IOException e) {
           unreachable.add(
               "store "
@@ -105,9 +105,9 @@ public final class JoinCheck {
                   + Causes.describe(e));
         }
       }
-      tikvSettings = known;
+      tikvSettings = cached;
     }
-    return known;
+    return cached;
   }
 
   /**
@@ -115,35 +115,35 @@ public final class JoinCheck {
    *
    * @param advice receives the settings that the new store needs
    */
-  public List<String> fewestObstacles(List<String> advice) {
-    SharedSettings usual = SharedSettings.of(APIVersion.V1, RaftstoreConfig.defaults());
+  public List<String> unavoidableIncompatibilities(List<String> advice) {
+    SharedSettings defaults = SharedSettings.of(APIVersion.V1, RaftstoreConfig.defaults());
     LeaderTiming timing =
         tikvSettings().values().stream()
             .findFirst()
             .map(TikvSettings::timing)
-            .orElse(usual.timing());
-    SharedSettings fitting = usual;
+            .orElse(defaults.timing());
+    SharedSettings bestSettings = defaults;
     List<String> fewest = null;
     for (String method : List.of("mvcc", "raw")) {
       for (APIVersion api : List.of(APIVersion.V1, APIVersion.V2, APIVersion.V1TTL)) {
         if (fewest == null || !fewest.isEmpty()) {
-          SharedSettings choice = new SharedSettings(api, method, timing);
-          List<String> obstacles = obstacles(choice);
-          if (fewest == null || obstacles.size() < fewest.size()) {
-            fewest = obstacles;
-            fitting = choice;
+          SharedSettings candidate = new SharedSettings(api, method, timing);
+          List<String> incompatibilities = incompatibilities(candidate);
+          if (fewest == null || incompatibilities.size() < fewest.size()) {
+            fewest = incompatibilities;
+            bestSettings = candidate;
           }
         }
       }
     }
-    if (fitting.api() != usual.api()) {
-      advice.add("storage.api-version = " + (fitting.api() == APIVersion.V2 ? 2 : 1));
+    if (bestSettings.api() != defaults.api()) {
+      advice.add("storage.api-version = " + (bestSettings.api() == APIVersion.V2 ? 2 : 1));
       advice.add("storage.enable-ttl = true");
     }
-    if (!fitting.consistencyMethod().equals(usual.consistencyMethod())) {
-      advice.add("coprocessor.consistency-check-method = " + fitting.consistencyMethod());
+    if (!bestSettings.consistencyMethod().equals(defaults.consistencyMethod())) {
+      advice.add("coprocessor.consistency-check-method = " + bestSettings.consistencyMethod());
     }
-    if (!timing.fits(usual.timing())) {
+    if (!timing.isCompatibleWith(defaults.timing())) {
       advice.add(
           "raftstore.raft-base-tick-interval, raft-election-timeout-ticks and"
               + " raft-store-max-leader-lease set to TiKV's values");
@@ -155,22 +155,24 @@ public final class JoinCheck {
    * Returns all incompatibilities that prevent joining, as messages for the operator. Queries each
    * TiKV store.
    */
-  public List<String> obstacles(SharedSettings own) {
+  public List<String> incompatibilities(SharedSettings localSettings) {
     ClusterStore joining =
         new ClusterStore("this store", StoreProgram.RUTILE, ReleaseVersion.CURRENT.toString());
-    List<String> obstacles = new ArrayList<>();
+    List<String> incompatibilities = new ArrayList<>();
     for (Store store : stores) {
-      MixedCluster.incompatibility(joining, describe(store)).ifPresent(obstacles::add);
+      MixedCluster.incompatibility(joining, describe(store)).ifPresent(incompatibilities::add);
     }
     tikvSettings()
         .forEach((id, settings) ->
-            settings.obstacles(own).forEach(one -> obstacles.add("store " + id + " " + one)));
+            settings
+                .incompatibilities(localSettings)
+                .forEach(reason -> incompatibilities.add("store " + id + " " + reason)));
     if (tikvSettings().isEmpty() && !unreachable.isEmpty()) {
-      obstacles.add(
+      incompatibilities.add(
           "failed to read the configuration of any TiKV store from its status port: "
               + String.join("; ", unreachable));
     }
-    return obstacles;
+    return incompatibilities;
   }
 
   /**
@@ -190,10 +192,10 @@ public final class JoinCheck {
         lowest = version;
       }
     }
-    ReleaseVersion own =
+    ReleaseVersion localVersion =
         pd != null && pd.compareTo(ReleaseVersion.CURRENT) < 0 ? pd : ReleaseVersion.CURRENT;
-    return lowest != null && (isMixed() || lowest.compareTo(own) > 0)
+    return lowest != null && (isMixed() || lowest.compareTo(localVersion) > 0)
         ? lowest.toString()
-        : own.toString();
+        : localVersion.toString();
   }
 }

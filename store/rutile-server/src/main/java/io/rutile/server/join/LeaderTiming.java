@@ -16,7 +16,7 @@ public record LeaderTiming(Duration lease, Duration election) {
     return new LeaderTiming(Duration.ofNanos(config.leaseNanos()), config.timeout());
   }
 
-  boolean fits(LeaderTiming other) {
+  boolean isCompatibleWith(LeaderTiming other) {
     return lease.compareTo(other.election) < 0 && other.lease.compareTo(election) < 0;
   }
 }

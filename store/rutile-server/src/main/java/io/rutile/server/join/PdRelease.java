@@ -17,7 +17,7 @@ import tools.jackson.databind.JsonNode;
  */
 public final class PdRelease {
   private static final Logger LOG = LoggerFactory.getLogger(PdRelease.class);
-  private static final String PAGE = "/pd/api/v1/members";
+  private static final String MEMBERS_PATH = "/pd/api/v1/members";
 
   private PdRelease() {}
 
@@ -28,15 +28,15 @@ public final class PdRelease {
    * @param tls the client identity, or null without TLS
    */
   public static @Nullable ReleaseVersion oldest(List<Member> members, @Nullable TlsIdentity tls) {
-    ReleaseVersion named = lowest(members.stream().map(Member::getBinaryVersion).toList());
-    if (named != null) {
-      return named;
+    ReleaseVersion reported = lowest(members.stream().map(Member::getBinaryVersion).toList());
+    if (reported != null) {
+      return reported;
     }
     for (Member member : members) {
       for (String url : member.getClientUrlsList()) {
         try {
           List<String> versions = new ArrayList<>();
-          for (JsonNode row : JsonPage.read(url, PAGE, tls).path("members")) {
+          for (JsonNode row : JsonHttpClient.read(url, MEMBERS_PATH, tls).path("members")) {
             versions.add(row.path("binary_version").asString(""));
           }
           return lowest(versions);

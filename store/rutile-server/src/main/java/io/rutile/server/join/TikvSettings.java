@@ -23,31 +23,32 @@ final class TikvSettings {
    * @throws IOException if the request fails
    */
   static TikvSettings read(String statusAddress, @Nullable TlsIdentity tls) throws IOException {
-    return new TikvSettings(JsonPage.read(statusAddress, "/config", tls));
+    return new TikvSettings(JsonHttpClient.read(statusAddress, "/config", tls));
   }
 
   /**
    * Returns this TiKV store's incompatibilities with a Rutile store, each as a phrase that follows
    * "store N" in a message.
    */
-  List<String> obstacles(SharedSettings own) {
-    List<String> obstacles = new ArrayList<>();
+  List<String> incompatibilities(SharedSettings local) {
+    List<String> incompatibilities = new ArrayList<>();
     String engine = text("/storage/engine", "raft-kv");
     if (!engine.equals("raft-kv")) {
-      obstacles.add("uses a separate engine for each region (storage.engine = " + engine + ")");
+      incompatibilities.add(
+          "uses a separate engine for each region (storage.engine = " + engine + ")");
     }
     String encryption = text("/security/encryption/data-encryption-method", "plaintext");
     if (!encryption.equals("plaintext")) {
-      obstacles.add(
+      incompatibilities.add(
           "encrypts its data (security.encryption.data-encryption-method = "
               + encryption
               + "), which this store would keep unencrypted");
     }
     int version = settings.at("/storage/api-version").asInt(1);
-    int wanted = own.api() == APIVersion.V2 ? 2 : 1;
+    int localVersion = local.api() == APIVersion.V2 ? 2 : 1;
     boolean ttl = settings.at("/storage/enable-ttl").asBoolean(false);
-    if (version != wanted || (version == 1 && ttl != (own.api() == APIVersion.V1TTL))) {
-      obstacles.add(
+    if (version != localVersion || (version == 1 && ttl != (local.api() == APIVersion.V1TTL))) {
+      incompatibilities.add(
           "uses a different API version (storage.api-version = "
               + version
               + ", enable-ttl = "
@@ -55,27 +56,27 @@ final class TikvSettings {
               + ")");
     }
     String method = text("/coprocessor/consistency-check-method", "mvcc");
-    if (!method.equals(own.consistencyMethod())) {
-      obstacles.add(
+    if (!method.equals(local.consistencyMethod())) {
+      incompatibilities.add(
           "uses a different consistency check method (coprocessor.consistency-check-method = "
               + method
               + ") and would crash if asked to use this store's");
     }
     LeaderTiming timing = timing();
-    if (!timing.fits(own.timing())) {
-      obstacles.add(
+    if (!timing.isCompatibleWith(local.timing())) {
+      incompatibilities.add(
           "has a leader lease of "
               + new ReadableDuration(timing.lease())
               + " and an election timeout of "
               + new ReadableDuration(timing.election())
               + ", which are incompatible with this store's "
-              + new ReadableDuration(own.timing().lease())
+              + new ReadableDuration(local.timing().lease())
               + " and "
-              + new ReadableDuration(own.timing().election())
+              + new ReadableDuration(local.timing().election())
               + " (raftstore.raft-base-tick-interval, raft-election-timeout-ticks,"
               + " raft-store-max-leader-lease)");
     }
-    return obstacles;
+    return incompatibilities;
   }
 
   APIVersion api() {

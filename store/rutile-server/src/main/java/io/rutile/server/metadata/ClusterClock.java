@@ -38,8 +38,10 @@ public final class ClusterClock implements TtlClock {
   @Override
   public long latestWallMillis() {
     Sample sample = last;
-    long own = local.wallMillis();
-    return sample == null ? own : Math.max(own, pdMillis(sample) - TOLERANCE_MILLIS);
+    long localMillis = local.wallMillis();
+    return sample == null
+        ? localMillis
+        : Math.max(localMillis, pdMillis(sample) - TOLERANCE_MILLIS);
   }
 
   private long pdMillis(Sample sample) {

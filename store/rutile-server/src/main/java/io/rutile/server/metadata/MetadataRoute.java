@@ -17,12 +17,12 @@ import io.rutile.rpc.metadata.MetadataCopy;
  * copy decides who may read it. Thread-safe.
  */
 public final class MetadataRoute {
-  private final KeptMetadata kept;
-  private final AccessControl readers;
+  private final LocalPdMetadata metadata;
+  private final AccessControl accessControl;
 
-  public MetadataRoute(KeptMetadata kept, Clock clock) {
-    this.kept = kept;
-    this.readers = new AccessControl(clock, RequestFilter.REJECT_ALL);
+  public MetadataRoute(LocalPdMetadata metadata, Clock clock) {
+    this.metadata = metadata;
+    this.accessControl = new AccessControl(clock, RequestFilter.REJECT_ALL);
   }
 
   public void addTo(Router router) {
@@ -30,15 +30,17 @@ public final class MetadataRoute {
   }
 
   private HttpResponse serve(HttpRequest request) {
-    MetadataCopy copy = kept.copy().orElse(null);
+    MetadataCopy copy = metadata.copy().orElse(null);
     if (copy == null) {
       return HttpResponse.text(404, "this store has no copy of PD's metadata");
     }
     String chain = request.header(CallerChain.HEADER);
     try {
       if (chain != null) {
-        readers.update(copy.policy());
-        readers.caller(CallerChain.parse(chain)).require(Right.ADMIN, "GET " + MetadataCopy.PATH);
+        accessControl.update(copy.policy());
+        accessControl
+            .caller(CallerChain.parse(chain))
+            .require(Right.ADMIN, "GET " + MetadataCopy.PATH);
       }
     } catch (AccessDeniedException e) {
       return HttpResponse.text(e.httpStatus(), String.valueOf(e.getMessage()));

@@ -27,7 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a store's {@link KeptMetadata} and {@link ClusterClock} up to date.
+ * Keeps a store's {@link LocalPdMetadata} and {@link ClusterClock} up to date.
  *
  * <p>A PD that has lost history must not overwrite the only record of that history. So the store
  * hands its copy to such a PD, and follows PD again only after PD has merged the copy. TiKV's PD
@@ -51,20 +51,21 @@ public final class MetadataSync {
       List.of("/rutile/gc/", "resource_group/", ClusterApiVersion.KEY);
 
   private final PdClient pd;
-  private final KeptMetadata kept;
-  private final ClusterClock time;
+  private final LocalPdMetadata metadata;
+  private final ClusterClock clusterClock;
   private final Clock clock;
   private volatile Runnable onMerged = () -> {};
 
-  private @Nullable String handedOver;
+  private @Nullable String pendingUpload;
   private volatile long nextReadNanos;
   private long nextSaveNanos;
   private long savedPolicyVersion;
 
-  public MetadataSync(PdClient pd, KeptMetadata kept, ClusterClock time, Clock clock) {
+  public MetadataSync(
+      PdClient pd, LocalPdMetadata metadata, ClusterClock clusterClock, Clock clock) {
     this.pd = pd;
-    this.kept = kept;
-    this.time = time;
+    this.metadata = metadata;
+    this.clusterClock = clusterClock;
     this.clock = clock;
     this.nextReadNanos = clock.monotonicNanos();
     this.nextSaveNanos = nextReadNanos;
@@ -87,37 +88,37 @@ public final class MetadataSync {
    *
    * @throws PdException if PD returns an error or does not respond
    */
-  public boolean exchange() {
+  public boolean sync() {
     // Fetch the timestamp first, so that it cannot come from a later leader than the one in the
     // history.
     long millis = TimeStamp.physicalMillis(await(pd.tso()));
-    Map<String, ByteString> leader = published();
-    String ahead = leader.getOrDefault(MetadataKeys.TSO_AHEAD, ByteString.EMPTY).toStringUtf8();
-    time.onPdTime(millis - (ahead.matches("\\d{1,18}") ? Long.parseLong(ahead) : 0));
+    Map<String, ByteString> leaderKeys = readLeaderKeys();
+    String ahead = leaderKeys.getOrDefault(MetadataKeys.TSO_AHEAD, ByteString.EMPTY).toStringUtf8();
+    clusterClock.onPdTime(millis - (ahead.matches("\\d{1,18}") ? Long.parseLong(ahead) : 0));
     LeaderHistory history =
         LeaderHistory.parse(
-            leader.getOrDefault(MetadataKeys.HISTORY, ByteString.EMPTY).toStringUtf8());
+            leaderKeys.getOrDefault(MetadataKeys.HISTORY, ByteString.EMPTY).toStringUtf8());
     if (history.current() == 0) {
       return true;
     }
-    boolean lost = kept.isAheadOf(history);
-    if (lost && !handOver(history)) {
+    boolean historyLost = metadata.isAheadOf(history);
+    if (historyLost && !uploadCopy(history)) {
       return false;
     }
-    if ((lost || clock.monotonicNanos() - nextReadNanos >= 0) && !readPairs(history)) {
+    if ((historyLost || clock.monotonicNanos() - nextReadNanos >= 0) && !readMetadata(history)) {
       return false;
     }
-    handedOver = null;
-    kept.onTimestamp(history.current(), millis);
-    if (lost) {
+    pendingUpload = null;
+    metadata.onTimestamp(history.current(), millis);
+    if (historyLost) {
       onMerged.run();
     }
     return true;
   }
 
-  private Map<String, ByteString> published() {
+  private Map<String, ByteString> readLeaderKeys() {
     try {
-      return prefix(MetadataKeys.LEADER_PREFIX);
+      return readPrefix(MetadataKeys.LEADER_PREFIX);
     } catch (PdException e) {
       if (e.kind() == PdException.Kind.UNIMPLEMENTED) {
         return Map.of();
@@ -127,63 +128,65 @@ public final class MetadataSync {
   }
 
   /** Sends the copy to PD, and returns whether PD has merged it. */
-  private boolean handOver(LeaderHistory history) {
-    MetadataCopy copy = kept.copy().orElseThrow();
+  private boolean uploadCopy(LeaderHistory history) {
+    MetadataCopy copy = metadata.copy().orElseThrow();
     String key = MetadataKeys.INBOX_PREFIX + copy.storeId();
-    String offer = key + " " + history.current();
-    if (offer.equals(handedOver)) {
+    String upload = key + " " + history.current();
+    if (upload.equals(pendingUpload)) {
       return await(pd.metaGet(key.getBytes(UTF_8), Bytes.EMPTY)).isEmpty();
     }
     await(pd.metaTxn(ClientPdKeys.put(key, ByteString.copyFrom(copy.toBytes())).build()));
-    handedOver = offer;
+    pendingUpload = upload;
     LOG.warn("PD has lost recent history, sending it this store's copy of its metadata");
     return false;
   }
 
   /** Reads PD's metadata. Returns false if the PD leader changed meanwhile. */
-  private boolean readPairs(LeaderHistory history) {
+  private boolean readMetadata(LeaderHistory history) {
     String root = "/pd/" + Long.toUnsignedString(pd.clusterId());
     // The region map is left out, since stores report it.
-    Map<String, ByteString> pairs = range(root + "/", root + "/raft/r/");
-    pairs.putAll(range(root + "/raft/r0", root + "0"));
-    OTHER_PREFIXES.forEach(prefix -> pairs.putAll(prefix(prefix)));
-    ByteString policy = prefix(AccessPolicy.KEY).get(AccessPolicy.KEY);
-    ByteString after = published().getOrDefault(MetadataKeys.HISTORY, ByteString.EMPTY);
+    Map<String, ByteString> entries = readRange(root + "/", root + "/raft/r/");
+    entries.putAll(readRange(root + "/raft/r0", root + "0"));
+    OTHER_PREFIXES.forEach(prefix -> entries.putAll(readPrefix(prefix)));
+    ByteString policy = readPrefix(AccessPolicy.KEY).get(AccessPolicy.KEY);
+    ByteString after = readLeaderKeys().getOrDefault(MetadataKeys.HISTORY, ByteString.EMPTY);
     if (LeaderHistory.parse(after.toStringUtf8()).current() != history.current()) {
       return false;
     }
-    kept.onPolicy(AccessPolicy.parse(policy == null ? null : policy.toByteArray()));
-    kept.onPairs(pairs);
+    metadata.onPolicy(AccessPolicy.parse(policy == null ? null : policy.toByteArray()));
+    metadata.onEntries(entries);
     long bytes =
-        pairs.entrySet().stream().mapToLong(e -> e.getKey().length() + e.getValue().size()).sum();
+        entries.entrySet().stream().mapToLong(e -> e.getKey().length() + e.getValue().size()).sum();
     long seconds = Math.max(SAVE_INTERVAL.toSeconds(), bytes / READ_BYTES_PER_SECOND);
     nextSaveNanos = clock.monotonicNanos();
     // Until the cluster is bootstrapped, there is nothing to rebuild it from.
-    boolean complete = pairs.containsKey(root + "/raft");
-    nextReadNanos = nextSaveNanos + (complete ? TimeUnit.SECONDS.toNanos(seconds) : 0);
+    boolean bootstrapped = entries.containsKey(root + "/raft");
+    nextReadNanos = nextSaveNanos + (bootstrapped ? TimeUnit.SECONDS.toNanos(seconds) : 0);
     return true;
   }
 
   /** Writes the file if it is due, or if the access policy has changed. */
-  public void save(boolean now) throws IOException {
-    long policyVersion = kept.policy().getVersion();
-    if (now || policyVersion != savedPolicyVersion || clock.monotonicNanos() - nextSaveNanos >= 0) {
+  public void save(boolean force) throws IOException {
+    long policyVersion = metadata.policy().getVersion();
+    if (force
+        || policyVersion != savedPolicyVersion
+        || clock.monotonicNanos() - nextSaveNanos >= 0) {
       nextSaveNanos = clock.monotonicNanos() + SAVE_INTERVAL.toNanos();
       savedPolicyVersion = policyVersion;
-      kept.save();
+      metadata.save();
     }
   }
 
-  private Map<String, ByteString> prefix(String prefix) {
+  private Map<String, ByteString> readPrefix(String prefix) {
     int last = prefix.length() - 1;
-    return range(prefix, prefix.substring(0, last) + (char) (prefix.charAt(last) + 1));
+    return readRange(prefix, prefix.substring(0, last) + (char) (prefix.charAt(last) + 1));
   }
 
-  private Map<String, ByteString> range(String start, String end) {
-    Map<String, ByteString> pairs = new HashMap<>();
+  private Map<String, ByteString> readRange(String start, String end) {
+    Map<String, ByteString> entries = new HashMap<>();
     for (KeyValue pair : await(pd.metaGet(start.getBytes(UTF_8), end.getBytes(UTF_8)))) {
-      pairs.put(pair.getKey().toStringUtf8(), pair.getValue());
+      entries.put(pair.getKey().toStringUtf8(), pair.getValue());
     }
-    return pairs;
+    return entries;
   }
 }

@@ -18,25 +18,25 @@ final class MemoryMetrics implements Readings {
 
   @Override
   public void read(Sink sink) {
-    Map<String, Long> parts = new TreeMap<>();
+    Map<String, Long> components = new TreeMap<>();
     for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
-      parts.merge(partOf(pool), pool.getUsage().getCommitted(), Long::sum);
+      components.merge(componentOf(pool), pool.getUsage().getCommitted(), Long::sum);
     }
     for (BufferPoolMXBean pool : ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class)) {
       if (pool.getName().equals("direct")) {
-        parts.put("buffers", pool.getMemoryUsed());
+        components.put("buffers", pool.getMemoryUsed());
       }
     }
-    parts.put("connections", DirectMemory.usedBytes());
-    MallocUse.now()
-        .ifPresent(use -> {
-          parts.put("malloc", use.usedBytes());
-          parts.put("malloc_free", use.freeBytes());
+    components.put("connections", DirectMemory.usedBytes());
+    MallocStats.current()
+        .ifPresent(stats -> {
+          components.put("malloc", stats.usedBytes());
+          components.put("malloc_free", stats.freeBytes());
         });
-    parts.forEach((part, bytes) -> sink.put(NAME, Map.of("part", part), bytes));
+    components.forEach((component, bytes) -> sink.put(NAME, Map.of("part", component), bytes));
   }
 
-  private static String partOf(MemoryPoolMXBean pool) {
+  private static String componentOf(MemoryPoolMXBean pool) {
     if (pool.getType() == MemoryType.HEAP) {
       return "heap";
     }

@@ -16,10 +16,10 @@ public final class PdMetrics {
   private final Clock clock;
   private final Histogram calls;
   private final CompatCounter.Child heartbeats;
-  private final CompatCounter.Child orders;
-  private final CompatCounter.Child answers;
+  private final CompatCounter.Child operatorSteps;
+  private final CompatCounter.Child responses;
   private final CompatCounter.Child reconnections;
-  private final Gauge.Child unsent;
+  private final Gauge.Child pendingHeartbeats;
   private final Histogram.Child regionBytes;
   private final Histogram.Child writtenBytes;
   private final Histogram.Child writtenKeys;
@@ -38,8 +38,8 @@ public final class PdMetrics {
             "Region heartbeat messages exchanged with PD, by type.",
             "type");
     heartbeats = messages.labels("send");
-    answers = messages.labels("recv");
-    orders = messages.labels("order");
+    responses = messages.labels("recv");
+    operatorSteps = messages.labels("order");
     messages.labels("noop");
     reconnections =
         registry
@@ -48,7 +48,7 @@ public final class PdMetrics {
                 "Reconnections of the region heartbeat stream to PD.",
                 "type")
             .labels("success");
-    unsent =
+    pendingHeartbeats =
         registry
             .gauge("tikv_pd_pending_heartbeat_total", "Region heartbeats waiting to be sent to PD.")
             .labels();
@@ -76,26 +76,27 @@ public final class PdMetrics {
   }
 
   /** Makes a call and times it. */
-  public <R> CompletionStage<R> call(String type, Supplier<CompletionStage<R>> call) {
-    long began = clock.monotonicNanos();
-    CompletionStage<R> answer = call.get();
+  public <R> CompletionStage<R> time(String type, Supplier<CompletionStage<R>> call) {
+    long startNanos = clock.monotonicNanos();
+    CompletionStage<R> result = call.get();
     Async.whenComplete(
-        answer,
-        (response, failure) -> calls.labels(type).observeNanos(clock.monotonicNanos() - began));
-    return answer;
+        result,
+        (response, failure) ->
+            calls.labels(type).observeNanos(clock.monotonicNanos() - startNanos));
+    return result;
   }
 
   /** Records a reconnection of the heartbeat stream to PD. */
-  public void reconnected() {
+  public void recordReconnect() {
     reconnections.increment();
   }
 
   /** Sets the source of the number of pending heartbeats. */
-  public void unsent(DoubleSupplier count) {
-    unsent.callback(count);
+  public void setPendingHeartbeatsSource(DoubleSupplier count) {
+    pendingHeartbeats.setSource(count);
   }
 
-  public void heartbeat(RegionHeartbeatRequest report) {
+  public void recordHeartbeat(RegionHeartbeatRequest report) {
     heartbeats.increment();
     regionBytes.observe(report.getApproximateSize());
     writtenBytes.observe(report.getBytesWritten());
@@ -103,8 +104,8 @@ public final class PdMetrics {
   }
 
   /** Records an operator step that PD has sent for a region. */
-  public void order() {
-    answers.increment();
-    orders.increment();
+  public void recordOperatorStep() {
+    responses.increment();
+    operatorSteps.increment();
   }
 }

@@ -14,7 +14,7 @@ public final class StoreReadings {
 
   public static void register(
       MetricRegistry metrics, LiveConfig live, DiskMetrics disk, MemoryQuota requests) {
-    Machine machine = Machine.here();
+    Machine machine = Machine.current();
     metrics
         .gauge("tikv_server_cpu_cores_quota", "CPU cores available to this store")
         .set(machine.cores());
@@ -26,13 +26,13 @@ public final class StoreReadings {
             "rutile_request_memory_bytes",
             "Use and capacity of server.grpc-memory-pool-quota",
             "type");
-    quota.labels("in_use").callback(requests::usedBytes);
-    quota.labels("capacity").callback(requests::limitBytes);
-    metrics.readings(new ProcessMetrics());
-    metrics.readings(new MemoryMetrics());
-    metrics.readings(new ThreadMetrics());
-    metrics.readings(new ErrorCounts("tikv_critical_error_total"));
-    metrics.readings(new SettingMetrics(live::values));
-    metrics.readings(disk);
+    quota.labels("in_use").setSource(requests::usedBytes);
+    quota.labels("capacity").setSource(requests::limitBytes);
+    metrics.registerReadings(new ProcessMetrics());
+    metrics.registerReadings(new MemoryMetrics());
+    metrics.registerReadings(new ThreadMetrics());
+    metrics.registerReadings(new ErrorCounts("tikv_critical_error_total"));
+    metrics.registerReadings(new SettingMetrics(live::values));
+    metrics.registerReadings(disk);
   }
 }

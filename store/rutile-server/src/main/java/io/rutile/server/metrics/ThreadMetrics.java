@@ -120,9 +120,9 @@ public final class ThreadMetrics implements Readings {
   }
 
   static String tikvName(String name) {
-    for (Map.Entry<String, String> known : NAMES) {
-      if (name.startsWith(known.getKey())) {
-        return known.getValue() + name.substring(known.getKey().length());
+    for (Map.Entry<String, String> mapping : NAMES) {
+      if (name.startsWith(mapping.getKey())) {
+        return mapping.getValue() + name.substring(mapping.getKey().length());
       }
     }
     return name.replaceAll("[- ]", "_").replaceAll("[^A-Za-z0-9_:]", "");

@@ -23,20 +23,20 @@ final class BackgroundBudget {
   private static final int MIN_REQUESTS = 100;
 
   /** A p99 below this never causes throttling. */
-  private static final double GOOD_SECONDS = 0.004;
+  private static final double MIN_P99_THRESHOLD_SECONDS = 0.004;
 
   private static final double TOLERANCE = 2;
-  private static final int CUT = 8;
+  private static final int DECREASE_FACTOR = 8;
   private static final double MIN_CPU_SHARE = 1 / 16.0;
-  private static final double GROWTH = 1.2;
+  private static final double INCREASE_FACTOR = 1.2;
 
   /**
    * The factor by which the baseline drifts per second. It doubles the baseline in four minutes.
    */
-  private static final double DRIFT = 1.003;
+  private static final double BASELINE_DRIFT = 1.003;
 
   /** The factor per second for lowering a baseline that is far too high, as after a cold start. */
-  private static final double FALL = 0.8;
+  private static final double BASELINE_FAST_DECAY = 0.8;
 
   /** How far throttled time may exceed unthrottled time before the minimum budget rises. */
   private static final int GRACE_SECONDS = 300;
@@ -52,30 +52,30 @@ final class BackgroundBudget {
    *
    * @param minBytesPerSecond the minimum budget; 0 disables throttling
    */
-  long review(long requests, double p99Seconds, long minBytesPerSecond) {
+  long update(long requests, double p99Seconds, long minBytesPerSecond) {
     boolean measured = requests >= MIN_REQUESTS;
     if (measured) {
-      follow(p99Seconds);
+      updateBaseline(p99Seconds);
     }
     if (minBytesPerSecond == 0) {
       bytesPerSecond = UNLIMITED;
-    } else if (measured && p99Seconds > tolerableP99(baselineSeconds)) {
-      long before = bytesPerSecond == UNLIMITED ? MAX_BYTES_PER_SECOND : bytesPerSecond;
-      bytesPerSecond = Math.max(floor(minBytesPerSecond), before / CUT);
+    } else if (measured && p99Seconds > p99Threshold(baselineSeconds)) {
+      long previous = bytesPerSecond == UNLIMITED ? MAX_BYTES_PER_SECOND : bytesPerSecond;
+      bytesPerSecond = Math.max(minBudget(minBytesPerSecond), previous / DECREASE_FACTOR);
     } else {
-      long grown = (long) (bytesPerSecond * (measured ? GROWTH : CUT));
-      bytesPerSecond = grown > MAX_BYTES_PER_SECOND ? UNLIMITED : grown;
+      long increased = (long) (bytesPerSecond * (measured ? INCREASE_FACTOR : DECREASE_FACTOR));
+      bytesPerSecond = increased > MAX_BYTES_PER_SECOND ? UNLIMITED : increased;
     }
     debtSeconds =
         Math.clamp(debtSeconds + (bytesPerSecond == UNLIMITED ? -1 : 1), 0, 2 * GRACE_SECONDS);
     return bytesPerSecond;
   }
 
-  static double tolerableP99(double baselineSeconds) {
-    return Math.max(GOOD_SECONDS, TOLERANCE * baselineSeconds);
+  static double p99Threshold(double baselineSeconds) {
+    return Math.max(MIN_P99_THRESHOLD_SECONDS, TOLERANCE * baselineSeconds);
   }
 
-  private long floor(long minBytesPerSecond) {
+  private long minBudget(long minBytesPerSecond) {
     return (long)
         (minBytesPerSecond
             * Math.pow(2, Math.max(0, debtSeconds - GRACE_SECONDS) / DOUBLING_SECONDS));
@@ -88,13 +88,14 @@ final class BackgroundBudget {
         : Math.max(MIN_CPU_SHARE, bytesPerSecond / (double) MAX_BYTES_PER_SECOND);
   }
 
-  private void follow(double p99Seconds) {
+  private void updateBaseline(double p99Seconds) {
     if (baselineSeconds == 0) {
       baselineSeconds = p99Seconds;
     } else if (p99Seconds > baselineSeconds) {
-      baselineSeconds *= DRIFT;
+      baselineSeconds *= BASELINE_DRIFT;
     } else {
-      baselineSeconds *= TOLERANCE * p99Seconds < baselineSeconds ? FALL : 1 / DRIFT;
+      baselineSeconds *=
+          TOLERANCE * p99Seconds < baselineSeconds ? BASELINE_FAST_DECAY : 1 / BASELINE_DRIFT;
     }
   }
 }

@@ -3,7 +3,7 @@ package io.rutile.server.node;
 import io.rutile.base.metric.Gauge;
 import io.rutile.base.metric.Histogram;
 import io.rutile.engine.api.KvEngine;
-import io.rutile.store.snapshot.SnapshotPace;
+import io.rutile.store.snapshot.SnapshotThrottle;
 import io.rutile.store.transport.GrpcRaftTransport;
 import io.rutile.txn.groups.BackgroundQuota;
 import io.rutile.txn.pool.TaskPool;
@@ -35,10 +35,10 @@ final class BackgroundPacing {
   private final TaskPool reads;
   private final BackgroundBudget budget = new BackgroundBudget();
   private final MoveBudget moves = new MoveBudget();
-  private final SnapshotPace snapshots;
+  private final SnapshotThrottle snapshots;
   private final Gauge gauge;
   private final Gauge snapshotGauge;
-  private long[] countsBefore = {};
+  private long[] previousCounts = {};
 
   /**
    * @param durations the request latency histogram, labelled by request type
@@ -50,7 +50,7 @@ final class BackgroundPacing {
     this.transport = layers.transport();
     this.quota = layers.storage().resourceGroups().quota();
     this.reads = layers.storage().readPool();
-    this.snapshots = layers.store().snapshotPace();
+    this.snapshots = layers.store().snapshotThrottle();
     this.snapshotGauge =
         context
             .metrics()
@@ -65,26 +65,26 @@ final class BackgroundPacing {
                 "Rate limit of compactions, in bytes per second; 0 for no limit.");
   }
 
-  Repeating start() {
-    return new Repeating(
+  PeriodicTask start() {
+    return new PeriodicTask(
         "pacing",
         "failed to pace background work",
         Duration.ofSeconds(1),
         context.clock(),
-        _ -> review());
+        _ -> update());
   }
 
-  private void review() {
-    long[] counts = lastSecond();
+  private void update() {
+    long[] counts = latencyCountsSinceLastUpdate();
     long requests = Arrays.stream(counts).sum();
     double p99 = percentile(durations.bounds(), counts, 0.99 * requests);
     var config = context.live().current();
     long min = config.storage().backgroundMinBytesPerSecond();
     long epochSecond = context.clock().wallMillis() / 1000;
-    snapshots.setBudget(moves.review(epochSecond, requests, p99, snapshots.drainMovedBytes(), min));
+    snapshots.setBudget(moves.update(epochSecond, requests, p99, snapshots.drainMovedBytes(), min));
     snapshotGauge.set(snapshots.budget());
-    transport.paceSnapshots(snapshots.budget());
-    long rate = budget.review(requests, p99, min);
+    transport.setSnapshotBudget(snapshots.budget());
+    long rate = budget.update(requests, p99, min);
     gauge.set(rate);
     engine.paceCompactions(
         compactionRate(
@@ -92,7 +92,7 @@ final class BackgroundPacing {
             () -> engine.basicStatistics().pendingCompactionBytes(),
             config.flowControl().softPendingBytes()));
     double cores = BackgroundBudget.cpuShare(rate) * Runtime.getRuntime().availableProcessors();
-    quota.pace(cores);
+    quota.setPacingLimit(cores);
     reads.pace(cores);
   }
 
@@ -103,7 +103,7 @@ final class BackgroundPacing {
         : budget;
   }
 
-  private long[] lastSecond() {
+  private long[] latencyCountsSinceLastUpdate() {
     long[] totals = new long[durations.bounds().length + 1];
     durations
         .counts()
@@ -112,21 +112,21 @@ final class BackgroundPacing {
             Arrays.setAll(totals, i -> totals[i] + counts[i]);
           }
         });
-    long[] recent = Arrays.copyOf(countsBefore, totals.length);
+    long[] recent = Arrays.copyOf(previousCounts, totals.length);
     Arrays.setAll(recent, i -> totals[i] - recent[i]);
-    countsBefore = totals;
+    previousCounts = totals;
     return recent;
   }
 
   /** Returns the value at {@code rank}, interpolated within its bucket. */
   private static double percentile(double[] bounds, long[] counts, double rank) {
-    double left = rank;
+    double remaining = rank;
     for (int i = 0; i < bounds.length; i++) {
-      if (counts[i] > 0 && left <= counts[i]) {
+      if (counts[i] > 0 && remaining <= counts[i]) {
         double lower = i == 0 ? 0 : bounds[i - 1];
-        return lower + (bounds[i] - lower) * left / counts[i];
+        return lower + (bounds[i] - lower) * remaining / counts[i];
       }
-      left -= counts[i];
+      remaining -= counts[i];
     }
     return bounds[bounds.length - 1];
   }

@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
  * has the heartbeat. When the connection comes back, perhaps to another member, all regions report
  * at once.
  *
- * <p>Thread-safe, except that {@link #onRegionOrders} is called once, before the first heartbeat.
- * Closing it ends the heartbeat stream; the client belongs to the caller.
+ * <p>Thread-safe, except that {@link #setOperatorListener} is called once, before the first
+ * heartbeat. Closing it ends the heartbeat stream; the client belongs to the caller.
  */
 final class ClientPdGateway implements PdGateway, AutoCloseable {
   private static final Duration LOOKUP_TIMEOUT = Duration.ofMillis(100);
@@ -48,19 +48,19 @@ final class ClientPdGateway implements PdGateway, AutoCloseable {
   private final PdClient client;
   private final LastKnownStores stores;
   private final PdMetrics metrics;
-  private final Map<Long, RegionHeartbeatRequest> unsent = new ConcurrentHashMap<>();
+  private final Map<Long, RegionHeartbeatRequest> pendingHeartbeats = new ConcurrentHashMap<>();
   private final AtomicInteger connections = new AtomicInteger();
   private volatile @Nullable RegionHeartbeats heartbeats;
-  private volatile Runnable reconnected = () -> {};
+  private volatile Runnable reconnectListener = () -> {};
 
   ClientPdGateway(PdClient client, PdMetrics metrics) {
     this.client = client;
     this.metrics = metrics;
     this.stores =
         new LastKnownStores(
-            id -> metrics.call("get_store", () -> client.getStore(id)).toCompletableFuture(),
+            id -> metrics.time("get_store", () -> client.getStore(id)).toCompletableFuture(),
             LOOKUP_TIMEOUT);
-    metrics.unsent(unsent::size);
+    metrics.setPendingHeartbeatsSource(pendingHeartbeats::size);
   }
 
   @Override
@@ -75,7 +75,7 @@ final class ClientPdGateway implements PdGateway, AutoCloseable {
 
   @Override
   public CompletionStage<Long> allocId() {
-    return metrics.call("alloc_id", () -> client.allocId(1));
+    return metrics.time("alloc_id", () -> client.allocId(1));
   }
 
   @Override
@@ -87,8 +87,8 @@ final class ClientPdGateway implements PdGateway, AutoCloseable {
             return true;
           }
           Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-          if (cause instanceof PdException refusal
-              && refusal.kind() == PdException.Kind.ALREADY_BOOTSTRAPPED) {
+          if (cause instanceof PdException pdError
+              && pdError.kind() == PdException.Kind.ALREADY_BOOTSTRAPPED) {
             return false;
           }
           throw failure instanceof CompletionException completion
@@ -110,9 +110,9 @@ final class ClientPdGateway implements PdGateway, AutoCloseable {
   @Override
   public CompletionStage<List<Store>> allStores() {
     return metrics
-        .call("get_all_stores", () -> client.getAllStores(false))
+        .time("get_all_stores", () -> client.getAllStores(false))
         .thenApply(all -> {
-          all.forEach(stores::remember);
+          all.forEach(stores::put);
           return all;
         });
   }
@@ -122,60 +122,61 @@ final class ClientPdGateway implements PdGateway, AutoCloseable {
   }
 
   @Override
-  public CompletionStage<StoreHeartbeatResponse> storeHeartbeat(StoreHeartbeatRequest report) {
-    return metrics.call("store_heartbeat", () -> client.storeHeartbeat(report));
+  public CompletionStage<StoreHeartbeatResponse> storeHeartbeat(StoreHeartbeatRequest request) {
+    return metrics.time("store_heartbeat", () -> client.storeHeartbeat(request));
   }
 
   @Override
-  public void regionHeartbeat(RegionHeartbeatRequest report) {
-    metrics.heartbeat(report);
-    int before = connections.get();
-    if (!send(report)) {
-      unsent.put(report.getRegion().getId(), report);
-      if (connections.get() != before) {
-        sendUnsent(); // The stream has connected meanwhile, and its flush may have missed this
+  public void regionHeartbeat(RegionHeartbeatRequest request) {
+    metrics.recordHeartbeat(request);
+    int connectionCount = connections.get();
+    if (!send(request)) {
+      pendingHeartbeats.put(request.getRegion().getId(), request);
+      if (connections.get() != connectionCount) {
+        sendPendingHeartbeats(); // The stream has connected meanwhile, and its flush may have
+                                 // missed this
         // heartbeat.
       }
     }
   }
 
-  private boolean send(RegionHeartbeatRequest report) {
+  private boolean send(RegionHeartbeatRequest request) {
     RegionHeartbeats stream = heartbeats;
-    return stream != null && stream.send(report);
+    return stream != null && stream.send(request);
   }
 
-  private void sendUnsent() {
-    for (Long region : unsent.keySet()) {
-      RegionHeartbeatRequest report = unsent.remove(region);
-      if (report != null && !send(report)) {
-        unsent.putIfAbsent(region, report);
+  private void sendPendingHeartbeats() {
+    for (Long region : pendingHeartbeats.keySet()) {
+      RegionHeartbeatRequest request = pendingHeartbeats.remove(region);
+      if (request != null && !send(request)) {
+        pendingHeartbeats.putIfAbsent(region, request);
       }
     }
   }
 
   @Override
   public void onReconnected(Runnable listener) {
-    reconnected = listener;
+    reconnectListener = listener;
   }
 
   @Override
-  public void onRegionOrders(Consumer<RegionHeartbeatResponse> listener) {
+  public void setOperatorListener(Consumer<RegionHeartbeatResponse> listener) {
     heartbeats =
         client.regionHeartbeats(
             new RegionHeartbeats.Listener() {
               @Override
-              public void onOrder(RegionHeartbeatResponse order) {
-                metrics.order();
-                listener.accept(order);
+              public void onOrder(RegionHeartbeatResponse response) {
+                metrics.recordOperatorStep();
+                listener.accept(response);
               }
 
               @Override
               public void onConnected() {
-                int before = connections.getAndIncrement();
-                sendUnsent();
-                if (before > 0) {
-                  metrics.reconnected();
-                  reconnected.run();
+                int connectionCount = connections.getAndIncrement();
+                sendPendingHeartbeats();
+                if (connectionCount > 0) {
+                  metrics.recordReconnect();
+                  reconnectListener.run();
                 }
               }
             });
@@ -184,19 +185,19 @@ final class ClientPdGateway implements PdGateway, AutoCloseable {
   @Override
   public CompletionStage<List<SplitID>> askBatchSplit(
       Region region, int count, SplitReason reason) {
-    return metrics.call("ask_batch_split", () -> client.askBatchSplit(region, count, reason));
+    return metrics.time("ask_batch_split", () -> client.askBatchSplit(region, count, reason));
   }
 
   @Override
   public CompletionStage<Void> reportBatchSplit(List<Region> regions) {
-    return metrics.call("report_batch_split", () -> client.reportBatchSplit(regions));
+    return metrics.time("report_batch_split", () -> client.reportBatchSplit(regions));
   }
 
   @Override
   public CompletionStage<Optional<Region>> regionById(long regionId) {
     return metrics
-        .call("get_region_by_id", () -> client.getRegionById(regionId))
-        .thenApply(found -> found.map(RegionInfo::region));
+        .time("get_region_by_id", () -> client.getRegionById(regionId))
+        .thenApply(info -> info.map(RegionInfo::region));
   }
 
   @Override
@@ -207,13 +208,13 @@ final class ClientPdGateway implements PdGateway, AutoCloseable {
   @Override
   public CompletionStage<Optional<Region>> regionByKey(byte[] key) {
     return metrics
-        .call("get_region", () -> client.getRegion(key))
-        .thenApply(found -> found.map(RegionInfo::region));
+        .time("get_region", () -> client.getRegion(key))
+        .thenApply(info -> info.map(RegionInfo::region));
   }
 
   @Override
   public CompletionStage<Long> tso() {
-    return metrics.call("tso", client::tso);
+    return metrics.time("tso", client::tso);
   }
 
   @Override

@@ -18,7 +18,7 @@ import io.rutile.server.join.SharedSettings;
 import io.rutile.server.metrics.PdMetrics;
 import io.rutile.store.Store;
 import io.rutile.store.StoreIdentity;
-import io.rutile.store.StoreRefusedException;
+import io.rutile.store.StoreIdentityException;
 import io.rutile.store.pd.BlockingPdCalls;
 import io.rutile.txn.storage.TxnStorage;
 import java.io.IOException;
@@ -41,7 +41,7 @@ final class ClusterMembership {
   private final PdClient pd;
   private final ClientPdGateway gateway;
   private final StoreAddresses addresses;
-  private final PdMetadataWiring memory;
+  private final PdMetadataWiring pdMetadata;
   private final IdentityChecks identity;
   private final io.rutile.proto.metapb.Store meta;
 
@@ -51,34 +51,35 @@ final class ClusterMembership {
   /** Rejects a store that is incompatible with the cluster, or whose data is a copy. */
   ClusterMembership(
       NodeContext context,
-      Wire wire,
+      StoreNetwork network,
       StorePorts ports,
       PdClient pd,
-      PdMetadataWiring memory,
+      PdMetadataWiring pdMetadata,
       StoreData data)
       throws IOException {
     Clock clock = context.clock();
     this.config = context.config();
     this.pd = pd;
-    this.memory = memory;
-    this.gateway = context.opened(new ClientPdGateway(pd, new PdMetrics(context.metrics(), clock)));
+    this.pdMetadata = pdMetadata;
+    this.gateway =
+        context.register(new ClientPdGateway(pd, new PdMetrics(context.metrics(), clock)));
     this.addresses = new StoreAddresses(gateway);
     this.storedId = StoreIdentity.storedId(data.engine(), pd.clusterId());
-    followPd(context, wire, ports.access());
+    startMetadataSync(context, network, ports.access());
     Path directory = Path.of(config.storage().dataDir());
-    this.identity = context.opened(new IdentityChecks(pd, directory, clock, context.fatal()));
-    BlockingPdCalls answers = new BlockingPdCalls(clock);
+    this.identity = context.register(new IdentityChecks(pd, directory, clock, context.fatal()));
+    BlockingPdCalls pdCalls = new BlockingPdCalls(clock);
     List<io.rutile.proto.metapb.Store> stores =
-        answers.await(gateway::isBootstrapped) ? answers.await(gateway::allStores) : List.of();
-    JoinCheck cluster = new JoinCheck(stores, wire.tls());
-    check(cluster, ports.address());
-    ReleaseVersion oldestPd = PdRelease.oldest(answers.await(gateway::members), wire.tls());
+        pdCalls.await(gateway::isBootstrapped) ? pdCalls.await(gateway::allStores) : List.of();
+    JoinCheck joinCheck = new JoinCheck(stores, network.tls());
+    check(joinCheck, ports.address());
+    ReleaseVersion oldestPd = PdRelease.oldest(pdCalls.await(gateway::members), network.tls());
     this.meta =
         io.rutile.proto.metapb.Store.newBuilder()
             .setAddress(ports.address())
             .setPeerAddress(ports.address()) // TiKV sends CheckLeader here, with no fallback
             .setStatusAddress(ports.statusAddress())
-            .setVersion(cluster.versionToReport(oldestPd))
+            .setVersion(joinCheck.versionToReport(oldestPd))
             .setGitHash(Build.GIT_HASH)
             .setStartTimestamp(clock.wallMillis() / 1000)
             .setDeployPath(directory.toAbsolutePath().toString())
@@ -87,33 +88,34 @@ final class ClusterMembership {
   }
 
   /** Starts copying PD's metadata. The data must be known to belong to PD's cluster. */
-  private void followPd(NodeContext context, Wire wire, AccessControl access) {
+  private void startMetadataSync(NodeContext context, StoreNetwork network, AccessControl access) {
     try {
-      context.opened(memory).start(pd);
-      if (wire.tls() != null) {
-        Consumer<Policy> enforce = policy -> access.update(memory.kept().onPolicy(policy));
-        context.onStop(PolicyWatch.start(pd, enforce, context.clock(), wire.timers()));
+      context.register(pdMetadata).start(pd);
+      if (network.tls() != null) {
+        Consumer<Policy> onPolicy = policy -> access.update(pdMetadata.metadata().onPolicy(policy));
+        context.onStop(PolicyWatch.start(pd, onPolicy, context.clock(), network.timers()));
       }
     } catch (CorruptionException e) {
-      throw new StoreRefusedException(
+      throw new StoreIdentityException(
           e.getMessage() + "; correct it in PD, this store's files are not at fault");
     }
   }
 
-  private void check(JoinCheck cluster, String address) throws IOException {
+  private void check(JoinCheck joinCheck, String address) throws IOException {
     boolean isMember = storedId != 0;
     if (!isMember) {
-      List<String> obstacles =
-          cluster.obstacles(SharedSettings.of(config.storage().api(), config.raftstore()));
-      if (!obstacles.isEmpty()) {
-        throw new StoreRefusedException(
-            "this store cannot join the cluster: " + String.join("; ", obstacles));
+      List<String> incompatibilities =
+          joinCheck.incompatibilities(
+              SharedSettings.of(config.storage().api(), config.raftstore()));
+      if (!incompatibilities.isEmpty()) {
+        throw new StoreIdentityException(
+            "this store cannot join the cluster: " + String.join("; ", incompatibilities));
       }
     }
-    identity.checkApiVersion(config.storage().api(), isMember, cluster::apiVersion);
+    identity.checkApiVersion(config.storage().api(), isMember, joinCheck::apiVersion);
     if (isMember) {
       StoreDirectories.stamps(config, pd.clusterId(), storedId).check();
-      identity.claim(storedId, address, cluster.hasOnly(storedId));
+      identity.claim(storedId, address, joinCheck.isOnlyStore(storedId));
     }
   }
 
@@ -150,8 +152,8 @@ final class ClusterMembership {
     return addresses;
   }
 
-  PdMetadataWiring memory() {
-    return memory;
+  PdMetadataWiring pdMetadata() {
+    return pdMetadata;
   }
 
   /** The metadata that the store registers with PD, without its ID. */
@@ -186,7 +188,7 @@ final class ClusterMembership {
    * lost.
    */
   void bind(Store store, TxnStorage storage) {
-    memory.bind(store, storage, () -> registerAgain(store.storeId()));
+    pdMetadata.bind(store, storage, () -> registerAgain(store.storeId()));
   }
 
   private void registerAgain(long storeId) {

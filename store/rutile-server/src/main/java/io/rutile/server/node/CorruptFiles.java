@@ -25,26 +25,26 @@ final class CorruptFiles {
   private CorruptFiles() {}
 
   /** Returns the directory to which the engine's corrupt files are moved. */
-  static Path ofEngine(TikvConfig config) {
+  static Path engineDir(TikvConfig config) {
     return config.engineDir().resolve(DIRECTORY);
   }
 
-  static Path ofRaftLog(TikvConfig config) {
+  static Path raftLogDir(TikvConfig config) {
     return config.raftLogDir().resolve(DIRECTORY);
   }
 
   /**
    * Returns the reason for not rebuilding the store if the files of an earlier rebuild still exist.
    */
-  static Optional<String> rebuildObstacle(TikvConfig config) {
-    if (!EngineDirectory.exists(ofEngine(config))) {
+  static Optional<String> reasonNotToRebuild(TikvConfig config) {
+    if (!EngineDirectory.exists(engineDir(config))) {
       return Optional.empty();
     }
     return Optional.of(
         "it was rebuilt before. Check the disk, then delete "
-            + ofEngine(config)
+            + engineDir(config)
             + " and "
-            + ofRaftLog(config));
+            + raftLogDir(config));
   }
 
   /** Fails on a dangling link or a wrong permission, which can look like corruption. */
@@ -67,7 +67,7 @@ final class CorruptFiles {
    * Moves the MANIFEST first and CURRENT last, so that after a crash in between the store is still
    * corrupt and is rebuilt again.
    */
-  static void setAside(TikvConfig config) throws IOException {
+  static void moveAside(TikvConfig config) throws IOException {
     Path engine = config.engineDir();
     move(engine, name -> name.startsWith("MANIFEST-"));
     move(
@@ -92,11 +92,11 @@ final class CorruptFiles {
     Path target = Files.createDirectories(directory.resolve(DIRECTORY));
     try (Stream<Path> files = Files.list(directory)) {
       for (Path file : files.filter(file -> names.test(file.getFileName().toString())).toList()) {
-        Path kept = target.resolve(file.getFileName());
-        for (int copy = 1; Files.exists(kept); copy++) {
-          kept = target.resolve(file.getFileName() + "." + copy);
+        Path destination = target.resolve(file.getFileName());
+        for (int copy = 1; Files.exists(destination); copy++) {
+          destination = target.resolve(file.getFileName() + "." + copy);
         }
-        Files.move(file, kept);
+        Files.move(file, destination);
       }
     }
     Directories.force(target);

@@ -21,7 +21,7 @@ import io.rutile.server.resolvedts.LateCommitCheck;
 import io.rutile.server.resolvedts.ResolvedTs;
 import io.rutile.store.Store;
 import io.rutile.store.disk.DiskSpace;
-import io.rutile.txn.gc.CollectionLimit;
+import io.rutile.txn.gc.GcProgress;
 import io.rutile.txn.pool.TaskPools;
 import io.rutile.txn.storage.TxnStorage;
 import java.nio.file.Path;
@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
  */
 final class DataMovement implements AutoCloseable {
   /** The dependencies of {@link #start}. */
-  record Parts(
+  record Dependencies(
       Store store,
       TxnStorage storage,
       KvEngine engine,
@@ -54,7 +54,7 @@ final class DataMovement implements AutoCloseable {
       ChannelPool channels,
       StoreAddresses addresses,
       ResolvedTs resolvedTs,
-      CollectionLimit collected,
+      GcProgress gcLimit,
       Clock clock,
       Timers timers,
       MetricRegistry metrics,
@@ -66,10 +66,10 @@ final class DataMovement implements AutoCloseable {
   private final LiveConfig live;
   private final TikvConfig config;
   private final ChangeFeeds feeds;
-  private final LogBackup log;
+  private final LogBackup logBackup;
   private final LateCommitCheck lateCommits;
   private final Deque<AutoCloseable> started = new ArrayDeque<>();
-  private @Nullable UnloggedWrites unlogged;
+  private @Nullable UnloggedWrites unloggedWrites;
   private @Nullable Importer importer;
   private @Nullable BackupEndpoint backups;
 
@@ -78,17 +78,17 @@ final class DataMovement implements AutoCloseable {
     this.config = live.current();
     this.feeds = new ChangeFeeds(config.feeds());
     this.lateCommits = new LateCommitCheck(feeds);
-    this.log = new LogBackup(config.logBackup());
+    this.logBackup = new LogBackup(config.logBackup());
     live.onChange(changed -> {
       feeds.setSettings(changed.feeds());
-      log.setSettings(changed.logBackup());
+      logBackup.setSettings(changed.logBackup());
     });
   }
 
-  void start(Parts deps) {
-    LogBackupWiring logWiring = new LogBackupWiring(log, config, deps, feeds::onGap);
+  void start(Dependencies deps) {
+    LogBackupWiring logWiring = new LogBackupWiring(logBackup, config, deps, feeds::onGap);
     started.push(logWiring);
-    unlogged = logWiring.unloggedWrites();
+    unloggedWrites = logWiring.unloggedWrites();
     startFeeds(deps);
     lateCommits.start(
         new LateCommitCheck.Parts(
@@ -109,13 +109,13 @@ final class DataMovement implements AutoCloseable {
     return lateCommits;
   }
 
-  LogBackup log() {
-    return log;
+  LogBackup logBackup() {
+    return logBackup;
   }
 
   /** Available after {@link #start}. */
   UnloggedWrites unloggedWrites() {
-    return Objects.requireNonNull(unlogged);
+    return Objects.requireNonNull(unloggedWrites);
   }
 
   /** Available after {@link #start}. */
@@ -128,35 +128,36 @@ final class DataMovement implements AutoCloseable {
     return Objects.requireNonNull(backups);
   }
 
-  private void startFeeds(Parts deps) {
+  private void startFeeds(Dependencies deps) {
     TaskPools pools = TaskPools.threads(deps.clock(), deps.metrics());
     feeds.start(
-        new ChangeFeeds.Parts(
+        new ChangeFeeds.Dependencies(
             deps.store(),
             deps.engine(),
             config.storage().api(),
             deps.storage()::resolveRaw,
             GcWiring.safePoints(deps.pd(), config.storage().api()),
             unloggedWrites()::since,
-            deps.collected(),
+            deps.gcLimit(),
             pools.create("cdc-scan", config.feeds().scans(), 1),
             pools.create("cdc", FEED_THREADS, 1),
             deps.clock(),
             deps.timers()),
-        deps.resolvedTs()::onFollowed,
+        deps.resolvedTs()::onSubscribed,
         deps.resolvedTs()::resolveNow);
     feeds.registerMetrics(deps.metrics());
     started.push(feeds);
   }
 
-  private void openImports(Parts deps) {
+  private void openImports(Dependencies deps) {
     ImportRuntime runtime = new ImportRuntime();
     started.push(runtime);
     ImportRuntime.Peers peers =
-        new ImportRuntime.Peers(deps.channels(), deps.addresses()::of, deps.addresses()::suspect);
-    Importer opened =
+        new ImportRuntime.Peers(
+            deps.channels(), deps.addresses()::resolve, deps.addresses()::invalidate);
+    Importer newImporter =
         new Importer(
-            new Importer.Parts(
+            new Importer.Dependencies(
                 deps.store(),
                 deps.engine(),
                 deps.files(),
@@ -168,18 +169,18 @@ final class DataMovement implements AutoCloseable {
                 runtime.storages(),
                 deps.memory()),
             config.imports());
-    runtime.scheduleCleanup(opened, deps.timers());
-    live.onChange(changed -> opened.setSettings(changed.imports()));
-    importer = opened;
+    runtime.scheduleCleanup(newImporter, deps.timers());
+    live.onChange(changed -> newImporter.setSettings(changed.imports()));
+    importer = newImporter;
   }
 
-  private void openBackups(Parts deps) {
+  private void openBackups(Dependencies deps) {
     ExecutorService workers =
         Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name("backup-", 0).factory());
     started.push(workers::shutdownNow);
-    BackupEndpoint opened =
+    BackupEndpoint endpoint =
         new BackupEndpoint(
-            new BackupEndpoint.Parts(
+            new BackupEndpoint.Dependencies(
                 deps.store(),
                 deps.engine(),
                 deps.storage().concurrency(),
@@ -192,8 +193,8 @@ final class DataMovement implements AutoCloseable {
                 backend -> Storages.open(backend, live.current().backup().partBytes()),
                 deps.memory()),
             config.backup());
-    live.onChange(changed -> opened.setSettings(changed.backup()));
-    backups = opened;
+    live.onChange(changed -> endpoint.setSettings(changed.backup()));
+    backups = endpoint;
   }
 
   /** Closes the started components in reverse order, even if some of them fail. */

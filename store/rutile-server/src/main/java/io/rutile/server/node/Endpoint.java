@@ -24,7 +24,7 @@ record Endpoint(String host, int port, String advertised) {
         advertised);
   }
 
-  String advertisedAt(int actualPort) {
+  String advertisedAddress(int actualPort) {
     if (!advertised.isEmpty()) {
       return advertised.endsWith(":0") ? withPort(advertised, actualPort) : advertised;
     }
@@ -32,13 +32,13 @@ record Endpoint(String host, int port, String advertised) {
   }
 
   /**
-   * Like {@link #advertisedAt}, but with the host of {@code other} when listening on a wildcard
-   * address.
+   * Like {@link #advertisedAddress}, but with the host of {@code other} when listening on a
+   * wildcard address.
    */
-  String advertisedBeside(String other, int actualPort) {
+  String advertisedAddressOrHostOf(String other, int actualPort) {
     return advertised.isEmpty() && WildcardHost.isWildcard(host)
         ? withPort(other, actualPort)
-        : advertisedAt(actualPort);
+        : advertisedAddress(actualPort);
   }
 
   private static String withPort(String address, int port) {

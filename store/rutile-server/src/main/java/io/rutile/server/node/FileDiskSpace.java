@@ -28,7 +28,7 @@ final class FileDiskSpace implements DiskSpace {
    * @param unflushedBytes the space needed to flush its in-memory data: a flush that runs out of
    *     space stops all writes, including deletes
    */
-  record Use(long usedBytes, long unflushedBytes) {}
+  record StoreUsage(long usedBytes, long unflushedBytes) {}
 
   private record Reading(long capacity, long available, long used, Usage usage) {}
 
@@ -39,7 +39,7 @@ final class FileDiskSpace implements DiskSpace {
 
   private final long configuredCapacity;
   private final long reservedBytes;
-  private final Supplier<Use> use;
+  private final Supplier<StoreUsage> storeUsage;
   private volatile Reading reading;
 
   /**
@@ -47,13 +47,17 @@ final class FileDiskSpace implements DiskSpace {
    * @param reservedBytes space kept free: below it the disk counts as almost full, below half of it
    *     as full
    */
-  FileDiskSpace(Path dataDirectory, long configuredCapacity, long reservedBytes, Supplier<Use> use)
+  FileDiskSpace(
+      Path dataDirectory,
+      long configuredCapacity,
+      long reservedBytes,
+      Supplier<StoreUsage> storeUsage)
       throws IOException {
     this.directory = dataDirectory.toFile();
     this.configuredCapacity = configuredCapacity;
     this.reservedBytes = reservedBytes;
-    this.use = use;
-    this.reading = take();
+    this.storeUsage = storeUsage;
+    this.reading = measure();
   }
 
   @Override
@@ -93,22 +97,22 @@ final class FileDiskSpace implements DiskSpace {
   private void refresh(Timers timers) {
     refreshPeriodically(timers);
     try {
-      reading = take();
+      reading = measure();
     } catch (IOException | EngineException e) {
       LOG.warn("failed to get disk usage", e);
     }
   }
 
-  private Reading take() throws IOException {
+  private Reading measure() throws IOException {
     long total = directory.getTotalSpace();
     long free = directory.getUsableSpace();
     if (total == 0) {
       throw new IOException("the file system does not report its capacity");
     }
-    Use taken = use.get();
-    long used = taken.usedBytes;
+    StoreUsage current = storeUsage.get();
+    long used = current.usedBytes;
     long capacity = configuredCapacity == 0 ? total : Math.min(configuredCapacity, total);
-    long available = Math.max(0, Math.min(free - taken.unflushedBytes, capacity - used));
+    long available = Math.max(0, Math.min(free - current.unflushedBytes, capacity - used));
     return new Reading(capacity, available, used, Usage.of(available, reservedBytes));
   }
 }

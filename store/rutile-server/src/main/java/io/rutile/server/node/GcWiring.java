@@ -14,7 +14,7 @@ import io.rutile.proto.pdpb.GetAllKeyspacesGCStatesResponse;
 import io.rutile.proto.pdpb.GlobalGCBarrierInfo;
 import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.server.config.LiveConfig;
-import io.rutile.server.metadata.KeptMetadata;
+import io.rutile.server.metadata.LocalPdMetadata;
 import io.rutile.store.RegionStatus;
 import io.rutile.store.Store;
 import io.rutile.store.region.LocalKeys;
@@ -54,8 +54,8 @@ final class GcWiring {
     APIVersion api = live.current().storage().api();
     GcWorker worker =
         storage.startGc(
-            () -> led(store),
-            () -> local(store),
+            () -> leaderRegions(store),
+            () -> localRegions(store),
             safePoints,
             filter,
             live.current().gc(),
@@ -70,7 +70,7 @@ final class GcWiring {
     live.onChange(config -> worker.setSettings(config.gc()));
     storage
         .startTtlChecker(
-            () -> local(store),
+            () -> localRegions(store),
             worker.runtime().compactions(),
             live.current().storage().ttlCheckPollInterval())
         .ifPresent(checker ->
@@ -83,8 +83,8 @@ final class GcWiring {
     if (live.current().storage().api() == APIVersion.V2) {
       storage.startRawExpiry(
           worker,
-          () -> led(store),
-          () -> pd.gcStates().thenApply(GcWiring::belowBarriers),
+          () -> leaderRegions(store),
+          () -> pd.gcStates().thenApply(GcWiring::safePointsFromBarriers),
           () -> live.current().storage().ttlCheckPollInterval());
     }
   }
@@ -93,10 +93,10 @@ final class GcWiring {
    * Returns the highest safe points that the GC barriers allow. Tools that are unaware of keyspaces
    * set cluster-level barriers, so those apply to every keyspace.
    */
-  static SafePoints belowBarriers(GetAllKeyspacesGCStatesResponse states) {
+  static SafePoints safePointsFromBarriers(GetAllKeyspacesGCStatesResponse states) {
     long cluster = TimeStamp.MAX;
     for (GlobalGCBarrierInfo barrier : states.getGlobalGcBarriersList()) {
-      cluster = earlier(cluster, barrier.getBarrierTs());
+      cluster = minTs(cluster, barrier.getBarrierTs());
     }
     for (GCState state : states.getGcStatesList()) {
       cluster = state.getIsKeyspaceLevelGc() ? cluster : oldestBarrier(state, cluster);
@@ -110,14 +110,14 @@ final class GcWiring {
     return new SafePoints(cluster, keyspaces).exclusive();
   }
 
-  private static long oldestBarrier(GCState state, long atMost) {
+  private static long oldestBarrier(GCState state, long upperBound) {
     return state.getGcBarriersList().stream()
         .mapToLong(GCBarrierInfo::getBarrierTs)
-        .reduce(atMost, GcWiring::earlier);
+        .reduce(upperBound, GcWiring::minTs);
   }
 
-  private static long earlier(long one, long other) {
-    return Long.compareUnsigned(one, other) < 0 ? one : other;
+  private static long minTs(long a, long b) {
+    return Long.compareUnsigned(a, b) < 0 ? a : b;
   }
 
   private static boolean isApplyingSnapshot(EngineReader data) {
@@ -126,9 +126,9 @@ final class GcWiring {
   }
 
   /** Returns the source of the safe points for GC. The store saves them in case PD loses them. */
-  static SafePoints.Source forCollection(PdClient pd, APIVersion api, KeptMetadata kept) {
+  static SafePoints.Source gcSafePoints(PdClient pd, APIVersion api, LocalPdMetadata metadata) {
     SafePoints.Source source = withRetention(safePoints(pd, api), pd);
-    return () -> source.newest().thenApply(kept::onSafePoints);
+    return () -> source.newest().thenApply(metadata::onSafePoints);
   }
 
   /**
@@ -157,18 +157,18 @@ final class GcWiring {
     return () -> published.newest().thenApply(SafePoints::exclusive);
   }
 
-  private static List<LocalRegions.LocalRegion> local(Store store) {
+  private static List<LocalRegions.LocalRegion> localRegions(Store store) {
     return store.regions().stream()
         .map(region ->
             LocalRegions.LocalRegion.of(region.region(), store.storeId(), region.dataIndex()))
         .toList();
   }
 
-  private static List<RawCollector.LedRegion> led(Store store) {
+  private static List<RawCollector.LeaderRegion> leaderRegions(Store store) {
     return store.regions().stream()
         .filter(RegionStatus::isLeader)
         .map(region ->
-            new RawCollector.LedRegion(
+            new RawCollector.LeaderRegion(
                 region.context(),
                 region.region().getStartKey().toByteArray(),
                 region.region().getEndKey().toByteArray(),

@@ -29,7 +29,7 @@ final class GrpcCheckLeaderClient implements CheckLeaderClient {
   @Override
   public CompletionStage<CheckLeaderResponse> checkLeader(
       long storeId, CheckLeaderRequest request) {
-    return addresses.of(storeId).thenCompose(target -> call(target, request));
+    return addresses.resolve(storeId).thenCompose(target -> call(target, request));
   }
 
   private CompletableFuture<CheckLeaderResponse> call(
@@ -47,7 +47,7 @@ final class GrpcCheckLeaderClient implements CheckLeaderClient {
 
           @Override
           public void onFailure(Throwable failure) {
-            addresses.suspect(target.storeId());
+            addresses.invalidate(target.storeId());
             result.completeExceptionally(failure);
           }
         },

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  */
 final class GrpcDeadlockTransport implements DeadlockTransport {
   private static final Logger LOG = LoggerFactory.getLogger(GrpcDeadlockTransport.class);
-  private static final int MAX_WAITING = 4096;
+  private static final int MAX_PENDING = 4096;
   private static final byte[] SMALLEST_KEY = {};
 
   private final PdClient pd;
@@ -52,7 +52,7 @@ final class GrpcDeadlockTransport implements DeadlockTransport {
     Async.whenComplete(
         pd.getRegion(SMALLEST_KEY)
             .thenApply(GrpcDeadlockTransport::leaderStore)
-            .thenCompose(addresses::of)
+            .thenCompose(addresses::resolve)
             .thenAccept(stream::connect),
         (connected, failure) -> {
           if (failure != null) {
@@ -82,7 +82,7 @@ final class GrpcDeadlockTransport implements DeadlockTransport {
   private final class Stream
       implements Session, ClientResponseObserver<DeadlockRequest, DeadlockResponse> {
     private final Listener listener;
-    private final Map<Wait, DeadlockRequest> waiting = new LinkedHashMap<>();
+    private final Map<Wait, DeadlockRequest> pending = new LinkedHashMap<>();
     private @Nullable ClientCallStreamObserver<DeadlockRequest> requests;
     private long storeId;
     private boolean ended;
@@ -95,16 +95,16 @@ final class GrpcDeadlockTransport implements DeadlockTransport {
       storeId = target.storeId();
       if (!ended) {
         DeadlockGrpc.newStub(channels.channel(target)).detect(this);
-        sendWaiting();
+        sendPending();
       }
     }
 
-    private synchronized void sendWaiting() {
-      ClientCallStreamObserver<DeadlockRequest> open = requests;
-      Iterator<DeadlockRequest> next = waiting.values().iterator();
-      while (open != null && open.isReady() && next.hasNext()) {
-        open.onNext(next.next());
-        next.remove();
+    private synchronized void sendPending() {
+      ClientCallStreamObserver<DeadlockRequest> call = requests;
+      Iterator<DeadlockRequest> iterator = pending.values().iterator();
+      while (call != null && call.isReady() && iterator.hasNext()) {
+        call.onNext(iterator.next());
+        iterator.remove();
       }
     }
 
@@ -114,17 +114,17 @@ final class GrpcDeadlockTransport implements DeadlockTransport {
         return;
       }
       Wait wait = Wait.of(request.getEntry());
-      waiting.remove(wait);
-      if (waiting.size() < MAX_WAITING) {
-        waiting.put(wait, request);
+      pending.remove(wait);
+      if (pending.size() < MAX_PENDING) {
+        pending.put(wait, request);
       }
-      sendWaiting();
+      sendPending();
     }
 
     @Override
     public synchronized void beforeStart(ClientCallStreamObserver<DeadlockRequest> call) {
       requests = call;
-      call.setOnReadyHandler(this::sendWaiting);
+      call.setOnReadyHandler(this::sendPending);
     }
 
     @Override
@@ -138,7 +138,7 @@ final class GrpcDeadlockTransport implements DeadlockTransport {
           .addKeyValue("store_id", storeId)
           .setCause(failure)
           .log("stream to the deadlock detector leader closed");
-      addresses.suspect(storeId);
+      addresses.invalidate(storeId);
       end();
     }
 
@@ -153,21 +153,21 @@ final class GrpcDeadlockTransport implements DeadlockTransport {
           return;
         }
         ended = true;
-        waiting.clear();
+        pending.clear();
       }
       listener.onClosed();
     }
 
     @Override
     public void close() {
-      ClientCallStreamObserver<DeadlockRequest> open;
+      ClientCallStreamObserver<DeadlockRequest> call;
       synchronized (this) {
         ended = true;
-        waiting.clear();
-        open = requests;
+        pending.clear();
+        call = requests;
       }
-      if (open != null) {
-        open.onCompleted();
+      if (call != null) {
+        call.onCompleted();
       }
     }
   }

@@ -11,7 +11,7 @@ import io.rutile.server.identity.ClusterApiVersion;
 import io.rutile.server.identity.DiskGeneration;
 import io.rutile.server.identity.GenerationFile;
 import io.rutile.server.identity.PdKeys;
-import io.rutile.store.StoreRefusedException;
+import io.rutile.store.StoreIdentityException;
 import io.rutile.store.peer.OutdatedDataException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  */
 final class IdentityChecks implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(IdentityChecks.class);
-  private static final Duration RETRY = Duration.ofSeconds(1);
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
   private interface Check {
     void run() throws IOException;
@@ -39,7 +39,7 @@ final class IdentityChecks implements AutoCloseable {
   private final Path directory;
   private final Clock clock;
   private final Fatal fatal;
-  private @Nullable Repeating counting;
+  private @Nullable PeriodicTask generationTask;
   private volatile @Nullable GenerationFile file;
 
   IdentityChecks(PdClient pd, Path directory, Clock clock, Fatal fatal) {
@@ -52,12 +52,15 @@ final class IdentityChecks implements AutoCloseable {
   /**
    * Checks that this store's API version matches the cluster's.
    *
-   * @param others supplies the version of the existing stores, for a cluster that has not recorded
-   *     it
+   * @param existingVersion supplies the version of the existing stores, for a cluster that has not
+   *     recorded it
    */
-  void checkApiVersion(APIVersion own, boolean isMember, Supplier<Optional<APIVersion>> others)
+  void checkApiVersion(
+      APIVersion localVersion, boolean isMember, Supplier<Optional<APIVersion>> existingVersion)
       throws IOException {
-    passes("the API version", () -> ClusterApiVersion.check(pd, own, isMember, others));
+    tryCheck(
+        "the API version",
+        () -> ClusterApiVersion.check(pd, localVersion, isMember, existingVersion));
   }
 
   /**
@@ -68,7 +71,7 @@ final class IdentityChecks implements AutoCloseable {
     return (reason, cause) -> {
       GenerationFile disk = file;
       try {
-        if (disk != null && OutdatedDataException.caused(cause)) {
+        if (disk != null && OutdatedDataException.isCauseOf(cause)) {
           disk.markOutdated();
         }
       } catch (IOException e) {
@@ -84,18 +87,18 @@ final class IdentityChecks implements AutoCloseable {
     GenerationFile disk = new GenerationFile(directory, storeId);
     file = disk;
     DiskGeneration generation = generation(storeId, address, disk);
-    if (!passes("for an old copy of the data", () -> generation.check(isOnlyStore))) {
+    if (!tryCheck("for an old copy of the data", () -> generation.check(isOnlyStore))) {
       return;
     }
     try {
-      passes("for a clone of the store", () -> generation.advance(true));
+      tryCheck("for a clone of the store", () -> generation.advance(true));
     } catch (IOException e) {
       // A store must start even on a full disk, because data can be deleted only while the store is
       // running.
       LOG.atWarn().addKeyValue("error", e.getMessage()).log("failed to write the generation file");
     }
-    counting =
-        new Repeating(
+    generationTask =
+        new PeriodicTask(
             "generation",
             "failed to record the store's generation",
             DiskGeneration.INTERVAL,
@@ -107,26 +110,27 @@ final class IdentityChecks implements AutoCloseable {
   void requireOriginal(long storeId, String address) throws IOException {
     DiskGeneration generation =
         generation(storeId, address, new GenerationFile(directory, storeId));
-    passes("for an old copy of the data", () -> generation.check(false));
+    tryCheck("for an old copy of the data", () -> generation.check(false));
   }
 
   private DiskGeneration generation(long storeId, String address, GenerationFile disk) {
     long incarnation = Randoms.system().create("incarnation").nextLong();
-    String place = address + " in " + directory.toAbsolutePath().normalize();
-    return new DiskGeneration(new DiskGeneration.Run(storeId, incarnation, place), disk, pd, clock);
+    String location = address + " in " + directory.toAbsolutePath().normalize();
+    return new DiskGeneration(
+        new DiskGeneration.Run(storeId, incarnation, location), disk, pd, clock);
   }
 
   private void advance(DiskGeneration generation, long storeId, boolean last) throws IOException {
     try {
       generation.advance(!last);
-    } catch (StoreRefusedException e) {
+    } catch (StoreIdentityException e) {
       if (!last) {
         fatal.stop("store " + storeId + " cannot continue safely: " + e.getMessage(), e);
       }
     }
   }
 
-  private boolean passes(String what, Check check) throws IOException {
+  private boolean tryCheck(String description, Check check) throws IOException {
     while (true) {
       try {
         check.run();
@@ -136,11 +140,11 @@ final class IdentityChecks implements AutoCloseable {
           throw e;
         }
         if (e.kind() != PdException.Kind.UNAVAILABLE) {
-          LOG.atWarn().addKeyValue("error", e.getMessage()).log("failed to check {}", what);
+          LOG.atWarn().addKeyValue("error", e.getMessage()).log("failed to check {}", description);
           return false;
         }
         LOG.atWarn().addKeyValue("error", e.getMessage()).log("PD is unavailable, retrying");
-        if (!clock.awaitMonotonic(clock.monotonicNanos() + RETRY.toNanos())) {
+        if (!clock.awaitMonotonic(clock.monotonicNanos() + RETRY_INTERVAL.toNanos())) {
           throw e;
         }
       }
@@ -149,8 +153,8 @@ final class IdentityChecks implements AutoCloseable {
 
   @Override
   public void close() {
-    if (counting != null) {
-      counting.close();
+    if (generationTask != null) {
+      generationTask.close();
     }
   }
 }

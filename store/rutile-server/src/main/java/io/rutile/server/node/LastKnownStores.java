@@ -17,7 +17,7 @@ import java.util.function.LongFunction;
 final class LastKnownStores {
   private final LongFunction<CompletableFuture<Store>> pd;
   private final Duration timeout;
-  private final Map<Long, Store> known = new ConcurrentHashMap<>();
+  private final Map<Long, Store> cache = new ConcurrentHashMap<>();
 
   /** At most one request for each store, however often a broken link retries. */
   private final Map<Long, CompletableFuture<Store>> inFlight = new ConcurrentHashMap<>();
@@ -30,36 +30,36 @@ final class LastKnownStores {
     this.timeout = timeout;
   }
 
-  void remember(Store store) {
-    known.put(store.getId(), store);
+  void put(Store store) {
+    cache.put(store.getId(), store);
   }
 
   CompletableFuture<Store> lookUp(long storeId) {
     CompletableFuture<Store> latest =
         inFlight
             .compute(
-                storeId, (id, request) -> request == null || request.isDone() ? ask(id) : request)
+                storeId, (id, request) -> request == null || request.isDone() ? fetch(id) : request)
             .copy();
-    Store last = known.get(storeId);
+    Store last = cache.get(storeId);
     return last == null
         ? latest
         : latest
             .completeOnTimeout(last, timeout.toNanos(), TimeUnit.NANOSECONDS)
             .exceptionallyCompose(failure ->
-                isRemoval(failure)
+                isTombstoneError(failure)
                     ? CompletableFuture.failedFuture(failure)
                     : CompletableFuture.completedFuture(last));
   }
 
-  private static boolean isRemoval(Throwable failure) {
-    return failure.getCause() instanceof PdException refusal
-        && refusal.kind() == PdException.Kind.STORE_TOMBSTONE;
+  private static boolean isTombstoneError(Throwable failure) {
+    return failure.getCause() instanceof PdException pdError
+        && pdError.kind() == PdException.Kind.STORE_TOMBSTONE;
   }
 
-  private CompletableFuture<Store> ask(long storeId) {
+  private CompletableFuture<Store> fetch(long storeId) {
     return pd.apply(storeId)
         .thenApply(store -> {
-          remember(store);
+          put(store);
           return store;
         });
   }

@@ -18,63 +18,63 @@ import org.jspecify.annotations.Nullable;
  * passes on the current state. Called on store loops; never blocks.
  */
 public final class LeadershipObserver implements RegionObserver {
-  private final Set<Long> led = new HashSet<>();
+  private final Set<Long> leaderRegions = new HashSet<>();
 
   /** The IDs of the leader regions with an empty start key; there is at most one. */
-  private final Set<Long> first = new HashSet<>();
+  private final Set<Long> firstRegions = new HashSet<>();
 
-  private @Nullable TxnStorage bound;
+  private @Nullable TxnStorage boundStorage;
 
   public synchronized void bind(TxnStorage storage) {
-    bound = storage;
+    boundStorage = storage;
     updateDetectorRole();
   }
 
   @Override
   public synchronized void onRoleChange(Region region, long term, boolean leader) {
     if (leader) {
-      led.add(region.getId());
-      trackFirst(region);
+      leaderRegions.add(region.getId());
+      trackFirstRegion(region);
     } else {
-      lose(region);
+      onLeadershipLost(region);
     }
     updateDetectorRole();
   }
 
-  private void trackFirst(Region region) {
+  private void trackFirstRegion(Region region) {
     if (region.getStartKey().isEmpty()) {
-      first.add(region.getId());
+      firstRegions.add(region.getId());
     } else {
-      first.remove(region.getId());
+      firstRegions.remove(region.getId());
     }
   }
 
-  private void lose(Region region) {
-    first.remove(region.getId());
-    TxnStorage storage = bound;
-    if (led.remove(region.getId()) && storage != null) {
+  private void onLeadershipLost(Region region) {
+    firstRegions.remove(region.getId());
+    TxnStorage storage = boundStorage;
+    if (leaderRegions.remove(region.getId()) && storage != null) {
       storage.onRegionLost(region.getId());
     }
   }
 
   @Override
   public synchronized void onRegionChange(Region region) {
-    if (led.contains(region.getId())) {
-      trackFirst(region);
+    if (leaderRegions.contains(region.getId())) {
+      trackFirstRegion(region);
       updateDetectorRole();
     }
   }
 
   @Override
   public synchronized void onRegionRemoved(Region region) {
-    lose(region);
+    onLeadershipLost(region);
     updateDetectorRole();
   }
 
   private void updateDetectorRole() {
-    TxnStorage storage = bound;
+    TxnStorage storage = boundStorage;
     if (storage != null) {
-      storage.deadlockDetector().setLeader(!first.isEmpty());
+      storage.deadlockDetector().setLeader(!firstRegions.isEmpty());
     }
   }
 }

@@ -48,7 +48,7 @@ public final class LocalStore {
   }
 
   public TikvConfig config() {
-    return TikvConfig.load(null, items, Machine.here());
+    return TikvConfig.load(null, items, Machine.current());
   }
 
   /** Stops stores from changing how this process exits, unless one is still open at shutdown. */

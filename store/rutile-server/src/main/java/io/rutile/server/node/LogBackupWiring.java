@@ -3,7 +3,7 @@ package io.rutile.server.node;
 import io.rutile.backup.log.GapRecorder;
 import io.rutile.backup.log.LogBackup;
 import io.rutile.backup.log.LogCluster;
-import io.rutile.backup.log.PdTaskBoard;
+import io.rutile.backup.log.PdLogMetaStore;
 import io.rutile.backup.log.RemoteLogCluster;
 import io.rutile.backup.log.TaskBoard;
 import io.rutile.backup.log.UnloggedWrites;
@@ -31,31 +31,31 @@ final class LogBackupWiring implements AutoCloseable {
   private final UnloggedWrites unlogged;
 
   LogBackupWiring(
-      LogBackup log, TikvConfig config, DataMovement.Parts with, Consumer<LogGap> onGap) {
+      LogBackup log, TikvConfig config, DataMovement.Dependencies deps, Consumer<LogGap> onGap) {
     APIVersion api = config.storage().api();
-    TaskBoard board = new PdTaskBoard(with.pd());
-    LogCluster cluster = new RemoteLogCluster(with.pd(), with.channels(), api, with.clock());
+    TaskBoard taskStore = new PdLogMetaStore(deps.pd());
+    LogCluster cluster = new RemoteLogCluster(deps.pd(), deps.channels(), api, deps.clock());
     this.log = log;
-    this.unlogged = new GapRecorder(board, cluster, with.clock(), pdCalls, onGap);
+    this.unlogged = new GapRecorder(taskStore, cluster, deps.clock(), pdCalls, onGap);
     if (config.logBackup().enable()) {
       log.start(
-          new LogBackup.Parts(
-              with.store().storeId(),
-              with.store(),
+          new LogBackup.Dependencies(
+              deps.store().storeId(),
+              deps.store(),
               api,
-              board,
+              taskStore,
               cluster,
               StorageOpener.REAL,
-              with.clock(),
+              deps.clock(),
               jobs,
-              with.resolvedTs()::onFollowed,
-              with.resolvedTs()::advanceNow));
+              deps.resolvedTs()::onSubscribed,
+              deps.resolvedTs()::advanceNow));
     }
-    with.metrics().readings(log.readings());
-    with.metrics()
+    deps.metrics().registerReadings(log.readings());
+    deps.metrics()
         .gauge("tikv_log_backup_enabled", "Whether log backup is enabled on this store")
         .labels()
-        .callback(() -> log.isEnabled() ? 1 : 0);
+        .setSource(() -> log.isEnabled() ? 1 : 0);
   }
 
   UnloggedWrites unloggedWrites() {

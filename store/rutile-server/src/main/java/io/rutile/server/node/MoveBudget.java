@@ -20,7 +20,7 @@ final class MoveBudget {
   private static final double GROWTH = 1.2;
 
   /** The share of the tolerable p99 at which the budget stops growing. */
-  private static final double GROWTH_END = 0.75;
+  private static final double GROWTH_THRESHOLD = 0.75;
 
   /**
    * The factor by which the budget decays per second without moves, since later moves may run under
@@ -65,7 +65,7 @@ final class MoveBudget {
    *
    * @param minBytesPerSecond the minimum budget outside pauses; 0 disables throttling
    */
-  long review(
+  long update(
       long epochSecond, long requests, double p99Seconds, long movedBytes, long minBytesPerSecond) {
     idleSeconds = requests < MIN_REQUESTS ? idleSeconds + 1 : 0;
     long second = epochSecond % PERIOD_SECONDS;
@@ -99,10 +99,10 @@ final class MoveBudget {
 
   private void adjust(double p99Seconds, long movedBytes) {
     double quiet = quietP99s.stream().sorted().skip(quietP99s.size() / 2).findFirst().orElse(0.0);
-    double tolerable = BackgroundBudget.tolerableP99(quiet);
-    if (p99Seconds > tolerable) {
+    double threshold = BackgroundBudget.p99Threshold(quiet);
+    if (p99Seconds > threshold) {
       bytesPerSecond /= 2;
-    } else if (p99Seconds < GROWTH_END * tolerable) {
+    } else if (p99Seconds < GROWTH_THRESHOLD * threshold) {
       bytesPerSecond =
           Math.max(bytesPerSecond, (long) (GROWTH * Math.min(bytesPerSecond, movedBytes)));
     }

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 
 /**
  * The context shared by all components of a store. Closing it closes everything passed to {@link
- * #opened}, in reverse order. Used by the thread that starts and stops the store.
+ * #register}, in reverse order. Used by the thread that starts and stops the store.
  *
  * @param config the configuration at startup
  * @param fatal ends the process when an owner thread of the store dies
@@ -24,7 +24,7 @@ record NodeContext(
     MetricRegistry metrics,
     MemoryQuota memory,
     Fatal fatal,
-    Deque<AutoCloseable> started)
+    Deque<AutoCloseable> components)
     implements AutoCloseable {
   static NodeContext of(LiveConfig live, Fatal fatal) {
     TikvConfig config = live.current();
@@ -32,28 +32,29 @@ record NodeContext(
     MemoryQuota memory = new MemoryQuota(config.grpc().memoryQuotaBytes());
     var context =
         new NodeContext(live, config, Clock.system(), metrics, memory, fatal, new ArrayDeque<>());
-    context.follow(now -> metrics.setOmitZeroSeries(now.server().simplifyMetrics()));
-    context.follow(now -> memory.setLimitBytes(now.grpc().memoryQuotaBytes()));
+    context.applyAndWatchConfig(
+        current -> metrics.setOmitZeroSeries(current.server().simplifyMetrics()));
+    context.applyAndWatchConfig(current -> memory.setLimitBytes(current.grpc().memoryQuotaBytes()));
     return context;
   }
 
-  <T extends AutoCloseable> T opened(T component) {
-    started.push(component);
+  <T extends AutoCloseable> T register(T component) {
+    components.push(component);
     return component;
   }
 
   void onStop(AutoCloseable step) {
-    started.push(step);
+    components.push(step);
   }
 
   /** Applies the configuration now, and after each online change. */
-  void follow(Consumer<TikvConfig> apply) {
+  void applyAndWatchConfig(Consumer<TikvConfig> apply) {
     apply.accept(config);
     live.onChange(apply);
   }
 
   @Override
   public void close() {
-    StartupTask.closeAll(started);
+    StartupTask.closeAll(components);
   }
 }

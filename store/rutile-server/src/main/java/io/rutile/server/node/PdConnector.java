@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 
 /** Connects to PD, retrying indefinitely, since the machines of a cluster start in any order. */
 final class PdConnector {
-  private static final Duration DENIED_PAUSE = Duration.ofSeconds(2);
+  private static final Duration DENIED_RETRY_DELAY = Duration.ofSeconds(2);
 
   private PdConnector() {}
 
@@ -35,7 +35,8 @@ final class PdConnector {
           throw e;
         }
         log.accept("PD at " + endpoints + " is not reachable yet, retrying: " + e.getMessage());
-        if (denied && !clock.awaitMonotonic(clock.monotonicNanos() + DENIED_PAUSE.toNanos())) {
+        if (denied
+            && !clock.awaitMonotonic(clock.monotonicNanos() + DENIED_RETRY_DELAY.toNanos())) {
           throw e;
         }
       }

@@ -6,7 +6,7 @@ import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.PdException;
 import io.rutile.rpc.http.Router;
 import io.rutile.server.metadata.ClusterClock;
-import io.rutile.server.metadata.KeptMetadata;
+import io.rutile.server.metadata.LocalPdMetadata;
 import io.rutile.server.metadata.MetadataRoute;
 import io.rutile.server.metadata.MetadataSync;
 import io.rutile.store.Store;
@@ -31,36 +31,36 @@ final class PdMetadataWiring implements AutoCloseable {
   private static final Duration MERGE_POLL = Duration.ofMillis(200);
 
   private final Clock clock;
-  private final KeptMetadata kept;
-  private final ClusterClock time;
+  private final LocalPdMetadata metadata;
+  private final ClusterClock clusterClock;
   private @Nullable MetadataSync sync;
-  private @Nullable Repeating syncing;
+  private @Nullable PeriodicTask syncTask;
 
   PdMetadataWiring(Path directory, Clock clock) {
     this.clock = clock;
-    this.kept = KeptMetadata.load(directory, clock);
-    this.time = new ClusterClock(clock);
+    this.metadata = LocalPdMetadata.load(directory, clock);
+    this.clusterClock = new ClusterClock(clock);
   }
 
-  KeptMetadata kept() {
-    return kept;
+  LocalPdMetadata metadata() {
+    return metadata;
   }
 
-  ClusterClock time() {
-    return time;
+  ClusterClock clusterClock() {
+    return clusterClock;
   }
 
   void addTo(Router router) {
-    new MetadataRoute(kept, clock).addTo(router);
+    new MetadataRoute(metadata, clock).addTo(router);
   }
 
   /** Call it once the data is known to belong to PD's cluster, and before the store registers. */
   void start(PdClient pd) {
-    kept.join(pd.clusterId());
-    MetadataSync started = new MetadataSync(pd, kept, time, clock);
+    metadata.join(pd.clusterId());
+    MetadataSync newSync = new MetadataSync(pd, metadata, clusterClock, clock);
     long deadline = clock.monotonicNanos() + MERGE_TIMEOUT.toNanos();
     try {
-      while (!started.exchange() && clock.monotonicNanos() - deadline < 0) {
+      while (!newSync.sync() && clock.monotonicNanos() - deadline < 0) {
         if (!clock.awaitMonotonic(clock.monotonicNanos() + MERGE_POLL.toNanos())) {
           break;
         }
@@ -68,20 +68,20 @@ final class PdMetadataWiring implements AutoCloseable {
     } catch (PdException e) {
       LOG.atWarn().addKeyValue("error", e.getMessage()).log("failed to copy PD's metadata");
       // Reads need PD's time to hide expired keys.
-      time.onPdTime(TimeStamp.physicalMillis(new BlockingPdCalls(clock).await(pd::tso)));
+      clusterClock.onPdTime(TimeStamp.physicalMillis(new BlockingPdCalls(clock).await(pd::tso)));
     }
-    sync = started;
-    syncing =
-        new Repeating(
+    sync = newSync;
+    syncTask =
+        new PeriodicTask(
             "pd-metadata",
             "failed to copy PD's metadata",
             MetadataSync.INTERVAL,
             clock,
             last -> {
               if (!last) {
-                started.exchange();
+                newSync.sync();
               }
-              started.save(last);
+              newSync.save(last);
             });
   }
 
@@ -89,7 +89,7 @@ final class PdMetadataWiring implements AutoCloseable {
    * @param register registers the store with PD again
    */
   void bind(Store store, TxnStorage storage, Runnable register) {
-    kept.bind(
+    metadata.bind(
         store.storeId(),
         store::highestId,
         () -> TimeStamp.physicalMillis(storage.concurrency().maxTs()));
@@ -100,8 +100,8 @@ final class PdMetadataWiring implements AutoCloseable {
 
   @Override
   public void close() {
-    if (syncing != null) {
-      syncing.close();
+    if (syncTask != null) {
+      syncTask.close();
     }
   }
 }

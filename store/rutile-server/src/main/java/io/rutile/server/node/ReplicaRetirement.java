@@ -12,7 +12,7 @@ import io.rutile.proto.metapb.StoreState;
 import io.rutile.proto.pdpb.StoreHeartbeatRequest;
 import io.rutile.proto.pdpb.StoreStats;
 import io.rutile.rpc.tls.TlsIdentity;
-import io.rutile.server.join.JsonPage;
+import io.rutile.server.join.JsonHttpClient;
 import io.rutile.store.pd.BlockingPdCalls;
 import java.io.IOException;
 import java.time.Duration;
@@ -35,21 +35,21 @@ public final class ReplicaRetirement {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaRetirement.class);
   private static final Duration POLL = Duration.ofSeconds(1);
   private static final int POLLS_PER_LOG_LINE = 30;
-  private static final int PAGE = 1024;
+  private static final int PAGE_SIZE = 1024;
 
   /** With fewer voters, the remaining voters do not form a majority. */
-  private static final int VOTERS_MIN = 3;
+  private static final int MIN_VOTERS = 3;
 
   /**
    * The result of scanning all regions in PD.
    *
    * @param complete whether the regions cover all keys and all have leaders, so that none is
    *     unknown
-   * @param held the regions with a peer on the store
+   * @param localRegions the regions with a peer on the store
    */
-  private record Survey(boolean complete, List<RegionInfo> held) {
-    boolean isClear() {
-      return complete && held.isEmpty();
+  private record RegionScan(boolean complete, List<RegionInfo> localRegions) {
+    boolean hasNoPeers() {
+      return complete && localRegions.isEmpty();
     }
   }
 
@@ -57,7 +57,7 @@ public final class ReplicaRetirement {
   public interface Pd {
     Store store(long storeId);
 
-    List<RegionInfo> scanRegions(byte[] from, int limit);
+    List<RegionInfo> scanRegions(byte[] startKey, int limit);
 
     void heartbeat(StoreHeartbeatRequest report);
 
@@ -77,48 +77,48 @@ public final class ReplicaRetirement {
     this(new RemotePd(client, new BlockingPdCalls(clock), tls), clock);
   }
 
-  private record RemotePd(PdClient client, BlockingPdCalls answers, @Nullable TlsIdentity tls)
+  private record RemotePd(PdClient client, BlockingPdCalls calls, @Nullable TlsIdentity tls)
       implements Pd {
     @Override
     public Store store(long storeId) {
-      return answers.await(() -> client.getStore(storeId));
+      return calls.await(() -> client.getStore(storeId));
     }
 
     @Override
-    public List<RegionInfo> scanRegions(byte[] from, int limit) {
-      return answers.await(() -> client.scanRegions(from, Bytes.EMPTY, limit));
+    public List<RegionInfo> scanRegions(byte[] startKey, int limit) {
+      return calls.await(() -> client.scanRegions(startKey, Bytes.EMPTY, limit));
     }
 
     @Override
     public void heartbeat(StoreHeartbeatRequest report) {
-      answers.await(() -> client.storeHeartbeat(report));
+      calls.await(() -> client.storeHeartbeat(report));
     }
 
     @Override
     public void destroy(long storeId) throws IOException {
-      JsonPage.send(
+      JsonHttpClient.send(
           "DELETE", client.leaderAddress(), "/pd/api/v1/store/" + storeId + "?force=true", tls);
     }
   }
 
-  boolean holdsNothing(long storeId) {
-    return survey(storeId).isClear();
+  boolean hasNoPeers(long storeId) {
+    return scan(storeId).hasNoPeers();
   }
 
   /** Returns a region that would have no quorum without the store's replica, if there is one. */
   public Optional<Long> dependentRegion(long storeId) {
-    return survey(storeId).held().stream()
+    return scan(storeId).localRegions().stream()
         .filter(region ->
             region.region().getPeersList().stream()
-                .anyMatch(peer -> peer.getStoreId() == storeId && votes(peer)))
+                .anyMatch(peer -> peer.getStoreId() == storeId && isVoter(peer)))
         .filter(region ->
-            region.region().getPeersList().stream().filter(ReplicaRetirement::votes).count()
-                < VOTERS_MIN)
+            region.region().getPeersList().stream().filter(ReplicaRetirement::isVoter).count()
+                < MIN_VOTERS)
         .map(region -> region.region().getId())
         .findFirst();
   }
 
-  private static boolean votes(Peer peer) {
+  private static boolean isVoter(Peer peer) {
     return peer.getRole() != PeerRole.Learner;
   }
 
@@ -126,8 +126,8 @@ public final class ReplicaRetirement {
    * Returns whether no process is sending heartbeats for that store. If this store is a clone, the
    * original would be sending them.
    */
-  boolean isSilent(Store store, Duration heartbeatInterval) {
-    pause(heartbeatInterval.multipliedBy(2).plus(POLL));
+  boolean hasStoppedHeartbeating(Store store, Duration heartbeatInterval) {
+    sleep(heartbeatInterval.multipliedBy(2).plus(POLL));
     return pd.store(store.getId()).getLastHeartbeat() <= store.getLastHeartbeat();
   }
 
@@ -142,13 +142,13 @@ public final class ReplicaRetirement {
       if (store.getState() != StoreState.Up) {
         return store.getPhysicallyDestroyed();
       }
-      Survey survey = survey(storeId);
-      List<Long> ids = survey.held().stream().map(region -> region.region().getId()).toList();
+      RegionScan scan = scan(storeId);
+      List<Long> ids = scan.localRegions().stream().map(region -> region.region().getId()).toList();
       if (poll % POLLS_PER_LOG_LINE == 0) {
         LOG.atWarn()
             .addKeyValue("replicas", ids.size())
             .addKeyValue("first_regions", ids.stream().limit(10).toList())
-            .addKeyValue("all_regions_reported", survey.complete())
+            .addKeyValue("all_regions_reported", scan.complete())
             .log(
                 "waiting for PD to remove this store's replicas; each region needs a healthy majority");
       }
@@ -156,7 +156,7 @@ public final class ReplicaRetirement {
       StoreStats.Builder stats =
           StoreStats.newBuilder().setStoreId(storeId).setIsBusy(true).addAllDamagedRegionsId(ids);
       pd.heartbeat(StoreHeartbeatRequest.newBuilder().setStats(stats).build());
-      if (survey.isClear()) {
+      if (scan.hasNoPeers()) {
         try {
           pd.destroy(storeId);
           return true;
@@ -166,36 +166,36 @@ public final class ReplicaRetirement {
               .log("failed to delete the store in PD, retrying");
         }
       }
-      pause(POLL);
+      sleep(POLL);
     }
   }
 
-  private Survey survey(long storeId) {
-    List<RegionInfo> held = new ArrayList<>();
+  private RegionScan scan(long storeId) {
+    List<RegionInfo> localRegions = new ArrayList<>();
     boolean complete = true;
-    byte[] reached = Bytes.EMPTY;
+    byte[] nextKey = Bytes.EMPTY;
     do {
 
-      List<RegionInfo> page = pd.scanRegions(reached, PAGE);
+      List<RegionInfo> page = pd.scanRegions(nextKey, PAGE_SIZE);
       if (page.isEmpty()) {
-        return new Survey(false, held);
+        return new RegionScan(false, localRegions);
       }
       for (RegionInfo region : page) {
         Peer leader = region.leader();
         complete &= leader != null && leader.getId() != 0;
-        complete &= Arrays.equals(region.region().getStartKey().toByteArray(), reached);
-        reached = region.region().getEndKey().toByteArray();
+        complete &= Arrays.equals(region.region().getStartKey().toByteArray(), nextKey);
+        nextKey = region.region().getEndKey().toByteArray();
         if (region.region().getPeersList().stream()
             .anyMatch(peer -> peer.getStoreId() == storeId)) {
-          held.add(region);
+          localRegions.add(region);
         }
       }
-    } while (reached.length > 0);
-    return new Survey(complete, held);
+    } while (nextKey.length > 0);
+    return new RegionScan(complete, localRegions);
   }
 
-  private void pause(Duration length) {
-    if (!clock.awaitMonotonic(clock.monotonicNanos() + length.toNanos())) {
+  private void sleep(Duration duration) {
+    if (!clock.awaitMonotonic(clock.monotonicNanos() + duration.toNanos())) {
       throw new IllegalStateException("interrupted while waiting for PD");
     }
   }

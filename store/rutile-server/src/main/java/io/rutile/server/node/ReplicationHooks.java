@@ -10,7 +10,7 @@ import io.rutile.region.observe.TxnHooks;
 import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
-import io.rutile.txn.gc.CollectionLimit;
+import io.rutile.txn.gc.GcProgress;
 import io.rutile.txn.mvcc.LockCheck;
 import io.rutile.txn.mvcc.ReadSpec;
 import io.rutile.txn.record.StoredRecords;
@@ -33,49 +33,50 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicationHooks implements TxnHooks {
   private final APIVersion api;
-  private final Runnable earlyReads;
-  private long raisedBefore;
+  private final Runnable readAboveSafeTsListener;
+  private long pendingMaxTs;
   private volatile @Nullable ConcurrencyManager manager;
-  private volatile CollectionLimit collection = OptionalLong::empty;
-  private volatile LongFunction<CompletionStage<?>> lockHandover = TxnHooks.NONE::handOverLocks;
+  private volatile GcProgress gcLimit = OptionalLong::empty;
+  private volatile LongFunction<CompletionStage<?>> lockReplicator =
+      TxnHooks.NONE::replicatePessimisticLocks;
 
   /**
-   * @param earlyReads runs for each read above the safe ts
+   * @param readAboveSafeTsListener runs for each read above the safe ts
    */
-  public ReplicationHooks(APIVersion api, Runnable earlyReads) {
+  public ReplicationHooks(APIVersion api, Runnable readAboveSafeTsListener) {
     this.api = api;
-    this.earlyReads = earlyReads;
+    this.readAboveSafeTsListener = readAboveSafeTsListener;
   }
 
   public synchronized void bind(TxnStorage storage) {
-    storage.concurrency().raiseMaxTs(raisedBefore);
+    storage.concurrency().raiseMaxTs(pendingMaxTs);
     manager = storage.concurrency();
-    lockHandover = storage::handOverLocks;
+    lockReplicator = storage::replicatePessimisticLocks;
   }
 
   /** Sets the source of the GC safe point, which is unknown until this call. */
-  public void bindCollection(CollectionLimit limit) {
-    collection = limit;
+  public void bindGc(GcProgress limit) {
+    gcLimit = limit;
   }
 
   @Override
-  public CompletionStage<?> handOverLocks(long regionId) {
-    return lockHandover.apply(regionId);
+  public CompletionStage<?> replicatePessimisticLocks(long regionId) {
+    return lockReplicator.apply(regionId);
   }
 
   @Override
-  public void onEarlyRead() {
-    earlyReads.run();
+  public void onReadAboveSafeTs() {
+    readAboveSafeTsListener.run();
   }
 
   @Override
-  public boolean admitsEarlyRead(long regionId, long readTs, KeyRange range) {
-    ConcurrencyManager bound = manager;
-    if (bound == null || TimeStamp.isMax(readTs)) {
+  public boolean allowsReadAboveSafeTs(long regionId, long readTs, KeyRange range) {
+    ConcurrencyManager concurrency = manager;
+    if (concurrency == null || TimeStamp.isMax(readTs)) {
       return false;
     }
     try {
-      bound.updateMaxTs(readTs, false);
+      concurrency.updateMaxTs(readTs, false);
     } catch (RegionErrorException e) {
       return false;
     }
@@ -83,7 +84,7 @@ public final class ReplicationHooks implements TxnHooks {
   }
 
   @Override
-  public RuntimeException blocked(LockInfo lock) {
+  public RuntimeException lockedError(LockInfo lock) {
     return new TxnError.KeyIsLocked(lock).exception();
   }
 
@@ -93,43 +94,43 @@ public final class ReplicationHooks implements TxnHooks {
   }
 
   @Override
-  public OptionalLong collectedUpTo() {
-    return collection.collectedUpTo();
+  public OptionalLong gcSafePoint() {
+    return gcLimit.gcSafePoint();
   }
 
   @Override
-  public void onForeignData() {
-    collection.onForeignData();
+  public void beforeApplySnapshot() {
+    gcLimit.beforeApplySnapshot();
   }
 
   @Override
   public void raiseMaxTs(long timestamp) {
-    ConcurrencyManager bound = manager;
-    if (bound == null) {
-      bound = keepUnlessBound(timestamp);
+    ConcurrencyManager concurrency = manager;
+    if (concurrency == null) {
+      concurrency = bufferMaxTs(timestamp);
     }
-    if (bound != null) {
-      bound.raiseMaxTs(timestamp);
+    if (concurrency != null) {
+      concurrency.raiseMaxTs(timestamp);
     }
   }
 
-  private synchronized @Nullable ConcurrencyManager keepUnlessBound(long timestamp) {
-    if (Long.compareUnsigned(timestamp, raisedBefore) > 0) {
-      raisedBefore = timestamp;
+  private synchronized @Nullable ConcurrencyManager bufferMaxTs(long timestamp) {
+    if (Long.compareUnsigned(timestamp, pendingMaxTs) > 0) {
+      pendingMaxTs = timestamp;
     }
     return manager;
   }
 
   @Override
   public Optional<LockInfo> memoryLock(long regionId, long startTs, List<KeyRange> ranges) {
-    ConcurrencyManager bound = manager;
-    if (bound == null) {
+    ConcurrencyManager concurrency = manager;
+    if (concurrency == null) {
       return Optional.empty();
     }
     ReadSpec read = ReadSpec.at(startTs);
     try {
       for (KeyRange range : ranges) {
-        bound.checkRange(
+        concurrency.checkRange(
             range.start(), range.end(), (key, lock) -> LockCheck.check(key, lock, read));
       }
       return Optional.empty();

@@ -25,8 +25,8 @@ final class ResourceGroupWatch implements AutoCloseable {
   private final ResourceGroups groups;
   private final Clock clock;
   private final Timers timers;
-  private long polledNanos;
-  private long usedNanos;
+  private long lastPollNanos;
+  private long lastCpuNanos;
   private volatile boolean closed;
   private volatile Timers.Timeout next = () -> false;
 
@@ -39,32 +39,32 @@ final class ResourceGroupWatch implements AutoCloseable {
     this.groups = groups;
     this.clock = clock;
     this.timers = timers;
-    this.polledNanos = clock.monotonicNanos();
-    this.usedNanos = processCpuNanos();
+    this.lastPollNanos = clock.monotonicNanos();
+    this.lastCpuNanos = processCpuNanos();
   }
 
   void poll() {
-    groups.adjust(load());
+    groups.adjust(cpuLoad());
     Async.whenComplete(
         source.get(),
-        (all, failure) -> {
+        (fetched, failure) -> {
           if (!closed) {
             next = timers.after(INTERVAL_NANOS, this::poll);
           }
           if (failure == null) {
-            groups.update(all);
+            groups.update(fetched);
           }
         });
   }
 
   /** The share of all CPUs that this process has used since the last poll. */
-  private double load() {
+  private double cpuLoad() {
     long now = clock.monotonicNanos();
     long used = processCpuNanos();
-    double elapsed = Math.max(1, now - polledNanos);
-    double load = (used - usedNanos) / elapsed / Runtime.getRuntime().availableProcessors();
-    polledNanos = now;
-    usedNanos = used;
+    double elapsed = Math.max(1, now - lastPollNanos);
+    double load = (used - lastCpuNanos) / elapsed / Runtime.getRuntime().availableProcessors();
+    lastPollNanos = now;
+    lastCpuNanos = used;
     return load;
   }
 

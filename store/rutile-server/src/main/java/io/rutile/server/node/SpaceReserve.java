@@ -20,17 +20,17 @@ import org.slf4j.LoggerFactory;
 final class SpaceReserve {
   private static final Logger LOG = LoggerFactory.getLogger(SpaceReserve.class);
   private static final String FILE = "space_placeholder_file";
-  private static final int SHARE = 5;
+  private static final int RESERVE_DIVISOR = 5;
 
   /** {@code O_RDWR | O_CREAT} on Linux. */
   private static final int READ_WRITE_CREATE = 0102;
 
-  private static final int OWNER_READS_AND_WRITES = 0600;
+  private static final int OWNER_READ_WRITE = 0600;
 
   private SpaceReserve() {}
 
   /** Releases the space. Call it before anything in the directory is opened. */
-  static void free(Path dataDirectory) throws IOException {
+  static void release(Path dataDirectory) throws IOException {
     Files.deleteIfExists(dataDirectory.resolve(FILE));
   }
 
@@ -40,8 +40,8 @@ final class SpaceReserve {
    *
    * @param reservedBytes {@code storage.reserve-space}; 0 reserves nothing
    */
-  static void hold(Path dataDirectory, long reservedBytes) throws IOException {
-    long bytes = reservedBytes / SHARE;
+  static void reserve(Path dataDirectory, long reservedBytes) throws IOException {
+    long bytes = reservedBytes / RESERVE_DIVISOR;
     if (bytes == 0 || Linker.nativeLinker().defaultLookup().find("posix_fallocate").isEmpty()) {
       return;
     }
@@ -85,7 +85,7 @@ final class SpaceReserve {
       int descriptor =
           (int)
               open.invokeExact(
-                  arena.allocateFrom(file.toString()), READ_WRITE_CREATE, OWNER_READS_AND_WRITES);
+                  arena.allocateFrom(file.toString()), READ_WRITE_CREATE, OWNER_READ_WRITE);
       if (descriptor < 0) {
         return false;
       }

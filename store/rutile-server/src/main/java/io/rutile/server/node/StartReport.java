@@ -16,7 +16,7 @@ final class StartReport {
   private StartReport() {}
 
   static void log(LiveConfig live) {
-    Machine machine = Machine.here();
+    Machine machine = Machine.current();
     LOG.atInfo()
         .addKeyValue("version", Build.VERSION)
         .addKeyValue("compatible_tikv", StoreNode.TIKV_VERSION)
@@ -27,7 +27,7 @@ final class StartReport {
         .addKeyValue("heap_bytes", machine.heapBytes())
         .log("starting Rutile store");
     LoggingEventBuilder settings = LOG.atInfo();
-    for (Map.Entry<String, @Nullable Object> setting : live.unusual().entrySet()) {
+    for (Map.Entry<String, @Nullable Object> setting : live.nonDefaultValues().entrySet()) {
       settings = settings.addKeyValue(setting.getKey(), setting.getValue());
     }
     settings.log("non-default settings");

@@ -12,14 +12,14 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class StoreAddresses {
   private final PdGateway pd;
-  private final Map<Long, ServerTarget> known = new ConcurrentHashMap<>();
+  private final Map<Long, ServerTarget> cache = new ConcurrentHashMap<>();
 
   StoreAddresses(PdGateway pd) {
     this.pd = pd;
   }
 
-  CompletableFuture<ServerTarget> of(long storeId) {
-    ServerTarget cached = known.get(storeId);
+  CompletableFuture<ServerTarget> resolve(long storeId) {
+    ServerTarget cached = cache.get(storeId);
     if (cached != null) {
       return CompletableFuture.completedFuture(cached);
     }
@@ -27,14 +27,14 @@ final class StoreAddresses {
         .thenApply(store -> {
           ServerTarget target =
               new ServerTarget(pd.clusterId(), storeId, PdGateway.peerAddress(store));
-          known.put(storeId, target);
+          cache.put(storeId, target);
           return target;
         })
         .toCompletableFuture();
   }
 
   /** Drops the cached address after a failed call, since the store may have moved. */
-  void suspect(long storeId) {
-    known.remove(storeId);
+  void invalidate(long storeId) {
+    cache.remove(storeId);
   }
 }

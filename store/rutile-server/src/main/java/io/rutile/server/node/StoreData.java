@@ -40,7 +40,7 @@ record StoreData(
     DiskSpace space,
     StoredFiles imports) {
   /** Disk space per unflushed byte: a flush writes an SST and preallocates a new WAL. */
-  private static final int FLUSH_NEEDS = 2;
+  private static final int FLUSH_SPACE_FACTOR = 2;
 
   /**
    * Opens the engine and the Raft log, which recover in parallel.
@@ -56,7 +56,7 @@ record StoreData(
       Consumer<AutoCloseable> owner)
       throws IOException {
     TikvConfig config = live.current();
-    SpaceReserve.free(directory);
+    SpaceReserve.release(directory);
     FileKeys keys = FileEncryption.prepare(config, clock);
     StartupTask<Optional<SegmentRaftLog>> replay =
         new StartupTask<>("open-raft-log", logOwner -> openExistingLog(config, keys, logOwner));
@@ -70,20 +70,20 @@ record StoreData(
     owner.accept(rocks);
     live.onChange(changed -> rocks.configure(changed.rocks()));
     long rowCacheBytes = MemoryBudget.rowCacheBytes(Runtime.getRuntime().maxMemory());
-    KvEngine engine = IndexedEngine.over(rocks, config.rocks().indexes(rowCacheBytes));
+    KvEngine engine = IndexedEngine.wrap(rocks, config.rocks().indexes(rowCacheBytes));
     owner.accept(engine);
     CachedRows rows = engine.cachedRows();
     metrics
         .gauge("rutile_row_cache_bytes", "Memory used by the row cache, in bytes")
         .labels()
-        .callback(() -> rows == null ? 0 : rows.sizeBytes());
+        .setSource(() -> rows == null ? 0 : rows.sizeBytes());
     SegmentRaftLog log = replay.await().orElseGet(() -> createLog(config, engine, keys, owner));
     if (keys != null) {
       ThreadTimers kmsTimers = new ThreadTimers("kms-rotation");
       owner.accept(kmsTimers);
       owner.accept(keys.followKmsRotation(kmsTimers));
     }
-    SpaceReserve.hold(directory, config.storage().reservedBytes());
+    SpaceReserve.reserve(directory, config.storage().reservedBytes());
     FileDiskSpace space =
         new FileDiskSpace(
             directory,
@@ -91,8 +91,8 @@ record StoreData(
             config.storage().reservedBytes(),
             () -> {
               EngineDiskUsage data = engine.diskUsage();
-              return new FileDiskSpace.Use(
-                  data.usedBytes() + log.usedBytes(), FLUSH_NEEDS * data.unflushedBytes());
+              return new FileDiskSpace.StoreUsage(
+                  data.usedBytes() + log.usedBytes(), FLUSH_SPACE_FACTOR * data.unflushedBytes());
             });
     ThreadTimers timers = new ThreadTimers("disk-space");
     owner.accept(timers);

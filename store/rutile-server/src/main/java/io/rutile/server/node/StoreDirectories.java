@@ -8,7 +8,7 @@ import io.rutile.engine.rocks.EngineDirectory;
 import io.rutile.server.config.TikvConfig;
 import io.rutile.server.identity.StartStamps;
 import io.rutile.store.Store;
-import io.rutile.store.StoreRefusedException;
+import io.rutile.store.StoreIdentityException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -30,7 +30,7 @@ final class StoreDirectories {
   /**
    * Creates the data directory if needed and returns it.
    *
-   * @throws StoreRefusedException if a link is dangling, or there is a Raft log but no engine
+   * @throws StoreIdentityException if a link is dangling, or there is a Raft log but no engine
    */
   static Path prepare(TikvConfig config) throws IOException {
     Path data = Path.of(config.storage().dataDir());
@@ -42,7 +42,7 @@ final class StoreDirectories {
             config.snapshotDir(),
             config.importDir())) {
       if (Files.isSymbolicLink(directory) && !Files.exists(directory)) {
-        throw new StoreRefusedException(
+        throw new StoreIdentityException(
             directory
                 + " is a symbolic link to "
                 + Files.readSymbolicLink(directory)
@@ -55,7 +55,7 @@ final class StoreDirectories {
         EngineDirectory.requireNoData(
             config.engineDir()); // If it has data, the disk is mounted but corrupt.
       }
-      throw incomplete(
+      throw missingDataError(
           config.engineDir().resolve(EngineDirectory.CURRENT)
               + " is missing, but "
               + config.raftLogDir()
@@ -68,11 +68,11 @@ final class StoreDirectories {
   /**
    * A Raft log is created only for a store that has not joined a cluster yet.
    *
-   * @throws StoreRefusedException if this store has joined one
+   * @throws StoreIdentityException if this store has joined one
    */
   static void requireNewStore(TikvConfig config, KvEngine engine) {
     if (Store.isMember(engine)) {
-      throw incomplete(
+      throw missingDataError(
           config.raftLogDir()
               + " holds no Raft log, but "
               + config.engineDir()
@@ -85,11 +85,12 @@ final class StoreDirectories {
    * log, and follows it by name. This replaces that file with a link to the log.
    */
   static void linkEngineLog(TikvConfig config) {
-    Path followed = Path.of(config.storage().dataDir(), "rocksdb.info");
+    Path sidecarLog = Path.of(config.storage().dataDir(), "rocksdb.info");
     try {
-      if (Files.isRegularFile(followed, LinkOption.NOFOLLOW_LINKS) && Files.size(followed) == 0) {
-        Files.delete(followed);
-        Files.createSymbolicLink(followed, config.engineDir().resolve("LOG").toAbsolutePath());
+      if (Files.isRegularFile(sidecarLog, LinkOption.NOFOLLOW_LINKS)
+          && Files.size(sidecarLog) == 0) {
+        Files.delete(sidecarLog);
+        Files.createSymbolicLink(sidecarLog, config.engineDir().resolve("LOG").toAbsolutePath());
       }
     } catch (IOException e) {
       LOG.atWarn()
@@ -106,8 +107,8 @@ final class StoreDirectories {
         storeId);
   }
 
-  private static StoreRefusedException incomplete(String what) {
-    return new StoreRefusedException(
-        what + ": mount or restore what is missing. " + StoreStartException.REPLACE);
+  private static StoreIdentityException missingDataError(String problem) {
+    return new StoreIdentityException(
+        problem + ": mount or restore what is missing. " + StoreStartException.REPLACE_STORE_HINT);
   }
 }

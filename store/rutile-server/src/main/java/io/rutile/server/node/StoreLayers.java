@@ -21,7 +21,7 @@ import java.util.List;
  * the hooks and observers through which replication calls upward are bound once their layer exists.
  */
 record StoreLayers(
-    ClusterMembership member,
+    ClusterMembership membership,
     GrpcRaftTransport transport,
     Store store,
     TxnStorage storage,
@@ -33,42 +33,45 @@ record StoreLayers(
    */
   static StoreLayers open(
       NodeContext context,
-      Wire wire,
+      StoreNetwork network,
       StoreData data,
-      ClusterMembership member,
+      ClusterMembership membership,
       GrpcRaftTransport.Listener links)
       throws IOException {
     TikvConfig config = context.config();
     LeadershipObserver leadership = new LeadershipObserver();
     ResolvedTs resolvedTs = new ResolvedTs(config.resolvedTs());
-    Runnable earlyReads = config.resolvedTs().enabled() ? resolvedTs::hurry : () -> {};
-    ReplicationHooks hooks = new ReplicationHooks(config.storage().api(), earlyReads);
+    Runnable onReadAboveSafeTs =
+        config.resolvedTs().enabled() ? resolvedTs::requestEarlyRound : () -> {};
+    ReplicationHooks hooks = new ReplicationHooks(config.storage().api(), onReadAboveSafeTs);
     DataMovement movement = new DataMovement(context.live());
     List<RegionObserver> observers =
-        List.of(leadership, movement.lateCommits(), movement.feeds(), movement.log(), resolvedTs);
-    GrpcRaftTransport transport = wire.raftTransport(context, member.gateway(), links);
-    Store store = openStore(context, data, member, transport, hooks, observers);
-    member.onOpened(store.storeId());
-    TxnStorage storage = startTransactions(context, wire, data, member, store);
-    member.bind(store, storage);
+        List.of(
+            leadership, movement.lateCommits(), movement.feeds(), movement.logBackup(), resolvedTs);
+    GrpcRaftTransport transport = network.raftTransport(context, membership.gateway(), links);
+    Store store = openStore(context, data, membership, transport, hooks, observers);
+    membership.onOpened(store.storeId());
+    TxnStorage storage = startTransactions(context, network, data, membership, store);
+    membership.bind(store, storage);
     hooks.bind(storage);
     leadership.bind(storage);
-    StoreLayers layers = new StoreLayers(member, transport, store, storage, movement);
-    layers.startResolvedTs(context, wire, resolvedTs);
-    layers.startDataMovement(context, wire, data, resolvedTs, hooks);
+    StoreLayers layers = new StoreLayers(membership, transport, store, storage, movement);
+    layers.startResolvedTs(context, network, resolvedTs);
+    layers.startDataMovement(context, network, data, resolvedTs, hooks);
     var imports = new GcWiring.Imports(data.imports(), movement.importer().admission());
     var safePoints =
-        GcWiring.forCollection(member.pd(), config.storage().api(), member.memory().kept());
+        GcWiring.gcSafePoints(
+            membership.pd(), config.storage().api(), membership.pdMetadata().metadata());
     var gc = GcWiring.start(storage, store, data.filter(), imports, safePoints, context.live());
-    hooks.bindCollection(gc);
-    GcWiring.startRawExpiry(storage, gc, store, member.pd(), context.live());
+    hooks.bindGc(gc);
+    GcWiring.startRawExpiry(storage, gc, store, membership.pd(), context.live());
     return layers;
   }
 
   private static Store openStore(
       NodeContext context,
       StoreData data,
-      ClusterMembership member,
+      ClusterMembership membership,
       GrpcRaftTransport transport,
       ReplicationHooks hooks,
       List<RegionObserver> observers) {
@@ -78,10 +81,10 @@ record StoreLayers(
             config.raftstore(),
             data.engine(),
             data.log(),
-            member.gateway(),
+            membership.gateway(),
             transport,
             context.clock(),
-            member.meta(),
+            membership.meta(),
             config.storage().api(),
             config.snapshotDir(),
             Randoms.system().create("store").nextLong(),
@@ -89,39 +92,43 @@ record StoreLayers(
             hooks,
             observers,
             context.metrics(),
-            member.fatal(),
+            membership.fatal(),
             data.imports(),
-            () -> CorruptFiles.rebuildObstacle(config));
-    Store store = context.opened(Store.open(options, /* reachable= */ false));
+            () -> CorruptFiles.reasonNotToRebuild(config));
+    Store store = context.register(Store.open(options, /* reachable= */ false));
     context.live().onChange(changed -> store.configure(changed.raftstore()));
     return store;
   }
 
   private static TxnStorage startTransactions(
-      NodeContext context, Wire wire, StoreData data, ClusterMembership member, Store store) {
+      NodeContext context,
+      StoreNetwork network,
+      StoreData data,
+      ClusterMembership membership,
+      Store store) {
     TikvConfig config = context.config();
-    PdClient pd = member.pd();
+    PdClient pd = membership.pd();
     StorageOptions options =
         new StorageOptions(
             config.storageSettings(),
             store,
             data.engine(),
             count -> pd.tsoBatch(count).thenApply(TsoRange::last),
-            new GrpcDeadlockTransport(pd, member.addresses(), wire.channels()),
-            member.memory().time(),
-            wire.timers(),
+            new GrpcDeadlockTransport(pd, membership.addresses(), network.channels()),
+            membership.pdMetadata().clusterClock(),
+            network.timers(),
             TaskPools.threads(context.clock(), context.metrics()),
             context.metrics(),
             context.memory());
-    TxnStorage storage = context.opened(TxnStorage.start(options));
-    context.follow(now -> configure(storage, now));
+    TxnStorage storage = context.register(TxnStorage.start(options));
+    context.applyAndWatchConfig(current -> configure(storage, current));
     EngineFlowControl flow = storage.startFlowControl(config.flowControl());
     context.live().onChange(changed -> flow.setSettings(changed.flowControl()));
     if (config.resourceControl()) {
       var watch =
           new ResourceGroupWatch(
-              pd::resourceGroups, storage.resourceGroups(), context.clock(), wire.timers());
-      context.opened(watch).poll();
+              pd::resourceGroups, storage.resourceGroups(), context.clock(), network.timers());
+      context.register(watch).poll();
     }
     return storage;
   }
@@ -136,20 +143,21 @@ record StoreLayers(
     storage.topSql().setSettings(config.topSql());
   }
 
-  private void startResolvedTs(NodeContext context, Wire wire, ResolvedTs resolvedTs) {
-    PdClient pd = member.pd();
+  private void startResolvedTs(NodeContext context, StoreNetwork network, ResolvedTs resolvedTs) {
+    PdClient pd = membership.pd();
     TaskPools pools = TaskPools.threads(context.clock(), context.metrics());
     resolvedTs.start(
-        new ResolvedTs.Parts(
+        new ResolvedTs.Dependencies(
             store,
             storage,
             pd::tso,
-            new GrpcCheckLeaderClient(wire.channels(), member.addresses()),
-            least -> pd.reportMinResolvedTs(store.storeId(), least),
-            new FeedFollowers(movement.feeds(), movement.log(), context.live(), context.clock()),
+            new GrpcCheckLeaderClient(network.channels(), membership.addresses()),
+            minResolvedTs -> pd.reportMinResolvedTs(store.storeId(), minResolvedTs),
+            new FeedSubscribers(
+                movement.feeds(), movement.logBackup(), context.live(), context.clock()),
             pools.create("resolved-ts", 1, Integer.MAX_VALUE),
             context.clock(),
-            wire.timers(),
+            network.timers(),
             context.metrics()));
     context.live().onChange(changed -> resolvedTs.setSettings(changed.resolvedTs()));
     // Stop it before the store closes, because it reads the store's snapshots.
@@ -158,25 +166,25 @@ record StoreLayers(
 
   private void startDataMovement(
       NodeContext context,
-      Wire wire,
+      StoreNetwork network,
       StoreData data,
       ResolvedTs resolvedTs,
       ReplicationHooks hooks) {
     context.onStop(movement);
     movement.start(
-        new DataMovement.Parts(
+        new DataMovement.Dependencies(
             store,
             storage,
             data.engine(),
             data.space(),
             data.imports(),
-            member.pd(),
-            wire.channels(),
-            member.addresses(),
+            membership.pd(),
+            network.channels(),
+            membership.addresses(),
             resolvedTs,
-            hooks::collectedUpTo,
-            member.memory().time(),
-            wire.timers(),
+            hooks::gcSafePoint,
+            membership.pdMetadata().clusterClock(),
+            network.timers(),
             context.metrics(),
             context.memory()));
   }

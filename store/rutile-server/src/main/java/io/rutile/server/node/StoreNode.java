@@ -54,31 +54,33 @@ public final class StoreNode implements AutoCloseable {
     MetricRegistry metrics = context.metrics();
     StartReport.log(live);
     Path directory = StoreDirectories.prepare(config);
-    Wire wire = Wire.open(context);
+    StoreNetwork network = StoreNetwork.open(context);
     PdMetadataWiring pdMetadata = new PdMetadataWiring(directory, clock);
-    StorePorts opened = new StorePorts(context, wire, pdMetadata);
-    this.ports = opened;
+    StorePorts openedPorts = new StorePorts(context, network, pdMetadata);
+    this.ports = openedPorts;
 
     StartupTask.Step<StoreData> recover =
         owner ->
-            opened.reportJoined(
-                StoreData.open(directory, live, metrics, clock, pdMetadata.time(), owner));
-    StartupTask<StoreData> recovery = context.opened(new StartupTask<>("open-data", recover));
+            openedPorts.reportJoined(
+                StoreData.open(directory, live, metrics, clock, pdMetadata.clusterClock(), owner));
+    StartupTask<StoreData> recovery = context.register(new StartupTask<>("open-data", recover));
     List<String> endpoints = config.pd().endpoints();
     PdClient pd =
-        context.opened(
-            PdConnector.connect(wire.channels(), endpoints, clock, PD_ATTEMPT_TIMEOUT, LOG::warn));
+        context.register(
+            PdConnector.connect(
+                network.channels(), endpoints, clock, PD_ATTEMPT_TIMEOUT, LOG::warn));
     StoreData data = recovery.await();
     StoreDirectories.linkEngineLog(config);
-    var member = new ClusterMembership(context, wire, ports, pd, pdMetadata, data);
+    var membership = new ClusterMembership(context, network, ports, pd, pdMetadata, data);
     StoreReadings.register(
         metrics, live, new DiskMetrics(data.engine(), data.log(), data.space()), context.memory());
 
-    var layers = StoreLayers.open(context, wire, data, member, new LinkFailures(ports::store));
+    var layers =
+        StoreLayers.open(context, network, data, membership, new LinkFailures(ports::store));
     this.store = layers.store();
     ports.serve(layers, data);
     // Leaders are transferred first, while the store still serves, so that regions stay available.
-    context.onStop(this::leaveLeadership);
+    context.onStop(this::transferLeaders);
     context.onStop(ports::reportStopping);
     LOG.atInfo()
         .addKeyValue("cluster_id", pd.clusterId())
@@ -114,10 +116,10 @@ public final class StoreNode implements AutoCloseable {
     }
   }
 
-  private void leaveLeadership() throws Exception {
+  private void transferLeaders() throws Exception {
     long timeoutMillis = config().current().server().gracefulShutdownTimeout().toMillis();
     try {
-      store.leaveLeadership().toCompletableFuture().get(timeoutMillis, TimeUnit.MILLISECONDS);
+      store.transferAllLeaders().toCompletableFuture().get(timeoutMillis, TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
       LOG.atWarn()
           .addKeyValue("store_id", storeId())
@@ -158,7 +160,7 @@ public final class StoreNode implements AutoCloseable {
   /** Stops all components in reverse order, even if some of them fail. */
   @Override
   public void close() {
-    if (context.started().isEmpty()) {
+    if (context.components().isEmpty()) {
       return;
     }
     LOG.atInfo().addKeyValue("store_id", storeId()).log("stopping store");

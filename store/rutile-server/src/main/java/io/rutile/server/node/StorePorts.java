@@ -55,11 +55,11 @@ final class StorePorts {
 
   private record Serving(
       StoreLayers layers,
-      StoreTransactions.Parts transactions,
+      StoreTransactions.Dependencies transactions,
       DashboardRoutes.Activity activity) {}
 
   private final NodeContext context;
-  private final Wire wire;
+  private final StoreNetwork network;
   private final Readiness readiness = new Readiness();
   private final AccessControl access;
   private final OnePortServer server;
@@ -67,9 +67,9 @@ final class StorePorts {
   private final String statusAddress;
   private volatile @Nullable Serving serving;
 
-  StorePorts(NodeContext context, Wire wire, PdMetadataWiring pdMetadata) {
+  StorePorts(NodeContext context, StoreNetwork network, PdMetadataWiring pdMetadata) {
     this.context = context;
-    this.wire = wire;
+    this.network = network;
     Clock clock = context.clock();
     ServerSection config = context.config().server();
     var transactions = new StoreTransactions(() -> ifServing(Serving::transactions));
@@ -77,13 +77,13 @@ final class StorePorts {
         new AccessControl(
             clock,
             new StoreRequestFilter(transactions, id -> region(id).map(RegionStatus::region)));
-    var knownStores = new KnownStores(clock, wire.timers(), this::clusterId, this::allStores);
+    var knownStores = new KnownStores(clock, network.timers(), this::clusterId, this::allStores);
     Endpoint endpoint = Endpoint.of(config.addr(), config.advertiseAddr());
-    this.server = context.opened(listen(endpoint, knownStores));
-    this.address = endpoint.advertisedAt(server.port());
+    this.server = context.register(listen(endpoint, knownStores));
+    this.address = endpoint.advertisedAddress(server.port());
     readiness.require("store_serving", () -> false);
     LoadSampler load = new LoadSampler(clock, context.metrics());
-    load.start(wire.timers());
+    load.start(network.timers());
     // Not a method reference, which would load Logback in programs that use a different logging
     // backend.
     var dashboard =
@@ -91,7 +91,7 @@ final class StorePorts {
             clock,
             load,
             context.live(),
-            this::about,
+            this::nodeInfo,
             () -> Logging.file(),
             () -> ifServing(Serving::activity));
     this.statusAddress =
@@ -100,7 +100,7 @@ final class StorePorts {
 
   private OnePortServer listen(Endpoint endpoint, KnownStores knownStores) {
     OnePortServer.Builder builder = OnePortServer.builder();
-    if (wire.directFrames()) {
+    if (network.directFrames()) {
       builder
           .direct(TikvGrpc.getBatchCommandsMethod())
           .direct(TikvGrpc.getBatchRaftMethod())
@@ -108,8 +108,8 @@ final class StorePorts {
     }
     return builder
         .address(endpoint.host(), endpoint.port())
-        .eventLoops(wire.loops())
-        .tls(wire.tls())
+        .eventLoops(network.loops())
+        .tls(network.tls())
         .access(access)
         .config(context.config().grpc())
         .memoryQuota(context.memory())
@@ -124,9 +124,9 @@ final class StorePorts {
         .interceptor(new IdentityCheck(this::clusterId, this::storeId))
         .interceptor(
             StoreServices.forwarding(
-                endpoint.advertisedAt(endpoint.port()),
+                endpoint.advertisedAddress(endpoint.port()),
                 knownStores,
-                wire.forwardingChannels(context),
+                network.forwardingChannels(context),
                 FORWARD_CONNECTIONS))
         .start();
   }
@@ -147,11 +147,11 @@ final class StorePorts {
     pdMetadata.addTo(router);
     Endpoint endpoint = Endpoint.of(config.statusAddr(), config.advertiseStatusAddr());
     HttpServer http =
-        context.opened(
+        context.register(
             HttpServer.start(
-                wire.loops(), endpoint.host(), endpoint.port(), router, wire.tls(), access));
+                network.loops(), endpoint.host(), endpoint.port(), router, network.tls(), access));
     context.onStop(routes::stop);
-    return endpoint.advertisedBeside(address, http.port());
+    return endpoint.advertisedAddressOrHostOf(address, http.port());
   }
 
   /**
@@ -167,15 +167,16 @@ final class StorePorts {
   void serve(StoreLayers layers, StoreData data) {
     Clock clock = context.clock();
     Store store = layers.store();
-    ClusterMembership member = layers.member();
-    PdClient pd = member.pd();
+    ClusterMembership membership = layers.membership();
+    PdClient pd = membership.pd();
     SlowLog slowLog = new SlowLog(clock);
-    context.follow(now ->
+    context.applyAndWatchConfig(current ->
         slowLog.setThresholds(
-            now.slowLogThreshold().toNanos(), now.server().endPointSlowLogThreshold().toNanos()));
+            current.slowLogThreshold().toNanos(),
+            current.server().endPointSlowLogThreshold().toNanos()));
     var transactions =
-        new StoreTransactions.Parts(
-            layers.storage().concurrency(), new Cluster(wire.channels(), pd, clock));
+        new StoreTransactions.Dependencies(
+            layers.storage().concurrency(), new Cluster(network.channels(), pd, clock));
     var activity =
         new DashboardRoutes.Activity(
             new VitalsSource(
@@ -186,8 +187,8 @@ final class StorePorts {
             slowLog::recent,
             layers.movement().feeds()::status,
             layers.movement().backups().journal()::recent);
-    StoreServices services = context.opened(services(layers, data, slowLog));
-    context.opened(
+    StoreServices services = context.register(services(layers, data, slowLog));
+    context.register(
         new BackgroundPacing(context, services.requestDurations(), data.engine(), layers).start());
     serving = new Serving(layers, transactions, activity);
     services.services().forEach(server::addService);
@@ -199,7 +200,7 @@ final class StorePorts {
       services.endStreams();
       server.shutdown(DRAIN_TIMEOUT.toMillis());
     });
-    var catchUp = context.opened(new CatchUpPolling(store, member, wire, clock));
+    var catchUp = context.register(new CatchUpPoller(store, membership, network, clock));
     readiness.require("raft_peers_caught_up", catchUp::isCaughtUp);
     readiness.require("data_intact", store.quarantine()::isEmpty);
     readiness.require("store_healthy", () -> store.failure().isEmpty());
@@ -216,14 +217,14 @@ final class StorePorts {
   private StoreServices services(StoreLayers layers, StoreData data, SlowLog slowLog) {
     TikvConfig config = context.config();
     DataMovement movement = layers.movement();
-    Coprocessor queries =
+    Coprocessor coprocessor =
         new Coprocessor(layers.storage(), context.clock(), Randoms.system(), config.queries());
-    queries.loadFunctions();
+    coprocessor.loadFunctions();
     return new StoreServices(
-        new StoreServices.Parts(
+        new StoreServices.Dependencies(
             layers.store(),
             layers.storage(),
-            queries,
+            coprocessor,
             data.engine(),
             data.log(),
             Path.of(config.storage().dataDir()),
@@ -232,16 +233,16 @@ final class StorePorts {
             context.metrics(),
             slowLog,
             context.clock(),
-            wire.timers(),
-            wire.loops(),
-            Wire.THREAD_NAME,
+            network.timers(),
+            network.loops(),
+            StoreNetwork.THREAD_NAME,
             context.memory(),
             config.server().inlineExecution(),
             movement.importer(),
             StreamLimit.forWindow(config.grpc().streamWindowBytes(), context.clock()),
             movement.backups(),
             movement.feeds(),
-            movement.log(),
+            movement.logBackup(),
             movement.unloggedWrites()));
   }
 
@@ -264,21 +265,21 @@ final class StorePorts {
     return layers == null ? null : layers.store();
   }
 
-  private <T> @Nullable T ifServing(Function<Serving, T> part) {
-    Serving now = serving;
-    return now == null ? null : part.apply(now);
+  private <T> @Nullable T ifServing(Function<Serving, T> getter) {
+    Serving current = serving;
+    return current == null ? null : getter.apply(current);
   }
 
   private CompletionStage<List<io.rutile.proto.metapb.Store>> allStores() {
     StoreLayers layers = ifServing(Serving::layers);
     return layers == null
         ? CompletableFuture.failedFuture(new IllegalStateException("the store is starting"))
-        : layers.member().gateway().allStores();
+        : layers.membership().gateway().allStores();
   }
 
   private long clusterId() {
     StoreLayers layers = ifServing(Serving::layers);
-    return layers == null ? 0 : layers.member().pd().clusterId();
+    return layers == null ? 0 : layers.membership().pd().clusterId();
   }
 
   private long storeId() {
@@ -291,7 +292,7 @@ final class StorePorts {
     return store == null ? Optional.empty() : store.region(id);
   }
 
-  private Map<String, Object> about() {
+  private Map<String, Object> nodeInfo() {
     StoreLayers layers = ifServing(Serving::layers);
     List<RegionStatus> regions = layers == null ? List.of() : layers.store().regions();
     Map<String, Object> json = new LinkedHashMap<>();
@@ -299,7 +300,8 @@ final class StorePorts {
     json.put("id", String.valueOf(storeId()));
     json.put("address", address);
     json.put(
-        "version", layers == null ? StoreNode.TIKV_VERSION : layers.member().meta().getVersion());
+        "version",
+        layers == null ? StoreNode.TIKV_VERSION : layers.membership().meta().getVersion());
     json.put("release", Build.DESCRIPTION);
     json.put("serving", layers != null);
     json.put("regions", regions.size());

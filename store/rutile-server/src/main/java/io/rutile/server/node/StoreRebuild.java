@@ -47,7 +47,7 @@ public final class StoreRebuild {
   private final TikvConfig config;
   private final RutileException corruption;
   private final Clock clock = Clock.system();
-  private final BlockingPdCalls answers = new BlockingPdCalls(clock);
+  private final BlockingPdCalls pdCalls = new BlockingPdCalls(clock);
 
   private StoreRebuild(TikvConfig config, RutileException corruption) {
     this.config = config;
@@ -106,17 +106,17 @@ public final class StoreRebuild {
         EventLoops loops = EventLoops.create("rebuild", 1);
         ChannelPool channels = new ChannelPool(ChannelOptions.of(tls), loops);
         DirectoryLock _ = DirectoryLock.acquire(config.raftLogDir());
-        HttpServer _ = answerProbes(loops, tls);
+        HttpServer _ = startProbeServer(loops, tls);
         PdClient pd =
             PdConnector.connect(
                 channels, config.pd().endpoints(), clock, PD_ATTEMPT_TIMEOUT, LOG::warn)) {
-      Store old = find(pd);
+      Store old = findStore(pd);
       retire(old, pd, new ReplicaRetirement(pd, tls, clock), fatal);
-      CorruptFiles.setAside(config);
+      CorruptFiles.moveAside(config);
       LOG.atWarn()
           .addKeyValue("old_store_id", old.getId())
-          .addKeyValue("engine_files", CorruptFiles.ofEngine(config))
-          .addKeyValue("raft_log_files", CorruptFiles.ofRaftLog(config))
+          .addKeyValue("engine_files", CorruptFiles.engineDir(config))
+          .addKeyValue("raft_log_files", CorruptFiles.raftLogDir(config))
           .log(
               "starting the store empty under a new ID; delete its old files once all regions are"
                   + " replicated. If the disk has no room for both, move them to another disk now, or"
@@ -127,19 +127,19 @@ public final class StoreRebuild {
 
   private void checkFiles() throws IOException {
     CorruptFiles.requireAccess(config);
-    Optional<String> obstacle = CorruptFiles.rebuildObstacle(config);
-    if (obstacle.isPresent()) {
-      throw refusal(obstacle.get());
+    Optional<String> reason = CorruptFiles.reasonNotToRebuild(config);
+    if (reason.isPresent()) {
+      throw notRebuiltError(reason.get());
     }
     try {
       FileEncryption.prepare(config, clock);
     } catch (RutileException e) {
-      throw refusal("the data keys may be at fault");
+      throw notRebuiltError("the data keys may be at fault");
     }
   }
 
   /** Answers liveness probes, so that a supervisor does not kill the store while it waits. */
-  private @Nullable HttpServer answerProbes(EventLoops loops, @Nullable TlsIdentity tls) {
+  private @Nullable HttpServer startProbeServer(EventLoops loops, @Nullable TlsIdentity tls) {
     if (config.server().statusAddr().isEmpty()) {
       return null;
     }
@@ -147,7 +147,7 @@ public final class StoreRebuild {
         Endpoint.of(config.server().statusAddr(), config.server().advertiseStatusAddr());
     Router router =
         new Router()
-            .getOpen("/status", _ -> HttpResponse.empty(200))
+            .getAllowingAnyCertificate("/status", _ -> HttpResponse.empty(200))
             .get(Vitals.PATH, _ -> DashboardJson.response(Vitals.STARTING))
             .get("/ready", _ -> HttpResponse.text(500, "the store is being rebuilt"));
     return HttpServer.start(loops, endpoint.host(), endpoint.port(), router, tls);
@@ -157,43 +157,43 @@ public final class StoreRebuild {
    * Finds the store that last ran in this directory. It is already deleted in PD if a rebuild was
    * interrupted.
    */
-  private Store find(PdClient pd) {
+  private Store findStore(PdClient pd) {
     Endpoint endpoint = Endpoint.of(config.server().addr(), config.server().advertiseAddr());
-    String address = endpoint.advertisedAt(endpoint.port());
+    String address = endpoint.advertisedAddress(endpoint.port());
     String directory = Path.of(config.storage().dataDir()).toAbsolutePath().toString();
     List<Store> stores =
-        answers.await(pd::isBootstrapped) ? answers.await(() -> pd.getAllStores(false)) : List.of();
+        pdCalls.await(pd::isBootstrapped) ? pdCalls.await(() -> pd.getAllStores(false)) : List.of();
     return stores.stream()
         .filter(
             store -> store.getAddress().equals(address) && store.getDeployPath().equals(directory))
         .max(Comparator.comparingLong(Store::getId))
-        .orElseThrow(() -> refusal("PD knows no store at " + address + " in " + directory));
+        .orElseThrow(() -> notRebuiltError("PD knows no store at " + address + " in " + directory));
   }
 
   private void retire(Store store, PdClient pd, ReplicaRetirement retirement, Fatal fatal)
       throws IOException {
     long id = store.getId();
     if (!StoreDirectories.stamps(config, pd.clusterId(), id).check()
-        && !retirement.holdsNothing(id)) {
-      throw refusal(
+        && !retirement.hasNoPeers(id)) {
+      throw notRebuiltError(
           "nothing shows that store " + id + " last ran with these directories; check the mounts");
     }
     Optional<Long> dependent = retirement.dependentRegion(id);
     if (dependent.isPresent()) {
-      throw refusal("region " + dependent.get() + " has no majority without it");
+      throw notRebuiltError("region " + dependent.get() + " has no majority without it");
     }
     try (var identity = new IdentityChecks(pd, Path.of(config.storage().dataDir()), clock, fatal)) {
       identity.requireOriginal(id, store.getAddress());
     }
-    if (!retirement.isSilent(store, config.raftstore().heartbeat().store())) {
-      throw refusal("another process is running as store " + id);
+    if (!retirement.hasStoppedHeartbeating(store, config.raftstore().heartbeat().store())) {
+      throw notRebuiltError("another process is running as store " + id);
     }
     if (!retirement.retire(id)) {
-      throw refusal("store " + id + " was deleted from the cluster");
+      throw notRebuiltError("store " + id + " was deleted from the cluster");
     }
   }
 
-  private StoreStartException refusal(String reason) {
+  private StoreStartException notRebuiltError(String reason) {
     return StoreStartException.notRebuilt(corruption, reason);
   }
 }

@@ -13,7 +13,7 @@ import java.nio.file.Path;
  * operator.
  */
 public final class StoreStartException extends RutileException {
-  static final String REPLACE =
+  static final String REPLACE_STORE_HINT =
       "If the data is lost and every region has a majority without this store, run `rutile pd-ctl store"
           + " delete ID --force` and start with empty directories";
 
@@ -41,7 +41,7 @@ public final class StoreStartException extends RutileException {
             + "; the store was not rebuilt from other stores because "
             + reason
             + ". "
-            + REPLACE,
+            + REPLACE_STORE_HINT,
         corruption);
   }
 

@@ -34,18 +34,18 @@ import org.jspecify.annotations.Nullable;
 final class AdvanceRound {
   private record Resolved(LedRegion region, LeaderInfo info) {}
 
-  private final long ownStore;
+  private final long localStoreId;
   private final long timestamp;
   private final ReadProgress progress;
-  private final CheckLeaderClient checks;
+  private final CheckLeaderClient client;
   private final ObjLongConsumer<Region> onResolved;
   private final Runnable done;
-  private final Map<Long, LedRegion> open = new HashMap<>();
-  private final Map<Long, Set<Long>> followers = new HashMap<>();
+  private final Map<Long, LedRegion> pendingRegions = new HashMap<>();
+  private final Map<Long, Set<Long>> confirmedStores = new HashMap<>();
   private final List<Resolved> resolved = new ArrayList<>();
-  private int unanswered;
+  private int pendingResponses;
   private boolean forWatches;
-  private boolean over;
+  private boolean finished;
 
   /**
    * @param timestamp a timestamp fetched from the TSO before the regions were collected, and
@@ -54,20 +54,20 @@ final class AdvanceRound {
    * @param done runs once, when the round ends
    */
   AdvanceRound(
-      long ownStore,
+      long localStoreId,
       long timestamp,
       List<LedRegion> regions,
       ReadProgress progress,
-      CheckLeaderClient checks,
+      CheckLeaderClient client,
       ObjLongConsumer<Region> onResolved,
       Runnable done) {
-    this.ownStore = ownStore;
+    this.localStoreId = localStoreId;
     this.timestamp = timestamp;
     this.progress = progress;
-    this.checks = checks;
+    this.client = client;
     this.onResolved = onResolved;
     this.done = done;
-    regions.forEach(region -> open.put(region.id(), region));
+    regions.forEach(region -> pendingRegions.put(region.id(), region));
   }
 
   void startForWatches() {
@@ -77,50 +77,50 @@ final class AdvanceRound {
 
   void start() {
     Map<Long, CheckLeaderRequest.Builder> requests = new HashMap<>();
-    List<LedRegion> all = List.copyOf(open.values());
+    List<LedRegion> all = List.copyOf(pendingRegions.values());
     for (LedRegion region : all) {
       ReadProgress.State state = progress.state(region.id());
       if (state == null || !state.leader() || state.term() != region.term()) {
-        open.remove(region.id());
+        pendingRegions.remove(region.id());
         continue;
       }
       LeaderInfo info = region.info(state.image().self()).build();
       for (Peer peer : region.region().getPeersList()) {
-        if (peer.getStoreId() != ownStore) {
+        if (peer.getStoreId() != localStoreId) {
           requests
               .computeIfAbsent(peer.getStoreId(), store -> CheckLeaderRequest.newBuilder())
               .addRegions(info);
         }
       }
-      onFollowed(region.id(), ownStore);
+      recordConfirmation(region.id(), localStoreId);
     }
     synchronized (this) {
-      unanswered = requests.size();
+      pendingResponses = requests.size();
     }
     requests.forEach((store, request) -> {
-      CompletionStage<CheckLeaderResponse> answer =
-          checks.checkLeader(store, request.setTs(timestamp).build());
-      Async.whenComplete(answer, (response, failure) -> onAnswer(store, response));
+      CompletionStage<CheckLeaderResponse> future =
+          client.checkLeader(store, request.setTs(timestamp).build());
+      Async.whenComplete(future, (response, failure) -> onResponse(store, response));
     });
-    endIfDecided();
+    finishIfComplete();
   }
 
-  private void onAnswer(long store, @Nullable CheckLeaderResponse response) {
+  private void onResponse(long store, @Nullable CheckLeaderResponse response) {
     synchronized (this) {
-      unanswered--;
-      if (response != null && !over) {
-        response.getRegionsList().forEach(region -> onFollowed(region, store));
+      pendingResponses--;
+      if (response != null && !finished) {
+        response.getRegionsList().forEach(region -> recordConfirmation(region, store));
       }
     }
-    endIfDecided();
+    finishIfComplete();
   }
 
-  private void endIfDecided() {
+  private void finishIfComplete() {
     synchronized (this) {
-      if (over || (unanswered > 0 && !open.isEmpty())) {
+      if (finished || (pendingResponses > 0 && !pendingRegions.isEmpty())) {
         return;
       }
-      over = true;
+      finished = true;
     }
     try {
       if (!forWatches) {
@@ -131,17 +131,17 @@ final class AdvanceRound {
     }
   }
 
-  private synchronized void onFollowed(long regionId, long store) {
-    LedRegion region = open.get(regionId);
+  private synchronized void recordConfirmation(long regionId, long store) {
+    LedRegion region = pendingRegions.get(regionId);
     if (region == null) {
       return;
     }
-    Set<Long> stores = followers.computeIfAbsent(regionId, id -> new HashSet<>());
+    Set<Long> stores = confirmedStores.computeIfAbsent(regionId, id -> new HashSet<>());
     stores.add(store);
     if (!region.isQuorum(stores)) {
       return;
     }
-    open.remove(regionId);
+    pendingRegions.remove(regionId);
     long safeTs = region.resolver().resolve(timestamp);
     // A scan may have seen a commit that CDC has not observed yet. This is checked before the
     // applied index is read, so that the index covers that commit too.
@@ -165,19 +165,21 @@ final class AdvanceRound {
   private void notifyFollowers() {
     Map<Long, List<LeaderInfo>> byStore = new HashMap<>();
     synchronized (this) {
-      for (Resolved one : resolved) {
-        for (Peer peer : one.region().region().getPeersList()) {
-          if (peer.getStoreId() != ownStore) {
-            byStore.computeIfAbsent(peer.getStoreId(), store -> new ArrayList<>()).add(one.info());
+      for (Resolved entry : resolved) {
+        for (Peer peer : entry.region().region().getPeersList()) {
+          if (peer.getStoreId() != localStoreId) {
+            byStore
+                .computeIfAbsent(peer.getStoreId(), store -> new ArrayList<>())
+                .add(entry.info());
           }
         }
       }
     }
     byStore.forEach((store, infos) -> {
-      CheckLeaderRequest announcement =
+      CheckLeaderRequest notification =
           CheckLeaderRequest.newBuilder().addAllRegions(infos).setTs(timestamp).build();
       // If this is lost, the next round supersedes it.
-      Async.whenComplete(checks.checkLeader(store, announcement), (_, _) -> {});
+      Async.whenComplete(client.checkLeader(store, notification), (_, _) -> {});
     });
   }
 }

@@ -80,29 +80,29 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   /**
    * The dependencies of {@link #start}.
    *
-   * @param oracle fetches one TSO timestamp
+   * @param tso fetches one TSO timestamp
    * @param reportMin receives the minimum safe ts of the led regions after each round
-   * @param followers get extra rounds for the regions that they follow
+   * @param subscribers get extra rounds for the regions that they follow
    * @param worker a single-threaded pool, closed with this object
    */
-  public record Parts(
+  public record Dependencies(
       Store store,
       TxnStorage storage,
-      Supplier<CompletionStage<Long>> oracle,
-      CheckLeaderClient checks,
+      Supplier<CompletionStage<Long>> tso,
+      CheckLeaderClient checkLeaderClient,
       LongConsumer reportMin,
-      Followers followers,
+      ResolvedTsSubscribers subscribers,
       TaskPool worker,
       Clock clock,
       Timers timers,
       MetricRegistry metrics) {}
 
-  private final Map<Long, LedRegion> led = new ConcurrentHashMap<>();
+  private final Map<Long, LedRegion> leaderRegions = new ConcurrentHashMap<>();
   private final Set<Long> awaitingFirstRound = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean firstRoundScheduled = new AtomicBoolean();
   private final MemoryQuota memory;
   private volatile ResolvedTsSettings settings;
-  private volatile @Nullable Parts parts;
+  private volatile @Nullable Dependencies dependencies;
   private volatile @Nullable RoundScheduler scheduler;
   private volatile boolean closed;
 
@@ -118,7 +118,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   }
 
   /** Starts the rounds, including for regions that were already led. */
-  public void start(Parts deps) {
+  public void start(Dependencies deps) {
     minTs =
         deps.metrics()
             .gauge(
@@ -154,16 +154,16 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     deps.metrics()
         .gauge("tikv_resolved_ts_lock_heap_bytes", "Memory used to track locks for the resolved ts")
         .labels()
-        .callback(memory::usedBytes);
+        .setSource(memory::usedBytes);
     RoundScheduler rounds =
         new RoundScheduler(
             deps.clock(),
             deps.timers(),
             () -> settings,
-            deps.followers(),
+            deps.subscribers(),
             () -> fetchTimestamp(deps));
     quotaWarnings = new LogThrottle(deps.clock(), Duration.ofMinutes(1));
-    parts = deps;
+    dependencies = deps;
     scheduler = rounds;
     deps.storage().onRangeDestroyed(this::onDestroyed);
     rounds.start();
@@ -178,29 +178,31 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   private void endRound() {
     RoundScheduler rounds = scheduler;
     if (rounds != null) {
-      rounds.ended();
+      rounds.onRoundEnded();
     }
   }
 
-  /** Called when one of the {@link Followers} starts following a region that had none. */
-  public void onFollowed() {
+  /**
+   * Called when one of the {@link ResolvedTsSubscribers} starts following a region that had none.
+   */
+  public void onSubscribed() {
     RoundScheduler rounds = scheduler;
     if (rounds != null) {
-      rounds.onFollowed();
+      rounds.onSubscribed();
     }
   }
 
   /** Requests an early round, because a read arrived above a safe ts. */
-  public void hurry() {
+  public void requestEarlyRound() {
     RoundScheduler rounds = scheduler;
     if (rounds != null) {
-      rounds.hurry();
+      rounds.requestEarlyRound();
     }
   }
 
-  private void fetchTimestamp(Parts deps) {
+  private void fetchTimestamp(Dependencies deps) {
     Async.whenComplete(
-        deps.oracle().get(),
+        deps.tso().get(),
         (timestamp, failure) -> {
           if (timestamp == null) {
             LOG.debug("failed to get a timestamp from PD to advance the resolved ts", failure);
@@ -211,13 +213,13 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
         });
   }
 
-  private void advance(Parts deps, long timestamp) {
+  private void advance(Dependencies deps, long timestamp) {
     try {
       RoundScheduler rounds = scheduler;
-      LongPredicate due = deps.followers().beginRound();
-      boolean all = rounds != null && rounds.beginForAll();
+      LongPredicate due = deps.subscribers().beginRound();
+      boolean all = rounds != null && rounds.beginRound();
       List<LedRegion> regions =
-          led.values().stream().filter(region -> all || due.test(region.id())).toList();
+          leaderRegions.values().stream().filter(region -> all || due.test(region.id())).toList();
       runRound(deps, timestamp, regions, () -> finish(deps));
     } catch (RuntimeException | Error e) {
       LOG.error("failed to advance the resolved ts", e);
@@ -225,22 +227,22 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     }
   }
 
-  private void runRound(Parts deps, long timestamp, List<LedRegion> regions, Runnable done) {
-    long limit = fence(deps, timestamp);
+  private void runRound(Dependencies deps, long timestamp, List<LedRegion> regions, Runnable done) {
+    long limit = raiseMaxTsAndBound(deps, timestamp);
     List<LedRegion> ready = new ArrayList<>();
     for (LedRegion region : regions) {
       if (prepare(deps, region)) {
         ready.add(region);
       }
     }
-    observe(ready.size());
+    recordRoundSize(ready.size());
     new AdvanceRound(
             deps.store().storeId(),
             limit,
             ready,
             deps.store().readProgress(),
-            answeringOnWorker(deps),
-            deps.followers()::onResolved,
+            completingOnWorker(deps),
+            deps.subscribers()::onResolved,
             done)
         .start();
   }
@@ -250,8 +252,10 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
    * over.
    */
   private void scheduleFirstRound(long regionId) {
-    Parts deps = parts;
-    if (deps == null || closed || !(settings.enabled() || deps.followers().follows(regionId))) {
+    Dependencies deps = dependencies;
+    if (deps == null
+        || closed
+        || !(settings.enabled() || deps.subscribers().isSubscribed(regionId))) {
       return;
     }
     awaitingFirstRound.add(regionId);
@@ -260,7 +264,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     }
   }
 
-  private void beginFirstRound(Parts deps) {
+  private void beginFirstRound(Dependencies deps) {
     firstRoundScheduled.set(false);
     List<Long> regionIds = List.copyOf(awaitingFirstRound);
     regionIds.forEach(awaitingFirstRound::remove);
@@ -268,26 +272,28 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
       return;
     }
     Async.whenComplete(
-        deps.oracle().get(),
+        deps.tso().get(),
         (timestamp, _) -> {
           if (timestamp != null) {
             deps.worker()
-                .resume(Priority.LOW, () -> runRound(deps, timestamp, led(regionIds), () -> {}));
+                .resume(
+                    Priority.LOW,
+                    () -> runRound(deps, timestamp, leaderRegionsById(regionIds), () -> {}));
           }
         });
   }
 
-  private List<LedRegion> led(Collection<Long> regionIds) {
-    return regionIds.stream().map(led::get).filter(Objects::nonNull).toList();
+  private List<LedRegion> leaderRegionsById(Collection<Long> regionIds) {
+    return regionIds.stream().map(leaderRegions::get).filter(Objects::nonNull).toList();
   }
 
   /**
    * Returns a client that completes on the worker, because a response can list all regions of the
    * store, which is too much work for an event loop.
    */
-  private static CheckLeaderClient answeringOnWorker(Parts deps) {
+  private static CheckLeaderClient completingOnWorker(Dependencies deps) {
     return (store, request) ->
-        deps.checks()
+        deps.checkLeaderClient()
             .checkLeader(store, request)
             .whenCompleteAsync((_, _) -> {}, task -> deps.worker().resume(Priority.NORMAL, task));
   }
@@ -296,7 +302,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
    * Performs steps 2 and 3 of the class comment. Every commit whose lock is not applied yet will be
    * above the returned timestamp.
    */
-  private static long fence(Parts deps, long timestamp) {
+  private static long raiseMaxTsAndBound(Dependencies deps, long timestamp) {
     ConcurrencyManager concurrency = deps.storage().concurrency();
     concurrency.raiseMaxTs(timestamp);
     OptionalLong inMemory = concurrency.globalMinLock();
@@ -308,7 +314,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   /**
    * Returns whether the region's locks are known. Starts a scan for a later round if one is needed.
    */
-  private boolean prepare(Parts deps, LedRegion region) {
+  private boolean prepare(Dependencies deps, LedRegion region) {
     boolean ready = region.resolver().isReady();
     if (region.resolver().isOverQuota() && Objects.requireNonNull(quotaWarnings).record() > 0) {
       LOG.atWarn()
@@ -317,23 +323,24 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
           .log("resolved ts is paused: the open transactions exceed resolved-ts.memory-quota");
     }
     if (region.resolver().needsScan()) {
-      read(deps, region);
+      scanLocks(deps, region);
     }
     return ready;
   }
 
   /** Runs an extra round for all led regions. */
   public CompletionStage<Void> advanceNow() {
-    Parts deps = parts;
+    Dependencies deps = dependencies;
     if (deps == null) {
       return CompletableFuture.completedFuture(null);
     }
-    return deps.oracle()
+    return deps.tso()
         .get()
         .thenComposeAsync(
             timestamp -> {
               CompletableFuture<Void> done = new CompletableFuture<>();
-              runRound(deps, timestamp, List.copyOf(led.values()), () -> done.complete(null));
+              runRound(
+                  deps, timestamp, List.copyOf(leaderRegions.values()), () -> done.complete(null));
               return done;
             },
             task -> deps.worker().resume(Priority.NORMAL, task));
@@ -345,8 +352,8 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
    */
   public CompletionStage<Void> resolveNow(
       Set<Long> regionIds, BiConsumer<Region, ToLongFunction<KeyRange>> onResolved) {
-    Parts deps = Objects.requireNonNull(parts);
-    return deps.oracle()
+    Dependencies deps = Objects.requireNonNull(dependencies);
+    return deps.tso()
         .get()
         .thenComposeAsync(
             timestamp -> advanceForWatches(deps, timestamp, regionIds, onResolved),
@@ -354,14 +361,14 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   }
 
   private CompletionStage<Void> advanceForWatches(
-      Parts deps,
+      Dependencies deps,
       long timestamp,
       Set<Long> regionIds,
       BiConsumer<Region, ToLongFunction<KeyRange>> onResolved) {
-    long limit = fence(deps, timestamp);
+    long limit = raiseMaxTsAndBound(deps, timestamp);
     Map<Long, LedRegion> ready = new HashMap<>();
     for (long regionId : regionIds) {
-      LedRegion region = led.get(regionId);
+      LedRegion region = leaderRegions.get(regionId);
       if (region != null && prepare(deps, region)) {
         ready.put(regionId, region);
       }
@@ -373,7 +380,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
             limit,
             List.copyOf(ready.values()),
             progress,
-            deps.checks(),
+            deps.checkLeaderClient(),
             (region, _) -> {
               LedRegion resolved = Objects.requireNonNull(ready.get(region.getId()));
               ToLongFunction<KeyRange> ranges = resolved.resolveRanges(limit);
@@ -386,37 +393,37 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     return done;
   }
 
-  private void observe(int regions) {
+  private void recordRoundSize(int regions) {
     Histogram.Child counts = itemCounts;
     if (counts != null) {
       counts.observe(regions);
     }
   }
 
-  private void read(Parts deps, LedRegion region) {
+  private void scanLocks(Dependencies deps, LedRegion region) {
     ReadProgress.State state = deps.store().readProgress().state(region.id());
-    long number = state == null ? 0 : region.resolver().begin();
-    if (state == null || number == 0) {
+    long scanId = state == null ? 0 : region.resolver().beginScan();
+    if (state == null || scanId == 0) {
       return;
     }
     Async.whenComplete(
         deps.store().snapshot(region.context(state.image().self()), ReadGuard.LEADER),
-        (taken, failure) -> {
-          if (taken == null) {
+        (acquired, failure) -> {
+          if (acquired == null) {
             region.resolver().reset();
           } else {
-            deps.worker().resume(Priority.LOW, () -> read(region, number, taken));
+            deps.worker().resume(Priority.LOW, () -> scanLocks(region, scanId, acquired));
           }
         });
   }
 
-  private void read(LedRegion region, long number, RegionSnapshot taken) {
+  private void scanLocks(LedRegion region, long scanId, RegionSnapshot acquired) {
     RegionResolver resolver = region.resolver();
     // Scans repeat under memory pressure, so in that case the region waits for the next periodic
     // round.
     boolean first = !resolver.isReady() && !resolver.isOverQuota();
-    try (RegionSnapshot snapshot = taken) {
-      resolver.read(number, snapshot);
+    try (RegionSnapshot snapshot = acquired) {
+      resolver.scanLocks(scanId, snapshot);
       if (first && resolver.isReady()) {
         scheduleFirstRound(region.id());
       }
@@ -429,27 +436,27 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     }
   }
 
-  private void finish(Parts deps) {
-    long least = 0;
-    long leastRegion = 0;
+  private void finish(Dependencies deps) {
+    long minSafeTs = 0;
+    long minRegionId = 0;
     ReadProgress progress = deps.store().readProgress();
-    for (Long regionId : led.keySet()) {
+    for (Long regionId : leaderRegions.keySet()) {
       ReadProgress.State state = progress.state(regionId);
       if (state != null
           && state.safeTs() != 0
-          && (least == 0 || Long.compareUnsigned(state.safeTs(), least) < 0)) {
-        least = state.safeTs();
-        leastRegion = regionId;
+          && (minSafeTs == 0 || Long.compareUnsigned(state.safeTs(), minSafeTs) < 0)) {
+        minSafeTs = state.safeTs();
+        minRegionId = regionId;
       }
     }
     Gauge min = minTs;
     Gauge gap = gapMillis;
     Gauge region = minRegion;
-    if (least != 0 && min != null && gap != null && region != null) {
-      region.set(leastRegion);
-      min.set(least);
-      gap.set(deps.clock().wallMillis() - TimeStamp.physicalMillis(least));
-      deps.reportMin().accept(least);
+    if (minSafeTs != 0 && min != null && gap != null && region != null) {
+      region.set(minRegionId);
+      min.set(minSafeTs);
+      gap.set(deps.clock().wallMillis() - TimeStamp.physicalMillis(minSafeTs));
+      deps.reportMin().accept(minSafeTs);
     }
     endRound();
   }
@@ -458,10 +465,10 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   public void onRoleChange(Region region, long term, boolean leader) {
     if (leader) {
       RegionResolver resolver = new RegionResolver(this::pipelinedFloor, memory);
-      release(led.put(region.getId(), new LedRegion(region, term, resolver)));
+      release(leaderRegions.put(region.getId(), new LedRegion(region, term, resolver)));
       scheduleFirstRound(region.getId());
     } else {
-      release(led.remove(region.getId()));
+      release(leaderRegions.remove(region.getId()));
     }
   }
 
@@ -472,7 +479,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   }
 
   private long pipelinedFloor(long startTs) {
-    Parts deps = parts;
+    Dependencies deps = dependencies;
     return deps == null ? startTs : deps.storage().pipelined().floor(startTs);
   }
 
@@ -481,7 +488,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
    * be rescanned.
    */
   private void onDestroyed(byte[] start, byte[] end) {
-    for (LedRegion region : led.values()) {
+    for (LedRegion region : leaderRegions.values()) {
       if (region.overlaps(start, end)) {
         region.resolver().reset();
       }
@@ -490,7 +497,8 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
 
   @Override
   public void onRegionChange(Region region) {
-    LedRegion changed = led.computeIfPresent(region.getId(), (id, known) -> known.with(region));
+    LedRegion changed =
+        leaderRegions.computeIfPresent(region.getId(), (id, current) -> current.with(region));
     if (changed != null && !changed.resolver().isReady()) {
       scheduleFirstRound(region.getId());
     }
@@ -498,13 +506,13 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
 
   @Override
   public void onRegionRemoved(Region region) {
-    release(led.remove(region.getId()));
+    release(leaderRegions.remove(region.getId()));
   }
 
   @Override
   public void onApplied(List<AppliedBatch> batches) {
     for (AppliedBatch batch : batches) {
-      LedRegion region = led.get(batch.region().getId());
+      LedRegion region = leaderRegions.get(batch.region().getId());
       if (region != null) {
         region.resolver().onApplied(batch.index(), batch.modifies());
       }
@@ -518,7 +526,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     if (rounds != null) {
       rounds.close();
     }
-    Parts deps = parts;
+    Dependencies deps = dependencies;
     if (deps != null) {
       deps.worker().close();
     }

@@ -7,7 +7,7 @@ import java.util.function.Supplier;
 /**
  * Schedules resolved ts rounds. A round for all regions starts an interval after the previous one
  * ended, or sooner if a read is waiting. In between, followed regions get rounds of their own.
- * Thread-safe; every round that starts must call {@link #ended}.
+ * Thread-safe; every round that starts must call {@link #onRoundEnded}.
  */
 final class RoundScheduler implements AutoCloseable {
   /** The interval between rounds for all regions when a read is waiting. */
@@ -18,14 +18,14 @@ final class RoundScheduler implements AutoCloseable {
   private final Clock clock;
   private final Timers timers;
   private final Supplier<ResolvedTsSettings> settings;
-  private final Followers followers;
+  private final ResolvedTsSubscribers subscribers;
   private final Runnable round;
   private Timers.Timeout next = () -> false;
   private long nextNanos;
   private boolean closed;
 
   /** Whether the current round is for all regions. */
-  private boolean isForAll;
+  private boolean isFullRound;
 
   /** End of the last round for all regions, and when the next one is due. */
   private long endedNanos;
@@ -36,23 +36,23 @@ final class RoundScheduler implements AutoCloseable {
       Clock clock,
       Timers timers,
       Supplier<ResolvedTsSettings> settings,
-      Followers followers,
+      ResolvedTsSubscribers subscribers,
       Runnable round) {
     this.clock = clock;
     this.timers = timers;
     this.settings = settings;
-    this.followers = followers;
+    this.subscribers = subscribers;
     this.round = round;
   }
 
   synchronized void start() {
-    isForAll = true;
-    ended();
+    isFullRound = true;
+    onRoundEnded();
   }
 
-  synchronized void ended() {
-    if (isForAll) {
-      isForAll = false;
+  synchronized void onRoundEnded() {
+    if (isFullRound) {
+      isFullRound = false;
       endedNanos = clock.monotonicNanos();
       dueNanos = endedNanos + settings.get().advanceInterval().toNanos();
     }
@@ -69,35 +69,35 @@ final class RoundScheduler implements AutoCloseable {
   }
 
   private long waitNanos() {
-    long wait = followers.isEmpty() ? NEVER : followers.interval().toNanos();
+    long wait = subscribers.isEmpty() ? NEVER : subscribers.interval().toNanos();
     return settings.get().enabled()
         ? Math.min(wait, Math.max(0, dueNanos - clock.monotonicNanos()))
         : wait;
   }
 
   /** Starts a round, and returns whether it is for all regions or only for the followed ones. */
-  synchronized boolean beginForAll() {
-    isForAll = settings.get().enabled() && clock.monotonicNanos() - dueNanos >= 0;
-    return isForAll;
+  synchronized boolean beginRound() {
+    isFullRound = settings.get().enabled() && clock.monotonicNanos() - dueNanos >= 0;
+    return isFullRound;
   }
 
   /**
    * Called when a read arrives above a safe ts. The next round then starts at most 5 s after the
    * last one.
    */
-  synchronized void hurry() {
-    long sooner = endedNanos + EARLY_ROUND_NANOS;
-    if (sooner - dueNanos < 0) {
-      dueNanos = sooner;
+  synchronized void requestEarlyRound() {
+    long earlyDueNanos = endedNanos + EARLY_ROUND_NANOS;
+    if (earlyDueNanos - dueNanos < 0) {
+      dueNanos = earlyDueNanos;
       reschedule();
     }
   }
 
   /**
    * Called when a region is newly followed. The next round then starts within {@link
-   * Followers#interval}.
+   * ResolvedTsSubscribers#interval}.
    */
-  synchronized void onFollowed() {
+  synchronized void onSubscribed() {
     reschedule();
   }
 
@@ -106,8 +106,8 @@ final class RoundScheduler implements AutoCloseable {
    * subscriptions would starve it.
    */
   private void reschedule() {
-    boolean sooner = nextNanos == NEVER || waitNanos() < nextNanos - clock.monotonicNanos();
-    if (sooner && next.cancel()) {
+    boolean isEarlier = nextNanos == NEVER || waitNanos() < nextNanos - clock.monotonicNanos();
+    if (isEarlier && next.cancel()) {
       schedule();
     }
   }

@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A frame's point gets are submitted together, so that those of one region share a snapshot and
  * a task. So are its raw puts, which share a write. Other requests are served individually. A
- * stream with {@value #IN_FLIGHT_MAX} requests in flight is not read until half of them are
+ * stream with {@value #MAX_IN_FLIGHT} requests in flight is not read until half of them are
  * answered. Nor is it read while its connection has too many bytes of unsent responses.
  *
  * <p>A frame counts against the {@link MemoryQuota} until all its items are answered. If it does
@@ -69,14 +69,14 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   private static final Logger LOG = LoggerFactory.getLogger(BatchCommandsStream.class);
 
   /** The number of requests in flight at which reading pauses. */
-  static final int IN_FLIGHT_MAX = 1 << 15;
+  static final int MAX_IN_FLIGHT = 1 << 15;
 
-  private static final long DELAY_MILLIS_MAX = 60_000;
+  private static final long MAX_DELAY_MILLIS = 60_000;
 
   /** The memory charged for a queued error response. */
-  private static final long REFUSAL_BYTES = 512;
+  private static final long ERROR_RESPONSE_BYTES = 512;
 
-  private final ServerCallStreamObserver<BatchAnswer> call;
+  private final ServerCallStreamObserver<BatchResponse> call;
   private final Storage storage;
   private final Commands commands;
   private final ServiceContext context;
@@ -90,10 +90,10 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   private final JavaClients javaClients = JavaClients.ofCurrentCall();
 
   private volatile boolean halfClosed;
-  private boolean refused;
+  private boolean failed;
 
   BatchCommandsStream(
-      ServerCallStreamObserver<BatchAnswer> call,
+      ServerCallStreamObserver<BatchResponse> call,
       Storage storage,
       Commands commands,
       ServiceContext context) {
@@ -118,11 +118,11 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
 
   @Override
   public void onNext(BatchFrame frame) {
-    if (refused) {
+    if (failed) {
       return;
     }
     dispatch(frame);
-    if (!refused) {
+    if (!failed) {
       requestNext();
     }
     if (direct != null) {
@@ -135,7 +135,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
    * frames.
    */
   private boolean receive(byte[] message) {
-    if (refused || halfClosed || paused.get() || !hasRoom(IN_FLIGHT_MAX / 2)) {
+    if (failed || halfClosed || paused.get() || !hasCapacity(MAX_IN_FLIGHT / 2)) {
       return false;
     }
     try {
@@ -144,7 +144,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       return false;
     } catch (RuntimeException e) {
       LOG.error("failed to serve a BatchCommands message", e);
-      refused = true;
+      failed = true;
       writer.fail(Status.INTERNAL.withCause(e));
     }
     return true;
@@ -153,26 +153,26 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   private void dispatch(BatchFrame frame) {
     int count = frame.count();
     inFlight.addAndGet(count);
-    Frame work = new Frame(frame, context.clock().monotonicNanos());
+    Frame task = new Frame(frame, context.clock().monotonicNanos());
     MemoryQuota memory = context.memory();
-    work.admitted = memory.tryAcquire(work.memoryBytes);
-    int refusals = work.admitted ? frame.skippedCount() : count;
-    if (refusals == 0) {
-      answer(work, count);
+    task.admitted = memory.tryAcquire(task.memoryBytes);
+    int rejectedCount = task.admitted ? frame.skippedCount() : count;
+    if (rejectedCount == 0) {
+      serveOrReject(task, count);
       return;
     }
     // Error responses take memory too. Charge it first, so that other event loops see it.
-    memory.charge(refusals * REFUSAL_BYTES);
+    memory.charge(rejectedCount * ERROR_RESPONSE_BYTES);
     try {
-      if (mayQueue(refusals)) {
-        answer(work, count);
+      if (mayQueue(rejectedCount)) {
+        serveOrReject(task, count);
       } else {
-        refused = true;
+        failed = true;
         writer.fail(Status.RESOURCE_EXHAUSTED.withDescription(memory.quotaExceededMessage()));
-        memory.release(work.admitted ? work.memoryBytes : 0);
+        memory.release(task.admitted ? task.memoryBytes : 0);
       }
     } finally {
-      memory.release(refusals * REFUSAL_BYTES);
+      memory.release(rejectedCount * ERROR_RESPONSE_BYTES);
     }
   }
 
@@ -180,32 +180,33 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
    * Whether the error responses may be queued. Above 1.5 times the quota, they are queued only for
    * a normal-sized batch from a client that keeps reading.
    */
-  private boolean mayQueue(int refusals) {
+  private boolean mayQueue(int rejectedCount) {
     return context.memory().usedBytes() / 3 <= context.memory().limitBytes() / 2
-        || (refusals <= BatchWriter.FRAME_ITEMS_MAX && (call.isReady() || !writer.isOverShare()));
+        || (rejectedCount <= BatchWriter.MAX_FRAME_ITEMS
+            && (call.isReady() || !writer.isOverShare()));
   }
 
-  private void answer(Frame work, int count) {
-    if (work.admitted) {
+  private void serveOrReject(Frame task, int count) {
+    if (task.admitted) {
       RequestScope.run(
           call::isCancelled,
           writer::isOverShare,
           context.inlineLoop().get(),
-          () -> serve(work, count));
+          () -> serve(task, count));
     } else {
-      work.refuseAll(count, RegionErrors.serverIsBusy(context.memory().quotaExceededMessage()));
+      task.rejectAll(count, RegionErrors.serverIsBusy(context.memory().quotaExceededMessage()));
     }
-    if (!refused) {
-      context.metrics().requestFrame(count);
+    if (!failed) {
+      context.metrics().recordRequestBatch(count);
     }
   }
 
-  private void serve(Frame work, int count) {
-    work.dispatchAll(count);
-    if (!refused) {
-      work.submitPoints();
+  private void serve(Frame task, int count) {
+    task.dispatchAll(count);
+    if (!failed) {
+      task.submitPointBatches();
     }
-    work.answered(1);
+    task.onResponded(1);
   }
 
   @Override
@@ -224,7 +225,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     if (halfClosed) {
       return;
     }
-    if (hasRoom(IN_FLIGHT_MAX)) {
+    if (hasCapacity(MAX_IN_FLIGHT)) {
       call.request(1);
       return;
     }
@@ -232,7 +233,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     resumeWhenDrained();
   }
 
-  private boolean hasRoom(int maxInFlight) {
+  private boolean hasCapacity(int maxInFlight) {
     return inFlight.get() < maxInFlight && !writer.isBacklogged();
   }
 
@@ -243,7 +244,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   }
 
   private void resumeWhenDrained() {
-    if (paused.get() && hasRoom(IN_FLIGHT_MAX / 2) && paused.compareAndSet(true, false)) {
+    if (paused.get() && hasCapacity(MAX_IN_FLIGHT / 2) && paused.compareAndSet(true, false)) {
       call.request(1);
     }
   }
@@ -261,31 +262,31 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     private final long beginNanos;
     private final long memoryBytes;
     private boolean admitted;
-    private final Iterator<Request> others;
+    private final Iterator<Request> otherRequests;
 
     /** Null unless the caller is limited to some keys. */
     private final @Nullable Caller tenant;
 
     /** The number of unanswered requests, plus one while they are being dispatched. */
-    private final AtomicInteger open = new AtomicInteger(1);
+    private final AtomicInteger outstanding = new AtomicInteger(1);
 
-    private @Nullable Points<GetRequest, GetResponse> gets;
-    private @Nullable Points<RawGet, RawGetResponse> rawGets;
-    private @Nullable Points<RawPut, RawPutResponse> rawPuts;
+    private @Nullable PointBatch<GetRequest, GetResponse> gets;
+    private @Nullable PointBatch<RawGet, RawGetResponse> rawGets;
+    private @Nullable PointBatch<RawPut, RawPutResponse> rawPuts;
 
     Frame(BatchFrame frame, long beginNanos) {
       this.frame = frame;
       this.beginNanos = beginNanos;
       this.memoryBytes =
           context.memory().messageBytes(frame.encoded().length, frame.decodedBytes());
-      this.others = frame.others().iterator();
+      this.otherRequests = frame.otherRequests().iterator();
       this.tenant = caller == null || caller.privileges().has(Right.ADMIN) ? null : caller;
     }
 
     /** Dispatches the items in order, up to the first one that ends the stream. */
     void dispatchAll(int count) {
-      for (int i = 0; i < count && !refused; i++) {
-        if (!refuseIfSkipped(i)) {
+      for (int i = 0; i < count && !failed; i++) {
+        if (!rejectIfSkipped(i)) {
           dispatch(i);
         }
       }
@@ -295,7 +296,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
      * Rejects the item if it was not decoded: with ServerIsBusy if it would fit on its own,
      * otherwise as too large.
      */
-    private boolean refuseIfSkipped(int index) {
+    private boolean rejectIfSkipped(int index) {
       BatchFrame.Skipped skipped = frame.skipped(index);
       if (skipped == null) {
         return false;
@@ -309,24 +310,24 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       if (command == null) {
         writer.add(frame.id(index), Response.getDefaultInstance());
       } else {
-        command.metrics().served(beginNanos, Context.getDefaultInstance(), error);
-        writer.add(frame.id(index), command.failedItem(error));
+        command.metrics().record(beginNanos, Context.getDefaultInstance(), error);
+        writer.add(frame.id(index), command.errorItem(error));
       }
       return true;
     }
 
     /** Answers every data request of the frame with an error. */
-    void refuseAll(int count, RegionErrorException busy) {
-      for (int i = 0; i < count && !refused; i++) {
-        if (refuseIfSkipped(i)) {
+    void rejectAll(int count, RegionErrorException busy) {
+      for (int i = 0; i < count && !failed; i++) {
+        if (rejectIfSkipped(i)) {
           continue;
         }
         RawPoint point = frame.point(i);
-        Request item = point == null ? others.next() : Request.getDefaultInstance();
+        Request item = point == null ? otherRequests.next() : Request.getDefaultInstance();
         Command<?, ?> command = commandOf(point, item);
         if (command != null) {
-          command.metrics().served(beginNanos, Context.getDefaultInstance(), busy);
-          writer.add(frame.id(i), command.failedItem(busy));
+          command.metrics().record(beginNanos, Context.getDefaultInstance(), busy);
+          writer.add(frame.id(i), command.errorItem(busy));
         } else {
           dispatch(frame.id(i), item);
         }
@@ -335,17 +336,17 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
 
     private void dispatch(int index) {
       RawPoint point = frame.point(index);
-      Request item = point == null ? others.next() : Request.getDefaultInstance();
+      Request item = point == null ? otherRequests.next() : Request.getDefaultInstance();
       try {
         switch (point) {
           case null -> dispatch(frame.id(index), item);
           case RawGet get -> dispatch(frame.id(index), get);
           case RawPut put -> dispatch(frame.id(index), put);
         }
-      } catch (AccessDeniedException denial) {
+      } catch (AccessDeniedException e) {
         Command<?, ?> command = Objects.requireNonNull(commandOf(point, item));
 
-        writer.add(frame.id(index), command.deniedItem(denial));
+        writer.add(frame.id(index), command.deniedItem(e));
       }
     }
 
@@ -363,20 +364,26 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
 
     private void dispatch(long id, RawGet get) {
       if (tenant != null) {
-        TenantKeys.readable(tenant).inColumnFamily(get.family()).require(get.key());
+        TenantKeys.readable(tenant).inColumnFamily(get.cf()).require(get.key());
       }
       if (accepts(get.context())) {
-        rawGets = rawGets == null ? points(commands.rawGet, Response.RAWGET_FIELD_NUMBER) : rawGets;
+        rawGets =
+            rawGets == null
+                ? newPointBatch(commands.rawGet, Response.RAWGET_FIELD_NUMBER)
+                : rawGets;
         rawGets.add(id, get);
       }
     }
 
     private void dispatch(long id, RawPut put) {
       if (tenant != null) {
-        TenantKeys.writable(tenant).inColumnFamily(put.family()).require(put.key());
+        TenantKeys.writable(tenant).inColumnFamily(put.cf()).require(put.key());
       }
       if (accepts(put.context())) {
-        rawPuts = rawPuts == null ? points(commands.rawPut, Response.RAWPUT_FIELD_NUMBER) : rawPuts;
+        rawPuts =
+            rawPuts == null
+                ? newPointBatch(commands.rawPut, Response.RAWPUT_FIELD_NUMBER)
+                : rawPuts;
         rawPuts.add(id, put);
       }
     }
@@ -386,23 +393,23 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
         case GET -> {
           GetRequest get = confine(item.getGet());
           if (accepts(get.getContext())) {
-            gets = gets == null ? points(commands.get, Response.GET_FIELD_NUMBER) : gets;
+            gets = gets == null ? newPointBatch(commands.get, Response.GET_FIELD_NUMBER) : gets;
             gets.add(id, get);
           }
         }
         // The item had several commands, of which the last one wins.
         case RAWGET -> dispatch(id, RawGet.of(item.getRawGet()));
         case CMD_NOT_SET -> writer.add(id, Response.getDefaultInstance());
-        case EMPTY -> answerEmpty(id, item.getEmpty(), this);
+        case EMPTY -> serveEmpty(id, item.getEmpty(), this);
         case GETHEALTHFEEDBACK -> {
           if (accepts(item.getGetHealthFeedback().getContext())) {
-            answerHealth(id);
+            serveHealthFeedback(id);
           }
         }
         default -> {
           Command<?, ?> command = commands.of(item.getCmdCase());
           if (command == null) {
-            writer.add(id, UnsupportedItems.answer(item.getCmdCase()));
+            writer.add(id, UnsupportedItems.response(item.getCmdCase()));
           } else {
             serve(command, id, item);
           }
@@ -410,13 +417,14 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       }
     }
 
-    private <Q, R extends Message> Points<Q, R> points(Command<?, R> command, int field) {
-      return new Points<>(command, field, this);
+    private <Q, R extends Message> PointBatch<Q, R> newPointBatch(
+        Command<?, R> command, int field) {
+      return new PointBatch<>(command, field, this);
     }
 
     /** Releases the frame's memory with the last response. */
-    void answered(int count) {
-      if (open.addAndGet(-count) == 0) {
+    void onResponded(int count) {
+      if (outstanding.addAndGet(-count) == 0) {
         context.memory().release(memoryBytes);
       }
     }
@@ -425,18 +433,18 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
      * Submits the batched requests. Puts go first, so that their log sync overlaps the gets that
      * run inline.
      */
-    void submitPoints() {
+    void submitPointBatches() {
       if (rawPuts != null) {
-        open.addAndGet(rawPuts.requests.size());
+        outstanding.addAndGet(rawPuts.requests.size());
         storage.raw().putAll(rawPuts.requests, rawPuts);
       }
       if (gets != null) {
-        open.addAndGet(gets.requests.size());
+        outstanding.addAndGet(gets.requests.size());
         context.metrics().recordGetBatch(gets.requests.size());
         storage.txn().getAll(gets.requests, gets);
       }
       if (rawGets != null) {
-        open.addAndGet(rawGets.requests.size());
+        outstanding.addAndGet(rawGets.requests.size());
         context.metrics().recordRawGetBatch(rawGets.requests.size());
         storage.raw().getAll(rawGets.requests, rawGets);
       }
@@ -444,35 +452,35 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
 
     private <Q extends Message, R> void serve(Command<Q, R> command, long id, Request item) {
       Q request = confine(command.requestOf(item));
-      Context of = command.contextOf(request);
-      if (!accepts(of)) {
+      Context requestContext = command.contextOf(request);
+      if (!accepts(requestContext)) {
         return;
       }
-      open.incrementAndGet();
+      outstanding.incrementAndGet();
       Async.whenComplete(
           command.start(request),
           (response, failure) -> {
-            command.metrics().served(beginNanos, of, failure);
-            R answer = failure == null ? response : command.failed(failure);
-            command.answer(writer, id, answer, javaClients.sent(of));
-            answered(1);
+            command.metrics().record(beginNanos, requestContext, failure);
+            R reply = failure == null ? response : command.errorResponse(failure);
+            command.respond(writer, id, reply, javaClients.isSenderOf(requestContext));
+            onResponded(1);
           });
     }
 
-    private boolean accepts(Context of) {
-      Status refusal = context.cluster().refusal(of);
-      if (refusal == null) {
-        context.metrics().from(of);
+    private boolean accepts(Context requestContext) {
+      Status error = context.cluster().check(requestContext);
+      if (error == null) {
+        context.metrics().countBySourceAndGroup(requestContext);
         return true;
       }
-      refused = true;
-      writer.fail(refusal);
+      failed = true;
+      writer.fail(error);
       return false;
     }
   }
 
   /** A frame's point requests of one type, and the sink that answers each under its ID. */
-  private final class Points<Q, R extends Message> implements BatchSink<R> {
+  private final class PointBatch<Q, R extends Message> implements BatchSink<R> {
     private final Command<?, R> command;
     private final int field;
     private final Frame frame;
@@ -482,7 +490,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     /**
      * @param field the responses' field number in {@link Response}
      */
-    Points(Command<?, R> command, int field, Frame frame) {
+    PointBatch(Command<?, R> command, int field, Frame frame) {
       int capacity = frame.frame.count();
       this.command = command;
       this.field = field;
@@ -498,17 +506,19 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
 
     @Override
     public void accept(int[] indexes, List<R> responses) {
-      command.metrics().served(frame.beginNanos, contextAt(indexes[0]), indexes.length);
+      command.metrics().record(frame.beginNanos, contextAt(indexes[0]), indexes.length);
       if (command.anyUndetermined(responses)) {
-        boolean java = Arrays.stream(indexes).allMatch(i -> javaClients.sent(contextAt(i)));
-        List<Response> items = responses.stream().map(r -> command.item(r, java)).toList();
-        writer.addAll(idsOf(indexes), BatchAnswer.ITEMS, items, false);
+        boolean fromJavaClient =
+            Arrays.stream(indexes).allMatch(i -> javaClients.isSenderOf(contextAt(i)));
+        List<Response> items =
+            responses.stream().map(r -> command.item(r, fromJavaClient)).toList();
+        writer.addAll(idsOf(indexes), BatchResponse.ITEMS, items, false);
       } else {
         // The event loop writes once, after it has served all that it read in this iteration.
-        boolean here = !command.writes() && Thread.currentThread() != frame.eventLoop;
-        writer.addAll(idsOf(indexes), field, responses, here);
+        boolean writeInline = !command.writes() && Thread.currentThread() != frame.eventLoop;
+        writer.addAll(idsOf(indexes), field, responses, writeInline);
       }
-      frame.answered(indexes.length);
+      frame.onResponded(indexes.length);
     }
 
     private Context contextAt(int index) {
@@ -525,34 +535,34 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     }
   }
 
-  private void answerEmpty(long id, BatchCommandsEmptyRequest request, Frame frame) {
-    Response answer =
+  private void serveEmpty(long id, BatchCommandsEmptyRequest request, Frame frame) {
+    Response reply =
         Response.newBuilder()
             .setEmpty(BatchCommandsEmptyResponse.newBuilder().setTestId(request.getTestId()))
             .build();
     if (request.getDelayTime() == 0 || !frame.admitted) {
-      writer.add(id, answer);
+      writer.add(id, reply);
     } else {
       // The timer outlives a cancelled stream, so the frame's memory stays charged until it fires,
       // and the delay is capped.
-      frame.open.incrementAndGet();
+      frame.outstanding.incrementAndGet();
       context
           .delays()
           .after(
-              TimeUnit.MILLISECONDS.toNanos(Math.min(request.getDelayTime(), DELAY_MILLIS_MAX)),
+              TimeUnit.MILLISECONDS.toNanos(Math.min(request.getDelayTime(), MAX_DELAY_MILLIS)),
               () -> {
-                writer.add(id, answer);
-                frame.answered(1);
+                writer.add(id, reply);
+                frame.onResponded(1);
               });
     }
   }
 
-  private void answerHealth(long id) {
-    Response answer =
+  private void serveHealthFeedback(long id) {
+    Response reply =
         Response.newBuilder()
             .setGetHealthFeedback(
                 GetHealthFeedbackResponse.newBuilder().setHealthFeedback(context.health().next()))
             .build();
-    writer.addWithHealth(id, answer);
+    writer.addWithHealth(id, reply);
   }
 }

@@ -42,17 +42,17 @@ final class BatchFrame {
   private static final int RAW_GET_TAG = lengthDelimited(Request.RAWGET_FIELD_NUMBER);
   private static final int CONTEXT_TAG = lengthDelimited(RawGetRequest.CONTEXT_FIELD_NUMBER);
   private static final int KEY_TAG = lengthDelimited(RawGetRequest.KEY_FIELD_NUMBER);
-  private static final int FAMILY_TAG = lengthDelimited(RawGetRequest.CF_FIELD_NUMBER);
+  private static final int CF_TAG = lengthDelimited(RawGetRequest.CF_FIELD_NUMBER);
   private static final int RAW_PUT_TAG = lengthDelimited(Request.RAWPUT_FIELD_NUMBER);
   private static final int PUT_CONTEXT_TAG = lengthDelimited(RawPutRequest.CONTEXT_FIELD_NUMBER);
   private static final int PUT_KEY_TAG = lengthDelimited(RawPutRequest.KEY_FIELD_NUMBER);
   private static final int PUT_VALUE_TAG = lengthDelimited(RawPutRequest.VALUE_FIELD_NUMBER);
-  private static final int PUT_FAMILY_TAG = lengthDelimited(RawPutRequest.CF_FIELD_NUMBER);
+  private static final int PUT_CF_TAG = lengthDelimited(RawPutRequest.CF_FIELD_NUMBER);
   private static final int PUT_TTL_TAG = varint(RawPutRequest.TTL_FIELD_NUMBER);
   private static final int PUT_FOR_CAS_TAG = varint(RawPutRequest.FOR_CAS_FIELD_NUMBER);
   private static final int SEND_TIME_TAG =
       varint(BatchCommandsRequest.CLIENT_SEND_TIME_NS_FIELD_NUMBER);
-  private static final int ITEMS_EXPECTED = 4;
+  private static final int INITIAL_CAPACITY = 4;
 
   private static final Descriptor ITEM = Request.getDescriptor();
   private static final byte[] NO_BYTES = {};
@@ -61,13 +61,13 @@ final class BatchFrame {
    * Clients send about a hundred items per batch. The count is capped because every item needs a
    * response, even if it is rejected.
    */
-  private static final int ITEMS_MAX = 1 << 17;
+  private static final int MAX_ITEMS = 1 << 17;
 
   /**
    * From this frame size on, items are sized exactly, since the errors of rough estimates would add
    * up and cause needless rejections.
    */
-  private static final int SCANNED_FROM_BYTES = 256 << 10;
+  private static final int EXACT_SIZING_MIN_BYTES = 256 << 10;
 
   /**
    * An item that was not decoded, because the frame would have taken too much memory.
@@ -77,9 +77,9 @@ final class BatchFrame {
   record Skipped(Request.CmdCase command, long excessiveBytes) {}
 
   private final byte[] encoded;
-  private final List<@Nullable RawPoint> points = new ArrayList<>(ITEMS_EXPECTED);
+  private final List<@Nullable RawPoint> points = new ArrayList<>(INITIAL_CAPACITY);
   private final List<Request> requests = new ArrayList<>();
-  private long[] ids = new long[ITEMS_EXPECTED];
+  private long[] ids = new long[INITIAL_CAPACITY];
   private int idCount;
   private final Map<Integer, Skipped> skipped = new HashMap<>();
   private final long limitBytes;
@@ -119,7 +119,7 @@ final class BatchFrame {
 
   /**
    * Returns null unless the item was skipped. A skipped item is neither a {@link #point} nor in
-   * {@link #others}.
+   * {@link #otherRequests}.
    */
   @Nullable Skipped skipped(int index) {
     return skipped.isEmpty() ? null : skipped.get(index);
@@ -140,14 +140,14 @@ final class BatchFrame {
 
   /**
    * Returns the item if it is a raw get, or a raw put without {@code for_cas}. Otherwise returns
-   * null, and the item is the next one in {@link #others}.
+   * null, and the item is the next one in {@link #otherRequests}.
    */
   @Nullable RawPoint point(int index) {
     return points.get(index);
   }
 
   /** The items that are not {@link #point}s, in their order. */
-  List<Request> others() {
+  List<Request> otherRequests() {
     return requests;
   }
 
@@ -172,8 +172,8 @@ final class BatchFrame {
   }
 
   private static void checkCount(int items) throws IOException {
-    if (items >= ITEMS_MAX) {
-      throw new InvalidProtocolBufferException("a batch has more than " + ITEMS_MAX + " requests");
+    if (items >= MAX_ITEMS) {
+      throw new InvalidProtocolBufferException("a batch has more than " + MAX_ITEMS + " requests");
     }
   }
 
@@ -219,7 +219,7 @@ final class BatchFrame {
   /** Charges the next item against the limit, or records it as skipped. */
   private boolean reserve(int tag, int from, int length) {
     long bytes =
-        encoded.length < SCANNED_FROM_BYTES
+        encoded.length < EXACT_SIZING_MIN_BYTES
             ? DecodedSize.of(ITEM, encoded, from, length)
             : DecodedSize.scan(ITEM, encoded, from, length);
     if (decodedBytes + bytes <= limitBytes) {
@@ -239,29 +239,29 @@ final class BatchFrame {
 
   /** Reads a RawGetRequest that ends at the limit. */
   private RawGet readRawGet(CodedInputStream in) throws IOException {
-    Context of = null;
+    Context parsed = null;
     byte[] key = NO_BYTES;
-    String family = "";
+    String cf = "";
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       if (tag == KEY_TAG) {
         key = in.readByteArray();
       } else if (tag == CONTEXT_TAG) {
-        of = merged(of, readContext(in, in.readRawVarint32()));
-      } else if (tag == FAMILY_TAG) {
-        family = in.readStringRequireUtf8();
+        parsed = merged(parsed, readContext(in, in.readRawVarint32()));
+      } else if (tag == CF_TAG) {
+        cf = in.readStringRequireUtf8();
       } else {
         skipUnknown(in, tag);
       }
     }
-    return new RawGet(of == null ? Context.getDefaultInstance() : of, key, family);
+    return new RawGet(parsed == null ? Context.getDefaultInstance() : parsed, key, cf);
   }
 
   /** Reads a RawPutRequest that ends at the limit; null if it has {@code for_cas}. */
   private @Nullable RawPut readRawPut(CodedInputStream in) throws IOException {
-    Context of = null;
+    Context parsed = null;
     byte[] key = NO_BYTES;
     byte[] value = NO_BYTES;
-    String family = "";
+    String cf = "";
     long ttl = 0;
     boolean forCas = false;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
@@ -270,9 +270,9 @@ final class BatchFrame {
       } else if (tag == PUT_VALUE_TAG) {
         value = in.readByteArray();
       } else if (tag == PUT_CONTEXT_TAG) {
-        of = merged(of, readContext(in, in.readRawVarint32()));
-      } else if (tag == PUT_FAMILY_TAG) {
-        family = in.readStringRequireUtf8();
+        parsed = merged(parsed, readContext(in, in.readRawVarint32()));
+      } else if (tag == PUT_CF_TAG) {
+        cf = in.readStringRequireUtf8();
       } else if (tag == PUT_TTL_TAG) {
         ttl = in.readUInt64();
       } else if (tag == PUT_FOR_CAS_TAG) {
@@ -283,11 +283,11 @@ final class BatchFrame {
     }
     return forCas
         ? null
-        : new RawPut(of == null ? Context.getDefaultInstance() : of, key, value, family, ttl);
+        : new RawPut(parsed == null ? Context.getDefaultInstance() : parsed, key, value, cf, ttl);
   }
 
-  private static Context merged(@Nullable Context earlier, Context read) {
-    return earlier == null ? read : earlier.toBuilder().mergeFrom(read).build();
+  private static Context merged(@Nullable Context earlier, Context later) {
+    return earlier == null ? later : earlier.toBuilder().mergeFrom(later).build();
   }
 
   private Context readContext(CodedInputStream in, int length) throws IOException {

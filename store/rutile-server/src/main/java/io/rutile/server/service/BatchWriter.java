@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The write side of one BatchCommands stream. It collects responses from any thread and writes them
- * in frames of up to {@value #FRAME_ITEMS_MAX}.
+ * in frames of up to {@value #MAX_FRAME_ITEMS}.
  *
  * <p>Responses are sent in order of completion, so a slow item delays no others. Batching needs no
  * timer: adding the first response schedules a flush, which also takes all that complete before it
@@ -38,24 +38,24 @@ import org.jspecify.annotations.Nullable;
  * feedbackDueNanos} and {@code unsentBytes}.
  */
 final class BatchWriter {
-  static final int FRAME_ITEMS_MAX = 128;
+  static final int MAX_FRAME_ITEMS = 128;
 
   /** A frame is closed early at this size, so that 128 large scans do not make one huge message. */
-  private static final int FRAME_BYTES_MAX = 16 << 20;
+  private static final int MAX_FRAME_BYTES = 16 << 20;
 
   /** The heap overhead of a queued response, on top of its serialized size. */
   private static final int ITEM_OVERHEAD_BYTES = 192;
 
   /**
-   * Responses that completed together, at most {@link #FRAME_ITEMS_MAX}.
+   * Responses that completed together, at most {@link #MAX_FRAME_ITEMS}.
    *
-   * @param field the responses' field number in an item, or {@link BatchAnswer#ITEMS}
+   * @param field the responses' field number in an item, or {@link BatchResponse#ITEMS}
    * @param health whether their frame must carry health feedback
    * @param bytes the responses' size in memory
    */
-  private record Answers(
+  private record ResponseGroup(
       long[] ids, int field, List<? extends MessageLite> responses, boolean health, long bytes) {
-    Answers(long[] ids, int field, List<? extends MessageLite> responses, boolean health) {
+    ResponseGroup(long[] ids, int field, List<? extends MessageLite> responses, boolean health) {
       this(ids, field, responses, health, sizeOf(responses));
     }
 
@@ -69,7 +69,7 @@ final class BatchWriter {
     }
   }
 
-  private final ServerCallStreamObserver<BatchAnswer> call;
+  private final ServerCallStreamObserver<BatchResponse> call;
   private final @Nullable DirectStream direct;
   private final Executor eventLoop;
   private final Clock clock;
@@ -78,9 +78,9 @@ final class BatchWriter {
   private final long feedbackIntervalNanos;
   private final RpcMetrics metrics;
   private final UnsentResponses memory;
-  private final IntConsumer written;
+  private final IntConsumer writeListener;
 
-  private final Queue<Answers> answers = new ConcurrentLinkedQueue<>();
+  private final Queue<ResponseGroup> pending = new ConcurrentLinkedQueue<>();
   private final AtomicInteger flushRequests = new AtomicInteger();
   private volatile @Nullable Status failure;
   private volatile boolean cancelled;
@@ -92,13 +92,13 @@ final class BatchWriter {
   private long unsentBytes;
 
   /**
-   * @param written receives the number of responses that each flush removed from the queue
+   * @param writeListener receives the number of responses that each flush removed from the queue
    */
   BatchWriter(
-      ServerCallStreamObserver<BatchAnswer> call,
+      ServerCallStreamObserver<BatchResponse> call,
       @Nullable DirectStream direct,
       ServiceContext context,
-      IntConsumer written) {
+      IntConsumer writeListener) {
     this.direct = direct;
     this.call = call;
     this.eventLoop = context.eventLoop().get();
@@ -108,7 +108,7 @@ final class BatchWriter {
     this.feedbackIntervalNanos = context.healthFeedbackInterval().toNanos();
     this.metrics = context.metrics();
     this.memory = UnsentResponses.ofCurrentCall(context.memory());
-    this.written = written;
+    this.writeListener = writeListener;
     this.feedbackDueNanos = clock.monotonicNanos();
     call.setOnReadyHandler(this::scheduleFlush);
     call.setOnCancelHandler(this::cancel);
@@ -118,19 +118,21 @@ final class BatchWriter {
     return memory.isOverShare();
   }
 
-  /** Whether to stop reading requests. If so, {@code written} is certain to be called again. */
+  /**
+   * Whether to stop reading requests. If so, {@code writeListener} is certain to be called again.
+   */
   boolean isBacklogged() {
-    return !answers.isEmpty() && memory.isOverShare();
+    return !pending.isEmpty() && memory.isOverShare();
   }
 
   void add(long id, BatchCommandsResponse.Response response) {
-    queue(new Answers(new long[] {id}, BatchAnswer.ITEMS, List.of(response), false));
+    enqueue(new ResponseGroup(new long[] {id}, BatchResponse.ITEMS, List.of(response), false));
     scheduleFlush();
   }
 
   /** Like {@link #add}, and adds health feedback to the response's frame. */
   void addWithHealth(long id, BatchCommandsResponse.Response response) {
-    queue(new Answers(new long[] {id}, BatchAnswer.ITEMS, List.of(response), true));
+    enqueue(new ResponseGroup(new long[] {id}, BatchResponse.ITEMS, List.of(response), true));
     scheduleFlush();
   }
 
@@ -138,28 +140,28 @@ final class BatchWriter {
    * Adds one response for each ID, taking ownership of both collections.
    *
    * @param field the responses' field number in an item
-   * @param here whether to flush on the calling thread, unless a flush is already pending and will
-   *     include them
+   * @param flushInline whether to flush on the calling thread, unless a flush is already pending
+   *     and will include them
    */
-  void addAll(long[] ids, int field, List<? extends MessageLite> responses, boolean here) {
-    for (int from = 0; from < ids.length; from += FRAME_ITEMS_MAX) {
-      int to = Math.min(from + FRAME_ITEMS_MAX, ids.length);
-      queue(
+  void addAll(long[] ids, int field, List<? extends MessageLite> responses, boolean flushInline) {
+    for (int from = 0; from < ids.length; from += MAX_FRAME_ITEMS) {
+      int to = Math.min(from + MAX_FRAME_ITEMS, ids.length);
+      enqueue(
           to - from == ids.length
-              ? new Answers(ids, field, responses, false)
-              : new Answers(
+              ? new ResponseGroup(ids, field, responses, false)
+              : new ResponseGroup(
                   Arrays.copyOfRange(ids, from, to), field, responses.subList(from, to), false));
     }
-    if (!here) {
+    if (!flushInline) {
       scheduleFlush();
     } else if (flushRequests.getAndIncrement() == 0) {
       flush();
     }
   }
 
-  private void queue(Answers finished) {
-    memory.charge(finished.bytes);
-    answers.add(finished);
+  private void enqueue(ResponseGroup group) {
+    memory.charge(group.bytes);
+    pending.add(group);
   }
 
   /** Ends the stream with {@code status}, and drops the responses that were not written. */
@@ -189,33 +191,33 @@ final class BatchWriter {
     int seen;
     do {
       seen = flushRequests.get();
-      int count = writeReady();
+      int count = writeWhileReady();
       if (count > 0) {
-        written.accept(count);
+        writeListener.accept(count);
       }
     } while (flushRequests.addAndGet(-seen) != 0);
   }
 
   /** Writes responses while the transport is ready, and returns how many left the queue. */
-  private int writeReady() {
+  private int writeWhileReady() {
     if (cancelled || ended) {
-      return drop();
+      return dropPending();
     }
-    Status failed = failure;
-    if (failed != null) {
+    Status status = failure;
+    if (status != null) {
       ended = true;
-      call.onError(failed.asRuntimeException());
-      return drop();
+      call.onError(status.asRuntimeException());
+      return dropPending();
     }
     int count = 0;
     while (call.isReady()) {
       releaseSent();
-      if (answers.isEmpty()) {
+      if (pending.isEmpty()) {
         break;
       }
       count += writeFrame();
     }
-    if (completeWhenDrained && answers.isEmpty()) {
+    if (completeWhenDrained && pending.isEmpty()) {
       ended = true;
       call.onCompleted();
       releaseSent();
@@ -231,16 +233,16 @@ final class BatchWriter {
   }
 
   private int writeFrame() {
-    BatchAnswer.Builder frame = new BatchAnswer.Builder();
-    BatchCommandsResponse.Builder rest = frame.rest();
+    BatchResponse.Builder frame = new BatchResponse.Builder();
+    BatchCommandsResponse.Builder envelope = frame.envelope();
     boolean feedback = false;
     int count = 0;
-    for (Answers next = answers.peek();
+    for (ResponseGroup next = pending.peek();
         next != null
-            && frame.itemBytes() < FRAME_BYTES_MAX
-            && count + next.ids.length <= FRAME_ITEMS_MAX;
-        next = answers.peek()) {
-      answers.remove();
+            && frame.itemBytes() < MAX_FRAME_BYTES
+            && count + next.ids.length <= MAX_FRAME_ITEMS;
+        next = pending.peek()) {
+      pending.remove();
       unsentBytes += next.bytes;
       frame.add(next.ids, next.field, next.responses);
       feedback |= next.health;
@@ -249,21 +251,22 @@ final class BatchWriter {
     long now = clock.monotonicNanos();
     if (feedback || now - feedbackDueNanos >= 0) {
       feedbackDueNanos = now + feedbackIntervalNanos;
-      rest.setHealthFeedback(health.next());
+      envelope.setHealthFeedback(health.next());
     }
-    rest.setTransportLayerLoad(transportLoad.getAsLong())
+    envelope
+        .setTransportLayerLoad(transportLoad.getAsLong())
         .setTikvSendTimeNs(TimeUnit.MILLISECONDS.toNanos(clock.wallMillis()));
-    metrics.responseFrame(count);
-    BatchAnswer answer = frame.build();
-    if (direct == null || !direct.trySend(answer.size(), answer::toByteArray)) {
-      call.onNext(answer);
+    metrics.recordResponseBatch(count);
+    BatchResponse response = frame.build();
+    if (direct == null || !direct.trySend(response.size(), response::toByteArray)) {
+      call.onNext(response);
     }
     return count;
   }
 
-  private int drop() {
+  private int dropPending() {
     int count = 0;
-    for (Answers next = answers.poll(); next != null; next = answers.poll()) {
+    for (ResponseGroup next = pending.poll(); next != null; next = pending.poll()) {
       unsentBytes += next.bytes;
       count += next.ids.length;
     }

@@ -39,8 +39,8 @@ final class Command<Q extends Message, R> {
   private final RpcMetrics.Rpc metrics;
   private final boolean writes;
   private final Function<Q, CompletionStage<R>> serve;
-  private final ResponseForm<R> form;
-  private final Message noResponse;
+  private final ResponseFormat<R> format;
+  private final Message responsePrototype;
   private final Getter<Context> context;
   private final @Nullable Getter<Error> error;
   private final @Nullable Getter<Message> request;
@@ -55,29 +55,30 @@ final class Command<Q extends Message, R> {
    */
   Command(
       MethodDescriptor<Q, ? extends Message> method,
-      ResponseForm<R> form,
+      ResponseFormat<R> format,
       RpcMetrics metrics,
       boolean writes,
       Function<Q, CompletionStage<R>> serve) {
-    this.method = method.toBuilder(method.getRequestMarshaller(), form.marshaller()).build();
-    this.form = form;
+    this.method = method.toBuilder(method.getRequestMarshaller(), format.marshaller()).build();
+    this.format = format;
     this.name = ServiceMethods.metricName(method);
     this.metrics = metrics.rpc(name);
     this.writes = writes;
     this.serve = serve;
-    this.noResponse = prototype(method.getResponseMarshaller());
-    Message noRequest = prototype(method.getRequestMarshaller());
-    Descriptor response = noResponse.getDescriptorForType();
-    this.context = new Getter<>(noRequest.getClass(), "Context", Context.class);
+    this.responsePrototype = prototype(method.getResponseMarshaller());
+    Message requestPrototype = prototype(method.getRequestMarshaller());
+    Descriptor response = responsePrototype.getDescriptorForType();
+    this.context = new Getter<>(requestPrototype.getClass(), "Context", Context.class);
     this.regionError = response.findFieldByName("region_error");
-    this.requestItem = fieldOfType(Request.getDescriptor(), noRequest.getDescriptorForType());
+    this.requestItem =
+        fieldOfType(Request.getDescriptor(), requestPrototype.getDescriptorForType());
     this.request =
         requestItem == null
             ? null
-            : new Getter<>(Request.class, requestItem.getName(), noRequest.getClass());
+            : new Getter<>(Request.class, requestItem.getName(), requestPrototype.getClass());
     this.error =
         writes && regionError != null
-            ? new Getter<>(noResponse.getClass(), "RegionError", Error.class)
+            ? new Getter<>(responsePrototype.getClass(), "RegionError", Error.class)
             : null;
     this.responseItem = fieldOfType(Response.getDescriptor(), response);
   }
@@ -113,7 +114,7 @@ final class Command<Q extends Message, R> {
   }
 
   Context contextOf(Q request) {
-    return context.of(request);
+    return context.get(request);
   }
 
   /** The command's field number in a batch item; 0 if it cannot be batched. */
@@ -123,11 +124,11 @@ final class Command<Q extends Message, R> {
 
   @SuppressWarnings("unchecked") // The getter was looked up by the request type.
   Q requestOf(Request item) {
-    return (Q) Objects.requireNonNull(request).of(item);
+    return (Q) Objects.requireNonNull(request).get(item);
   }
 
   /** Writes the response to a batch item, if possible without allocating a wrapper for it. */
-  void answer(BatchWriter writer, long id, R response, boolean javaClient) {
+  void respond(BatchWriter writer, long id, R response, boolean javaClient) {
     if (response instanceof Message message && transportError(response) == null) {
       int field = Objects.requireNonNull(responseItem).getNumber();
       writer.addAll(new long[] {id}, field, List.of(message), false);
@@ -139,7 +140,7 @@ final class Command<Q extends Message, R> {
   Response item(R response, boolean javaClient) {
     return !javaClient && transportError(response) != null
         ? Response.getDefaultInstance()
-        : form.item().apply(Objects.requireNonNull(responseItem), response);
+        : format.toItem().apply(Objects.requireNonNull(responseItem), response);
   }
 
   /**
@@ -147,9 +148,9 @@ final class Command<Q extends Message, R> {
    * response.
    */
   @Nullable Status transportError(R response) {
-    Error refusal = error != null && response instanceof Message ? error.of(response) : null;
-    return refusal != null && refusal.hasUndeterminedResult()
-        ? Status.UNAVAILABLE.withDescription("result undetermined: " + refusal.getMessage())
+    Error responseError = error != null && response instanceof Message ? error.get(response) : null;
+    return responseError != null && responseError.hasUndeterminedResult()
+        ? Status.UNAVAILABLE.withDescription("result undetermined: " + responseError.getMessage())
         : null;
   }
 
@@ -179,23 +180,29 @@ final class Command<Q extends Message, R> {
   }
 
   /** Converts a failure to a response, so that the client does not wait until its deadline. */
-  R failed(Throwable failure) {
-    return form.of()
+  R errorResponse(Throwable failure) {
+    return format
+        .fromMessage()
         .apply(
             regionError == null
-                ? noResponse
-                : noResponse.newBuilderForType().setField(regionError, errorOf(failure)).build());
+                ? responsePrototype
+                : responsePrototype
+                    .newBuilderForType()
+                    .setField(regionError, errorOf(failure))
+                    .build());
   }
 
-  /** Like {@link #failed}, but wrapped as a BatchCommands item. */
-  Response failedItem(Throwable failure) {
-    return item(failed(failure), false);
+  /** Like {@link #errorResponse}, but wrapped as a BatchCommands item. */
+  Response errorItem(Throwable failure) {
+    return item(errorResponse(failure), false);
   }
 
   /** The item for a request that access control denied. */
   Response deniedItem(AccessDeniedException denial) {
     return item(
-        form.of().apply(DeniedItems.response(noResponse, String.valueOf(denial.getMessage()))),
+        format
+            .fromMessage()
+            .apply(DeniedItems.response(responsePrototype, String.valueOf(denial.getMessage()))),
         false);
   }
 
@@ -204,8 +211,8 @@ final class Command<Q extends Message, R> {
     while (cause instanceof CompletionException && cause.getCause() != null) {
       cause = cause.getCause();
     }
-    if (cause instanceof RegionErrorException expected) {
-      return expected.error();
+    if (cause instanceof RegionErrorException regionException) {
+      return regionException.error();
     }
     String text = name + " failed with an internal error: " + cause;
     return writes

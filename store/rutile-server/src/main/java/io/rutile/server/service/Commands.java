@@ -39,7 +39,7 @@ final class Commands {
   private final List<Command<?, ?>> all = new ArrayList<>();
   private final Map<CmdCase, Command<?, ?>> items = new EnumMap<>(CmdCase.class);
 
-  Commands(Storage storage, CoprocessorCall queries, SplitRpc split, RpcMetrics metrics) {
+  Commands(Storage storage, CoprocessorCall coprocessorCall, SplitRpc split, RpcMetrics metrics) {
     this.metrics = metrics;
     RawKv raw = storage.raw();
     TxnKv txn = storage.txn();
@@ -83,23 +83,23 @@ final class Commands {
     read(TikvGrpc.getRawGetKeyTTLMethod(), raw::getKeyTtl);
     read(TikvGrpc.getRawChecksumMethod(), raw::checksum);
 
-    coprocessor = read(TikvGrpc.getCoprocessorMethod(), queries::serve);
+    coprocessor = read(TikvGrpc.getCoprocessorMethod(), coprocessorCall::serve);
     write(TikvGrpc.getSplitRegionMethod(), split::split);
   }
 
   private <Q extends Message, R extends Message> Command<Q, R> read(
       MethodDescriptor<Q, R> method, Function<Q, CompletionStage<R>> serve) {
-    return add(new Command<>(method, ResponseForm.messages(method), metrics, false, serve));
+    return add(new Command<>(method, ResponseFormat.messages(method), metrics, false, serve));
   }
 
   private <Q extends Message, R extends Message> Command<Q, R> write(
       MethodDescriptor<Q, R> method, Function<Q, CompletionStage<R>> serve) {
-    return add(new Command<>(method, ResponseForm.messages(method), metrics, true, serve));
+    return add(new Command<>(method, ResponseFormat.messages(method), metrics, true, serve));
   }
 
   private <Q extends Message, R extends Message> void scan(
       MethodDescriptor<Q, R> method, Function<Q, CompletionStage<Encoded<R>>> serve) {
-    add(new Command<>(method, ResponseForm.encoded(method), metrics, false, serve));
+    add(new Command<>(method, ResponseFormat.encoded(method), metrics, false, serve));
   }
 
   private <Q extends Message, R> Command<Q, R> add(Command<Q, R> command) {

@@ -17,14 +17,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 final class CoprocessorStreamCall {
   private final Command<Request, Response> query;
-  private final StreamedQuery parts;
+  private final StreamedQuery chunks;
   private final ServerCallStreamObserver<Response> call;
   private final UnsentResponses unsent;
   private final RequestReservation reservation = RequestReservation.ofCurrentCall();
   private final AtomicBoolean idle = new AtomicBoolean(true);
 
   /** Size of the last chunk. Owned by the thread that has cleared {@link #idle}. */
-  private long partBytes;
+  private long chunkBytes;
 
   CoprocessorStreamCall(
       Command<Request, Response> query,
@@ -33,7 +33,7 @@ final class CoprocessorStreamCall {
       UnsentResponses unsent) {
     this.unsent = unsent;
     this.query = query;
-    this.parts = new StreamedQuery(request);
+    this.chunks = new StreamedQuery(request);
     this.call = call;
     call.setOnCancelHandler(() -> {});
     call.setOnReadyHandler(this::sendNext);
@@ -42,27 +42,27 @@ final class CoprocessorStreamCall {
   /** Starts the next chunk, unless one is in flight or the client is not ready. */
   void sendNext() {
     if (call.isReady() && idle.compareAndSet(true, false)) {
-      unsent.release(partBytes);
-      Request next = parts.next();
+      unsent.release(chunkBytes);
+      Request next = chunks.next();
       if (next == null) {
         call.onCompleted(); // The call never becomes idle again.
       } else {
-        RequestScope.run(call::isCancelled, unsent::isOverShare, null, () -> ask(next));
+        RequestScope.run(call::isCancelled, unsent::isOverShare, null, () -> execute(next));
       }
     }
   }
 
-  private void ask(Request next) {
+  private void execute(Request next) {
     reservation.retain();
-    CompletionStage<Response> served = query.start(next);
+    CompletionStage<Response> result = query.start(next);
     Async.whenComplete(
-        served,
+        result,
         (page, failure) -> {
           reservation.release();
-          Response part = parts.take(failure == null ? page : query.failed(failure));
-          partBytes = part.getSerializedSize();
-          unsent.charge(partBytes);
-          call.onNext(part);
+          Response chunk = chunks.take(failure == null ? page : query.errorResponse(failure));
+          chunkBytes = chunk.getSerializedSize();
+          unsent.charge(chunkBytes);
+          call.onNext(chunk);
           idle.set(true);
           sendNext();
         });

@@ -54,7 +54,7 @@ final class DeadlockService extends DeadlockGrpc.DeadlockImplBase {
       }
 
       @Override
-      public void onError(Throwable cancelled) {}
+      public void onError(Throwable failure) {}
 
       @Override
       public void onCompleted() {

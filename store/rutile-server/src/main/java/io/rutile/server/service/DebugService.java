@@ -116,7 +116,7 @@ final class DebugService extends DebugGrpc.DebugImplBase {
 
   @Override
   public void get(GetRequest request, StreamObserver<GetResponse> call) {
-    answer(
+    respond(
         call,
         () -> {
           Cf cf = columnFamily(request.getDb(), request.getCf());
@@ -130,7 +130,7 @@ final class DebugService extends DebugGrpc.DebugImplBase {
 
   @Override
   public void regionInfo(RegionInfoRequest request, StreamObserver<RegionInfoResponse> call) {
-    answer(
+    respond(
         call,
         () -> {
           RegionRecords region = records.region(request.getRegionId());
@@ -148,7 +148,7 @@ final class DebugService extends DebugGrpc.DebugImplBase {
 
   @Override
   public void raftLog(RaftLogRequest request, StreamObserver<RaftLogResponse> call) {
-    answer(
+    respond(
         call,
         () -> {
           Entry entry = records.entry(request.getRegionId(), request.getLogIndex());
@@ -165,7 +165,7 @@ final class DebugService extends DebugGrpc.DebugImplBase {
   @Override
   public void getRegionProperties(
       GetRegionPropertiesRequest request, StreamObserver<GetRegionPropertiesResponse> call) {
-    answer(
+    respond(
         call,
         () -> {
           Region region = region(request.getRegionId());
@@ -179,7 +179,7 @@ final class DebugService extends DebugGrpc.DebugImplBase {
   @Override
   public void getRangeProperties(
       GetRangePropertiesRequest request, StreamObserver<GetRangePropertiesResponse> call) {
-    answer(
+    respond(
         call,
         () -> {
           GetRangePropertiesResponse.Builder response = GetRangePropertiesResponse.newBuilder();
@@ -199,7 +199,7 @@ final class DebugService extends DebugGrpc.DebugImplBase {
   @Override
   public void getRegionReadProgress(
       GetRegionReadProgressRequest request, StreamObserver<GetRegionReadProgressResponse> call) {
-    answer(
+    respond(
         call,
         () -> {
           ReadProgress.State state = store.readProgress().state(request.getRegionId());
@@ -220,14 +220,14 @@ final class DebugService extends DebugGrpc.DebugImplBase {
       try (RequestMemory memory = new RequestMemory(quota)) {
         stream.send(engine, request, memory);
       } catch (RuntimeException e) {
-        call.onError(status(e));
+        call.onError(toStatus(e));
       }
     });
   }
 
   @Override
   public void regionSize(RegionSizeRequest request, StreamObserver<RegionSizeResponse> call) {
-    answer(
+    respond(
         call,
         () -> {
           Region region = region(request.getRegionId());
@@ -246,7 +246,7 @@ final class DebugService extends DebugGrpc.DebugImplBase {
 
   @Override
   public void compact(CompactRequest request, StreamObserver<CompactResponse> call) {
-    answer(
+    respond(
         call,
         () -> {
           engine.compactRange(
@@ -260,7 +260,7 @@ final class DebugService extends DebugGrpc.DebugImplBase {
 
   @Override
   public void getMetrics(GetMetricsRequest request, StreamObserver<GetMetricsResponse> call) {
-    answer(
+    respond(
         call,
         () -> {
           GetMetricsResponse.Builder response =
@@ -284,7 +284,7 @@ final class DebugService extends DebugGrpc.DebugImplBase {
   @Override
   public void modifyTikvConfig(
       ModifyTikvConfigRequest request, StreamObserver<ModifyTikvConfigResponse> call) {
-    answer(
+    respond(
         call,
         () -> {
           config.change(Map.of(request.getConfigName(), request.getConfigValue()), true);
@@ -294,7 +294,7 @@ final class DebugService extends DebugGrpc.DebugImplBase {
 
   @Override
   public void getStoreInfo(GetStoreInfoRequest request, StreamObserver<GetStoreInfoResponse> call) {
-    answer(
+    respond(
         call,
         () ->
             GetStoreInfoResponse.newBuilder()
@@ -306,13 +306,14 @@ final class DebugService extends DebugGrpc.DebugImplBase {
   @Override
   public void getClusterInfo(
       GetClusterInfoRequest request, StreamObserver<GetClusterInfoResponse> call) {
-    answer(call, () -> GetClusterInfoResponse.newBuilder().setClusterId(store.clusterId()).build());
+    respond(
+        call, () -> GetClusterInfoResponse.newBuilder().setClusterId(store.clusterId()).build());
   }
 
   @Override
   public void getAllRegionsInStore(
       GetAllRegionsInStoreRequest request, StreamObserver<GetAllRegionsInStoreResponse> call) {
-    answer(
+    respond(
         call,
         () -> {
           List<Long> ids =
@@ -324,7 +325,7 @@ final class DebugService extends DebugGrpc.DebugImplBase {
   @Override
   public void checkRegionConsistency(
       RegionConsistencyCheckRequest request, StreamObserver<RegionConsistencyCheckResponse> call) {
-    answer(
+    respond(
         call,
         () -> {
           HashComparison comparison =
@@ -354,16 +355,16 @@ final class DebugService extends DebugGrpc.DebugImplBase {
                 .asRuntimeException());
   }
 
-  private <R> void answer(StreamObserver<R> call, Supplier<R> serve) {
+  private <R> void respond(StreamObserver<R> call, Supplier<R> serve) {
     executor.execute(() -> {
       R response;
       try {
         response = serve.get();
       } catch (CompletionException e) {
-        call.onError(status(e.getCause() instanceof RuntimeException cause ? cause : e));
+        call.onError(toStatus(e.getCause() instanceof RuntimeException cause ? cause : e));
         return;
       } catch (RuntimeException e) {
-        call.onError(status(e));
+        call.onError(toStatus(e));
         return;
       }
       call.onNext(response);
@@ -371,12 +372,12 @@ final class DebugService extends DebugGrpc.DebugImplBase {
     });
   }
 
-  private static StatusRuntimeException status(RuntimeException failure) {
-    if (failure instanceof StatusRuntimeException refusal) {
-      return refusal;
+  private static StatusRuntimeException toStatus(RuntimeException failure) {
+    if (failure instanceof StatusRuntimeException statusException) {
+      return statusException;
     }
     boolean callerError =
-        failure instanceof RutileException expected && expected.category() == ErrorCategory.CALLER;
+        failure instanceof RutileException error && error.category() == ErrorCategory.CALLER;
     return (callerError ? Status.INVALID_ARGUMENT : Status.UNKNOWN)
         .withDescription(failure.getMessage())
         .withCause(failure)

@@ -12,30 +12,32 @@ import org.jspecify.annotations.Nullable;
  */
 final class DeferredListener<Q> extends ServerCall.Listener<Q> {
   // Guarded by this.
-  private final Deque<Consumer<ServerCall.Listener<Q>>> held = new ArrayDeque<>();
-  private ServerCall.@Nullable Listener<Q> handler;
+  private final Deque<Consumer<ServerCall.Listener<Q>>> buffered = new ArrayDeque<>();
+  private ServerCall.@Nullable Listener<Q> delegate;
 
   /** Replays the buffered events to {@code listener}, which receives all later ones directly. */
-  void handTo(ServerCall.Listener<Q> listener) {
-    for (var event = nextHeld(listener); event != null; event = nextHeld(listener)) {
+  void setDelegate(ServerCall.Listener<Q> listener) {
+    for (var event = pollOrSetDelegate(listener);
+        event != null;
+        event = pollOrSetDelegate(listener)) {
       event.accept(listener);
     }
   }
 
-  private synchronized @Nullable Consumer<ServerCall.Listener<Q>> nextHeld(
+  private synchronized @Nullable Consumer<ServerCall.Listener<Q>> pollOrSetDelegate(
       ServerCall.Listener<Q> listener) {
-    if (held.isEmpty()) {
-      handler = listener;
+    if (buffered.isEmpty()) {
+      delegate = listener;
     }
-    return held.poll();
+    return buffered.poll();
   }
 
   private void deliver(Consumer<ServerCall.Listener<Q>> event) {
     ServerCall.Listener<Q> target;
     synchronized (this) {
-      target = handler;
+      target = delegate;
       if (target == null) {
-        held.add(event);
+        buffered.add(event);
         return;
       }
     }

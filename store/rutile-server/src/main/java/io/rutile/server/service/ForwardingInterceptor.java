@@ -29,7 +29,7 @@ final class ForwardingInterceptor implements ServerInterceptor {
   static final Metadata.Key<String> FORWARDED_HOST =
       Metadata.Key.of("tikv-forwarded-host", Metadata.ASCII_STRING_MARSHALLER);
 
-  private static final Set<String> BETWEEN_STORES =
+  private static final Set<String> STORE_TO_STORE_RPCS =
       Set.of("Raft", "BatchRaft", "Snapshot", "TabletSnapshot", "CheckLeader");
 
   private final String ownAddress;
@@ -65,13 +65,13 @@ final class ForwardingInterceptor implements ServerInterceptor {
     Context context = Context.current(); // carries the deadline to the onward call
     Async.whenComplete(
         stores.find(target),
-        (known, failure) -> {
+        (store, failure) -> {
           if (failure != null) {
-            refuse(call, Status.UNAVAILABLE, target, "the store list is not available from PD");
-          } else if (known.isEmpty()) {
-            refuse(call, Status.INVALID_ARGUMENT, target, "it is not a store of this cluster");
+            reject(call, Status.UNAVAILABLE, target, "the store list is not available from PD");
+          } else if (store.isEmpty()) {
+            reject(call, Status.INVALID_ARGUMENT, target, "it is not a store of this cluster");
           } else {
-            context.run(() -> listener.handTo(forward(call, headers, known.get())));
+            context.run(() -> listener.setDelegate(forward(call, headers, store.get())));
           }
         });
     return listener;
@@ -81,7 +81,7 @@ final class ForwardingInterceptor implements ServerInterceptor {
     String name = method.getBareMethodName();
     return TikvGrpc.SERVICE_NAME.equals(method.getServiceName())
         && name != null
-        && !BETWEEN_STORES.contains(name);
+        && !STORE_TO_STORE_RPCS.contains(name);
   }
 
   private <Q, R> ServerCall.Listener<Q> forward(
@@ -91,7 +91,7 @@ final class ForwardingInterceptor implements ServerInterceptor {
         call, headers, channels.channel(target, "forward-" + connection), CallProxy.WINDOW_BYTES);
   }
 
-  private static void refuse(ServerCall<?, ?> call, Status status, String target, String reason) {
+  private static void reject(ServerCall<?, ?> call, Status status, String target, String reason) {
     call.close(
         status.withDescription("cannot forward to " + target + ": " + reason), new Metadata());
   }

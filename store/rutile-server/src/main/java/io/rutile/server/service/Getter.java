@@ -25,7 +25,7 @@ final class Getter<T> {
   }
 
   @SuppressWarnings("unchecked") // The getter was looked up with return type T.
-  T of(Object message) {
+  T get(Object message) {
     try {
       return (T) (Object) handle.invokeExact(message);
     } catch (Throwable e) {

@@ -35,7 +35,7 @@ record JavaClients(boolean grpcJava) {
     return CURRENT.get();
   }
 
-  boolean sent(Context request) {
+  boolean isSenderOf(Context request) {
     return grpcJava && request.getMaxExecutionDurationMs() == 0;
   }
 }

@@ -40,7 +40,7 @@ public final class KnownStores {
   // Guarded by this.
   private Map<String, ServerTarget> addresses = Map.of();
   private long refreshedNanos;
-  private boolean busy;
+  private boolean lookupActive;
   private @Nullable CompletableFuture<Map<String, ServerTarget>> nextLookup;
 
   public KnownStores(
@@ -56,26 +56,26 @@ public final class KnownStores {
 
   /** Finds the store at an address. Fails if the address is not cached and PD is unavailable. */
   CompletableFuture<Optional<ServerTarget>> find(String address) {
-    CompletableFuture<Optional<ServerTarget>> answer;
+    CompletableFuture<Optional<ServerTarget>> result;
     synchronized (this) {
-      Optional<ServerTarget> known = Optional.ofNullable(addresses.get(address));
-      if (known.isPresent() && clock.monotonicNanos() - refreshedNanos < MAX_AGE_NANOS) {
-        return CompletableFuture.completedFuture(known);
+      Optional<ServerTarget> cached = Optional.ofNullable(addresses.get(address));
+      if (cached.isPresent() && clock.monotonicNanos() - refreshedNanos < MAX_AGE_NANOS) {
+        return CompletableFuture.completedFuture(cached);
       }
       if (nextLookup == null) {
         nextLookup = new CompletableFuture<>();
       }
-      answer =
-          known.isPresent()
-              ? CompletableFuture.completedFuture(known)
-              : nextLookup.thenApply(found -> Optional.ofNullable(found.get(address)));
-      if (busy) {
-        return answer;
+      result =
+          cached.isPresent()
+              ? CompletableFuture.completedFuture(cached)
+              : nextLookup.thenApply(targets -> Optional.ofNullable(targets.get(address)));
+      if (lookupActive) {
+        return result;
       }
-      busy = true;
+      lookupActive = true;
     }
     lookUp();
-    return answer;
+    return result;
   }
 
   private void lookUp() {
@@ -86,11 +86,11 @@ public final class KnownStores {
     Async.whenComplete(
         CompletableFuture.completedStage(source)
             .thenCompose(Supplier::get)
-            .thenApply(this::remember),
-        (found, failure) -> {
+            .thenApply(this::updateCache),
+        (targets, failure) -> {
           timers.after(LOOKUP_PAUSE_NANOS, this::lookUp);
           if (failure == null) {
-            waiting.complete(found);
+            waiting.complete(targets);
           } else {
             waiting.completeExceptionally(failure);
           }
@@ -100,11 +100,11 @@ public final class KnownStores {
   private synchronized @Nullable CompletableFuture<Map<String, ServerTarget>> takeNextLookup() {
     CompletableFuture<Map<String, ServerTarget>> waiting = nextLookup;
     nextLookup = null;
-    busy = waiting != null;
+    lookupActive = waiting != null;
     return waiting;
   }
 
-  private synchronized Map<String, ServerTarget> remember(List<Store> stores) {
+  private synchronized Map<String, ServerTarget> updateCache(List<Store> stores) {
     addresses =
         stores.stream()
             .filter(store -> store.getState() != StoreState.Tombstone)

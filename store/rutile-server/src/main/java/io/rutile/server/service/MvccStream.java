@@ -27,10 +27,10 @@ final class MvccStream {
     byte[] from = request.getFromKey().toByteArray();
     byte[] to = request.getToKey().toByteArray();
     if (!isDataKey(from) || (to.length > 0 && !isDataKey(to))) {
-      throw refusal("from_key and to_key must begin with \"z\", the data key prefix");
+      throw invalidArgument("from_key and to_key must begin with \"z\", the data key prefix");
     }
     if (to.length == 0 && request.getLimit() == 0) {
-      throw refusal("to_key or limit is required");
+      throw invalidArgument("to_key or limit is required");
     }
     long[] sent = {0};
     MvccInfos.scan(
@@ -55,7 +55,7 @@ final class MvccStream {
     return key.length > 0 && key[0] == 'z';
   }
 
-  private static RuntimeException refusal(String text) {
+  private static RuntimeException invalidArgument(String text) {
     return Status.INVALID_ARGUMENT.withDescription(text).asRuntimeException();
   }
 }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OutgoingMessage extends InputStream implements KnownLength, Drainable {
   /** Up to this size, encoding into one array is faster. */
-  private static final int ARRAY_BYTES_MAX = 1 << 20;
+  private static final int MAX_ARRAY_BYTES = 1 << 20;
 
   private static final int BUFFER_BYTES = 64 << 10;
 
@@ -30,7 +30,7 @@ final class OutgoingMessage extends InputStream implements KnownLength, Drainabl
   private final Encoder encoder;
 
   /** The remaining bytes, once the stream has been read or drained. */
-  private @Nullable ByteArrayInputStream rest;
+  private @Nullable ByteArrayInputStream remaining;
 
   OutgoingMessage(int size, Encoder encoder) {
     this.size = size;
@@ -47,11 +47,11 @@ final class OutgoingMessage extends InputStream implements KnownLength, Drainabl
 
   @Override
   public int drainTo(OutputStream target) throws IOException {
-    if (rest != null) {
-      return (int) rest.transferTo(target);
+    if (remaining != null) {
+      return (int) remaining.transferTo(target);
     }
-    rest = new ByteArrayInputStream(Bytes.EMPTY);
-    if (size <= ARRAY_BYTES_MAX) {
+    remaining = new ByteArrayInputStream(Bytes.EMPTY);
+    if (size <= MAX_ARRAY_BYTES) {
       target.write(toByteArray());
     } else {
       CodedOutputStream out = CodedOutputStream.newInstance(target, BUFFER_BYTES);
@@ -61,25 +61,25 @@ final class OutgoingMessage extends InputStream implements KnownLength, Drainabl
     return size;
   }
 
-  private InputStream rest() throws IOException {
-    if (rest == null) {
-      rest = new ByteArrayInputStream(toByteArray());
+  private InputStream remaining() throws IOException {
+    if (remaining == null) {
+      remaining = new ByteArrayInputStream(toByteArray());
     }
-    return rest;
+    return remaining;
   }
 
   @Override
   public int read() throws IOException {
-    return rest().read();
+    return remaining().read();
   }
 
   @Override
-  public int read(byte[] into, int from, int length) throws IOException {
-    return rest().read(into, from, length);
+  public int read(byte[] buffer, int offset, int length) throws IOException {
+    return remaining().read(buffer, offset, length);
   }
 
   @Override
   public int available() {
-    return rest == null ? size : rest.available();
+    return remaining == null ? size : remaining.available();
   }
 }

@@ -32,36 +32,36 @@ import org.slf4j.LoggerFactory;
  * The RPCs between stores: Raft messages, snapshots and CheckLeader.
  *
  * <p>Messages go straight from the event loop to the store's mailboxes. Writing a snapshot chunk
- * may block, so {@code files} does it, and the next chunk is requested only afterwards.
+ * may block, so {@code fileExecutor} does it, and the next chunk is requested only afterwards.
  */
 final class RaftRpcs {
   private static final Logger LOG = LoggerFactory.getLogger(RaftRpcs.class);
 
   private final Store store;
-  private final Executor files;
-  private final Executor walks;
+  private final Executor fileExecutor;
+  private final Executor scanExecutor;
   private final OpenStreams streams;
 
   /**
-   * @param files runs file writes, one task per chunk
-   * @param walks runs the calls that may visit every region
+   * @param fileExecutor runs file writes, one task per chunk
+   * @param scanExecutor runs the calls that may visit every region
    * @param streams the registry of long-lived streams
    */
-  RaftRpcs(Store store, Executor files, Executor walks, OpenStreams streams) {
+  RaftRpcs(Store store, Executor fileExecutor, Executor scanExecutor, OpenStreams streams) {
     this.store = store;
-    this.files = files;
-    this.walks = walks;
+    this.fileExecutor = fileExecutor;
+    this.scanExecutor = scanExecutor;
     this.streams = streams;
   }
 
   /** Serves a call on a worker, because visiting every region takes too long for an event loop. */
-  <R> void answerOffLoop(StreamObserver<R> call, Supplier<R> answer) {
-    walks.execute(() -> {
+  <R> void serveOffEventLoop(StreamObserver<R> call, Supplier<R> handler) {
+    scanExecutor.execute(() -> {
       if (((ServerCallStreamObserver<R>) call).isCancelled()) {
         return;
       }
       try {
-        call.onNext(answer.get());
+        call.onNext(handler.get());
         call.onCompleted();
       } catch (RuntimeException e) {
         LOG.error("failed to report the regions' read progress", e);
@@ -133,23 +133,23 @@ final class RaftRpcs {
 
     void accept(List<RaftMessage> messages) {
       for (RaftMessage message : messages) {
-        long wanted = message.getToPeer().getStoreId();
-        if (wanted != store.storeId()) {
-          refuse(wanted);
+        long toStoreId = message.getToPeer().getStoreId();
+        if (toStoreId != store.storeId()) {
+          reject(toStoreId);
           return;
         }
       }
       store.onRaftMessages(messages);
     }
 
-    private void refuse(long wanted) {
+    private void reject(long toStoreId) {
       LOG.atWarn()
-          .addKeyValue("to_store_id", wanted)
+          .addKeyValue("to_store_id", toStoreId)
           .addKeyValue("store_id", store.storeId())
           .log("rejected Raft message addressed to another store");
       call.end(
           Status.INVALID_ARGUMENT.withDescription(
-              "to store id " + wanted + ", mine " + store.storeId()));
+              "to store id " + toStoreId + ", mine " + store.storeId()));
     }
   }
 
@@ -162,7 +162,7 @@ final class RaftRpcs {
     private final ServerCallStreamObserver<Done> call;
 
     /** The task of the newest event. Set by the transport only. */
-    private CompletableFuture<?> newest = CompletableFuture.completedFuture(null);
+    private CompletableFuture<?> lastTask = CompletableFuture.completedFuture(null);
 
     // Owned by the tasks, which run one at a time.
     private @Nullable SnapshotSink sink;
@@ -171,21 +171,21 @@ final class RaftRpcs {
 
     Snapshot(ServerCallStreamObserver<Done> call) {
       this.call = call;
-      call.setOnCancelHandler(() -> then(this::abort));
+      call.setOnCancelHandler(() -> enqueue(this::abort));
       call.disableAutoRequest();
       call.request(1);
     }
 
     @Override
     public void onNext(SnapshotChunk chunk) {
-      then(() ->
-          step(() -> {
-            SnapshotSink open = sink;
-            if (open == null) {
+      enqueue(() ->
+          runOrAbort(() -> {
+            SnapshotSink currentSink = sink;
+            if (currentSink == null) {
               regionId = chunk.getMessage().getRegionId();
               sink = store.receiveSnapshot(chunk.getMessage());
             } else {
-              open.write(chunk.getData().toByteArray());
+              currentSink.write(chunk.getData().toByteArray());
             }
             call.request(1);
           }));
@@ -193,27 +193,27 @@ final class RaftRpcs {
 
     @Override
     public void onError(Throwable failure) {
-      then(this::abort);
+      enqueue(this::abort);
     }
 
     @Override
     public void onCompleted() {
-      then(() ->
-          step(() -> {
-            SnapshotSink open = sink;
-            if (open == null) {
+      enqueue(() ->
+          runOrAbort(() -> {
+            SnapshotSink currentSink = sink;
+            if (currentSink == null) {
               throw new IllegalStateException("snapshot stream has no first chunk");
             }
-            open.complete();
+            currentSink.complete();
             ended = true;
             call.onNext(Done.getDefaultInstance());
             call.onCompleted();
           }));
     }
 
-    private void then(Runnable task) {
-      newest =
-          newest.handleAsync(
+    private void enqueue(Runnable task) {
+      lastTask =
+          lastTask.handleAsync(
               (done, failure) -> {
                 if (failure != null) {
                   LOG.warn("failed to clean up after receiving a snapshot", failure);
@@ -221,10 +221,10 @@ final class RaftRpcs {
                 task.run();
                 return done;
               },
-              files);
+              fileExecutor);
     }
 
-    private void step(Runnable action) {
+    private void runOrAbort(Runnable action) {
       if (ended) {
         return;
       }
@@ -246,9 +246,9 @@ final class RaftRpcs {
         return;
       }
       ended = true;
-      SnapshotSink open = sink;
-      if (open != null) {
-        open.abort();
+      SnapshotSink currentSink = sink;
+      if (currentSink != null) {
+        currentSink.abort();
       }
     }
   }

@@ -33,12 +33,13 @@ public record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
   }
 
   private CompletionStage<DeleteRangeResponse> deleteRecorded(DeleteRangeRequest request) {
-    return recorded(
+    return runAndRecordGap(
         LogGap.Kind.DELETE_RANGE,
         request.getStartKey(),
         request.getEndKey(),
         () -> txn.deleteRange(request),
-        refusal -> DeleteRangeResponse.newBuilder().setRegionError(refusal.error()).build());
+        regionError ->
+            DeleteRangeResponse.newBuilder().setRegionError(regionError.error()).build());
   }
 
   /**
@@ -50,28 +51,28 @@ public record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
     if (request.getStartKey().isEmpty()) {
       return txn.unsafeDestroyRange(request); // which refuses it
     }
-    boolean table =
+    boolean isTableRange =
         LogGap.isTableKey(request.getStartKey().toByteArray())
             && LogGap.isTableKey(request.getEndKey().toByteArray());
-    return recorded(
-        table ? LogGap.Kind.DROPPED_TABLE : LogGap.Kind.DELETE_RANGE,
+    return runAndRecordGap(
+        isTableRange ? LogGap.Kind.DROPPED_TABLE : LogGap.Kind.DELETE_RANGE,
         request.getStartKey(),
         request.getEndKey(),
         () -> txn.unsafeDestroyRange(request),
-        refusal ->
+        regionError ->
             // TiDB's GC retries only if the error text is set.
             UnsafeDestroyRangeResponse.newBuilder()
-                .setRegionError(refusal.error())
-                .setError(refusal.error().getMessage())
+                .setRegionError(regionError.error())
+                .setError(regionError.error().getMessage())
                 .build());
   }
 
-  private <T> CompletionStage<T> recorded(
+  private <T> CompletionStage<T> runAndRecordGap(
       LogGap.Kind kind,
       ByteString start,
       ByteString end,
       Supplier<CompletionStage<T>> deletion,
-      Function<RegionErrorException, T> refused) {
+      Function<RegionErrorException, T> errorResponse) {
     KeyRange range =
         new KeyRange(KeyCodec.encode(start.toByteArray()), KeyCodec.encode(end.toByteArray()));
     if (Bytes.compare(range.start(), range.end()) >= 0) {
@@ -80,8 +81,8 @@ public record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
     return unlogged
         .run(kind, range, deletion)
         .exceptionallyCompose(failure ->
-            failure.getCause() instanceof RegionErrorException refusal
-                ? CompletableFuture.completedFuture(refused.apply(refusal))
+            failure.getCause() instanceof RegionErrorException regionError
+                ? CompletableFuture.completedFuture(errorResponse.apply(regionError))
                 : CompletableFuture.failedFuture(failure));
   }
 }

@@ -13,23 +13,23 @@ import org.jspecify.annotations.Nullable;
 
 /** Counts and times requests under TiKV's names. Thread-safe. */
 final class RpcMetrics {
-  private static final double[] SECONDS = Histogram.exponentialBuckets(0.00005, 2, 22);
-  private static final double[] GETS = {1, 2, 4, 8, 12, 16, 20, 24, 28, 32, 64};
+  private static final double[] DURATION_BUCKETS = Histogram.exponentialBuckets(0.00005, 2, 22);
+  private static final double[] GET_BATCH_BUCKETS = {1, 2, 4, 8, 12, 16, 20, 24, 28, 32, 64};
 
   /**
    * Clients choose these label values, so their number is capped. Further values are counted as
    * "others".
    */
-  private static final int NAMES_MAX = 200;
+  private static final int MAX_LABEL_VALUES = 200;
 
-  private static final int NAME_CHARS_MAX = 256;
+  private static final int MAX_LABEL_LENGTH = 256;
 
   private static final String OTHERS = "others";
-  private static final double[] BATCH_SIZES = Histogram.exponentialBuckets(1, 2, 10);
+  private static final double[] FRAME_SIZE_BUCKETS = Histogram.exponentialBuckets(1, 2, 10);
 
   private final Clock clock;
-  private final SlowLog slow;
-  private final FailureReport report;
+  private final SlowLog slowLog;
+  private final FailureLogger failureLogger;
   private final Histogram durations;
   private final CompatCounter failures;
   private final Histogram.Child requestBatch;
@@ -41,15 +41,15 @@ final class RpcMetrics {
   private final Map<String, CompatCounter.Child> bySource = new ConcurrentHashMap<>();
   private final Map<String, CompatCounter.Child> byGroup = new ConcurrentHashMap<>();
 
-  RpcMetrics(MetricRegistry registry, Clock clock, SlowLog slow) {
+  RpcMetrics(MetricRegistry registry, Clock clock, SlowLog slowLog) {
     this.clock = clock;
-    this.slow = slow;
-    this.report = new FailureReport(clock);
+    this.slowLog = slowLog;
+    this.failureLogger = new FailureLogger(clock);
     this.durations =
         registry.histogram(
             "tikv_grpc_msg_duration_seconds",
             "Time from the arrival of a request to its response.",
-            SECONDS,
+            DURATION_BUCKETS,
             "type",
             "priority");
     this.failures =
@@ -60,23 +60,23 @@ final class RpcMetrics {
             .histogram(
                 "tikv_server_grpc_req_batch_size",
                 "Requests per BatchCommands message.",
-                BATCH_SIZES)
+                FRAME_SIZE_BUCKETS)
             .labels();
     this.responseBatch =
         registry
             .histogram(
                 "tikv_server_grpc_resp_batch_size",
                 "Responses per BatchCommands message.",
-                BATCH_SIZES)
+                FRAME_SIZE_BUCKETS)
             .labels();
-    Histogram together =
+    Histogram getBatchSizes =
         registry.histogram(
             "tikv_server_request_batch_size",
             "Get requests of one BatchCommands message that are served as a batch.",
-            GETS,
+            GET_BATCH_BUCKETS,
             "type");
-    gets = together.labels("kv_get");
-    rawGets = together.labels("raw_get");
+    gets = getBatchSizes.labels("kv_get");
+    rawGets = getBatchSizes.labels("raw_get");
     sources =
         registry.counter(
             "tikv_grpc_request_source_counter_vec",
@@ -95,7 +95,7 @@ final class RpcMetrics {
   }
 
   /** Counts a request by its source and resource group. */
-  void from(Context context) {
+  void countBySourceAndGroup(Context context) {
     String source = context.getRequestSource();
     if (!source.isEmpty()) {
       child(bySource, source, name -> sources.labels(name)).increment();
@@ -107,14 +107,15 @@ final class RpcMetrics {
   }
 
   private static CompatCounter.Child child(
-      Map<String, CompatCounter.Child> known,
+      Map<String, CompatCounter.Child> cache,
       String name,
-      Function<String, CompatCounter.Child> made) {
-    CompatCounter.Child child = known.get(name);
+      Function<String, CompatCounter.Child> factory) {
+    CompatCounter.Child child = cache.get(name);
     return child != null
         ? child
-        : known.computeIfAbsent(
-            known.size() < NAMES_MAX && name.length() <= NAME_CHARS_MAX ? name : OTHERS, made);
+        : cache.computeIfAbsent(
+            cache.size() < MAX_LABEL_VALUES && name.length() <= MAX_LABEL_LENGTH ? name : OTHERS,
+            factory);
   }
 
   /** Records the size of a batch of gets. */
@@ -131,23 +132,23 @@ final class RpcMetrics {
     return new Rpc(type, durations.labels(type, "medium"), failures.labels(type));
   }
 
-  void requestFrame(int items) {
+  void recordRequestBatch(int items) {
     requestBatch.observe(items);
   }
 
-  void responseFrame(int items) {
+  void recordResponseBatch(int items) {
     responseBatch.observe(items);
   }
 
   final class Rpc {
     private final String type;
     private final Histogram.Child duration;
-    private final CompatCounter.Child failed;
+    private final CompatCounter.Child failureCount;
 
-    private Rpc(String type, Histogram.Child duration, CompatCounter.Child failed) {
+    private Rpc(String type, Histogram.Child duration, CompatCounter.Child failureCount) {
       this.type = type;
       this.duration = duration;
-      this.failed = failed;
+      this.failureCount = failureCount;
     }
 
     /**
@@ -156,10 +157,10 @@ final class RpcMetrics {
      * @param beginNanos monotonic time at which they arrived
      * @param context the first request's context
      */
-    void served(long beginNanos, Context context, int requests) {
+    void record(long beginNanos, Context context, int requests) {
       long nanos = clock.monotonicNanos() - beginNanos;
       duration.observeNanos(nanos, requests);
-      slow.served(type, nanos, context);
+      slowLog.recordIfSlow(type, nanos, context);
       FlightEvents.recordRequest(type, nanos, false);
     }
 
@@ -167,14 +168,14 @@ final class RpcMetrics {
      * @param beginNanos monotonic time at which the request arrived
      * @param failure null on success
      */
-    void served(long beginNanos, Context context, @Nullable Throwable failure) {
+    void record(long beginNanos, Context context, @Nullable Throwable failure) {
       long nanos = clock.monotonicNanos() - beginNanos;
       duration.observeNanos(nanos);
-      slow.served(type, nanos, context);
+      slowLog.recordIfSlow(type, nanos, context);
       FlightEvents.recordRequest(type, nanos, failure != null);
       if (failure != null) {
-        failed.increment();
-        report.failed(type, failure);
+        failureCount.increment();
+        failureLogger.log(type, failure);
       }
     }
   }

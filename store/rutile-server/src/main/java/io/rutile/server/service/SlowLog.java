@@ -23,32 +23,32 @@ public final class SlowLog {
 
   private static final Logger LOG = LoggerFactory.getLogger(LOGGER);
   private static final int LINES_PER_SECOND = 10;
-  private static final int KEPT = 200;
-  private static final int NAME_CHARS = 128;
+  private static final int MAX_RECENT = 200;
+  private static final int MAX_NAME_LENGTH = 128;
   private static final String QUERY = "coprocessor";
 
   private final Clock clock;
-  private volatile long requestNanos;
-  private volatile long queryNanos;
+  private volatile long requestThresholdNanos;
+  private volatile long queryThresholdNanos;
 
   /** Newest first. Guarded by {@code this}, like the fields below. */
   private final Deque<SlowRequest> recent = new ArrayDeque<>();
 
-  private long secondBegan;
+  private long windowStartNanos;
   private int lines;
   private long omitted;
 
   public SlowLog(Clock clock) {
     this.clock = clock;
-    this.secondBegan = clock.monotonicNanos();
+    this.windowStartNanos = clock.monotonicNanos();
   }
 
   /**
    * Sets the thresholds for requests and for coprocessor queries, in nanoseconds; 0 disables one.
    */
   public void setThresholds(long requests, long queries) {
-    requestNanos = requests;
-    queryNanos = queries;
+    requestThresholdNanos = requests;
+    queryThresholdNanos = queries;
   }
 
   /** The latest slow requests, newest first. */
@@ -57,8 +57,8 @@ public final class SlowLog {
   }
 
   /** Records a completed request if it was slow. */
-  void served(String type, long nanos, Context context) {
-    long threshold = type.equals(QUERY) ? queryNanos : requestNanos;
+  void recordIfSlow(String type, long nanos, Context context) {
+    long threshold = type.equals(QUERY) ? queryThresholdNanos : requestThresholdNanos;
     if (threshold > 0 && nanos >= threshold) {
       record(type, TimeUnit.NANOSECONDS.toMillis(nanos), context);
     }
@@ -66,8 +66,8 @@ public final class SlowLog {
 
   private synchronized void record(String type, long tookMillis, Context context) {
     long now = clock.monotonicNanos();
-    if (now - secondBegan >= TimeUnit.SECONDS.toNanos(1)) {
-      secondBegan = now;
+    if (now - windowStartNanos >= TimeUnit.SECONDS.toNanos(1)) {
+      windowStartNanos = now;
       lines = 0;
     }
     if (++lines > LINES_PER_SECOND) {
@@ -80,11 +80,11 @@ public final class SlowLog {
             type,
             tookMillis,
             context.getRegionId(),
-            Texts.abbreviate(context.getRequestSource(), NAME_CHARS),
+            Texts.abbreviate(context.getRequestSource(), MAX_NAME_LENGTH),
             Texts.abbreviate(
-                context.getResourceControlContext().getResourceGroupName(), NAME_CHARS),
+                context.getResourceControlContext().getResourceGroupName(), MAX_NAME_LENGTH),
             omitted));
-    if (recent.size() > KEPT) {
+    if (recent.size() > MAX_RECENT) {
       recent.removeLast();
     }
     var line =

@@ -57,7 +57,7 @@ public final class StoreServices implements AutoCloseable {
   /**
    * Platform threads, since manual compactions can pin all the carrier threads of virtual threads.
    */
-  private final ExecutorService regionWalks =
+  private final ExecutorService regionScanPool =
       Executors.newFixedThreadPool(
           2, Thread.ofPlatform().name("check-leader-", 0).daemon().factory());
 
@@ -71,10 +71,10 @@ public final class StoreServices implements AutoCloseable {
    * @param transportThreads the name prefix of the transport's threads
    * @param memory limits the memory of requests and responses in flight
    */
-  public record Parts(
+  public record Dependencies(
       Store store,
       TxnStorage storage,
-      Coprocessor queries,
+      Coprocessor coprocessor,
       KvEngine engine,
       RaftLog raftLog,
       Path dataDir,
@@ -95,58 +95,59 @@ public final class StoreServices implements AutoCloseable {
       LogBackup log,
       UnloggedWrites unlogged) {}
 
-  public StoreServices(Parts parts) {
+  public StoreServices(Dependencies deps) {
 
     this.blocking =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("store-rpc-", 0).factory());
     Executor handlers = RequestReservation.retaining(blocking);
-    Store store = parts.store();
-    this.metrics = new RpcMetrics(parts.metrics(), parts.clock(), parts.slowLog());
+    Store store = deps.store();
+    this.metrics = new RpcMetrics(deps.metrics(), deps.clock(), deps.slowLog());
     ServiceContext context =
         new ServiceContext(
             new ClusterGuard(store.clusterId()),
-            parts.loops()::current,
-            parts.clock(),
-            new TransportLoad(parts.transportThreads(), parts.clock()),
+            deps.loops()::current,
+            deps.clock(),
+            new TransportLoad(deps.transportThreads(), deps.clock()),
             new HealthReporter(store.storeId(), store::slowScore),
             HEALTH_FEEDBACK_INTERVAL,
-            parts.timers(),
+            deps.timers(),
             metrics,
-            parts.memory(),
+            deps.memory(),
             streams,
-            parts.inlineExecution() ? inlineLoops(parts.loops()) : () -> null);
+            deps.inlineExecution() ? inlineLoops(deps.loops()) : () -> null);
     this.services =
         List.of(
             new TikvService(
-                new Storage(parts.storage().raw(), parts.storage().txn(), parts.unlogged()),
-                parts.queries()::serve,
-                new SplitRpc(store, parts.apiVersion()),
-                new RaftRpcs(store, blocking, RequestReservation.retaining(regionWalks), streams),
+                new Storage(deps.storage().raw(), deps.storage().txn(), deps.unlogged()),
+                deps.coprocessor()::serve,
+                new SplitRpc(store, deps.apiVersion()),
+                new RaftRpcs(
+                    store, blocking, RequestReservation.retaining(regionScanPool), streams),
                 context),
             () ->
-                new ImportSstService(parts.importer(), handlers)
-                    .bind(parts.metrics(), parts.clock(), parts.importStreams()),
+                new ImportSstService(deps.importer(), handlers)
+                    .bind(deps.metrics(), deps.clock(), deps.importStreams()),
             new LivenessService(store, streams),
             new BackupService(
-                parts.backups(),
+                deps.backups(),
                 new VolumeSnapshots(store, streams),
-                new BackupMetrics(parts.metrics()),
+                new BackupMetrics(deps.metrics()),
                 handlers),
-            new ChangeDataService(parts.feeds(), blocking, streams).withFeatures(),
-            new LogBackupService(parts.log(), streams, blocking),
-            new TopSqlService(parts.storage().topSql(), blocking, streams),
+            new ChangeDataService(deps.feeds(), blocking, streams).withFeatures(),
+            new LogBackupService(deps.log(), streams, blocking),
+            new TopSqlService(deps.storage().topSql(), blocking, streams),
             new DeadlockService(
-                parts.storage().deadlockDetector(), parts.storage().lockManager(), streams),
+                deps.storage().deadlockDetector(), deps.storage().lockManager(), streams),
             new DebugService(
                 store,
-                new DebugService.Data(parts.engine(), parts.raftLog(), parts.memory()),
-                parts.metrics(),
-                parts.config(),
-                parts.apiVersion(),
+                new DebugService.Data(deps.engine(), deps.raftLog(), deps.memory()),
+                deps.metrics(),
+                deps.config(),
+                deps.apiVersion(),
                 handlers),
             // Not a method reference, which would load Logback in programs that use a different
             // logging backend.
-            new DiagnosticsService(() -> Logging.file(), parts.dataDir(), handlers));
+            new DiagnosticsService(() -> Logging.file(), deps.dataDir(), handlers));
   }
 
   public List<BindableService> services() {
@@ -177,7 +178,7 @@ public final class StoreServices implements AutoCloseable {
   @Override
   public void close() {
     blocking.shutdownNow();
-    regionWalks.shutdownNow();
+    regionScanPool.shutdownNow();
   }
 
   private static Supplier<@Nullable InlineLoop> inlineLoops(EventLoops loops) {

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The {@code tikvpb.Tikv} service: the data requests in {@link Commands}, and the methods of this
  * class. The generated interface answers all others with UNIMPLEMENTED. {@link BatchFrame} and
- * {@link BatchAnswer} decode and encode BatchCommands.
+ * {@link BatchResponse} decode and encode BatchCommands.
  *
  * <p>Threads: methods are called on the transport's event loops and never block. A read's response
  * is written by the thread that finished it; a write's by the event loop, so that apply threads
@@ -49,12 +49,12 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
 
   TikvService(
       Storage storage,
-      CoprocessorCall queries,
+      CoprocessorCall coprocessorCall,
       SplitRpc split,
       RaftRpcs raft,
       ServiceContext context) {
     this.storage = storage;
-    this.commands = new Commands(storage, queries, split, context.metrics());
+    this.commands = new Commands(storage, coprocessorCall, split, context.metrics());
     this.raft = raft;
     this.context = context;
   }
@@ -66,11 +66,11 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
     methods.add(
         ServerMethodDefinition.create(
             TikvGrpc.getBatchCommandsMethod().toBuilder(
-                    WireMarshallers.frames(context.memory()), WireMarshallers.ANSWERS)
+                    WireMarshallers.frames(context.memory()), WireMarshallers.RESPONSES)
                 .build(),
             JavaClients.detect(
                 ServerCalls.asyncBidiStreamingCall(
-                    call -> batchCommands((ServerCallStreamObserver<BatchAnswer>) call)))));
+                    call -> batchCommands((ServerCallStreamObserver<BatchResponse>) call)))));
     methods.add(
         ServerMethodDefinition.create(
             RaftFrames.METHOD, ServerCalls.asyncClientStreamingCall(this::batchRaft)));
@@ -84,7 +84,7 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
         ServerCalls.asyncUnaryCall((request, call) -> serve(command, request, call)));
   }
 
-  private StreamObserver<BatchFrame> batchCommands(ServerCallStreamObserver<BatchAnswer> call) {
+  private StreamObserver<BatchFrame> batchCommands(ServerCallStreamObserver<BatchResponse> call) {
     return new BatchCommandsStream(call, storage, commands, context);
   }
 
@@ -92,9 +92,9 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
   public void coprocessorStream(
       io.rutile.proto.coprocessor.Request request,
       StreamObserver<io.rutile.proto.coprocessor.Response> call) {
-    Status refusal = context.cluster().refusal(request.getContext());
-    if (refusal != null) {
-      call.onError(refusal.asRuntimeException());
+    Status rejection = context.cluster().check(request.getContext());
+    if (rejection != null) {
+      call.onError(rejection.asRuntimeException());
       return;
     }
     new CoprocessorStreamCall(
@@ -123,9 +123,9 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
   @Override
   public void getHealthFeedback(
       GetHealthFeedbackRequest request, StreamObserver<GetHealthFeedbackResponse> call) {
-    Status refusal = context.cluster().refusal(request.getContext());
-    if (refusal != null) {
-      call.onError(refusal.asRuntimeException());
+    Status rejection = context.cluster().check(request.getContext());
+    if (rejection != null) {
+      call.onError(rejection.asRuntimeException());
       return;
     }
     call.onNext(
@@ -135,20 +135,20 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
 
   @Override
   public void checkLeader(CheckLeaderRequest request, StreamObserver<CheckLeaderResponse> call) {
-    raft.answerOffLoop(call, () -> raft.checkLeader(request));
+    raft.serveOffEventLoop(call, () -> raft.checkLeader(request));
   }
 
   @Override
   public void getStoreSafeTS(StoreSafeTSRequest request, StreamObserver<StoreSafeTSResponse> call) {
-    raft.answerOffLoop(call, () -> raft.storeSafeTs(request));
+    raft.serveOffEventLoop(call, () -> raft.storeSafeTs(request));
   }
 
   private <Q extends Message, R> void serve(
       Command<Q, R> command, Q request, StreamObserver<R> call) {
     long beginNanos = context.clock().monotonicNanos();
-    Status refusal = context.cluster().refusal(command.contextOf(request));
-    if (refusal != null) {
-      call.onError(refusal.asRuntimeException());
+    Status rejection = context.cluster().check(command.contextOf(request));
+    if (rejection != null) {
+      call.onError(rejection.asRuntimeException());
       return;
     }
     ServerCallStreamObserver<R> client = (ServerCallStreamObserver<R>) call;
@@ -163,40 +163,41 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
 
   private <Q extends Message, R> void serve(
       Command<Q, R> command, Q request, StreamObserver<R> call, long beginNanos) {
-    Context of = command.contextOf(request);
-    CompletionStage<R> served = command.start(request);
+    Context requestContext = command.contextOf(request);
+    CompletionStage<R> result = command.start(request);
     RequestReservation reservation = RequestReservation.ofCurrentCall();
     reservation.retain();
     BiConsumer<@Nullable R, @Nullable Throwable> finish =
         (response, failure) -> {
           reservation.release();
-          answer(command, of, beginNanos, response, failure, call);
+          respond(command, requestContext, beginNanos, response, failure, call);
         };
     if (command.writes()) {
-      Async.whenCompleteAsync(served, finish, context.eventLoop().get());
+      Async.whenCompleteAsync(result, finish, context.eventLoop().get());
     } else {
-      Async.whenComplete(served, finish);
+      Async.whenComplete(result, finish);
     }
   }
 
-  private <R> void answer(
+  private <R> void respond(
       Command<?, R> command,
-      Context of,
+      Context requestContext,
       long beginNanos,
       @Nullable R response,
       @Nullable Throwable failure,
       StreamObserver<R> call) {
-    command.metrics().served(beginNanos, of, failure);
-    R answer =
+    command.metrics().record(beginNanos, requestContext, failure);
+    R reply =
         failure == null && response != null
             ? response
-            : command.failed(failure == null ? new IllegalStateException("no response") : failure);
-    Status undetermined = command.transportError(answer);
+            : command.errorResponse(
+                failure == null ? new IllegalStateException("no response") : failure);
+    Status undetermined = command.transportError(reply);
     if (undetermined != null) {
       call.onError(undetermined.asRuntimeException());
       return;
     }
-    call.onNext(answer);
+    call.onNext(reply);
     call.onCompleted();
   }
 }

@@ -15,17 +15,17 @@ import io.rutile.proto.tikvpb.BatchCommandsResponse;
 final class UnsupportedItems {
   private UnsupportedItems() {}
 
-  static BatchCommandsResponse.Response answer(CmdCase item) {
+  static BatchCommandsResponse.Response response(CmdCase item) {
     String text = item.name() + " is not supported by this server";
-    BatchCommandsResponse.Response.Builder answer = BatchCommandsResponse.Response.newBuilder();
+    BatchCommandsResponse.Response.Builder response = BatchCommandsResponse.Response.newBuilder();
     switch (item) {
-      case IMPORT -> answer.setImport(ImportResponse.newBuilder().setError(text));
+      case IMPORT -> response.setImport(ImportResponse.newBuilder().setError(text));
       case GC ->
-          answer.setGC(GCResponse.newBuilder().setError(KeyError.newBuilder().setAbort(text)));
+          response.setGC(GCResponse.newBuilder().setError(KeyError.newBuilder().setAbort(text)));
       case RAWCOPROCESSOR ->
-          answer.setRawCoprocessor(RawCoprocessorResponse.newBuilder().setError(text));
+          response.setRawCoprocessor(RawCoprocessorResponse.newBuilder().setError(text));
       default -> throw new IllegalArgumentException(item + " has its own handler");
     }
-    return answer.build();
+    return response.build();
   }
 }

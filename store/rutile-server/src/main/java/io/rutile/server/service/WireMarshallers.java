@@ -16,17 +16,17 @@ import java.io.InputStream;
 final class WireMarshallers {
 
   /** Parsing keeps the bytes opaque, since they are only forwarded to the caller. */
-  static final Marshaller<BatchAnswer> ANSWERS =
+  static final Marshaller<BatchResponse> RESPONSES =
       new Marshaller<>() {
         @Override
-        public InputStream stream(BatchAnswer answer) {
-          return new OutgoingMessage(answer.size(), answer.encoder());
+        public InputStream stream(BatchResponse response) {
+          return new OutgoingMessage(response.size(), response.encoder());
         }
 
         @Override
-        public BatchAnswer parse(InputStream stream) {
+        public BatchResponse parse(InputStream stream) {
           byte[] encoded = readOpaque(stream);
-          return new BatchAnswer(encoded.length, out -> out.writeRawBytes(encoded));
+          return new BatchResponse(encoded.length, out -> out.writeRawBytes(encoded));
         }
       };
 

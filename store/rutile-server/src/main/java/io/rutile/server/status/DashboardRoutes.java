@@ -38,14 +38,14 @@ public final class DashboardRoutes {
       Supplier<List<BackupJournal.Entry>> backups) {}
 
   private final Clock clock;
-  private final Supplier<Map<String, Object>> about;
+  private final Supplier<Map<String, Object>> nodeInfo;
   private final OnlineConfig config;
   private final LoadSampler load;
   private final LogPage logs;
   private final Supplier<@Nullable Activity> activity;
 
   /**
-   * @param about supplies the store's identity and region counts
+   * @param nodeInfo supplies the store's identity and region counts
    * @param logFile supplies the current log file
    * @param activity supplies the data sources, or null while the store is starting
    */
@@ -53,11 +53,11 @@ public final class DashboardRoutes {
       Clock clock,
       LoadSampler load,
       OnlineConfig config,
-      Supplier<Map<String, Object>> about,
+      Supplier<Map<String, Object>> nodeInfo,
       Supplier<Optional<Path>> logFile,
       Supplier<@Nullable Activity> activity) {
     this.clock = clock;
-    this.about = about;
+    this.nodeInfo = nodeInfo;
     this.config = config;
     this.load = load;
     this.logs = new LogPage(logFile);
@@ -71,13 +71,13 @@ public final class DashboardRoutes {
     links.put("/config", "Settings, as JSON");
     DashboardFiles.addTo(router, links);
     router
-        .get(API + "/about", request -> HttpResponse.json(about.get()))
+        .get(API + "/about", request -> HttpResponse.json(nodeInfo.get()))
         .get(Vitals.PATH, request -> DashboardJson.response(vitals()))
         .get(LoadTotals.PATH, request -> DashboardJson.response(load.totals()))
         .get(LoadHistory.PATH, request -> load.history().serve(request, clock.wallMillis()))
-        .get(API + "/slow-requests", onceServing(Activity::slowRequests))
-        .get(API + "/feeds", onceServing(Activity::feeds))
-        .get(API + "/backups", onceServing(Activity::backups))
+        .get(API + "/slow-requests", whenServing(Activity::slowRequests))
+        .get(API + "/feeds", whenServing(Activity::feeds))
+        .get(API + "/backups", whenServing(Activity::backups))
         .get(
             API + "/settings",
             request -> SettingsPage.of(config.items(), config.values(), config.defaults()))
@@ -89,7 +89,7 @@ public final class DashboardRoutes {
     return serving == null ? Vitals.STARTING : serving.vitals().get();
   }
 
-  private HttpHandler onceServing(Function<Activity, Supplier<?>> page) {
+  private HttpHandler whenServing(Function<Activity, Supplier<?>> page) {
     return request -> {
       Activity serving = activity.get();
       if (serving == null) {

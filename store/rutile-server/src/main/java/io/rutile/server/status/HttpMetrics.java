@@ -24,13 +24,13 @@ final class HttpMetrics implements Router.Middleware {
 
   @Override
   public HttpHandler wrap(String method, String path, HttpHandler handler) {
-    Histogram.Child taken = seconds.labels(method, path);
+    Histogram.Child duration = seconds.labels(method, path);
     return request -> {
-      long began = clock.monotonicNanos();
+      long startNanos = clock.monotonicNanos();
       try {
         return handler.handle(request);
       } finally {
-        taken.observeNanos(clock.monotonicNanos() - began);
+        duration.observeNanos(clock.monotonicNanos() - startNanos);
       }
     };
   }

@@ -61,11 +61,11 @@ public final class LoadSampler {
         process.getOrDefault("process_resident_memory_bytes", 0.0));
   }
 
-  private static long[] sum(long[] one, long[] other) {
-    long[] both = one.clone();
-    for (int i = 0; i < both.length; i++) {
-      both[i] += other[i];
+  private static long[] sum(long[] a, long[] b) {
+    long[] total = a.clone();
+    for (int i = 0; i < total.length; i++) {
+      total[i] += b[i];
     }
-    return both;
+    return total;
   }
 }

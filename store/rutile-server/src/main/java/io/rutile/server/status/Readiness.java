@@ -12,13 +12,13 @@ public final class Readiness {
   private final Map<String, BooleanSupplier> conditions = new TreeMap<>();
 
   /** Adds or replaces a condition, under the name that {@code /ready?verbose} shows. */
-  public synchronized void require(String name, BooleanSupplier holds) {
-    conditions.put(name, holds);
+  public synchronized void require(String name, BooleanSupplier condition) {
+    conditions.put(name, condition);
   }
 
   synchronized Map<String, Boolean> details() {
     Map<String, Boolean> details = new TreeMap<>();
-    conditions.forEach((name, holds) -> details.put(name, holds.getAsBoolean()));
+    conditions.forEach((name, condition) -> details.put(name, condition.getAsBoolean()));
     return details;
   }
 }

@@ -57,16 +57,17 @@ public final class StatusRoutes {
 
   public Router router() {
     return new Router(new HttpMetrics(metrics, Clock.system()))
-        .getOpen("/metrics", this::metrics)
-        .getOpen("/status", request -> HttpResponse.empty(200))
+        .getAllowingAnyCertificate("/metrics", this::metrics)
+        .getAllowingAnyCertificate("/status", request -> HttpResponse.empty(200))
         .get("/ready", this::ready)
-        .getOpen("/config", request -> HttpResponse.json(config.tree()))
+        .getAllowingAnyCertificate("/config", request -> HttpResponse.json(config.tree()))
         .post("/config", this::changeConfig)
         .put("/config/reload", this::reloadConfig)
         .get("/engine_type", request -> HttpResponse.text(200, "raft-kv"))
         .get("/region/{id}", this::region)
         .put("/log-level", this::changeLogLevel)
-        .getOpen("/debug/pprof/profile", request -> profile(request, ProfileEvent.CPU))
+        .getAllowingAnyCertificate(
+            "/debug/pprof/profile", request -> profile(request, ProfileEvent.CPU))
         .get("/debug/pprof/allocs", request -> profile(request, ProfileEvent.ALLOCATION))
         .get("/debug/pprof/mutex", request -> profile(request, ProfileEvent.LOCK))
         .get("/debug/pprof/heap", this::heap)

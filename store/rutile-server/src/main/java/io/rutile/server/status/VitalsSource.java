@@ -19,7 +19,7 @@ public final class VitalsSource implements Supplier<Vitals> {
    * The interval between scans for leaderless regions. A region is reported only if two scans in a
    * row find it, so an ordinary election is never reported.
    */
-  private static final long SCAN_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
+  private static final long SCAN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
 
   private final Store store;
   private final Supplier<Duration> logLagLimit;
@@ -29,7 +29,7 @@ public final class VitalsSource implements Supplier<Vitals> {
   /** Guarded by {@code this}, like the fields below. */
   private long scannedNanos;
 
-  private Set<Long> suspects = Set.of();
+  private Set<Long> previouslyLeaderless = Set.of();
   private List<Long> leaderless = List.of();
 
   public VitalsSource(
@@ -47,7 +47,7 @@ public final class VitalsSource implements Supplier<Vitals> {
     ScrubStatus scrub = store.scrubber().status();
     return new Vitals(
         store.storeId(),
-        switch (health.diskVerdict()) {
+        switch (health.diskStatus()) {
           case OK -> Vitals.Disk.OK;
           case SLOW -> Vitals.Disk.SLOW;
           case STALLED -> Vitals.Disk.STALLED;
@@ -63,11 +63,11 @@ public final class VitalsSource implements Supplier<Vitals> {
 
   private synchronized List<Long> leaderlessRegions() {
     long now = clock.monotonicNanos();
-    if (now - scannedNanos >= SCAN_NANOS) {
+    if (now - scannedNanos >= SCAN_INTERVAL_NANOS) {
       scannedNanos = now;
-      Set<Long> found = new HashSet<>(store.leaderlessRegions());
-      leaderless = found.stream().filter(suspects::contains).toList();
-      suspects = found;
+      Set<Long> current = new HashSet<>(store.leaderlessRegions());
+      leaderless = current.stream().filter(previouslyLeaderless::contains).toList();
+      previouslyLeaderless = current;
     }
     return leaderless;
   }

@@ -90,33 +90,34 @@ class StoreRequestFilterTest {
   }
 
   @Test
-  void aScanOfOnlyForeignKeysIsRefused() {
-    assertRefused("reader", scan(3, false, "f/", "f0"), "may not read the range");
-    assertRefused("reader", scan(3, true, "f0", "f/"), "may not read the range");
+  void scanOfOnlyAnotherTenantsKeysIsDenied() {
+    assertDenied("reader", scan(3, false, "f/", "f0"), "may not read the range");
+    assertDenied("reader", scan(3, true, "f0", "f/"), "may not read the range");
   }
 
   @Test
-  void aScanOverTwoGrantsIsRefusedRatherThanCutShort() {
-    assertRefused("writer", scan(2, false, "b", "e"), "scan them one by one");
+  void scanAcrossTwoGrantsIsDeniedNotTruncated() {
+    assertDenied("writer", scan(2, false, "b", "e"), "scan them one by one");
   }
 
   @Test
   void rangeDeletionsAreNeverNarrowed() {
-    RawDeleteRangeRequest open = RawDeleteRangeRequest.newBuilder().setStartKey(key("c/")).build();
-    assertRefused("writer", open, "may not write the range [632F, +inf)");
-    assertRefused("writer", open.toBuilder().setEndKey(key("d0")).build(), "may not write");
+    RawDeleteRangeRequest unbounded =
+        RawDeleteRangeRequest.newBuilder().setStartKey(key("c/")).build();
+    assertDenied("writer", unbounded, "may not write the range [632F, +inf)");
+    assertDenied("writer", unbounded.toBuilder().setEndKey(key("d0")).build(), "may not write");
   }
 
   @Test
   void readOnlyTenantCannotWrite() {
-    assertRefused(
+    assertDenied(
         "reader", RawPutRequest.newBuilder().setKey(key("c/1")).build(), "may not write key");
   }
 
   @Test
-  void aRefusalShowsOnlyTheStartOfALongKey() {
+  void denialMessageTruncatesALongKey() {
     RawPutRequest put = RawPutRequest.newBuilder().setKey(key("z".repeat(100_000))).build();
-    assertRefused("writer", put, " key " + "7A".repeat(64) + "...");
+    assertDenied("writer", put, " key " + "7A".repeat(64) + "...");
   }
 
   @Test
@@ -141,22 +142,22 @@ class StoreRequestFilterTest {
     assertThat(confine("reader", check.toBuilder().setForceSyncCommit(true).build()))
         .isEqualTo(confined);
     assertThat(resolved).containsExactly(check.getLockTs());
-    assertRefused("other", check, "may not check the transaction");
+    assertDenied("other", check, "may not check the transaction");
   }
 
   @Test
   void readerCannotAbortARecentTransactionOnUnreadableKeys() {
-    long young = TimeStamp.compose(TSO_MILLIS - 1_000, 0);
+    long recent = TimeStamp.compose(TSO_MILLIS - 1_000, 0);
     long expired = TimeStamp.compose(TSO_MILLIS - 3_000, 0);
     var secondaries = CheckSecondaryLocksRequest.newBuilder().addKeys(key("d/1"));
-    assertRefused("reader", secondaries.setStartVersion(young).build(), "may not abort");
+    assertDenied("reader", secondaries.setStartVersion(recent).build(), "may not abort");
     assertThat(confine("writer", secondaries.build())).isEqualTo(secondaries.build());
     assertThat(confine("reader", secondaries.setStartVersion(expired).build()))
         .isEqualTo(secondaries.build());
 
     var status =
         CheckTxnStatusRequest.newBuilder().setPrimaryKey(key("d/1")).setRollbackIfNotExist(true);
-    assertThat(confine("reader", status.setLockTs(young).build()).getRollbackIfNotExist())
+    assertThat(confine("reader", status.setLockTs(recent).build()).getRollbackIfNotExist())
         .isFalse();
     assertThat(confine("reader", status.setLockTs(expired).build()).getRollbackIfNotExist())
         .isTrue();
@@ -177,7 +178,7 @@ class StoreRequestFilterTest {
     return control.caller(List.of(tenant)).confine(request);
   }
 
-  private void assertRefused(String tenant, Message request, String message) {
+  private void assertDenied(String tenant, Message request, String message) {
     assertThatThrownBy(() -> confine(tenant, request))
         .isInstanceOf(AccessDeniedException.class)
         .hasMessageContaining(message);

@@ -31,7 +31,7 @@ class LiveConfigTest {
   @Test
   void transactionAndGcSettingsChangeOnline() {
     LiveConfig live =
-        new LiveConfig(TikvConfig.load(null, Map.of(), Machine.here()), null, l -> {});
+        new LiveConfig(TikvConfig.load(null, Map.of(), Machine.current()), null, l -> {});
     List<TikvConfig> seen = new ArrayList<>();
     live.onChange(seen::add);
     live.change(
@@ -67,7 +67,7 @@ class LiveConfigTest {
   @Test
   void tikvOnlineSettingsChangeOrAreRejectedWithAReason() throws Exception {
     Path file = Files.writeString(dir.resolve("tikv.toml"), "");
-    LiveConfig live = started(file);
+    LiveConfig live = newLiveConfig(file);
     int changed = 0;
     List<String> lines;
     try (InputStream in = LiveConfigTest.class.getResourceAsStream("online-items.txt")) {
@@ -99,9 +99,9 @@ class LiveConfigTest {
   @Test
   void aChangeThatAListenerRejectsIsRolledBack() throws Exception {
     Path file = Files.writeString(dir.resolve("tikv.toml"), "");
-    LiveConfig live = started(file);
-    List<String> followed = new ArrayList<>();
-    live.onChange(config -> followed.add(config.log().level()));
+    LiveConfig live = newLiveConfig(file);
+    List<String> notifiedLevels = new ArrayList<>();
+    live.onChange(config -> notifiedLevels.add(config.log().level()));
     live.onChange(config -> {
       if (config.log().level().equals("debug")) {
         throw new ConfigException("no");
@@ -109,14 +109,14 @@ class LiveConfigTest {
     });
     assertThatThrownBy(() -> live.change(Map.of("log.level", "debug"), true)).hasMessage("no");
     assertThat(live.current().log().level()).isEqualTo("info");
-    assertThat(followed).containsExactly("debug", "info");
+    assertThat(notifiedLevels).containsExactly("debug", "info");
     assertThat(file).isEmptyFile();
   }
 
   @Test
   void aChangeThatCannotBeSavedLastsUntilTheRestart() throws Exception {
     Path file = Files.writeString(dir.resolve("tikv.toml"), "log = {level = \"info\"}\n");
-    LiveConfig live = started(file);
+    LiveConfig live = newLiveConfig(file);
     Files.writeString(file, "gc.batch-keys = 'many'\n");
     assertThatThrownBy(() -> live.change(Map.of("log.level", "debug"), true))
         .isInstanceOf(ConfigException.class)
@@ -135,7 +135,7 @@ class LiveConfigTest {
   @Test
   void changesAndPersistsTheLogLevel() throws Exception {
     Path file = Files.writeString(dir.resolve("tikv.toml"), "# mine\n[log]\nlevel = \"info\"\n");
-    LiveConfig live = started(file);
+    LiveConfig live = newLiveConfig(file);
     List<String> levels = new ArrayList<>();
     live.onChange(config -> levels.add(config.log().level()));
 
@@ -157,7 +157,7 @@ class LiveConfigTest {
   @Test
   void rejectsAllChangesIfOneIsInvalid() throws Exception {
     Path file = Files.writeString(dir.resolve("tikv.toml"), "");
-    LiveConfig live = started(file);
+    LiveConfig live = newLiveConfig(file);
     assertThatThrownBy(
             () -> live.change(Map.of("log.level", "debug", "storage.data-dir", "/x"), true))
         .isInstanceOf(ConfigException.class)
@@ -171,7 +171,7 @@ class LiveConfigTest {
   @Test
   void reloadIgnoresSettingsThatAreNotOnline() throws Exception {
     Path file = Files.writeString(dir.resolve("tikv.toml"), "");
-    LiveConfig live = started(file);
+    LiveConfig live = newLiveConfig(file);
     Files.writeString(file, "log.level = \"error\"\nstorage.data-dir = \"/elsewhere\"\n");
     live.reload();
     assertThat(live.current().log().level()).isEqualTo("error");
@@ -183,7 +183,7 @@ class LiveConfigTest {
   @Test
   void redactionChangesAtOnce() throws Exception {
     Path file = Files.writeString(dir.resolve("tikv.toml"), "");
-    started(file).change(Map.of("security.redact-info-log", "true"), true);
+    newLiveConfig(file).change(Map.of("security.redact-info-log", "true"), true);
     assertThat(Redaction.key(new byte[] {1})).isEqualTo("?");
     assertThat(TikvConfig.load(file, Map.of(), MACHINE).security().redactInfoLog())
         .isEqualTo("true");
@@ -198,7 +198,7 @@ class LiveConfigTest {
     assertThatThrownBy(live::reload).hasMessageContaining("without a configuration file");
   }
 
-  private LiveConfig started(Path file) {
+  private LiveConfig newLiveConfig(Path file) {
     return new LiveConfig(TikvConfig.load(file, Map.of(), MACHINE), file, logLevels::add);
   }
 }

@@ -54,7 +54,7 @@ class MemoryBudgetTest {
     assertThat(config.rocks().maxBackgroundJobs()).isEqualTo(jobs);
     assertThat(Share.RAFT_ENTRY_CACHE.bytes(heap)).isEqualTo(entryCacheMib << 20);
     assertThat(MemoryBudget.rowCacheBytes(heap)).isEqualTo(rowCacheMib << 20);
-    assertThat(config.logBackup().bytesMax()).isEqualTo(logBackupMib << 20);
+    assertThat(config.logBackup().maxBytes()).isEqualTo(logBackupMib << 20);
   }
 
   @Test
@@ -65,7 +65,7 @@ class MemoryBudgetTest {
     assertThat(config.writes().memoryQuota()).isEqualTo(32 << 20);
     assertThat(config.locks().storeLimitBytes()).isEqualTo(8 << 20);
     assertThat(config.resolvedTs().memoryQuotaBytes()).isEqualTo(16 << 20);
-    assertThat(config.logBackup().bytesMax()).isEqualTo(16 << 20);
+    assertThat(config.logBackup().maxBytes()).isEqualTo(16 << 20);
     assertThat(config.feeds().memoryBytes()).isEqualTo(100 << 20);
   }
 
@@ -79,13 +79,13 @@ class MemoryBudgetTest {
   void explicitSettingsWinAndTheBlockCacheAdapts() {
     Machine small = machine(2 * GIB);
     MemoryBudget planned = plan(Map.of(), small);
-    MemoryBudget fewerWrites = plan(Map.of("rocksdb.write-buffer-limit", "64MB"), small);
-    assertThat(fewerWrites.memtableBytes()).isEqualTo(64 << 20);
-    assertThat(fewerWrites.blockCacheBytes())
+    MemoryBudget smallMemtables = plan(Map.of("rocksdb.write-buffer-limit", "64MB"), small);
+    assertThat(smallMemtables.memtableBytes()).isEqualTo(64 << 20);
+    assertThat(smallMemtables.blockCacheBytes())
         .isEqualTo(planned.blockCacheBytes() + planned.memtableBytes() - (64 << 20));
-    MemoryBudget set = plan(Map.of("storage.block-cache.capacity", "1GB"), small);
-    assertThat(set.blockCacheBytes()).isEqualTo(GIB);
-    assertThat(set.fits()).isFalse();
+    MemoryBudget explicitCache = plan(Map.of("storage.block-cache.capacity", "1GB"), small);
+    assertThat(explicitCache.blockCacheBytes()).isEqualTo(GIB);
+    assertThat(explicitCache.fits()).isFalse();
     MemoryBudget largeHeap = plan(Map.of(), new Machine(2, 4 * GIB, 3 * GIB));
     assertThat(largeHeap.fits()).as("%s", largeHeap).isTrue();
     assertThat(plan(Map.of("rocksdb.write-buffer-limit", "0KB"), small).memtableBytes())

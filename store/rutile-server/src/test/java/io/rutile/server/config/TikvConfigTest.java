@@ -36,7 +36,7 @@ class TikvConfigTest {
   @TempDir Path dir;
 
   @Test
-  void defaultsAreThoseOfTheModules() {
+  void defaultsMatchTheModuleDefaults() {
     TikvConfig config = TikvConfig.load(null, Map.of(), MACHINE);
     assertThat(config.raftstore())
         .isEqualTo(RaftstoreConfig.defaults().with("raftstore.store-liveness-timeout", "1s"));
@@ -44,9 +44,9 @@ class TikvConfigTest {
     assertThat(config.storageSettings())
         .isEqualTo(StorageOptions.Settings.defaults(APIVersion.V1, 8));
     RocksConfig rocks = config.rocks();
-    RocksConfig own = RocksConfig.defaults(0).with(Map.of("rocksdb.flow-control", true));
+    RocksConfig engineDefaults = RocksConfig.defaults(0).with(Map.of("rocksdb.flow-control", true));
     for (Cf cf : Cf.values()) {
-      assertThat(rocks.of(cf)).isEqualTo(own.of(cf));
+      assertThat(rocks.of(cf)).isEqualTo(engineDefaults.of(cf));
     }
     assertThat(rocks.blockCacheBytes()).isEqualTo((64L << 30) / 100 * 45);
     assertThat(rocks.maxBackgroundJobs()).isEqualTo(7);
@@ -63,14 +63,14 @@ class TikvConfigTest {
       assertThat(config.rocks().of(cf).level0SlowdownTrigger())
           .isGreaterThanOrEqualTo(10 * config.flowControl().level0Files());
     }
-    TikvConfig without =
+    TikvConfig noFlowControl =
         TikvConfig.load(null, Map.of("storage.flow-control.enable", "false"), MACHINE);
-    assertThat(without.rocks().of(Cf.WRITE).level0StopTrigger()).isLessThan(100);
+    assertThat(noFlowControl.rocks().of(Cf.WRITE).level0StopTrigger()).isLessThan(100);
   }
 
   @Test
   void loadedConfigHasNoNullValues() {
-    TikvConfig config = TikvConfig.load(null, Map.of(), Machine.here());
+    TikvConfig config = TikvConfig.load(null, Map.of(), Machine.current());
     assertThat(mapper.values(config)).doesNotContainValue(null);
   }
 
@@ -192,7 +192,7 @@ class TikvConfigTest {
   }
 
   @Test
-  void underscoresInTheAdvertisedHostAreRefusedOnlyWithTls() {
+  void underscoresInTheAdvertisedHostAreRejectedOnlyWithTls() {
     load("server.advertise-addr", "db_tikv:20160");
     Map<String, String> items =
         Map.of(
@@ -404,7 +404,8 @@ class TikvConfigTest {
     LiveConfig live = new LiveConfig(config, null, _ -> {});
 
     assertThat(config.encryption().masterKey().azure().clientSecret()).isEqualTo("hidden-1");
-    for (Object shown : new Object[] {config, live.tree(), live.values(), live.unusual()}) {
+    for (Object shown :
+        new Object[] {config, live.tree(), live.values(), live.nonDefaultValues()}) {
       assertThat(shown).asString().contains("alias/tikv").doesNotContain("hidden");
     }
   }

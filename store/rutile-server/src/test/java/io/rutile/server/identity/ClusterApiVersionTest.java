@@ -10,7 +10,7 @@ class ClusterApiVersionTest {
   private final MemoryKeys pd = new MemoryKeys();
 
   @Test
-  void onlyANewStoreWithAnotherVersionIsRefused() {
+  void onlyANewStoreWithAnotherVersionIsRejected() {
     ClusterApiVersion.check(pd, APIVersion.V1, false, Optional::empty);
     ClusterApiVersion.check(pd, APIVersion.V1, false, Optional::empty);
     ClusterApiVersion.check(pd, APIVersion.V1TTL, true, Optional::empty);

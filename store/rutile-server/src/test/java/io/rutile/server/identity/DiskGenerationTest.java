@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.base.clock.Clock;
-import io.rutile.store.StoreRefusedException;
+import io.rutile.store.StoreIdentityException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -54,7 +54,7 @@ class DiskGenerationTest {
     Map<String, String> before = Map.copyOf(pd.values);
 
     assertThatThrownBy(() -> start(copy, "a"))
-        .isInstanceOf(StoreRefusedException.class)
+        .isInstanceOf(StoreIdentityException.class)
         .hasMessageContainingAll("old copy of store 4", "whole cluster", "empty data directory")
         .hasMessageNotContaining(copy.resolve(GenerationFile.NAME).toString());
     assertThat(pd.values).isEqualTo(before);
@@ -74,7 +74,7 @@ class DiskGenerationTest {
   }
 
   @Test
-  void aFreshCloneIsRefusedWhileTheOriginalRuns() throws IOException {
+  void aFreshCloneIsRejectedWhileTheOriginalRuns() throws IOException {
     DiskGeneration running = start(original, "a");
     takeImage();
     whileWaiting =
@@ -125,7 +125,7 @@ class DiskGenerationTest {
   }
 
   @Test
-  void aCorruptFileIsReplacedButAnOutdatedOneStaysRefused() throws IOException {
+  void aCorruptFileIsReplacedButAnOutdatedOneStaysRejected() throws IOException {
     start(original, "a");
     Files.write(original.resolve(GenerationFile.NAME), new byte[20]);
     start(original, "a");
@@ -145,16 +145,16 @@ class DiskGenerationTest {
     assertThat(original.resolve(GenerationFile.NAME)).hasBinaryContent(released);
   }
 
-  private DiskGeneration generation(Path directory, String place) {
+  private DiskGeneration generation(Path directory, String address) {
     return new DiskGeneration(
-        new DiskGeneration.Run(STORE, ++incarnations, place),
+        new DiskGeneration.Run(STORE, ++incarnations, address),
         new GenerationFile(directory, STORE),
         pd,
         clock);
   }
 
-  private DiskGeneration start(Path directory, String place) throws IOException {
-    DiskGeneration generation = generation(directory, place);
+  private DiskGeneration start(Path directory, String address) throws IOException {
+    DiskGeneration generation = generation(directory, address);
     generation.check(false);
     generation.advance(true);
     return generation;

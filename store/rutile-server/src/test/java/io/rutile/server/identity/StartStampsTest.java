@@ -3,7 +3,7 @@ package io.rutile.server.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rutile.store.StoreRefusedException;
+import io.rutile.store.StoreIdentityException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,25 +17,25 @@ class StartStampsTest {
   @TempDir Path other;
 
   @Test
-  void anUnstampedOrOldDirectoryIsRefusedUntilTheOperatorAcceptsIt() throws IOException {
+  void anUnstampedOrOldDirectoryIsRejectedUntilTheOperatorAcceptsIt() throws IOException {
     assertThat(stamps(log).check()).isFalse();
     stamps(log).advance();
-    assertRefused(other);
+    assertRejected(other);
 
     Files.copy(log.resolve(StartStamps.NAME), other.resolve(StartStamps.NAME));
     assertThat(stamps(other).check()).as("a moved directory").isTrue();
     stamps(other).advance();
-    assertRefused(log);
+    assertRejected(log);
 
     Files.delete(data.resolve(StartStamps.NAME));
     assertThat(stamps(log).check()).isFalse();
   }
 
   @Test
-  void theDirectoryOfAnotherStoreIsRefused() throws IOException {
+  void anotherStoresDirectoryIsRejected() throws IOException {
     stamps(log).advance();
     new StartStamps(other, List.of(), 1, 5).advance();
-    assertRefused(other);
+    assertRejected(other);
   }
 
   @Test
@@ -57,9 +57,9 @@ class StartStampsTest {
     assertThat(stamps(log).check()).isTrue();
   }
 
-  private void assertRefused(Path directory) {
+  private void assertRejected(Path directory) {
     assertThatThrownBy(stamps(directory)::check)
-        .isInstanceOf(StoreRefusedException.class)
+        .isInstanceOf(StoreIdentityException.class)
         .hasMessageStartingWith(directory.toString());
   }
 

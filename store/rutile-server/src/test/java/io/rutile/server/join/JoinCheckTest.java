@@ -28,10 +28,10 @@ class JoinCheckTest {
        "security": {"encryption": {"data-encryption-method": "plaintext"}}}
       """;
 
-  private static final SharedSettings V1_SETTINGS = own(APIVersion.V1);
+  private static final SharedSettings V1_SETTINGS = localSettings(APIVersion.V1);
 
   private HttpServer status;
-  private volatile String page = PLAIN;
+  private volatile String responseBody = PLAIN;
 
   @BeforeEach
   void startStatusPort() throws Exception {
@@ -39,7 +39,7 @@ class JoinCheckTest {
     status.createContext(
         "/",
         exchange -> {
-          byte[] body = page.getBytes(StandardCharsets.UTF_8);
+          byte[] body = responseBody.getBytes(StandardCharsets.UTF_8);
           exchange.sendResponseHeaders(200, body.length);
           exchange.getResponseBody().write(body);
           exchange.close();
@@ -65,78 +65,87 @@ class JoinCheckTest {
     return Store.newBuilder().setId(5).setVersion(version).setGitHash(Build.GIT_HASH).build();
   }
 
-  private static SharedSettings own(APIVersion api) {
+  private static SharedSettings localSettings(APIVersion api) {
     return SharedSettings.of(api, RaftstoreConfig.defaults());
   }
 
-  private List<String> obstacles(APIVersion api) {
-    return new JoinCheck(List.of(tikv("8.5.0").build()), null).obstacles(own(api));
+  private List<String> incompatibilities(APIVersion api) {
+    return new JoinCheck(List.of(tikv("8.5.0").build()), null)
+        .incompatibilities(localSettings(api));
   }
 
   @Test
   void aTikvStoreWithDefaultSettingsIsCompatible() {
-    assertThat(obstacles(APIVersion.V1)).isEmpty();
+    assertThat(incompatibilities(APIVersion.V1)).isEmpty();
   }
 
   @Test
   void incompatibleSettingsAreReported() {
-    page = PLAIN.replace("plaintext", "aes128-ctr");
-    assertThat(obstacles(APIVersion.V1))
+    responseBody = PLAIN.replace("plaintext", "aes128-ctr");
+    assertThat(incompatibilities(APIVersion.V1))
         .containsExactly(
             "store 4 encrypts its data (security.encryption.data-encryption-method = aes128-ctr),"
                 + " which this store would keep unencrypted");
-    page = PLAIN.replace("raft-kv", "partitioned-raft-kv");
-    assertThat(obstacles(APIVersion.V1))
+    responseBody = PLAIN.replace("raft-kv", "partitioned-raft-kv");
+    assertThat(incompatibilities(APIVersion.V1))
         .singleElement()
         .asString()
         .contains("storage.engine = partitioned-raft-kv");
-    page = PLAIN;
-    assertThat(obstacles(APIVersion.V1TTL)).singleElement().asString().contains("API version");
-    assertThat(obstacles(APIVersion.V2)).singleElement().asString().contains("API version");
-    page = PLAIN.replace("\"api-version\": 1", "\"api-version\": 2");
-    assertThat(obstacles(APIVersion.V2)).isEmpty();
-    page = "{\"coprocessor\": {\"consistency-check-method\": \"raw\"}}";
-    assertThat(obstacles(APIVersion.V1)).singleElement().asString().contains("method = raw");
+    responseBody = PLAIN;
+    assertThat(incompatibilities(APIVersion.V1TTL))
+        .singleElement()
+        .asString()
+        .contains("API version");
+    assertThat(incompatibilities(APIVersion.V2)).singleElement().asString().contains("API version");
+    responseBody = PLAIN.replace("\"api-version\": 1", "\"api-version\": 2");
+    assertThat(incompatibilities(APIVersion.V2)).isEmpty();
+    responseBody = "{\"coprocessor\": {\"consistency-check-method\": \"raw\"}}";
+    assertThat(incompatibilities(APIVersion.V1))
+        .singleElement()
+        .asString()
+        .contains("method = raw");
   }
 
   /** A leader whose lease outlasts its followers' election timeout could serve stale reads. */
   @Test
   void leasesMustBeShorterThanOtherStoresElectionTimeouts() {
-    page = "{\"raftstore\": {\"raft-base-tick-interval\": \"500ms\"}}";
-    assertThat(obstacles(APIVersion.V1))
+    responseBody = "{\"raftstore\": {\"raft-base-tick-interval\": \"500ms\"}}";
+    assertThat(incompatibilities(APIVersion.V1))
         .singleElement()
         .asString()
         .contains("an election timeout of 5s");
-    page =
+    responseBody =
         """
         {"raftstore": {"raft-election-timeout-ticks": 30, "raft-store-max-leader-lease": "25s"}}
         """;
-    assertThat(obstacles(APIVersion.V1))
+    assertThat(incompatibilities(APIVersion.V1))
         .singleElement()
         .asString()
         .contains("a leader lease of 25s");
     List<String> advice = new ArrayList<>();
-    assertThat(new JoinCheck(List.of(tikv("8.5.0").build()), null).fewestObstacles(advice))
+    assertThat(
+            new JoinCheck(List.of(tikv("8.5.0").build()), null)
+                .unavoidableIncompatibilities(advice))
         .isEmpty();
     assertThat(advice).singleElement().asString().contains("raft-store-max-leader-lease");
-    page = "{\"raftstore\": {\"raft-base-tick-interval\": \"1s200ms\"}}";
-    assertThat(obstacles(APIVersion.V1)).as("a small difference is allowed").isEmpty();
+    responseBody = "{\"raftstore\": {\"raft-base-tick-interval\": \"1s200ms\"}}";
+    assertThat(incompatibilities(APIVersion.V1)).as("a small difference is allowed").isEmpty();
   }
 
   @Test
-  void anUnsupportedReleaseOrUnreadableConfigIsRefused() {
+  void anUnsupportedReleaseOrUnreadableConfigIsRejected() {
     List<Store> old = List.of(tikv("5.4.0").build());
-    assertThat(new JoinCheck(old, null).obstacles(V1_SETTINGS))
+    assertThat(new JoinCheck(old, null).incompatibilities(V1_SETTINGS))
         .singleElement()
         .asString()
         .startsWith("store 4 at 127.0.0.1:4, which runs TiKV 5.4.0");
-    page = "no settings";
-    assertThat(obstacles(APIVersion.V1))
+    responseBody = "no settings";
+    assertThat(incompatibilities(APIVersion.V1))
         .singleElement()
         .asString()
         .startsWith("failed to read the configuration of any TiKV store");
-    Store gone = tikv("5.4.0").setState(StoreState.Tombstone).build();
-    assertThat(new JoinCheck(List.of(gone), null).obstacles(V1_SETTINGS)).isEmpty();
+    Store tombstone = tikv("5.4.0").setState(StoreState.Tombstone).build();
+    assertThat(new JoinCheck(List.of(tombstone), null).incompatibilities(V1_SETTINGS)).isEmpty();
   }
 
   /** Reporting the oldest version lets TiKV stores restart without being rejected by PD. */
@@ -173,7 +182,7 @@ class JoinCheckTest {
   void pdReleaseFallsBackToTheHttpApi() {
     String url = "http://127.0.0.1:" + status.getAddress().getPort();
     Member unversioned = Member.newBuilder().addClientUrls(url).build();
-    page =
+    responseBody =
         """
         {"members": [{"name": "a", "binary_version": "v7.5.4"},
                      {"name": "b", "binary_version": "v7.5.3"}, {"name": "c"}]}
@@ -181,9 +190,9 @@ class JoinCheckTest {
     assertThat(PdRelease.oldest(List.of(unversioned), null)).hasToString("7.5.3");
     Member versioned = unversioned.toBuilder().setBinaryVersion("v9.0.0-beta.2").build();
     assertThat(PdRelease.oldest(List.of(versioned), null)).hasToString("9.0.0");
-    page = "{}";
+    responseBody = "{}";
     assertThat(PdRelease.oldest(List.of(unversioned), null)).isNull();
-    page = "no members";
+    responseBody = "no members";
     assertThat(PdRelease.oldest(List.of(unversioned), null)).isNull();
   }
 }

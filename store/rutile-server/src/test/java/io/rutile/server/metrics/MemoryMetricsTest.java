@@ -24,7 +24,7 @@ class MemoryMetricsTest {
     assertThat(parts.get("heap")).isBetween(1e6, (double) Runtime.getRuntime().maxMemory());
     assertThat(parts.get("classes")).isPositive();
     assertThat(parts.get("code")).isPositive();
-    if (MallocUse.now().isPresent()) {
+    if (MallocStats.current().isPresent()) {
       assertThat(parts.get("malloc")).isGreaterThanOrEqualTo(parts.get("buffers"));
       assertThat(parts.get("malloc_free")).isPositive();
     }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ThreadMetricsTest {
-  private final List<String> shown = new ArrayList<>();
+  private final List<String> samples = new ArrayList<>();
 
   @Test
   void threadsUseTikvNamesAndIdleOnesReportOnlyCpu(@TempDir Path tasks) throws IOException {
@@ -20,8 +20,8 @@ class ThreadMetricsTest {
     thread(tasks, 8, "odd (name) #3", 0, 0);
     Files.createDirectory(tasks.resolve("9")); // A thread that has just exited.
     new ThreadMetrics(tasks)
-        .read((name, labels, value) -> shown.add(name + new TreeMap<>(labels) + " " + value));
-    assertThat(shown)
+        .read((name, labels, value) -> samples.add(name + new TreeMap<>(labels) + " " + value));
+    assertThat(samples)
         .containsExactlyInAnyOrder(
             "tikv_thread_cpu_seconds_total{name=raftstore_1, tid=7} 3.0",
             "tikv_thread_voluntary_context_switches{name=raftstore_1, tid=7} 11.0",

@@ -248,10 +248,10 @@ class BackupTest {
             .setCipherInfo(cipher.toBuilder().setCipherKey(string("x".repeat(32))))
             .setStorageBackend(request.getStorageBackend())
             .build();
-    DownloadResponse refused =
+    DownloadResponse rejected =
         ImportSSTGrpc.newBlockingStub(stores.channel(stores.leaderStore(bytes("e"))))
             .download(wrong);
-    assertThat(refused.getError().getMessage()).contains("Bad table magic number");
+    assertThat(rejected.getError().getMessage()).contains("Bad table magic number");
   }
 
   @Test
@@ -320,15 +320,15 @@ class BackupTest {
 
   @Test
   void eachStoreBacksUpTheRegionsThatItLeads() throws Exception {
-    byte[] border = bytes("s5");
-    Context before = stores.leader(KeyCodec.encode(border)).build();
+    byte[] splitKey = bytes("s5");
+    Context before = stores.leader(KeyCodec.encode(splitKey)).build();
     SplitRegionResponse split =
         stores
-            .tikv(stores.leaderStore(border))
+            .tikv(stores.leaderStore(splitKey))
             .splitRegion(
                 SplitRegionRequest.newBuilder()
                     .setContext(before)
-                    .addSplitKeys(ByteString.copyFrom(border))
+                    .addSplitKeys(ByteString.copyFrom(splitKey))
                     .addSplitKeys(string("t5"))
                     .addSplitKeys(string("t7"))
                     .build());
@@ -373,14 +373,14 @@ class BackupTest {
             .atMost(Duration.ofSeconds(40))
             .until(
                 () -> backUpAll(request),
-                answers -> answers.size() == 3); // Wait until each region has a leader.
+                responses -> responses.size() == 3); // Wait until each region has a leader.
     assertThat(files(all)).extracting(File::getTotalKvs).containsExactlyInAnyOrder(1L, 1L, 1L);
     assertThat(all)
-        .extracting(answer -> answer.getStartKey().toStringUtf8())
+        .extracting(response -> response.getStartKey().toStringUtf8())
         .as("one region's range holds no encodable key")
         .containsExactlyInAnyOrder("w", "w2", "w2x");
     assertThat(all)
-        .extracting(answer -> answer.getEndKey().toStringUtf8())
+        .extracting(response -> response.getEndKey().toStringUtf8())
         .containsExactlyInAnyOrder("w2", "w2x", "x");
   }
 
@@ -406,7 +406,7 @@ class BackupTest {
 
   @Test
   @Tag("night")
-  void rowsThatGcKeepsAreReadBelowTheSafePoint(@TempDir Path own) throws Exception {
+  void rowsThatGcKeepsAreReadBelowTheSafePoint(@TempDir Path dataDir) throws Exception {
     Map<String, String> settings =
         Map.of(
             "backup.sst-max-size",
@@ -415,7 +415,7 @@ class BackupTest {
             "false",
             "gc.auto-compaction.redundant-rows-threshold",
             "1");
-    try (StoreGroup single = new StoreGroup(own, 1, settings)) {
+    try (StoreGroup single = new StoreGroup(dataDir, 1, settings)) {
       for (String key : List.of("a", "a", "b", "c")) {
         single.commit(bytes(key), single.prewrite(bytes(key), "v".repeat(70_000)));
       }
@@ -467,7 +467,7 @@ class BackupTest {
     for (int i = 0; i < 3; i++) {
       put("\5slow" + i, "v".repeat(110_000));
     }
-    CompletableFuture<Long> drafts = new CompletableFuture<>();
+    CompletableFuture<Long> stagedFileCount = new CompletableFuture<>();
     HttpServer bucket = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
     bucket.createContext(
         "/",
@@ -475,7 +475,7 @@ class BackupTest {
           try (upload;
               Stream<Path> files =
                   Files.find(directory, 4, (file, _) -> file.getParent().endsWith("backup"))) {
-            drafts.complete(files.count());
+            stagedFileCount.complete(files.count());
             upload.getRequestBody().transferTo(OutputStream.nullOutputStream());
             upload.sendResponseHeaders(200, -1);
           }
@@ -493,7 +493,7 @@ class BackupTest {
           .setAccessKey("test")
           .setSecretAccessKey("test");
       assertThat(files(backUpAll(request.build()))).hasSize(6);
-      assertThat(drafts).isCompletedWithValue(6L);
+      assertThat(stagedFileCount).isCompletedWithValue(6L);
     } finally {
       bucket.stop(0);
     }

@@ -83,7 +83,7 @@ class ChangeFeedTest {
     return stores.leaderStore(KeyCodec.encode(bytes(key)));
   }
 
-  private static List<Row> of(List<Row> rows, String key) {
+  private static List<Row> rowsForKey(List<Row> rows, String key) {
     return rows.stream().filter(row -> row.getKey().toStringUtf8().equals(key)).toList();
   }
 
@@ -92,22 +92,22 @@ class ChangeFeedTest {
     long old = stores.commit(bytes("a1"), stores.prewrite(bytes("a1"), "old"));
     long since = stores.pd.timestamp();
     long recent = stores.commit(bytes("a1"), stores.prewrite(bytes("a1"), "v".repeat(300)));
-    long open = stores.prewrite(bytes("a2"), "2");
+    long lockStartTs = stores.prewrite(bytes("a2"), "2");
     long region = region("a").getId();
     try (FeedReader reader = new FeedReader(stores.channel(leader("a")))) {
-      reader.follow(1, region("a"), since);
-      reader.follow(2, region("a"), since);
-      reader.follow(2, region("a"), since);
+      reader.subscribe(1, region("a"), since);
+      reader.subscribe(2, region("a"), since);
+      reader.subscribe(2, region("a"), since);
       await().atMost(TIMEOUT).until(() -> reader.resolvedTs(new FeedReader.Key(1, region)) > since);
-      assertThat(reader.resolvedTs(new FeedReader.Key(1, region))).isLessThanOrEqualTo(open);
+      assertThat(reader.resolvedTs(new FeedReader.Key(1, region))).isLessThanOrEqualTo(lockStartTs);
       assertThat(reader.duplicates()).isEqualTo(1);
       await().atMost(TIMEOUT).until(() -> reader.resolvedTs(new FeedReader.Key(2, region)) > since);
-      long committed = stores.commit(bytes("a2"), open);
+      long committed = stores.commit(bytes("a2"), lockStartTs);
       stores.delete(bytes("a1"));
       await()
           .atMost(TIMEOUT)
           .until(() -> reader.resolvedTs(new FeedReader.Key(1, region)) > committed);
-      List<Row> first = of(reader.rows(1, region), "a1");
+      List<Row> first = rowsForKey(reader.rows(1, region), "a1");
       assertThat(first).extracting(Row::getCommitTs).doesNotContain(old).contains(recent);
       assertThat(first)
           .extracting(Row::getType)
@@ -115,7 +115,7 @@ class ChangeFeedTest {
       assertThat(first.getFirst().getOldValue().toStringUtf8()).isEqualTo("old");
       assertThat(first.get(1).getOldValue().size()).isEqualTo(300);
       assertThat(first.get(1).getOpType()).isEqualTo(Row.OpType.DELETE);
-      List<Row> second = of(reader.rows(1, region), "a2");
+      List<Row> second = rowsForKey(reader.rows(1, region), "a2");
       assertThat(second).extracting(Row::getType).containsExactly(LogType.PREWRITE, LogType.COMMIT);
       assertThat(second.getFirst().getValue().toStringUtf8()).isEqualTo("2");
     }
@@ -127,15 +127,15 @@ class ChangeFeedTest {
     RegionEpoch epoch = region.getRegionEpoch();
     long leader = leader("a");
     try (FeedReader reader = new FeedReader(stores.channel(leader))) {
-      reader.follow(
+      reader.subscribe(
           1,
           region.toBuilder()
               .setRegionEpoch(epoch.toBuilder().setVersion(epoch.getVersion() + 1))
               .build(),
           1);
-      reader.follow(
+      reader.subscribe(
           2, region.toBuilder().setRegionEpoch(epoch.toBuilder().setConfVer(77)).build(), 1);
-      reader.follow(3, region.toBuilder().setId(999).build(), 1);
+      reader.subscribe(3, region.toBuilder().setId(999).build(), 1);
       reader.request(
           ChangeDataRequest.newBuilder()
               .setRequestId(4)
@@ -157,7 +157,7 @@ class ChangeFeedTest {
     }
     long follower = stores.followerStore(KeyCodec.encode(bytes("a")));
     try (FeedReader reader = new FeedReader(stores.channel(follower))) {
-      reader.follow(1, region, 1);
+      reader.subscribe(1, region, 1);
       await().atMost(TIMEOUT).until(() -> reader.error(1, region.getId()) != null);
       assertThat(reader.error(1, region.getId()).hasNotLeader()).isTrue();
     }
@@ -219,7 +219,7 @@ class ChangeFeedTest {
   /** Replaying the feed gives the same data as a snapshot read, at every resolved ts. */
   @Test
   void replayMatchesASnapshotAtEveryResolvedTs() throws Exception {
-    AtomicBoolean on = new AtomicBoolean(true);
+    AtomicBoolean running = new AtomicBoolean(true);
     List<Future<?>> writers = new ArrayList<>();
     try (Rutile db = Rutile.connect(stores.pd.endpoint());
         ExecutorService threads = Executors.newFixedThreadPool(3);
@@ -228,31 +228,31 @@ class ChangeFeedTest {
         SplittableRandom random = new SplittableRandom(i);
         writers.add(
             threads.submit(() -> {
-              while (on.get()) {
+              while (running.get()) {
                 transfer(db, random);
               }
             }));
       }
       try {
         FeedReader.Key key = new FeedReader.Key(1, region("c").getId());
-        reader.follow(1, region("c"), 0);
+        reader.subscribe(1, region("c"), 0);
         long last = 0;
         for (int i = 0; i < 10; i++) {
           long before = last;
           await().atMost(TIMEOUT).until(() -> reader.resolvedTs(key) > before);
           last = reader.resolvedTs(key);
-          Map<ByteString, ByteString> seen = new HashMap<>();
+          Map<ByteString, ByteString> snapshot = new HashMap<>();
           for (KeyValue pair : db.snapshot(last).scan(Range.prefix(Bytes.of("c")))) {
-            seen.put(
+            snapshot.put(
                 ByteString.copyFrom(pair.key().toByteArray()),
                 ByteString.copyFrom(pair.value().toByteArray()));
           }
           Map<ByteString, ByteString> replayed = reader.replay(key, last);
           replayed.keySet().removeIf(name -> name.byteAt(0) != 'c');
-          assertThat(replayed).isEqualTo(seen);
+          assertThat(replayed).isEqualTo(snapshot);
         }
       } finally {
-        on.set(false);
+        running.set(false);
       }
       for (Future<?> writer : writers) {
         writer.get();
@@ -273,26 +273,26 @@ class ChangeFeedTest {
     long abandoned = stores.prewrite(bytes("f7"), "open");
     FeedReader.Key feed = new FeedReader.Key(1, region("f").getId());
     try (FeedReader reader = new FeedReader(stores.channel(leader("f")))) {
-      reader.follow(1, region("f"), stores.pd.timestamp());
+      reader.subscribe(1, region("f"), stores.pd.timestamp());
       await().atMost(TIMEOUT).until(() -> reader.resolvedTs(feed) > 0);
       long commitTs = flashBack("f", "g", version);
       await().atMost(TIMEOUT).until(() -> reader.resolvedTs(feed) >= commitTs);
 
       List<Row> rows = reader.rows(1, feed.regionId());
-      assertThat(of(rows, "f1"))
+      assertThat(rowsForKey(rows, "f1"))
           .extracting(Row::getType)
           .containsExactly(LogType.PREWRITE, LogType.COMMIT);
       for (String key : keys) {
-        Row row = of(rows, key).getFirst();
+        Row row = rowsForKey(rows, key).getFirst();
         assertThat(row.getType())
             .isEqualTo(key.equals("f1") ? LogType.PREWRITE : LogType.COMMITTED);
         assertThat(row.getValue().size()).isEqualTo(good.length());
         assertThat(row.getOldValue().toStringUtf8()).isEqualTo("bad");
       }
-      assertThat(of(rows, "f6"))
+      assertThat(rowsForKey(rows, "f6"))
           .extracting(Row::getType, Row::getOpType)
           .containsExactly(tuple(LogType.COMMITTED, Row.OpType.DELETE));
-      assertThat(of(rows, "f7"))
+      assertThat(rowsForKey(rows, "f7"))
           .extracting(Row::getType, Row::getStartTs)
           .containsExactly(tuple(LogType.PREWRITE, abandoned), tuple(LogType.ROLLBACK, abandoned));
     }
@@ -332,7 +332,7 @@ class ChangeFeedTest {
   void aHalfCloseEndsAStreamWithSubscriptions() {
     Region region = region("a");
     try (FeedReader reader = new FeedReader(stores.channel(leader("a")))) {
-      reader.follow(1, region, stores.pd.timestamp());
+      reader.subscribe(1, region, stores.pd.timestamp());
       await().atMost(TIMEOUT).until(() -> !reader.rows(1, region.getId()).isEmpty());
 
       assertThat(reader.halfClose()).succeedsWithin(TIMEOUT);
@@ -342,13 +342,13 @@ class ChangeFeedTest {
   /** TiCDC subscribes with such a checkpoint when the safe point has reached its GC barrier. */
   @Test
   @Tag("night")
-  void checkpointJustBelowTheSafePointReceivesAllChanges(@TempDir Path own) throws Exception {
+  void checkpointJustBelowTheSafePointReceivesAllChanges(@TempDir Path dataDir) throws Exception {
     Map<String, String> eagerGc =
         Map.of(
             "gc.enable-compaction-filter", "false",
             "gc.auto-compaction.redundant-rows-threshold", "1",
             "gc.auto-compaction.redundant-rows-percent-threshold", "1");
-    try (StoreGroup single = new StoreGroup(own, 1, eagerGc)) {
+    try (StoreGroup single = new StoreGroup(dataDir, 1, eagerGc)) {
       byte[] key = bytes("k");
       single.commit(key, single.prewrite(key, "garbage"));
       single.commit(key, single.prewrite(key, "deleted"));
@@ -366,8 +366,8 @@ class ChangeFeedTest {
 
       Region region = single.regionOf(key).getRegion();
       try (FeedReader reader = new FeedReader(single.channel(store))) {
-        reader.follow(1, region, safePoint - 1);
-        reader.follow(2, region, safePoint - 2);
+        reader.subscribe(1, region, safePoint - 1);
+        reader.subscribe(2, region, safePoint - 2);
         await().atMost(TIMEOUT).until(() -> reader.error(2, region.getId()) != null);
         await()
             .atMost(TIMEOUT)
@@ -377,7 +377,7 @@ class ChangeFeedTest {
 
         assertThat(reader.error(2, region.getId()).hasCompatibility()).isTrue();
         assertThat(reader.error(1, region.getId())).isNull();
-        assertThat(of(reader.rows(1, region.getId()), "k"))
+        assertThat(rowsForKey(reader.rows(1, region.getId()), "k"))
             .extracting(Row::getOpType, Row::getCommitTs, row -> row.getOldValue().toStringUtf8())
             .containsExactly(tuple(Row.OpType.DELETE, safePoint, "deleted"));
       }
@@ -388,7 +388,7 @@ class ChangeFeedTest {
   void splitSendsEpochNotMatchWithTheNewRegions() {
     Region region = region("x");
     try (FeedReader reader = new FeedReader(stores.channel(leader("x")))) {
-      reader.follow(1, region, 1);
+      reader.subscribe(1, region, 1);
       await().atMost(TIMEOUT).until(() -> !reader.rows(1, region.getId()).isEmpty());
       stores
           .tikv(leader("x"))

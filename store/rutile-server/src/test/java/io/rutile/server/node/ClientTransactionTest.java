@@ -4,7 +4,7 @@ import static io.rutile.server.node.FaultyProxy.Fault.LOSE_REQUEST;
 import static io.rutile.server.node.FaultyProxy.Fault.LOSE_RESPONSE;
 import static io.rutile.server.node.FaultyProxy.Fault.LOSE_RESPONSE_RETRYABLY;
 import static io.rutile.server.node.FaultyProxy.Fault.NONE;
-import static io.rutile.server.node.FaultyProxy.Fault.REFUSE;
+import static io.rutile.server.node.FaultyProxy.Fault.REJECT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
@@ -116,7 +116,7 @@ class ClientTransactionTest {
   }
 
   @AfterEach
-  void everyFaultHappened() {
+  void checkAllFaultsWereInjected() {
     assertThat(proxy.allInjected()).isTrue();
   }
 
@@ -132,7 +132,7 @@ class ClientTransactionTest {
       txn.insert(key, value);
       Arrays.fill(key, (byte) 0);
       Arrays.fill(value, (byte) 0);
-      txn.writes().keySet().forEach(handedOut -> Arrays.fill(handedOut, (byte) 0));
+      txn.writes().keySet().forEach(returnedKey -> Arrays.fill(returnedKey, (byte) 0));
     });
 
     assertThat(read(left)).contains("one");
@@ -154,7 +154,7 @@ class ClientTransactionTest {
   }
 
   @Test
-  void anEndedTransactionRefusesWritesAndLocks() {
+  void anEndedTransactionRejectsWritesAndLocks() {
     Transaction committed = client.begin(TxnOptions.DEFAULT);
     committed.commit();
     Transaction rolledBack = client.begin(TxnOptions.DEFAULT);
@@ -180,22 +180,22 @@ class ClientTransactionTest {
 
   @Test
   void readsSeeOwnWrites() {
-    commit(txn -> List.of("1", "2", "3", "4").forEach(name -> txn.put(under(name), bytes("old"))));
+    commit(txn -> List.of("1", "2", "3", "4").forEach(name -> txn.put(subKey(name), bytes("old"))));
     commit(txn -> {
-      txn.delete(under("1"));
-      txn.put(under("2"), bytes("new"));
-      txn.put(under("5"), bytes("added"));
+      txn.delete(subKey("1"));
+      txn.put(subKey("2"), bytes("new"));
+      txn.put(subKey("5"), bytes("added"));
 
-      assertThat(txn.getForUpdate(under("1"))).isEmpty();
-      assertThat(txn.getForUpdate(under("2"))).contains(bytes("new"));
-      assertThat(values(txn.scan(under(""), under("9"), 2))).containsExactly("new", "old");
-      assertThat(values(txn.scan(under("4"), under("9"), 9))).containsExactly("old", "added");
-      assertThat(values(txn.batchGet(List.of(under("1"), under("2"), under("3")))))
+      assertThat(txn.getForUpdate(subKey("1"))).isEmpty();
+      assertThat(txn.getForUpdate(subKey("2"))).contains(bytes("new"));
+      assertThat(values(txn.scan(subKey(""), subKey("9"), 2))).containsExactly("new", "old");
+      assertThat(values(txn.scan(subKey("4"), subKey("9"), 9))).containsExactly("old", "added");
+      assertThat(values(txn.batchGet(List.of(subKey("1"), subKey("2"), subKey("3")))))
           .containsExactlyInAnyOrder("new", "old");
     });
 
-    assertThat(read(under("1"))).isEmpty();
-    assertThat(read(under("2"))).contains("new");
+    assertThat(read(subKey("1"))).isEmpty();
+    assertThat(read(subKey("2"))).contains("new");
   }
 
   @Test
@@ -269,8 +269,8 @@ class ClientTransactionTest {
   }
 
   @Test
-  void aRefusedPrimaryCommitIsRolledBack() {
-    proxy.inject(TikvGrpc.getKvCommitMethod(), REFUSE);
+  void aRejectedPrimaryCommitIsRolledBack() {
+    proxy.inject(TikvGrpc.getKvCommitMethod(), REJECT);
 
     assertThat(failure(TxnOptions.DEFAULT, this::writeBoth)).isEqualTo(KvException.Kind.ABORTED);
     assertThat(locks(left) + locks(right)).isZero();
@@ -297,7 +297,7 @@ class ClientTransactionTest {
   }
 
   @Test
-  void readersPassALiveLockWithoutRemovingIt() {
+  void readersBypassALiveLockWithoutRemovingIt() {
     proxy.inject(TikvGrpc.getKvCommitMethod(), LOSE_REQUEST);
 
     assertThat(failure(TxnOptions.DEFAULT, this::writeBoth))
@@ -395,7 +395,7 @@ class ClientTransactionTest {
         .count();
   }
 
-  private byte[] under(String name) {
+  private byte[] subKey(String name) {
     return bytes(new String(left, UTF_8) + name);
   }
 

@@ -66,18 +66,18 @@ class DeadlockAcrossStoresTest {
   @Test
   void crossStoreDeadlockIsReportedWithItsWaitChainByEitherDetector() throws Exception {
     List<Long> ids = stores.nodes().stream().map(StoreNode::storeId).toList();
-    lead(LOW, ids.get(0));
-    lead(HIGH, ids.get(1));
+    transferLeader(LOW, ids.get(0));
+    transferLeader(HIGH, ids.get(1));
     expectDeadlock();
-    lead(LOW, ids.get(1));
-    lead(HIGH, ids.get(0));
+    transferLeader(LOW, ids.get(1));
+    transferLeader(HIGH, ids.get(0));
     expectDeadlock();
   }
 
   @Test
   void aStoreThatDoesNotLeadTheFirstRegionRejectsDetectRequests() throws Exception {
     long other = stores.followerStore(new byte[0]);
-    CompletableFuture<Throwable> refusal = new CompletableFuture<>();
+    CompletableFuture<Throwable> error = new CompletableFuture<>();
     StreamObserver<DeadlockRequest> stream =
         DeadlockGrpc.newStub(stores.channel(other))
             .detect(
@@ -87,59 +87,61 @@ class DeadlockAcrossStoresTest {
 
                   @Override
                   public void onError(Throwable failure) {
-                    refusal.complete(failure);
+                    error.complete(failure);
                   }
 
                   @Override
                   public void onCompleted() {}
                 });
     stream.onNext(DeadlockRequest.getDefaultInstance());
-    assertThat(refusal.get(20, TimeUnit.SECONDS))
+    assertThat(error.get(20, TimeUnit.SECONDS))
         .isInstanceOfSatisfying(
             StatusRuntimeException.class,
             e -> assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.FAILED_PRECONDITION));
   }
 
-  private static void lead(byte[] key, long storeId) {
+  private static void transferLeader(byte[] key, long storeId) {
     stores.transferLeader(KeyCodec.encode(key), storeId);
   }
 
   /** Two transactions lock a key each and then wait for the other's. */
   private static void expectDeadlock() throws Exception {
-    long one = stores.pd.timestamp();
-    long two = stores.pd.timestamp();
-    assertThat(lockEventually(LOW, one, one).getErrorsList()).isEmpty();
-    assertThat(lockEventually(HIGH, two, two).getErrorsList()).isEmpty();
-    ListenableFuture<PessimisticLockResponse> waits = lock(HIGH, one, one, 20_000);
-    DeadlockGrpc.DeadlockBlockingStub waiting =
+    long txn1 = stores.pd.timestamp();
+    long txn2 = stores.pd.timestamp();
+    assertThat(lockEventually(LOW, txn1, txn1).getErrorsList()).isEmpty();
+    assertThat(lockEventually(HIGH, txn2, txn2).getErrorsList()).isEmpty();
+    ListenableFuture<PessimisticLockResponse> blockedLock = lock(HIGH, txn1, txn1, 20_000);
+    DeadlockGrpc.DeadlockBlockingStub deadlockStub =
         DeadlockGrpc.newBlockingStub(stores.channel(leader(HIGH)));
     await()
         .atMost(TIMEOUT)
         .until(() ->
-            waiting.getWaitForEntries(WaitForEntriesRequest.getDefaultInstance()).getEntriesCount()
+            deadlockStub
+                    .getWaitForEntries(WaitForEntriesRequest.getDefaultInstance())
+                    .getEntriesCount()
                 == 1);
     KeyError error =
         await()
             .atMost(TIMEOUT)
-            .until(() -> lock(LOW, two, two, 500).get().getErrors(0), KeyError::hasDeadlock);
-    assertThat(error.getDeadlock().getLockTs()).isEqualTo(one);
+            .until(() -> lock(LOW, txn2, txn2, 500).get().getErrors(0), KeyError::hasDeadlock);
+    assertThat(error.getDeadlock().getLockTs()).isEqualTo(txn1);
     assertThat(error.getDeadlock().getLockKey()).isEqualTo(ByteString.copyFrom(LOW));
     assertThat(error.getDeadlock().getWaitChainList())
         .satisfiesExactly(
             wait -> {
-              assertThat(wait.getTxn()).isEqualTo(one);
-              assertThat(wait.getWaitForTxn()).isEqualTo(two);
+              assertThat(wait.getTxn()).isEqualTo(txn1);
+              assertThat(wait.getWaitForTxn()).isEqualTo(txn2);
               assertThat(wait.getKey()).isEqualTo(ByteString.copyFrom(HIGH));
             },
             wait -> {
-              assertThat(wait.getTxn()).isEqualTo(two);
-              assertThat(wait.getWaitForTxn()).isEqualTo(one);
+              assertThat(wait.getTxn()).isEqualTo(txn2);
+              assertThat(wait.getWaitForTxn()).isEqualTo(txn1);
               assertThat(wait.getKey()).isEqualTo(ByteString.copyFrom(LOW));
             });
-    rollback(HIGH, two);
-    waits.get(30, TimeUnit.SECONDS);
-    rollback(HIGH, one);
-    rollback(LOW, one);
+    rollback(HIGH, txn2);
+    blockedLock.get(30, TimeUnit.SECONDS);
+    rollback(HIGH, txn1);
+    rollback(LOW, txn1);
   }
 
   private static long leader(byte[] key) {

@@ -26,7 +26,7 @@ final class FaultyProxy implements AutoCloseable {
     LOSE_REQUEST(false, Status.INTERNAL),
     LOSE_RESPONSE(true, Status.INTERNAL),
     LOSE_RESPONSE_RETRYABLY(true, Status.UNAVAILABLE),
-    REFUSE(false, Status.PERMISSION_DENIED);
+    REJECT(false, Status.PERMISSION_DENIED);
 
     private final boolean forwarded;
     private final Status.Code code;

@@ -35,7 +35,7 @@ final class FeedReader implements StreamObserver<ChangeDataEvent>, AutoCloseable
   private final Map<Key, List<Row>> rows = new HashMap<>();
   private final Map<Key, Long> resolved = new HashMap<>();
   private final Map<Key, Error> errors = new HashMap<>();
-  private final Map<Key, Set<String>> open = new HashMap<>();
+  private final Map<Key, Set<String>> prewritesByFeed = new HashMap<>();
   private int duplicates;
   private @Nullable Throwable failure;
 
@@ -43,7 +43,7 @@ final class FeedReader implements StreamObserver<ChangeDataEvent>, AutoCloseable
     requests = ChangeDataGrpc.newStub(channel).eventFeedV2(this);
   }
 
-  void follow(long requestId, Region region, long checkpointTs) {
+  void subscribe(long requestId, Region region, long checkpointTs) {
     request(
         ChangeDataRequest.newBuilder()
             .setRequestId(requestId)
@@ -66,7 +66,7 @@ final class FeedReader implements StreamObserver<ChangeDataEvent>, AutoCloseable
   @Override
   public synchronized void onNext(ChangeDataEvent message) {
     try {
-      message.getEventsList().forEach(this::take);
+      message.getEventsList().forEach(this::onEvent);
       for (long region : message.getResolvedTs().getRegionsList()) {
         Key key = new Key(message.getResolvedTs().getRequestId(), region);
         assertThat(rowsOf(key)).extracting(Row::getType).contains(LogType.INITIALIZED);
@@ -79,7 +79,7 @@ final class FeedReader implements StreamObserver<ChangeDataEvent>, AutoCloseable
     }
   }
 
-  private void take(Event event) {
+  private void onEvent(Event event) {
     Key key = new Key(event.getRequestId(), event.getRegionId());
     assertThat(errors).as("event after an error").doesNotContainKey(key);
     if (event.getError().hasDuplicateRequest()) {
@@ -92,14 +92,14 @@ final class FeedReader implements StreamObserver<ChangeDataEvent>, AutoCloseable
     }
     for (Row row : event.getEntries().getEntriesList()) {
       String txn = row.getKey().toStringUtf8() + "@" + row.getStartTs();
-      Set<String> begun = open.computeIfAbsent(key, any -> new HashSet<>());
+      Set<String> prewrites = prewritesByFeed.computeIfAbsent(key, any -> new HashSet<>());
       boolean initialized =
           rowsOf(key).stream().anyMatch(any -> any.getType() == LogType.INITIALIZED);
       switch (row.getType()) {
-        case PREWRITE -> begun.add(txn);
+        case PREWRITE -> prewrites.add(txn);
         case COMMIT -> {
           if (initialized) {
-            assertThat(begun).contains(txn);
+            assertThat(prewrites).contains(txn);
           }
           assertThat(row.getCommitTs()).isGreaterThan(resolvedTs(key));
         }
@@ -143,18 +143,18 @@ final class FeedReader implements StreamObserver<ChangeDataEvent>, AutoCloseable
   /** The values after replaying all commits up to a timestamp, in commit order. */
   synchronized Map<ByteString, ByteString> replay(Key key, long timestamp) {
     check();
-    Map<String, Row> begun = new HashMap<>();
+    Map<String, Row> prewrites = new HashMap<>();
     List<Row> commits = new ArrayList<>();
     for (Row row : rowsOf(key)) {
       String txn = row.getKey().toStringUtf8() + "@" + row.getStartTs();
       if (row.getType() == LogType.PREWRITE) {
-        begun.put(txn, row);
+        prewrites.put(txn, row);
       } else if (row.getType() == LogType.COMMITTED) {
         commits.add(row);
       }
     }
     for (Row row : rowsOf(key)) {
-      Row prewrite = begun.get(row.getKey().toStringUtf8() + "@" + row.getStartTs());
+      Row prewrite = prewrites.get(row.getKey().toStringUtf8() + "@" + row.getStartTs());
       if (row.getType() == LogType.COMMIT && prewrite != null) {
         commits.add(prewrite.toBuilder().setCommitTs(row.getCommitTs()).build());
       }
@@ -179,8 +179,8 @@ final class FeedReader implements StreamObserver<ChangeDataEvent>, AutoCloseable
   }
 
   @Override
-  public synchronized void onError(Throwable ended) {
-    failure = ended;
+  public synchronized void onError(Throwable cause) {
+    failure = cause;
   }
 
   @Override

@@ -29,7 +29,7 @@ class FileDiskSpaceTest {
 
   private Usage usage(long capacity, long used, long unflushed) throws IOException {
     return new FileDiskSpace(
-            directory, capacity, 4 << 20, () -> new FileDiskSpace.Use(used, unflushed))
+            directory, capacity, 4 << 20, () -> new FileDiskSpace.StoreUsage(used, unflushed))
         .usage();
   }
 }

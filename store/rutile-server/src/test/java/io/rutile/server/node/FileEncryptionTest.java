@@ -52,15 +52,15 @@ class FileEncryptionTest {
               .findFirst()
               .orElseThrow();
       stores.addPeer(stores.regionOf(COMMITTED).getRegion().getId(), target);
-      await().atMost(Duration.ofSeconds(40)).until(() -> arrived(stores.regionOf(COMMITTED)));
+      await().atMost(Duration.ofSeconds(40)).until(() -> isReplicated(stores.regionOf(COMMITTED)));
       stores.transferLeader(COMMITTED, target);
 
       assertThat(stores.get(stores.leader(COMMITTED), COMMITTED, committed).getValue())
           .isEqualTo(com.google.protobuf.ByteString.copyFromUtf8(VALUE));
       stores.commit(LOCKED, start);
-      assertNothingIsReadable();
+      assertNoPlaintextOnDisk();
     }
-    assertNothingIsReadable();
+    assertNoPlaintextOnDisk();
   }
 
   @Test
@@ -73,7 +73,7 @@ class FileEncryptionTest {
       engine.write(batch, true);
     }
     FileKeys keys = FileEncryption.prepare(encrypted, Clock.system());
-    assertNothingIsReadable();
+    assertNoPlaintextOnDisk();
     try (RocksKvEngine engine =
         RocksKvEngine.open(encrypted.engineDir(), encrypted.rocks(), Map.of(), keys)) {
       assertThat(engine.get(Cf.DEFAULT, COMMITTED)).isEqualTo(bytes(VALUE));
@@ -93,11 +93,11 @@ class FileEncryptionTest {
   }
 
   @Test
-  void anUnsupportedPlatformIsRefusedBeforeAnyFileChanges() throws IOException {
+  void anUnsupportedPlatformIsRejectedBeforeAnyFileChanges() throws IOException {
     TikvConfig encrypted = config(encryption("ab"));
     String architecture = System.setProperty("os.arch", "riscv64");
     try {
-      assertRefused(encrypted, "needs Linux on x86-64 or arm64");
+      assertRejected(encrypted, "needs Linux on x86-64 or arm64");
     } finally {
       System.setProperty("os.arch", architecture);
     }
@@ -128,7 +128,7 @@ class FileEncryptionTest {
     Files.createSymbolicLink(segment, Files.move(segment, directory.resolve("moved")));
 
     assertReadable(encrypted);
-    assertNothingIsReadable();
+    assertNoPlaintextOnDisk();
     assertReadable(decrypting());
     assertReadable(config(Map.of()));
 
@@ -141,11 +141,11 @@ class FileEncryptionTest {
   void aDirectoryMissingDuringDecryptionIsDecryptedLater() throws IOException {
     TikvConfig encrypted = config(encryption("ab"));
     write(encrypted);
-    Path away = Files.move(encrypted.engineDir(), directory.resolve("away"));
+    Path movedAside = Files.move(encrypted.engineDir(), directory.resolve("away"));
     FileEncryption.prepare(decrypting(), Clock.system());
-    Files.move(away, encrypted.engineDir());
+    Files.move(movedAside, encrypted.engineDir());
 
-    assertRefused(config(Map.of()), "security.encryption.master-key is not set");
+    assertRejected(config(Map.of()), "security.encryption.master-key is not set");
     assertReadable(decrypting());
   }
 
@@ -154,22 +154,22 @@ class FileEncryptionTest {
     TikvConfig encrypted = config(encryption("ab"));
     write(encrypted);
     Path segment = anyFile(encrypted.raftLogDir(), ".raftlog");
-    Path away = Files.move(segment, directory.resolve("away"));
+    Path movedAside = Files.move(segment, directory.resolve("away"));
     Files.createSymbolicLink(segment, directory.resolve("unmounted"));
-    assertRefused(decrypting(), segment.toString());
-    Files.move(away, segment, StandardCopyOption.REPLACE_EXISTING);
+    assertRejected(decrypting(), segment.toString());
+    Files.move(movedAside, segment, StandardCopyOption.REPLACE_EXISTING);
 
     Path keys = directory.resolve("store/encryption.keys");
-    Files.move(keys, away);
-    for (TikvConfig any : List.of(encrypted, decrypting(), config(Map.of()))) {
-      assertRefused(any, keys + " is missing");
+    Files.move(keys, movedAside);
+    for (TikvConfig candidate : List.of(encrypted, decrypting(), config(Map.of()))) {
+      assertRejected(candidate, keys + " is missing");
     }
     encrypted
         .encryption()
         .openKeys(directory.resolve("store"), Map.of(), CloudKms::new, Clock.system())
         .newHeader();
-    assertRefused(decrypting(), "a data key that is not in " + keys);
-    Files.move(away, keys, StandardCopyOption.REPLACE_EXISTING);
+    assertRejected(decrypting(), "a data key that is not in " + keys);
+    Files.move(movedAside, keys, StandardCopyOption.REPLACE_EXISTING);
 
     // Earlier releases gave every store's keys the same IDs, so a wrong key has the right ID.
     Path current = encrypted.engineDir().resolve("CURRENT");
@@ -177,10 +177,10 @@ class FileEncryptionTest {
     byte[] garbled = intact.clone();
     garbled[FileKeys.HEADER_BYTES] ^= 1;
     Files.write(current, garbled);
-    assertRefused(decrypting(), "the key file belongs to another store");
+    assertRejected(decrypting(), "the key file belongs to another store");
     Files.write(current, intact);
 
-    assertNothingIsReadable();
+    assertNoPlaintextOnDisk();
     assertReadable(encrypted);
   }
 
@@ -192,11 +192,11 @@ class FileEncryptionTest {
       FileKeys keys = FileEncryption.engineKeys(encrypted, Clock.system());
       Conversion.run(encrypted.engineDir(), name -> name.endsWith(".sst"), keys, false);
       Path manifest = anyFile(encrypted.engineDir(), "MANIFEST");
-      Path draft = Files.writeString(Path.of(manifest + ".new"), VALUE);
+      Path tempFile = Files.writeString(Path.of(manifest + ".new"), VALUE);
       Files.write(manifest, new byte[500], StandardOpenOption.APPEND);
 
       assertReadable(next);
-      assertThat(draft).doesNotExist();
+      assertThat(tempFile).doesNotExist();
     }
   }
 
@@ -208,7 +208,7 @@ class FileEncryptionTest {
 
     assertReadable(config(encryption("cd")));
 
-    assertNothingIsReadable();
+    assertNoPlaintextOnDisk();
     assertThat(anyFile(directory.resolve("store"), ".old")).as("the old keys").isNotEmptyFile();
   }
 
@@ -241,16 +241,16 @@ class FileEncryptionTest {
     }
   }
 
-  private static void assertRefused(TikvConfig config, String why) {
+  private static void assertRejected(TikvConfig config, String message) {
     assertThatThrownBy(() -> FileEncryption.prepare(config, Clock.system()))
         .isInstanceOf(EngineException.class)
-        .hasMessageContaining(why);
+        .hasMessageContaining(message);
   }
 
-  private static Path anyFile(Path directory, String named) throws IOException {
+  private static Path anyFile(Path directory, String namePart) throws IOException {
     try (Stream<Path> files = Files.list(directory)) {
       return files
-          .filter(file -> file.getFileName().toString().contains(named))
+          .filter(file -> file.getFileName().toString().contains(namePart))
           .findAny()
           .orElseThrow();
     }
@@ -262,11 +262,11 @@ class FileEncryptionTest {
     return config(items);
   }
 
-  private static boolean arrived(RegionHeartbeatRequest report) {
+  private static boolean isReplicated(RegionHeartbeatRequest report) {
     return report.getRegion().getPeersCount() == 2 && report.getPendingPeersCount() == 0;
   }
 
-  private void assertNothingIsReadable() throws IOException {
+  private void assertNoPlaintextOnDisk() throws IOException {
     try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
         assertThat(Files.readString(file, StandardCharsets.ISO_8859_1))
@@ -280,7 +280,7 @@ class FileEncryptionTest {
     Map<String, String> all = TikvConfig.sharedMachine();
     all.put("storage.data-dir", directory.resolve("store").toString());
     all.putAll(items);
-    return TikvConfig.load(null, all, Machine.here());
+    return TikvConfig.load(null, all, Machine.current());
   }
 
   private Map<String, String> encryption(String digits) throws IOException {

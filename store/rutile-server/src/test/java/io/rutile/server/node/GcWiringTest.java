@@ -20,11 +20,11 @@ class GcWiringTest {
             .addGcStates(keyspace(2, 90))
             .addGcStates(
                 GCState.newBuilder().addGcBarriers(barrier(70)).addGcBarriers(barrier(50)));
-    assertThat(GcWiring.belowBarriers(states.build()))
+    assertThat(GcWiring.safePointsFromBarriers(states.build()))
         .isEqualTo(new SafePoints(49, Map.of(1, 9L, 2, 49L)));
 
     states.addGlobalGcBarriers(GlobalGCBarrierInfo.newBuilder().setBarrierTs(30));
-    assertThat(GcWiring.belowBarriers(states.build()))
+    assertThat(GcWiring.safePointsFromBarriers(states.build()))
         .isEqualTo(new SafePoints(29, Map.of(1, 9L, 2, 29L)));
   }
 

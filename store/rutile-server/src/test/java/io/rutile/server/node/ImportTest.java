@@ -153,7 +153,7 @@ class ImportTest {
     };
   }
 
-  private static WriteRequest first(SSTMeta meta) {
+  private static WriteRequest metaChunk(SSTMeta meta) {
     return WriteRequest.newBuilder().setMeta(meta).build();
   }
 
@@ -182,7 +182,7 @@ class ImportTest {
     }
   }
 
-  private static boolean isWaiting(int storeIndex, SSTMeta meta) throws Exception {
+  private static boolean isStaged(int storeIndex, SSTMeta meta) throws Exception {
     ByteBuffer uuid = meta.getUuid().asReadOnlyByteBuffer();
     String name = new UUID(uuid.getLong(), uuid.getLong()).toString();
     try (Stream<Path> files = files(storeIndex)) {
@@ -199,7 +199,7 @@ class ImportTest {
       files =
           write(
               node.storeId(),
-              first(meta),
+              metaChunk(meta),
               batch(ts, pair("t_a", "1"), pair("t_b", LONG_VALUE)),
               batch(ts, pair("t_c", "v".repeat(255))));
       assertThat(files).extracting(SSTMeta::getCfName).containsExactly("default", "write");
@@ -218,7 +218,7 @@ class ImportTest {
     }
     for (int i = 0; i < 3; i++) {
       int store = i;
-      await().atMost(TIMEOUT).until(() -> !isWaiting(store, meta));
+      await().atMost(TIMEOUT).until(() -> !isStaged(store, meta));
     }
   }
 
@@ -227,7 +227,7 @@ class ImportTest {
     long leader = stores.leaderStore(encoded("u_a"));
     long ts = stores.pd.timestamp();
     List<SSTMeta> files =
-        write(leader, first(meta("u_a", "u_a")), batch(ts, pair("u_a", LONG_VALUE)));
+        write(leader, metaChunk(meta("u_a", "u_a")), batch(ts, pair("u_a", LONG_VALUE)));
     assertThat(ingest(stores.leader(encoded("u_a")).build(), files))
         .isEqualTo(Error.getDefaultInstance());
     stores.transferLeader(encoded("u_a"), stores.followerStore(encoded("u_a")));
@@ -240,7 +240,7 @@ class ImportTest {
    */
   @Test
   void aStoppedStoreDoesNotBlockIngest() throws Exception {
-    StoreGroup whole = stores;
+    StoreGroup sharedGroup = stores;
     Path masterKey = Files.writeString(directory.resolve("master.key"), "5a".repeat(32));
     Map<String, String> encrypted =
         Map.of(
@@ -255,7 +255,7 @@ class ImportTest {
           group.nodes().stream().filter(node -> node.storeId() != leader).toList();
       followers.getFirst().close();
       long ts = group.pd.timestamp();
-      List<SSTMeta> files = write(leader, first(meta("g", "g")), batch(ts, pair("g", "1")));
+      List<SSTMeta> files = write(leader, metaChunk(meta("g", "g")), batch(ts, pair("g", "1")));
       assertThat(ingest(group.leader(key).build(), files)).isEqualTo(Error.getDefaultInstance());
       assertThat(get("g", ts)).isEqualTo("1");
       DebugGrpc.DebugBlockingStub replica =
@@ -272,7 +272,7 @@ class ImportTest {
           .ignoreExceptions()
           .until(() -> !replica.get(record).getValue().isEmpty());
     } finally {
-      stores = whole;
+      stores = sharedGroup;
     }
   }
 
@@ -343,9 +343,9 @@ class ImportTest {
     long ts = stores.pd.timestamp();
     Context leader = stores.leader(encoded("m_1")).build();
     byte[] versioned = KeyCodec.encode("m_1".getBytes(StandardCharsets.UTF_8), ts);
-    for (String family : List.of("default", "write")) {
+    for (String cf : List.of("default", "write")) {
       byte[] content =
-          family.equals("default")
+          cf.equals("default")
               ? LONG_VALUE.getBytes(StandardCharsets.UTF_8)
               : new Write(WriteType.PUT, ts, null).encode();
       RawBatchPutResponse response =
@@ -354,7 +354,7 @@ class ImportTest {
               .rawBatchPut(
                   RawBatchPutRequest.newBuilder()
                       .setContext(leader)
-                      .setCf(family)
+                      .setCf(cf)
                       .addPairs(
                           io.rutile.proto.kvrpcpb.KvPair.newBuilder()
                               .setKey(ByteString.copyFrom(versioned))
@@ -374,27 +374,27 @@ class ImportTest {
     List<SSTMeta> files =
         write(
             leader,
-            first(meta("old_1", "old_3")),
+            metaChunk(meta("old_1", "old_3")),
             batch(ts, pair("old_1", "1"), pair("old_2", "2"), pair("old_3", "3")));
     Path backup = Files.createDirectories(directory.resolve("backup"));
     int index = stores.nodes().stream().map(StoreNode::storeId).toList().indexOf(leader);
     String uuid = new UUID(0, 0) + "";
-    try (Stream<Path> waiting = files(index)) {
+    try (Stream<Path> staged = files(index)) {
       Path file =
-          waiting
+          staged
               .filter(path -> path.toString().endsWith("_write_2.sst"))
               .max(Comparator.comparingLong(path -> path.toFile().lastModified()))
               .orElseThrow();
       Files.copy(file, backup.resolve(uuid));
     }
-    SSTMeta wanted =
+    SSTMeta target =
         meta("new_1", "new_2").toBuilder()
             .setCfName("write")
             .setRange(Range.newBuilder().setStart(bytes("new_1")).setEnd(bytes("new_2~")))
             .build();
     DownloadRequest request =
         DownloadRequest.newBuilder()
-            .setSst(wanted)
+            .setSst(target)
             .setName(uuid)
             .setRequestType(DownloadRequestType.Keyspace)
             .setRewriteRule(
@@ -412,25 +412,25 @@ class ImportTest {
       assertThat(response.getRange().getEnd().toByteArray())
           .isEqualTo(KeyCodec.encode("new_2".getBytes(StandardCharsets.UTF_8), ts));
     }
-    SSTMeta downloaded = wanted.toBuilder().setRange(meta("new_1", "new_2").getRange()).build();
+    SSTMeta downloaded = target.toBuilder().setRange(meta("new_1", "new_2").getRange()).build();
     assertThat(ingest(stores.leader(encoded("new_1")).build(), List.of(downloaded)))
         .isEqualTo(Error.getDefaultInstance());
     assertThat(get("new_2", ts)).isEqualTo("2");
     assertThat(get("new_3", ts)).isEmpty();
     assertThat(files).hasSize(1);
-    assertThat(refusal(leader, request.toBuilder().setName("../" + uuid)))
+    assertThat(downloadError(leader, request.toBuilder().setName("../" + uuid)))
         .contains("InvalidSSTPath");
-    assertThat(refusal(leader, request.toBuilder().setName("none"))).contains("NotFound");
-    assertThat(refusal(leader, request.toBuilder().setSst(wanted.toBuilder().setLength(7))))
+    assertThat(downloadError(leader, request.toBuilder().setName("none"))).contains("NotFound");
+    assertThat(downloadError(leader, request.toBuilder().setSst(target.toBuilder().setLength(7))))
         .contains("FileCorrupted");
     SSTMeta elsewhere =
-        wanted.toBuilder()
+        target.toBuilder()
             .setRange(Range.newBuilder().setStart(bytes("new_8")).setEnd(bytes("new_9")))
             .build();
     assertThat(
             blocking(leader).download(request.toBuilder().setSst(elsewhere).build()).getIsEmpty())
         .isTrue();
-    SSTMeta shared = wanted.toBuilder().setUuid(bytes("s".repeat(16))).build();
+    SSTMeta shared = target.toBuilder().setUuid(bytes("s".repeat(16))).build();
     List<DownloadResponse> both =
         Stream.of(1, 2)
             .parallel()
@@ -440,11 +440,11 @@ class ImportTest {
     assertThat(both.getFirst()).isEqualTo(both.getLast());
   }
 
-  private static String refusal(long store, DownloadRequest.Builder request) {
+  private static String downloadError(long store, DownloadRequest.Builder request) {
     return blocking(store).download(request.build()).getError().getMessage();
   }
 
-  private static void assertRefused(String words, WriteRequest... chunks) {
+  private static void assertRejected(String message, WriteRequest... chunks) {
     assertThatThrownBy(() -> write(stores.leaderStore(encoded("x")), chunks))
         .isInstanceOf(CompletionException.class)
         .cause()
@@ -452,7 +452,7 @@ class ImportTest {
             StatusRuntimeException.class,
             e -> {
               assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.UNKNOWN);
-              assertThat(e.getStatus().getDescription()).contains(words);
+              assertThat(e.getStatus().getDescription()).contains(message);
             });
   }
 
@@ -462,29 +462,30 @@ class ImportTest {
     RegionEpoch epoch = meta.getRegionEpoch();
     RegionEpoch later = epoch.toBuilder().setVersion(epoch.getVersion() + 1).build();
     RegionEpoch earlier = epoch.toBuilder().setConfVer(epoch.getConfVer() - 1).build();
-    assertRefused("RequestTooNew", first(meta.toBuilder().setRegionEpoch(later).build()));
-    assertRefused("RequestTooOld", first(meta.toBuilder().setRegionEpoch(earlier).build()));
-    assertRefused("RequestTooOld", first(meta.toBuilder().setRegionId(999).build()));
-    assertRefused(
+    assertRejected("RequestTooNew", metaChunk(meta.toBuilder().setRegionEpoch(later).build()));
+    assertRejected("RequestTooOld", metaChunk(meta.toBuilder().setRegionEpoch(earlier).build()));
+    assertRejected("RequestTooOld", metaChunk(meta.toBuilder().setRegionId(999).build()));
+    assertRejected(
         "Keys must be added in strict ascending order",
-        first(meta),
+        metaChunk(meta),
         batch(1, pair("x2", "1"), pair("x1", "1")));
-    assertRefused("InvalidChunk", batch(1, pair("x", "1")));
-    assertRefused("BadFormat", first(meta), batch(0, pair("x", "1")));
+    assertRejected("InvalidChunk", batch(1, pair("x", "1")));
+    assertRejected("BadFormat", metaChunk(meta), batch(0, pair("x", "1")));
     for (int i = 0; i < 3; i++) {
-      try (Stream<Path> left = Files.list(directory.resolve("store" + i + "/import/.temp"))) {
-        assertThat(left).isEmpty();
+      try (Stream<Path> leftovers = Files.list(directory.resolve("store" + i + "/import/.temp"))) {
+        assertThat(leftovers).isEmpty();
       }
     }
   }
 
   /** An empty pair takes two bytes on the wire, but the decoded chunk would take gigabytes. */
   @Test
-  void aChunkOfTooManyPairsIsRefusedBeforeItIsDecoded() {
+  void aChunkOfTooManyPairsIsRejectedBeforeItIsDecoded() {
     WriteBatch.Builder pairs = WriteBatch.newBuilder().setCommitTs(1);
     pairs.addAllPairs(Collections.nCopies(10_000_000, Pair.getDefaultInstance()));
     WriteRequest chunk = WriteRequest.newBuilder().setBatch(pairs).build();
-    assertThatThrownBy(() -> write(stores.leaderStore(encoded("x")), first(meta("x", "x")), chunk))
+    assertThatThrownBy(
+            () -> write(stores.leaderStore(encoded("x")), metaChunk(meta("x", "x")), chunk))
         .hasMessageContaining("INVALID_ARGUMENT: request is too large");
     // The stores share this JVM, and such a chunk can stall them for an election timeout.
     await()
@@ -502,7 +503,8 @@ class ImportTest {
       commits.add(ts);
       long leader = stores.leaderStore(encoded("y"));
       List<SSTMeta> files =
-          write(leader, first(meta("y", "z")), batch(ts, pair("y", value), pair("z" + ts, "1")));
+          write(
+              leader, metaChunk(meta("y", "z")), batch(ts, pair("y", value), pair("z" + ts, "1")));
       assertThat(ingest(stores.leader(encoded("y")).build(), files))
           .isEqualTo(Error.getDefaultInstance());
     }
@@ -540,7 +542,7 @@ class ImportTest {
             .build();
     assertThat(blocking(leader).suspendImportRPC(suspend).getAlreadySuspended()).isFalse();
     assertThat(blocking(leader).suspendImportRPC(suspend).getAlreadySuspended()).isTrue();
-    List<SSTMeta> files = write(leader, first(meta("v", "v")), batch(1, pair("v", "1")));
+    List<SSTMeta> files = write(leader, metaChunk(meta("v", "v")), batch(1, pair("v", "1")));
     Error busy = ingest(stores.leader(key).build(), files);
     assertThat(busy.getServerIsBusy().getBackoffMs()).isBetween(1L, 60_001L);
     blocking(leader).suspendImportRPC(SuspendImportRPCRequest.getDefaultInstance());

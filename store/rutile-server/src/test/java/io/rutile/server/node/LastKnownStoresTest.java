@@ -24,33 +24,34 @@ class LastKnownStoresTest {
         timeout);
   }
 
-  private static Store at(String address) {
+  private static Store storeAt(String address) {
     return Store.newBuilder().setId(ID).setAddress(address).build();
   }
 
   @Test
   void slowPdIsQueriedOnceAndItsLateResponseIsCached() {
     LastKnownStores stores = stores(Duration.ofMillis(1));
-    stores.remember(at("old"));
-    assertThat(stores.lookUp(ID).join()).isEqualTo(at("old"));
-    assertThat(stores.lookUp(ID).join()).isEqualTo(at("old"));
+    stores.put(storeAt("old"));
+    assertThat(stores.lookUp(ID).join()).isEqualTo(storeAt("old"));
+    assertThat(stores.lookUp(ID).join()).isEqualTo(storeAt("old"));
     assertThat(requests).hasSize(1);
 
-    requests.getFirst().complete(at("new"));
-    assertThat(stores.lookUp(ID).join()).isEqualTo(at("new"));
+    requests.getFirst().complete(storeAt("new"));
+    assertThat(stores.lookUp(ID).join()).isEqualTo(storeAt("new"));
   }
 
   @Test
   void aFailureFallsBackOnlyForAKnownStoreThatWasNotRemoved() {
     LastKnownStores stores = stores(Duration.ofHours(1));
-    assertThat(failed(stores, new IllegalStateException("no PD"))).isCompletedExceptionally();
-    stores.remember(at("old"));
-    assertThat(failed(stores, new IllegalStateException("no PD"))).isCompletedWithValue(at("old"));
-    assertThat(failed(stores, new PdException(PdException.Kind.STORE_TOMBSTONE, "removed")))
+    assertThat(failedLookup(stores, new IllegalStateException("no PD"))).isCompletedExceptionally();
+    stores.put(storeAt("old"));
+    assertThat(failedLookup(stores, new IllegalStateException("no PD")))
+        .isCompletedWithValue(storeAt("old"));
+    assertThat(failedLookup(stores, new PdException(PdException.Kind.STORE_TOMBSTONE, "removed")))
         .isCompletedExceptionally();
   }
 
-  private CompletableFuture<Store> failed(LastKnownStores stores, RuntimeException failure) {
+  private CompletableFuture<Store> failedLookup(LastKnownStores stores, RuntimeException failure) {
     CompletableFuture<Store> lookup = stores.lookUp(ID);
     requests.getLast().completeExceptionally(failure);
     return lookup;

@@ -28,7 +28,7 @@ class LeaderTransferTest {
    * Below the election timeout of one to two seconds, so a lower median shows that transfers do not
    * wait for an election timeout. The goal is 200 ms, but busy machines are slow.
    */
-  private static final Duration MEDIAN_MAX = Duration.ofMillis(900);
+  private static final Duration MAX_MEDIAN_OUTAGE = Duration.ofMillis(900);
 
   @TempDir Path directory;
 
@@ -104,7 +104,7 @@ class LeaderTransferTest {
       System.out.printf(
           "RESULT LeaderTransfer transfers=%d outageMedianMs=%.1f outageMaxMs=%.1f%n",
           TRANSFERS, outages[TRANSFERS / 2] / 1e6, outages[TRANSFERS - 1] / 1e6);
-      assertThat(Duration.ofNanos(outages[TRANSFERS / 2])).isLessThan(MEDIAN_MAX);
+      assertThat(Duration.ofNanos(outages[TRANSFERS / 2])).isLessThan(MAX_MEDIAN_OUTAGE);
     }
   }
 }

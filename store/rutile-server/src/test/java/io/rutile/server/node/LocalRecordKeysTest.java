@@ -34,7 +34,7 @@ class LocalRecordKeysTest {
         WriteBatch batch = engine.newWriteBatch()) {
       batch.put(Cf.RAFT, key, value);
       engine.write(batch, false);
-      return new RetentionGuard(engine, new ManualClock(0)).isOn();
+      return new RetentionGuard(engine, new ManualClock(0)).isEnabled();
     }
   }
 }

@@ -74,18 +74,18 @@ class LogApplyTest {
   }
 
   /** Stores the file at an offset inside a larger object. */
-  private KVMeta.Builder store(String name) throws Exception {
-    byte[] packed = Zstd.compress(log.toByteArray());
+  private KVMeta.Builder writeLogFile(String name) throws Exception {
+    byte[] compressed = Zstd.compress(log.toByteArray());
     ByteArrayOutputStream object = new ByteArrayOutputStream();
     object.writeBytes(new byte[PADDING_BYTES]);
-    object.writeBytes(packed);
+    object.writeBytes(compressed);
     object.writeBytes(new byte[PADDING_BYTES]);
     Files.write(directory.resolve(name), object.toByteArray());
     return KVMeta.newBuilder()
         .setName(name)
         .setCf("write")
         .setRangeOffset(PADDING_BYTES)
-        .setRangeLength(packed.length)
+        .setRangeLength(compressed.length)
         .setLength(log.size())
         .setCompressionType(CompressionType.ZSTD)
         .setSha256(
@@ -126,10 +126,10 @@ class LogApplyTest {
     event("old1", second, put("1"));
     event("old1", third, put("too new"));
     event("old2", second, new Write(WriteType.LOCK, 1, null).encode());
-    KVMeta.Builder meta = store("good.log").setStartTs(second).setRestoreTs(second);
+    KVMeta.Builder meta = writeLogFile("good.log").setStartTs(second).setRestoreTs(second);
     byte[] key = KeyCodec.encode(bytes("new1"));
     Context leader = stores.leader(key).build();
-    for (int time = 0; time < 2; time++) {
+    for (int attempt = 0; attempt < 2; attempt++) {
       assertThat(apply(meta, leader)).isEqualTo(Error.getDefaultInstance());
       assertThat(get("new1", third)).isEqualTo("1");
       assertThat(get("new1", first)).isEmpty();
@@ -145,11 +145,11 @@ class LogApplyTest {
     byte[] key = KeyCodec.encode(bytes("newf"));
     long restored = stores.pd.timestamp();
     event("oldf", restored, put("1"));
-    KVMeta.Builder meta = store("feed.log").setRestoreTs(restored);
+    KVMeta.Builder meta = writeLogFile("feed.log").setRestoreTs(restored);
     Region region = stores.regionOf(key).getRegion();
     FeedReader.Key feed = new FeedReader.Key(1, region.getId());
     try (FeedReader reader = new FeedReader(stores.channel(stores.leaderStore(key)))) {
-      reader.follow(1, region, restored - 1);
+      reader.subscribe(1, region, restored - 1);
       await().atMost(TIMEOUT).until(() -> reader.resolvedTs(feed) > restored);
       assertThat(apply(meta, stores.leader(key).build())).isEqualTo(Error.getDefaultInstance());
       long seen = stores.commit(bytes("newg"), stores.prewrite(bytes("newg"), "2"));
@@ -167,7 +167,7 @@ class LogApplyTest {
     long timestamp = stores.pd.timestamp();
     event("old8", timestamp, put("1"));
     Context leader = stores.leader(KeyCodec.encode(bytes("new8"))).build();
-    KVMeta.Builder meta = store("bad.log").setSha256(ByteString.copyFrom(new byte[32]));
+    KVMeta.Builder meta = writeLogFile("bad.log").setSha256(ByteString.copyFrom(new byte[32]));
     assertThat(apply(meta, leader).getMessage()).contains("bad.log is corrupt: sha256");
     assertThat(apply(meta.setName("none.log"), leader).getMessage()).contains("NotFound");
     assertThat(get("new8", timestamp)).isEmpty();

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MoveBudgetTest {
   private static final long MIN = 8 << 20;
   private static final long LIMIT = 100 << 20;
-  private static final double QUIET = 0.005;
+  private static final double BASELINE_P99 = 0.005;
 
   private final MoveBudget budget = new MoveBudget();
   private long rate;
@@ -21,7 +21,7 @@ class MoveBudgetTest {
   @BeforeEach
   void serveWithoutMoves() {
     for (int second = 0; second < 61; second++) {
-      rate = budget.review(now++, 1000, QUIET, 0, MIN);
+      rate = budget.update(now++, 1000, BASELINE_P99, 0, MIN);
     }
   }
 
@@ -30,7 +30,7 @@ class MoveBudgetTest {
     long total = 0;
     for (int second = 0; second < seconds; second++) {
       total += rate;
-      rate = Math.min(LIMIT, budget.review(now++, 1000, p99.applyAsDouble(second), rate, MIN));
+      rate = Math.min(LIMIT, budget.update(now++, 1000, p99.applyAsDouble(second), rate, MIN));
     }
     return total / seconds;
   }
@@ -38,23 +38,23 @@ class MoveBudgetTest {
   @Test
   void rateReachesTheLimitQuicklyIfLatencyStaysLow() {
     assertThat(rate).isEqualTo(MIN);
-    move(15, _ -> 1.3 * QUIET);
+    move(15, _ -> 1.3 * BASELINE_P99);
 
     assertThat(rate).isEqualTo(LIMIT);
   }
 
   @ParameterizedTest
   @ValueSource(longs = {9 << 20, 12 << 20, 40 << 20})
-  void movesStayBelowTheRateThatDoublesP99ForHours(long doubling) {
+  void movesStayBelowTheRateThatDoublesP99ForHours(long doublingRate) {
     long mean =
         move(
             7_200,
             _ -> {
-              assertThat(rate).isLessThan(doubling);
-              return QUIET * (1 + rate / (double) doubling);
+              assertThat(rate).isLessThan(doublingRate);
+              return BASELINE_P99 * (1 + rate / (double) doublingRate);
             });
 
-    assertThat(mean).isGreaterThan(doubling * 45 / 100);
+    assertThat(mean).isGreaterThan(doublingRate * 45 / 100);
   }
 
   @Test
@@ -62,10 +62,10 @@ class MoveBudgetTest {
     MoveBudget[] senders = {new MoveBudget(), new MoveBudget(), new MoveBudget()};
     long[] rates = new long[senders.length];
     for (int second = 0; second < 61 * 60; second++) {
-      double p99 = QUIET * (1 + Arrays.stream(rates).sum() / (double) LIMIT);
-      assertThat(p99).isLessThan(2 * QUIET);
+      double p99 = BASELINE_P99 * (1 + Arrays.stream(rates).sum() / (double) LIMIT);
+      assertThat(p99).isLessThan(2 * BASELINE_P99);
       for (int i = 0; i < senders.length && second >= 17 * i; i++) {
-        rates[i] = senders[i].review(second, 1000, p99, rates[i], MIN);
+        rates[i] = senders[i].update(second, 1000, p99, rates[i], MIN);
       }
     }
     assertThat(Arrays.stream(rates).sum()).isGreaterThan(LIMIT / 2);
@@ -73,7 +73,7 @@ class MoveBudgetTest {
 
   @Test
   void laterMovesStartSlowlyAgain() {
-    move(20, _ -> QUIET);
+    move(20, _ -> BASELINE_P99);
     serveWithoutMoves();
 
     assertThat(rate).isEqualTo(MIN);
@@ -81,14 +81,14 @@ class MoveBudgetTest {
 
   @Test
   void unrelatedSpikesCostLittle() {
-    assertThat(move(600, second -> second % 10 == 0 ? 5 * QUIET : QUIET))
+    assertThat(move(600, second -> second % 10 == 0 ? 5 * BASELINE_P99 : BASELINE_P99))
         .isGreaterThan(LIMIT * 3 / 4);
   }
 
   @Test
   void aHeavierForegroundLoadBecomesTheBaseline() {
-    assertThat(move(50, _ -> 5 * QUIET)).isEqualTo(MIN);
-    move(100, _ -> 5 * QUIET);
+    assertThat(move(50, _ -> 5 * BASELINE_P99)).isEqualTo(MIN);
+    move(100, _ -> 5 * BASELINE_P99);
 
     assertThat(rate).isEqualTo(LIMIT);
   }
@@ -96,20 +96,21 @@ class MoveBudgetTest {
   @Test
   void anIdleStoreIsNotLimitedButAStalledOneIs() {
     for (int second = 0; second < 4; second++) {
-      assertThat(budget.review(now++, 0, 0, MIN, MIN)).isEqualTo(MIN);
+      assertThat(budget.update(now++, 0, 0, MIN, MIN)).isEqualTo(MIN);
     }
-    assertThat(budget.review(now++, 0, 0, MIN, MIN)).isEqualTo(BackgroundBudget.UNLIMITED);
+    assertThat(budget.update(now++, 0, 0, MIN, MIN)).isEqualTo(BackgroundBudget.UNLIMITED);
   }
 
   @Test
   void slowRequestsLimitMovesEvenAtALowRequestRate() {
     for (int second = 0; second < 30; second++) {
-      assertThat(budget.review(now++, 30, 50 * QUIET, MIN, MIN)).isEqualTo(MIN);
+      assertThat(budget.update(now++, 30, 50 * BASELINE_P99, MIN, MIN)).isEqualTo(MIN);
     }
   }
 
   @Test
   void zeroMinimumDisablesPacing() {
-    assertThat(budget.review(now++, 1000, 5 * QUIET, MIN, 0)).isEqualTo(BackgroundBudget.UNLIMITED);
+    assertThat(budget.update(now++, 1000, 5 * BASELINE_P99, MIN, 0))
+        .isEqualTo(BackgroundBudget.UNLIMITED);
   }
 }

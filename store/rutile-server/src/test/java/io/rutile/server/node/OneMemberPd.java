@@ -67,7 +67,7 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
 
   final List<ResourceGroup> resourceGroups = new CopyOnWriteArrayList<>();
 
-  private final Map<Long, StreamObserver<RegionHeartbeatResponse>> orders =
+  private final Map<Long, StreamObserver<RegionHeartbeatResponse>> heartbeatStreams =
       new ConcurrentHashMap<>();
   private final AtomicLong ids = new AtomicLong();
   private final AtomicLong physical = new AtomicLong(System.currentTimeMillis());
@@ -94,7 +94,7 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
   }
 
   /** Marks the cluster as bootstrapped, with this store. */
-  void found(Store store) {
+  void bootstrapWith(Store store) {
     stores.put(store.getId(), store);
     bootstrapped = true;
   }
@@ -117,7 +117,7 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
     return ResponseHeader.newBuilder().setClusterId(clusterId).build();
   }
 
-  private static <R> void answer(StreamObserver<R> call, R response) {
+  private static <R> void respond(StreamObserver<R> call, R response) {
     call.onNext(response);
     call.onCompleted();
   }
@@ -134,7 +134,7 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
             .setMemberId(1)
             .addClientUrls("http://" + endpoint())
             .build();
-    answer(
+    respond(
         call,
         GetMembersResponse.newBuilder()
             .setHeader(header())
@@ -147,7 +147,7 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
   @Override
   public void isBootstrapped(
       IsBootstrappedRequest request, StreamObserver<IsBootstrappedResponse> call) {
-    answer(
+    respond(
         call,
         IsBootstrappedResponse.newBuilder()
             .setHeader(header())
@@ -159,13 +159,13 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
   public void bootstrap(BootstrapRequest request, StreamObserver<BootstrapResponse> call) {
     bootstrapped = true;
     stores.put(request.getStore().getId(), request.getStore());
-    answer(call, BootstrapResponse.newBuilder().setHeader(header()).build());
+    respond(call, BootstrapResponse.newBuilder().setHeader(header()).build());
   }
 
   @Override
   public void allocID(AllocIDRequest request, StreamObserver<AllocIDResponse> call) {
     long count = Math.max(1, request.getCount());
-    answer(
+    respond(
         call,
         AllocIDResponse.newBuilder()
             .setHeader(header())
@@ -177,18 +177,18 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
   @Override
   public void putStore(PutStoreRequest request, StreamObserver<PutStoreResponse> call) {
     stores.put(request.getStore().getId(), request.getStore());
-    answer(call, PutStoreResponse.newBuilder().setHeader(header()).build());
+    respond(call, PutStoreResponse.newBuilder().setHeader(header()).build());
   }
 
   @Override
   public void getStore(GetStoreRequest request, StreamObserver<GetStoreResponse> call) {
     Store store = stores.getOrDefault(request.getStoreId(), Store.getDefaultInstance());
-    answer(call, GetStoreResponse.newBuilder().setHeader(header()).setStore(store).build());
+    respond(call, GetStoreResponse.newBuilder().setHeader(header()).setStore(store).build());
   }
 
   @Override
   public void getAllStores(GetAllStoresRequest request, StreamObserver<GetAllStoresResponse> call) {
-    answer(
+    respond(
         call,
         GetAllStoresResponse.newBuilder()
             .setHeader(header())
@@ -202,13 +202,13 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
   }
 
   /** Sends an operator step to the region's last reported leader. */
-  void order(long regionId, RegionHeartbeatResponse.Builder order) {
+  void sendOperator(long regionId, RegionHeartbeatResponse.Builder step) {
     RegionHeartbeatRequest report = regions.get(regionId);
-    StreamObserver<RegionHeartbeatResponse> stream = orders.get(report.getLeader().getStoreId());
+    StreamObserver<RegionHeartbeatResponse> stream =
+        heartbeatStreams.get(report.getLeader().getStoreId());
     synchronized (stream) {
       stream.onNext(
-          order
-              .setHeader(header())
+          step.setHeader(header())
               .setRegionId(regionId)
               .setRegionEpoch(report.getRegion().getRegionEpoch())
               .setTargetPeer(report.getLeader())
@@ -239,7 +239,7 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
     GetRegionResponse.Builder response = GetRegionResponse.newBuilder().setHeader(header());
     RegionHeartbeatRequest found = regionOf(request.getRegionKey().toByteArray());
     response.setRegion(found.getRegion()).setLeader(found.getLeader());
-    answer(call, response.build());
+    respond(call, response.build());
   }
 
   @Override
@@ -251,26 +251,26 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
       request.getRegion().getPeersList().forEach(peer -> id.addNewPeerIds(ids.incrementAndGet()));
       response.addIds(id);
     }
-    answer(call, response.setHeader(header()).build());
+    respond(call, response.setHeader(header()).build());
   }
 
   @Override
   public void reportBatchSplit(
       ReportBatchSplitRequest request, StreamObserver<ReportBatchSplitResponse> call) {
-    answer(call, ReportBatchSplitResponse.newBuilder().setHeader(header()).build());
+    respond(call, ReportBatchSplitResponse.newBuilder().setHeader(header()).build());
   }
 
   @Override
   public void reportMinResolvedTS(
       ReportMinResolvedTsRequest request, StreamObserver<ReportMinResolvedTsResponse> call) {
     minResolvedTs.put(request.getStoreId(), request.getMinResolvedTs());
-    answer(call, ReportMinResolvedTsResponse.newBuilder().setHeader(header()).build());
+    respond(call, ReportMinResolvedTsResponse.newBuilder().setHeader(header()).build());
   }
 
   @Override
   public void getGCSafePoint(
       GetGCSafePointRequest request, StreamObserver<GetGCSafePointResponse> call) {
-    answer(
+    respond(
         call,
         GetGCSafePointResponse.newBuilder().setHeader(header()).setSafePoint(safePoint).build());
   }
@@ -278,7 +278,7 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
   @Override
   public void storeHeartbeat(
       StoreHeartbeatRequest request, StreamObserver<StoreHeartbeatResponse> call) {
-    answer(call, StoreHeartbeatResponse.newBuilder().setHeader(header()).build());
+    respond(call, StoreHeartbeatResponse.newBuilder().setHeader(header()).build());
   }
 
   @Override
@@ -288,7 +288,7 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
       @Override
       public void onNext(RegionHeartbeatRequest report) {
         if (report.hasLeader()) {
-          orders.put(report.getLeader().getStoreId(), call);
+          heartbeatStreams.put(report.getLeader().getStoreId(), call);
           regions.put(report.getRegion().getId(), report);
         }
       }
@@ -333,7 +333,7 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
     @Override
     public void listResourceGroups(
         ListResourceGroupsRequest request, StreamObserver<ListResourceGroupsResponse> call) {
-      answer(call, ListResourceGroupsResponse.newBuilder().addAllGroups(resourceGroups).build());
+      respond(call, ListResourceGroupsResponse.newBuilder().addAllGroups(resourceGroups).build());
     }
   }
 }

@@ -22,7 +22,7 @@ class PdConnectorTest {
     try (OneMemberPd pd = new OneMemberPd(77);
         ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
       pd.unavailable = true;
-      CompletableFuture<PdClient> found =
+      CompletableFuture<PdClient> connecting =
           CompletableFuture.supplyAsync(() ->
               PdConnector.connect(
                   channels,
@@ -34,9 +34,9 @@ class PdConnectorTest {
         assertThat(log.take())
             .startsWith("PD at [" + pd.endpoint() + "] is not reachable yet, retrying: ");
       }
-      assertThat(found).isNotDone();
+      assertThat(connecting).isNotDone();
       pd.unavailable = false;
-      try (PdClient client = found.join()) {
+      try (PdClient client = connecting.join()) {
         assertThat(client.clusterId()).isEqualTo(77);
       }
     }

@@ -88,7 +88,7 @@ class RawFeedTest {
   }
 
   /** Subscribes to all keys from the start of a keyspace. */
-  private static FeedReader follow(int keyspace, long since) {
+  private static FeedReader subscribe(int keyspace, long since) {
     Region region = stores.regionOf(Bytes.EMPTY).getRegion();
     FeedReader reader = new FeedReader(stores.channel(stores.leaderStore(Bytes.EMPTY)));
     reader.request(
@@ -121,12 +121,12 @@ class RawFeedTest {
     RawOps raw = client(9);
     raw.put(bytes("a"), bytes("known"), NO_TTL).join();
     long since;
-    try (FeedReader reader = follow(9, 0)) {
+    try (FeedReader reader = subscribe(9, 0)) {
       since = rowsUntilNow(reader).getLast().getCommitTs();
     }
     raw.put(bytes("a"), bytes("scanned"), 1000).join();
     writeUnrelatedKeys();
-    try (FeedReader reader = follow(9, since)) {
+    try (FeedReader reader = subscribe(9, since)) {
       assertThat(rowsUntilNow(reader)).hasSize(1);
       writeUnrelatedKeys();
       raw.compareAndSwap(bytes("b"), Optional.empty(), bytes("swapped"), NO_TTL).join();
@@ -162,7 +162,7 @@ class RawFeedTest {
   void everyWriteIsDeliveredOnceBeforeTheResolvedTsPassesIt() {
     RawOps raw = client(5);
     List<String> keys = IntStream.range(0, 600).mapToObj(i -> "k" + i).toList();
-    try (FeedReader reader = follow(5, 0)) {
+    try (FeedReader reader = subscribe(5, 0)) {
       keys.parallelStream().forEach(key -> raw.put(bytes(key), bytes("v"), NO_TTL).join());
       assertThat(rowsUntilNow(reader))
           .extracting(RawFeedTest::key)

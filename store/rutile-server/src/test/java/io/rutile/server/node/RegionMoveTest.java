@@ -30,7 +30,7 @@ class RegionMoveTest {
 
   @Test
   @Timeout(120)
-  void aRegionOf96MegabytesArrivesWhole() throws Exception {
+  void a96MegabyteRegionMovesIntact() throws Exception {
     try (StoreGroup stores = StoreGroup.unreplicated(directory, 2, Map.of())) {
       byte[] probe = key(0);
       load(stores, probe);
@@ -46,10 +46,10 @@ class RegionMoveTest {
       await()
           .atMost(Duration.ofSeconds(60))
           .pollInterval(Duration.ofMillis(20))
-          .until(() -> arrived(stores.regionOf(probe)));
-      Duration took = Duration.ofNanos(System.nanoTime() - started);
+          .until(() -> isReplicated(stores.regionOf(probe)));
+      Duration elapsed = Duration.ofNanos(System.nanoTime() - started);
       System.out.printf(
-          "RESULT RegionMove megabytes=%d seconds=%.2f%n", MEGABYTES, took.toMillis() / 1e3);
+          "RESULT RegionMove megabytes=%d seconds=%.2f%n", MEGABYTES, elapsed.toMillis() / 1e3);
       stores.transferLeader(probe, target);
       var found =
           stores
@@ -63,7 +63,7 @@ class RegionMoveTest {
     }
   }
 
-  private static boolean arrived(RegionHeartbeatRequest report) {
+  private static boolean isReplicated(RegionHeartbeatRequest report) {
     return report.getRegion().getPeersCount() == 2 && report.getPendingPeersCount() == 0;
   }
 

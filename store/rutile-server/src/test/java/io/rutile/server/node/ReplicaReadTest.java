@@ -53,24 +53,24 @@ class ReplicaReadTest {
       GetResponse read = stores.get(stale(key, node.storeId()), key, commit);
       assertThat(read.getValue().toStringUtf8()).as("at store " + node.storeId()).isEqualTo("one");
     }
-    long open = stores.prewrite(key, "two");
+    long lockTs = stores.prewrite(key, "two");
     long above = stores.pd.timestamp();
     for (StoreNode node : stores.nodes()) {
-      awaitSafe(node.storeId(), open - 1);
+      awaitSafe(node.storeId(), lockTs - 1);
       assertThat(safeTs(node.storeId())).as("an open lock holds it back").isLessThan(above);
-      GetResponse refused = stores.get(stale(key, node.storeId()), key, above);
+      GetResponse blocked = stores.get(stale(key, node.storeId()), key, above);
       if (node.storeId() == stores.leaderStore(key)) {
-        assertThat(refused.getError().hasLocked())
+        assertThat(blocked.getError().hasLocked())
             .as("the leader serves it as a normal read")
             .isTrue();
       } else {
-        assertThat(refused.getRegionError().hasDataIsNotReady()).isTrue();
-        assertThat(refused.getRegionError().getDataIsNotReady().getSafeTs()).isLessThan(above);
+        assertThat(blocked.getRegionError().hasDataIsNotReady()).isTrue();
+        assertThat(blocked.getRegionError().getDataIsNotReady().getSafeTs()).isLessThan(above);
       }
-      assertThat(stores.get(stale(key, node.storeId()), key, open - 1).getValue().toStringUtf8())
+      assertThat(stores.get(stale(key, node.storeId()), key, lockTs - 1).getValue().toStringUtf8())
           .isEqualTo("one");
     }
-    long second = stores.commit(key, open);
+    long second = stores.commit(key, lockTs);
     for (StoreNode node : stores.nodes()) {
       awaitSafe(node.storeId(), second);
       assertThat(stores.get(stale(key, node.storeId()), key, second).getValue().toStringUtf8())
@@ -102,7 +102,7 @@ class ReplicaReadTest {
   void afterASplitALockHoldsBackOnlyItsOwnRegion() {
     byte[] low = "split-a".getBytes();
     byte[] high = "split-z".getBytes();
-    long open = stores.prewrite(low, "open");
+    long lockTs = stores.prewrite(low, "open");
     SplitRegionResponse split =
         stores
             .tikv(stores.leaderStore(low))
@@ -121,18 +121,19 @@ class ReplicaReadTest {
       await()
           .atMost(TIMEOUT)
           .until(() -> stores.get(stale(high, node.storeId()), high, commit).getValue().size() > 0);
-      GetResponse held = stores.get(stale(low, node.storeId()), low, commit);
-      assertThat(held.getRegionError().hasDataIsNotReady() || held.getError().hasLocked()).isTrue();
+      GetResponse blocked = stores.get(stale(low, node.storeId()), low, commit);
+      assertThat(blocked.getRegionError().hasDataIsNotReady() || blocked.getError().hasLocked())
+          .isTrue();
     }
     // A store that is starved of CPU may lose its leadership meanwhile.
     await()
         .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(AssertionError.class)
-        .until(() -> stores.commit(low, open), ts -> ts > 0);
+        .until(() -> stores.commit(low, lockTs), ts -> ts > 0);
   }
 
   @Test
-  void aStaleReadWithoutATimestampIsRefused() {
+  void aStaleReadWithoutATimestampIsRejected() {
     byte[] key = "nothing".getBytes();
     assertThat(stores.get(stale(key, stores.leaderStore(key)), key, 0).getError().getAbort())
         .contains("timestamp");
@@ -150,9 +151,9 @@ class ReplicaReadTest {
             stores.get(stores.context(key, follower), key, commit).getRegionError().hasNotLeader())
         .as("without being asked for a replica read")
         .isTrue();
-    long open = stores.prewrite(key, "two");
+    long lockTs = stores.prewrite(key, "two");
     assertThat(stores.get(context, key, stores.pd.timestamp()).getError().hasLocked()).isTrue();
-    stores.commit(key, open);
+    stores.commit(key, lockTs);
     assertThat(stores.get(context, key, stores.pd.timestamp()).getValue().toStringUtf8())
         .isEqualTo("two");
   }

@@ -43,12 +43,12 @@ import org.junit.jupiter.api.io.TempDir;
 /** CDC clients that do not read, or that have nothing to read. */
 class SilentClientsTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
-  private static final Duration NIGHT = Duration.ofSeconds(Nightly.rounds(45, 600));
+  private static final Duration SOAK_DURATION = Duration.ofSeconds(Nightly.rounds(45, 600));
   private static final int POLLS = 500;
   private static final long QUOTA_BYTES = 4 << 20;
   private static final byte[] KEY = "row".getBytes(StandardCharsets.UTF_8);
   private static final String VALUE = "v".repeat(64 << 10);
-  private static final Pattern WAITING =
+  private static final Pattern SINK_MEMORY_METRIC =
       Pattern.compile("^tikv_cdc_sink_memory_bytes (\\S+)$", Pattern.MULTILINE);
 
   @TempDir static Path directory;
@@ -78,20 +78,21 @@ class SilentClientsTest {
   }
 
   /** Bytes of events buffered for clients. */
-  private static long waitingBytes() throws Exception {
+  private static long bufferedBytes() throws Exception {
     try (HttpClient client = HttpClient.newHttpClient()) {
       HttpRequest request =
           HttpRequest.newBuilder(URI.create("http://" + store().statusAddress() + "/metrics"))
               .build();
       Matcher found =
-          WAITING.matcher(client.send(request, HttpResponse.BodyHandlers.ofString()).body());
+          SINK_MEMORY_METRIC.matcher(
+              client.send(request, HttpResponse.BodyHandlers.ofString()).body());
       assertThat(found.find()).isTrue();
       return (long) Double.parseDouble(found.group(1));
     }
   }
 
   /** A client that reads nothing until {@link #read} is called. */
-  private static final class Unread
+  private static final class StalledClient
       implements ClientResponseObserver<ChangeDataRequest, ChangeDataEvent> {
     private final Queue<Event> events = new ConcurrentLinkedQueue<>();
     private @Nullable ClientCallStreamObserver<ChangeDataRequest> call;
@@ -118,7 +119,7 @@ class SilentClientsTest {
     public void onCompleted() {}
   }
 
-  private static ChangeDataRequest follow() {
+  private static ChangeDataRequest subscribeRequest() {
     Region region = region();
     return ChangeDataRequest.newBuilder()
         .setRequestId(1)
@@ -129,30 +130,30 @@ class SilentClientsTest {
   }
 
   /** Writes a megabyte, and returns the elapsed nanoseconds. */
-  private static long write(StoreGroup to) {
-    long began = Clock.system().monotonicNanos();
+  private static long write(StoreGroup group) {
+    long startNanos = Clock.system().monotonicNanos();
     for (int i = 0; i < 16; i++) {
-      to.commit(KEY, to.prewrite(KEY, VALUE));
+      group.commit(KEY, group.prewrite(KEY, VALUE));
     }
-    return Clock.system().monotonicNanos() - began;
+    return Clock.system().monotonicNanos() - startNanos;
   }
 
   /** Repeats the writes while a subscribed client does not read. */
-  private static void writeUnread(Duration time, Runnable writes) {
-    Unread client = new Unread();
+  private static void writeWithStalledClient(Duration time, Runnable writes) {
+    StalledClient client = new StalledClient();
     ManagedChannel channel =
         NettyChannelBuilder.forTarget(store().address()).usePlaintext().build();
     try {
       var requests = ChangeDataGrpc.newStub(channel).eventFeedV2(client);
-      requests.onNext(follow());
-      AtomicLong mostWaiting = new AtomicLong();
+      requests.onNext(subscribeRequest());
+      AtomicLong maxBuffered = new AtomicLong();
       await()
           .pollInterval(time.dividedBy(POLLS))
           .during(time)
           .atMost(time.plus(TIMEOUT))
           .until(() -> {
             writes.run();
-            return mostWaiting.accumulateAndGet(waitingBytes(), Math::max)
+            return maxBuffered.accumulateAndGet(bufferedBytes(), Math::max)
                 < QUOTA_BYTES + 2L * VALUE.length();
           });
       await()
@@ -160,7 +161,7 @@ class SilentClientsTest {
           .until(() -> {
             // Keep writing until the quota is exhausted and the client is dropped.
             stores.commit(KEY, stores.prewrite(KEY, VALUE));
-            return waitingBytes() < VALUE.length();
+            return bufferedBytes() < VALUE.length();
           });
       client.read();
       await()
@@ -174,8 +175,8 @@ class SilentClientsTest {
 
   @Test
   void stalledClientIsDroppedWithoutBlockingWrites() throws Exception {
-    writeUnread(Duration.ofSeconds(1), () -> write(stores));
-    await().atMost(TIMEOUT).until(() -> waitingBytes() == 0);
+    writeWithStalledClient(Duration.ofSeconds(1), () -> write(stores));
+    await().atMost(TIMEOUT).until(() -> bufferedBytes() == 0);
   }
 
   /**
@@ -184,18 +185,18 @@ class SilentClientsTest {
    */
   @Test
   @Tag("night")
-  void aClientThatDoesNotReadDoesNotSlowWrites(@TempDir Path elsewhere) throws Exception {
-    AtomicLong aloneNanos = new AtomicLong();
-    AtomicLong followedNanos = new AtomicLong();
-    try (StoreGroup alone = new StoreGroup(elsewhere, 1, Map.of())) {
-      writeUnread(
-          NIGHT,
+  void aClientThatDoesNotReadDoesNotSlowWrites(@TempDir Path baselineDir) throws Exception {
+    AtomicLong baselineNanos = new AtomicLong();
+    AtomicLong subscribedNanos = new AtomicLong();
+    try (StoreGroup baseline = new StoreGroup(baselineDir, 1, Map.of())) {
+      writeWithStalledClient(
+          SOAK_DURATION,
           () -> {
-            aloneNanos.addAndGet(write(alone));
-            followedNanos.addAndGet(write(stores));
+            baselineNanos.addAndGet(write(baseline));
+            subscribedNanos.addAndGet(write(stores));
           });
     }
-    assertThat((double) aloneNanos.get() / followedNanos.get()).isGreaterThan(0.7);
+    assertThat((double) baselineNanos.get() / subscribedNanos.get()).isGreaterThan(0.7);
   }
 
   /** Opens an idle call with raw HTTP/2 frames, since gRPC clients cannot ping this often. */
@@ -275,9 +276,9 @@ class SilentClientsTest {
             .build();
     try (FeedReader reader = new FeedReader(channel)) {
       Clock clock = Clock.system();
-      assertThat(clock.awaitMonotonic(clock.monotonicNanos() + NIGHT.toNanos())).isTrue();
+      assertThat(clock.awaitMonotonic(clock.monotonicNanos() + SOAK_DURATION.toNanos())).isTrue();
       assertThat(reader.failure()).isNull();
-      reader.request(follow());
+      reader.request(subscribeRequest());
       await()
           .atMost(TIMEOUT)
           .until(() -> reader.resolvedTs(new FeedReader.Key(1, region().getId())) > 0);

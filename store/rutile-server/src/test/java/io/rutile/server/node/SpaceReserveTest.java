@@ -14,20 +14,20 @@ class SpaceReserveTest {
   @Test
   void aShareOfTheReserveIsHeldUntilTheNextStart() throws IOException {
     long free = Files.getFileStore(directory).getUnallocatedSpace();
-    SpaceReserve.hold(directory, 500 << 20);
+    SpaceReserve.reserve(directory, 500 << 20);
     Path file = directory.resolve("space_placeholder_file");
     assertThat(file).hasSize(100 << 20);
     assertThat(Files.getFileStore(directory).getUnallocatedSpace())
         .as("the blocks are allocated, allowing for other activity on this disk")
         .isLessThan(free - (20 << 20));
-    SpaceReserve.free(directory);
+    SpaceReserve.release(directory);
     assertThat(file).doesNotExist();
   }
 
   @Test
   void noPlaceholderIsCreatedIfTheReserveIsZeroOrDoesNotFit() throws IOException {
-    SpaceReserve.hold(directory, Long.MAX_VALUE);
-    SpaceReserve.hold(directory, 0);
+    SpaceReserve.reserve(directory, Long.MAX_VALUE);
+    SpaceReserve.reserve(directory, 0);
     assertThat(directory).isEmptyDirectory();
   }
 }

@@ -50,7 +50,7 @@ class StalledReadersTest {
   private static Context context;
 
   private final List<ClientCall<?, ?>> unread = new ArrayList<>();
-  private final Queue<Status.Code> ends = new ConcurrentLinkedQueue<>();
+  private final Queue<Status.Code> closeCodes = new ConcurrentLinkedQueue<>();
   private final ManagedChannel reader =
       NettyChannelBuilder.forTarget(store.address())
           .usePlaintext()
@@ -89,7 +89,7 @@ class StalledReadersTest {
   void aStalledStreamLeavesRoomForOthersAndResumes() throws Exception {
     var stream = TikvGrpc.newBlockingV2Stub(reader).batchCommands();
     stream.write(gets(0, GETS));
-    othersAreServed();
+    assertOthersAreServed();
     for (int id = GETS; id < GETS + 3; id++) {
       stream.write(gets(id, id + 1));
     }
@@ -109,7 +109,7 @@ class StalledReadersTest {
     for (int i = 0; i < GETS; i++) {
       sendUnread(TikvGrpc.getRawGetMethod(), get());
     }
-    othersAreServed();
+    assertOthersAreServed();
   }
 
   @Test
@@ -118,16 +118,16 @@ class StalledReadersTest {
     sendUnread(TikvGrpc.getRawGetMethod(), get());
     await().atMost(TIMEOUT).until(() -> usedBytes() > 200 << 10);
     sendUnread(TikvGrpc.getBatchCommandsMethod(), gets(0, GETS));
-    othersAreServed();
+    assertOthersAreServed();
     await().atMost(TIMEOUT).until(() -> usedBytes() == 0);
     unread.forEach(call -> call.request(GETS));
-    await().atMost(TIMEOUT).until(() -> ends.size() == 2);
-    assertThat(ends).containsOnly(Status.Code.CANCELLED);
+    await().atMost(TIMEOUT).until(() -> closeCodes.size() == 2);
+    assertThat(closeCodes).containsOnly(Status.Code.CANCELLED);
     assertThat(TikvGrpc.newBlockingStub(reader).rawGet(get()).getValue().size())
         .isEqualTo(200 << 10);
   }
 
-  private static void othersAreServed() throws IOException {
+  private static void assertOthersAreServed() throws IOException {
     await().atMost(TIMEOUT).until(() -> usedBytes() > QUOTA_BYTES * 2 / 5);
     for (int i = 0; i < 3; i++) {
       assertThat(put(KEY.concat(KEY), 1 << 20)).isEqualTo(RawPutResponse.getDefaultInstance());
@@ -142,7 +142,7 @@ class StalledReadersTest {
         new ClientCall.Listener<>() {
           @Override
           public void onClose(Status status, Metadata trailers) {
-            ends.add(status.getCode());
+            closeCodes.add(status.getCode());
           }
         },
         new Metadata());

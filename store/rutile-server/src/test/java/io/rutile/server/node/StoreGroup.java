@@ -68,7 +68,7 @@ final class StoreGroup implements AutoCloseable {
       all.put("raftstore.pd-heartbeat-tick-interval", "500ms");
       all.put("raftstore.raft-store-max-leader-lease", "800ms");
       all.putAll(items);
-      TikvConfig config = TikvConfig.load(null, all, Machine.here());
+      TikvConfig config = TikvConfig.load(null, all, Machine.current());
       StoreNode node = StoreNode.start(new LiveConfig(config, null, level -> {}), fatal);
       nodes.add(node);
       channels.put(
@@ -94,7 +94,7 @@ final class StoreGroup implements AutoCloseable {
         .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(300))
         .until(() -> {
-          pd.order(
+          pd.sendOperator(
               regionId,
               RegionHeartbeatResponse.newBuilder()
                   .setChangePeer(
@@ -147,7 +147,7 @@ final class StoreGroup implements AutoCloseable {
           if (region.getLeader().getStoreId() == storeId) {
             return true;
           }
-          pd.order(
+          pd.sendOperator(
               region.getRegion().getId(),
               RegionHeartbeatResponse.newBuilder()
                   .setTransferLeader(

@@ -41,7 +41,7 @@ import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.server.config.Machine;
 import io.rutile.server.config.TikvConfig;
-import io.rutile.store.StoreRefusedException;
+import io.rutile.store.StoreIdentityException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -68,7 +68,7 @@ class StoreNodeTest {
   @TempDir Path directory;
 
   private final ConcurrentLinkedQueue<String> fatal = new ConcurrentLinkedQueue<>();
-  private final Fatal recording = (reason, cause) -> fatal.add(reason + ": " + cause);
+  private final Fatal fatalRecorder = (reason, cause) -> fatal.add(reason + ": " + cause);
   private OneMemberPd pd;
 
   @BeforeEach
@@ -140,10 +140,10 @@ class StoreNodeTest {
             .setVersion("5.4.0")
             .setGitHash("8e964719db0d2088d47a280a1dde3fefa1b31d6b")
             .build();
-    pd.found(tikv);
+    pd.bootstrapWith(tikv);
 
     assertThatThrownBy(() -> start(APIVersion.V1))
-        .isInstanceOf(StoreRefusedException.class)
+        .isInstanceOf(StoreIdentityException.class)
         .hasMessageContaining("store 4 at 127.0.0.1:4, which runs TiKV 5.4.0");
     assertThat(pd.stores).containsOnlyKeys(4L);
   }
@@ -210,7 +210,7 @@ class StoreNodeTest {
             "gc.auto-compaction.redundant-rows-threshold", "1",
             "gc.auto-compaction.redundant-rows-percent-threshold", "1"),
         false);
-    try (StoreNode node = StoreNode.start(live, recording);
+    try (StoreNode node = StoreNode.start(live, fatalRecorder);
         Client client = new Client(node)) {
       client.write("one");
       long first = pd.timestamp();
@@ -282,7 +282,7 @@ class StoreNodeTest {
     start(APIVersion.V1).close();
     Set<String> before = threads();
     try (OneMemberPd other = new OneMemberPd(78)) {
-      assertThatThrownBy(() -> StoreNode.start(config(other, APIVersion.V1, 0), recording))
+      assertThatThrownBy(() -> StoreNode.start(config(other, APIVersion.V1, 0), fatalRecorder))
           .isInstanceOf(RutileException.class)
           .hasMessageContaining("cluster");
     }
@@ -303,7 +303,7 @@ class StoreNodeTest {
   void portInUseIsReportedInOneLine() throws Exception {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       assertThatThrownBy(
-              () -> StoreNode.start(config(pd, APIVersion.V1, taken.getLocalPort()), recording))
+              () -> StoreNode.start(config(pd, APIVersion.V1, taken.getLocalPort()), fatalRecorder))
           .isInstanceOf(RutileException.class)
           .hasMessageContaining(Integer.toString(taken.getLocalPort()))
           .message()
@@ -312,17 +312,17 @@ class StoreNodeTest {
   }
 
   private StoreNode start(APIVersion version) {
-    return StoreNode.start(config(pd, version, 0), recording);
+    return StoreNode.start(config(pd, version, 0), fatalRecorder);
   }
 
-  private LiveConfig config(OneMemberPd driver, APIVersion version, int port) {
+  private LiveConfig config(OneMemberPd targetPd, APIVersion version, int port) {
     Map<String, String> items = TikvConfig.sharedMachine();
     items.put("server.addr", "127.0.0.1:" + port);
     items.put("server.status-addr", "127.0.0.1:0");
     items.put("storage.data-dir", directory.resolve("store").toString());
     items.put("storage.api-version", version == APIVersion.V2 ? "2" : "1");
-    items.put("pd.endpoints", driver.endpoint());
-    TikvConfig config = TikvConfig.load(null, items, Machine.here());
+    items.put("pd.endpoints", targetPd.endpoint());
+    TikvConfig config = TikvConfig.load(null, items, Machine.current());
     return new LiveConfig(config, null, level -> {});
   }
 

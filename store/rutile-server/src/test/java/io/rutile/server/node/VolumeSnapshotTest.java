@@ -63,19 +63,20 @@ class VolumeSnapshotTest {
   }
 
   /** A PrepareSnapshotBackup stream to one store, and its responses. */
-  private static final class Preparation implements StreamObserver<PrepareSnapshotBackupResponse> {
-    private final BlockingQueue<PrepareSnapshotBackupResponse> answers =
+  private static final class PrepareStream
+      implements StreamObserver<PrepareSnapshotBackupResponse> {
+    private final BlockingQueue<PrepareSnapshotBackupResponse> responses =
         new LinkedBlockingQueue<>();
     private final CompletableFuture<Status.Code> end = new CompletableFuture<>();
     private final StreamObserver<PrepareSnapshotBackupRequest> requests;
 
-    Preparation(long store) {
+    PrepareStream(long store) {
       requests = BackupGrpc.newStub(stores.channel(store)).prepareSnapshotBackup(this);
     }
 
     @Override
     public void onNext(PrepareSnapshotBackupResponse response) {
-      answers.add(response);
+      responses.add(response);
     }
 
     @Override
@@ -93,13 +94,13 @@ class VolumeSnapshotTest {
     }
 
     private PrepareSnapshotBackupResponse next() throws Exception {
-      PrepareSnapshotBackupResponse answer = answers.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-      assertThat(answer).isNotNull();
-      return answer;
+      PrepareSnapshotBackupResponse reply = responses.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      assertThat(reply).isNotNull();
+      return reply;
     }
 
     /** Updates the lease, and returns whether there was one before. */
-    private boolean hold(long seconds) throws Exception {
+    private boolean updateLease(long seconds) throws Exception {
       send(
           PrepareSnapshotBackupRequest.newBuilder()
               .setTy(PrepareSnapshotBackupRequestType.UpdateLease)
@@ -111,14 +112,14 @@ class VolumeSnapshotTest {
       send(
           PrepareSnapshotBackupRequest.newBuilder().setTy(PrepareSnapshotBackupRequestType.Finish));
       boolean held = result();
-      assertThat(ending()).isEqualTo(Status.Code.OK);
+      assertThat(awaitStatus()).isEqualTo(Status.Code.OK);
       return held;
     }
 
     private boolean result() throws Exception {
-      PrepareSnapshotBackupResponse answer = next();
-      assertThat(answer.getTy()).isEqualTo(PrepareSnapshotBackupEventType.UpdateLeaseResult);
-      return answer.getLastLeaseIsValid();
+      PrepareSnapshotBackupResponse reply = next();
+      assertThat(reply.getTy()).isEqualTo(PrepareSnapshotBackupEventType.UpdateLeaseResult);
+      return reply.getLastLeaseIsValid();
     }
 
     private void awaitApplied(Region region) {
@@ -128,7 +129,7 @@ class VolumeSnapshotTest {
               .addRegions(region));
     }
 
-    private Status.Code ending() throws Exception {
+    private Status.Code awaitStatus() throws Exception {
       return end.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
   }
@@ -170,19 +171,19 @@ class VolumeSnapshotTest {
                             .setKey(ByteString.copyFromUtf8(key))
                             .setValue(ByteString.copyFromUtf8("imported"))))
             .build();
-    CompletableFuture<WriteResponse> answer = new CompletableFuture<>();
+    CompletableFuture<WriteResponse> reply = new CompletableFuture<>();
     StreamObserver<WriteRequest> stream =
         ImportSSTGrpc.newStub(stores.channel(stores.leaderStore(key(key))))
             .write(
                 new StreamObserver<>() {
                   @Override
                   public void onNext(WriteResponse response) {
-                    answer.complete(response);
+                    reply.complete(response);
                   }
 
                   @Override
                   public void onError(Throwable failure) {
-                    answer.completeExceptionally(failure);
+                    reply.completeExceptionally(failure);
                   }
 
                   @Override
@@ -191,7 +192,7 @@ class VolumeSnapshotTest {
     stream.onNext(head);
     stream.onNext(rows);
     stream.onCompleted();
-    return answer.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS).getMetasList();
+    return reply.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS).getMetasList();
   }
 
   private static Error ingest(String key, List<SSTMeta> files) {
@@ -215,13 +216,13 @@ class VolumeSnapshotTest {
     long leader = stores.leaderStore(key("a"));
     long follower = stores.followerStore(key("a"));
     List<SSTMeta> files = file("f");
-    Preparation preparation = new Preparation(leader);
-    assertThat(preparation.hold(LEASE_SECONDS)).isFalse();
-    assertThat(preparation.hold(LEASE_SECONDS)).isTrue();
+    PrepareStream preparation = new PrepareStream(leader);
+    assertThat(preparation.updateLease(LEASE_SECONDS)).isFalse();
+    assertThat(preparation.updateLease(LEASE_SECONDS)).isTrue();
     assertBusy(split("b").getRegionError());
     assertBusy(ingest("f", files));
     Region region = stores.regionOf(key("a")).getRegion();
-    stores.pd.order(
+    stores.pd.sendOperator(
         region.getId(),
         RegionHeartbeatResponse.newBuilder()
             .setTransferLeader(
@@ -256,19 +257,19 @@ class VolumeSnapshotTest {
   @Test
   void aLeaseExpiresAndANewStreamReplacesTheOld() throws Exception {
     long store = stores.nodes().getFirst().storeId();
-    Preparation first = new Preparation(store);
-    assertThat(first.hold(1)).isFalse();
-    Preparation second = new Preparation(store);
-    assertThat(first.ending()).isEqualTo(Status.Code.CANCELLED);
+    PrepareStream first = new PrepareStream(store);
+    assertThat(first.updateLease(1)).isFalse();
+    PrepareStream second = new PrepareStream(store);
+    assertThat(first.awaitStatus()).isEqualTo(Status.Code.CANCELLED);
     await().atMost(TIMEOUT).until(() -> !split("k").hasRegionError());
-    assertThat(second.hold(0)).isFalse();
+    assertThat(second.updateLease(0)).isFalse();
     second.awaitApplied(Region.newBuilder().setId(1).build());
-    assertThat(second.ending()).isEqualTo(Status.Code.FAILED_PRECONDITION);
-    Preparation third = new Preparation(store);
+    assertThat(second.awaitStatus()).isEqualTo(Status.Code.FAILED_PRECONDITION);
+    PrepareStream third = new PrepareStream(store);
     third.send(
         PrepareSnapshotBackupRequest.newBuilder()
             .setTy(PrepareSnapshotBackupRequestType.UpdateLease)
             .setLeaseInSeconds(-1));
-    assertThat(third.ending()).isEqualTo(Status.Code.INVALID_ARGUMENT);
+    assertThat(third.awaitStatus()).isEqualTo(Status.Code.INVALID_ARGUMENT);
   }
 }

@@ -43,7 +43,7 @@ class AdvanceRoundTest {
   private final RegionDirectory directory = new RegionDirectory();
   private final ReadProgress progress = new ReadProgress(directory);
   private final List<Sent> sent = new ArrayList<>();
-  private final Set<Long> following = new HashSet<>();
+  private final Set<Long> confirmingStores = new HashSet<>();
   private final Set<Long> frozen = new HashSet<>();
   private boolean rangeChanging;
   private boolean observed = true;
@@ -56,7 +56,7 @@ class AdvanceRoundTest {
 
   @Test
   void withAQuorumFollowersGetTheSafeTsAndAppliedIndex() {
-    following.add(3L);
+    confirmingStores.add(3L);
     assertThat(run(region(PeerRole.Voter, PeerRole.Voter, PeerRole.Voter))).isEqualTo(TIMESTAMP);
     assertThat(sent)
         .filteredOn(call -> call.request().getRegions(0).hasReadState())
@@ -70,7 +70,7 @@ class AdvanceRoundTest {
 
   @Test
   void learnersDoNotCountAndASingleVoterIsAQuorum() {
-    following.add(2L);
+    confirmingStores.add(2L);
     assertThat(run(region(PeerRole.Voter, PeerRole.Learner, PeerRole.Voter))).isZero();
     assertThat(run(region(PeerRole.Voter, PeerRole.Learner))).isEqualTo(TIMESTAMP);
   }
@@ -84,19 +84,19 @@ class AdvanceRoundTest {
             PeerRole.DemotingVoter,
             PeerRole.IncomingVoter,
             PeerRole.IncomingVoter);
-    following.addAll(List.of(2L, 3L));
+    confirmingStores.addAll(List.of(2L, 3L));
     assertThat(run(joint)).as("the old side only").isZero();
-    following.clear();
-    following.addAll(List.of(4L, 5L));
+    confirmingStores.clear();
+    confirmingStores.addAll(List.of(4L, 5L));
     assertThat(run(joint)).as("the new side only").isZero();
-    following.add(2L);
+    confirmingStores.add(2L);
     assertThat(run(joint)).isEqualTo(TIMESTAMP);
   }
 
   /** Another leader that has applied more entries may already be writing to the region's keys. */
   @Test
   void aSplittingOrMergingRegionDoesNotAdvance() {
-    following.addAll(List.of(2L, 3L));
+    confirmingStores.addAll(List.of(2L, 3L));
     rangeChanging = true;
     assertThat(run(region(PeerRole.Voter, PeerRole.Voter, PeerRole.Voter))).isZero();
   }
@@ -109,7 +109,7 @@ class AdvanceRoundTest {
 
   @Test
   void frozenStoreDoesNotDelayARoundThatHasAQuorum() {
-    following.add(3L);
+    confirmingStores.add(3L);
     frozen.add(2L);
     assertThat(run(region(PeerRole.Voter, PeerRole.Voter, PeerRole.Voter))).isEqualTo(TIMESTAMP);
     assertThat(sent.getLast().request().getRegions(0).hasReadState()).isTrue();
@@ -118,7 +118,7 @@ class AdvanceRoundTest {
 
   @Test
   void aRoundForWatchesNeitherWaitsForAFrozenStoreNorNotifiesFollowers() {
-    following.add(3L);
+    confirmingStores.add(3L);
     frozen.add(2L);
     Region region = region(PeerRole.Voter, PeerRole.Voter, PeerRole.Voter);
     assertThat(run(region, AdvanceRound::startForWatches)).isEqualTo(TIMESTAMP);
@@ -145,10 +145,10 @@ class AdvanceRoundTest {
     LedRegion led =
         new LedRegion(
             region, TERM, new RegionResolver(startTs -> startTs, MemoryQuota.unlimited()));
-    long number = led.resolver().begin();
+    long number = led.resolver().beginScan();
     try (MemoryKvEngine engine = new MemoryKvEngine();
         EngineSnapshot empty = engine.snapshot()) {
-      led.resolver().read(number, new EmptyRegion(empty));
+      led.resolver().scanLocks(number, new EmptyRegion(empty));
     }
     boolean[] done = new boolean[1];
     start.accept(
@@ -157,19 +157,20 @@ class AdvanceRoundTest {
             TIMESTAMP,
             List.of(led),
             progress,
-            this::answer,
-            (which, resolved) -> assertThat(resolved).isEqualTo(TIMESTAMP),
+            this::checkLeader,
+            (advanced, resolved) -> assertThat(resolved).isEqualTo(TIMESTAMP),
             () -> done[0] = true));
     assertThat(done[0]).isTrue();
     return safeTs.get();
   }
 
-  private CompletableFuture<CheckLeaderResponse> answer(long store, CheckLeaderRequest request) {
+  private CompletableFuture<CheckLeaderResponse> checkLeader(
+      long store, CheckLeaderRequest request) {
     sent.add(new Sent(store, request));
     if (frozen.contains(store)) {
       return new CompletableFuture<>();
     }
-    if (!following.contains(store)) {
+    if (!confirmingStores.contains(store)) {
       return CompletableFuture.failedFuture(new IllegalStateException("store " + store));
     }
     CheckLeaderResponse.Builder response = CheckLeaderResponse.newBuilder();

@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 /** Rounds complete instantly here, unless a test holds them. */
 class RoundSchedulerTest {
   private final ManualTimers clock = new ManualTimers(0);
-  private final long from = clock.monotonicNanos();
-  private final List<String> began = new ArrayList<>();
+  private final long startNanos = clock.monotonicNanos();
+  private final List<String> rounds = new ArrayList<>();
   private boolean followed;
   private boolean enabled = true;
   private boolean held;
@@ -26,14 +26,14 @@ class RoundSchedulerTest {
           new Follower(),
           this::round);
 
-  private final class Follower implements Followers {
+  private final class Follower implements ResolvedTsSubscribers {
     @Override
     public boolean isEmpty() {
       return !followed;
     }
 
     @Override
-    public boolean follows(long regionId) {
+    public boolean isSubscribed(long regionId) {
       return followed;
     }
 
@@ -47,10 +47,10 @@ class RoundSchedulerTest {
   }
 
   private void round() {
-    long second = Duration.ofNanos(clock.monotonicNanos() - from).toSeconds();
-    began.add((scheduler.beginForAll() ? "all " : "followed ") + second);
+    long second = Duration.ofNanos(clock.monotonicNanos() - startNanos).toSeconds();
+    rounds.add((scheduler.beginRound() ? "all " : "followed ") + second);
     if (!held) {
-      scheduler.ended();
+      scheduler.onRoundEnded();
     }
   }
 
@@ -64,20 +64,20 @@ class RoundSchedulerTest {
   void roundsFollowTheIntervalByDefault() {
     scheduler.start();
     advance(45);
-    assertThat(began).containsExactly("all 20", "all 40");
+    assertThat(rounds).containsExactly("all 20", "all 40");
   }
 
   @Test
   void aWaitingReadGetsARoundFiveSecondsAfterTheLast() {
     scheduler.start();
     advance(2);
-    scheduler.hurry();
-    scheduler.hurry();
+    scheduler.requestEarlyRound();
+    scheduler.requestEarlyRound();
     advance(10);
-    assertThat(began).containsExactly("all 5");
-    scheduler.hurry();
+    assertThat(rounds).containsExactly("all 5");
+    scheduler.requestEarlyRound();
     advance(1);
-    assertThat(began).containsExactly("all 5", "all 12");
+    assertThat(rounds).containsExactly("all 5", "all 12");
   }
 
   /**
@@ -85,25 +85,25 @@ class RoundSchedulerTest {
    * another one.
    */
   @Test
-  void aRequestDuringARoundDoesNotHastenTheNext() {
+  void aRequestDuringARoundDoesNotMoveTheNextOneEarlier() {
     held = true;
     scheduler.start();
     advance(20);
-    scheduler.hurry();
-    scheduler.ended();
+    scheduler.requestEarlyRound();
+    scheduler.onRoundEnded();
     advance(19);
-    assertThat(began).containsExactly("all 20");
+    assertThat(rounds).containsExactly("all 20");
     advance(1);
-    assertThat(began).containsExactly("all 20", "all 40");
+    assertThat(rounds).containsExactly("all 20", "all 40");
   }
 
   @Test
   void waitingReadDoesNotLengthenAShortInterval() {
     interval = Duration.ofSeconds(2);
     scheduler.start();
-    scheduler.hurry();
+    scheduler.requestEarlyRound();
     advance(3);
-    assertThat(began).containsExactly("all 2");
+    assertThat(rounds).containsExactly("all 2");
   }
 
   /** Rounds for waiting reads and rounds for change feeds do not delay each other. */
@@ -112,11 +112,11 @@ class RoundSchedulerTest {
     scheduler.start();
     advance(1);
     followed = true;
-    scheduler.onFollowed();
+    scheduler.onSubscribed();
     advance(3);
-    scheduler.hurry();
+    scheduler.requestEarlyRound();
     advance(5);
-    assertThat(began).containsExactly("followed 4", "all 5", "followed 8");
+    assertThat(rounds).containsExactly("followed 4", "all 5", "followed 8");
   }
 
   @Test
@@ -124,10 +124,10 @@ class RoundSchedulerTest {
     scheduler.start();
     followed = true;
     for (int i = 0; i < 7; i++) {
-      scheduler.onFollowed();
+      scheduler.onSubscribed();
       advance(1);
     }
-    assertThat(began).containsExactly("followed 3", "followed 6");
+    assertThat(rounds).containsExactly("followed 3", "followed 6");
   }
 
   @Test
@@ -135,21 +135,21 @@ class RoundSchedulerTest {
     enabled = false;
     scheduler.start();
     advance(60);
-    assertThat(began).isEmpty();
+    assertThat(rounds).isEmpty();
     followed = true;
-    scheduler.onFollowed();
+    scheduler.onSubscribed();
     advance(3);
-    assertThat(began).containsExactly("followed 63");
+    assertThat(rounds).containsExactly("followed 63");
   }
 
   @Test
   void noRoundStartsAfterClose() {
     scheduler.start();
     scheduler.close();
-    scheduler.hurry();
-    scheduler.onFollowed();
-    scheduler.ended();
+    scheduler.requestEarlyRound();
+    scheduler.onSubscribed();
+    scheduler.onRoundEnded();
     advance(60);
-    assertThat(began).isEmpty();
+    assertThat(rounds).isEmpty();
   }
 }

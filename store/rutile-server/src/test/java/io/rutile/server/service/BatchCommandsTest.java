@@ -131,13 +131,14 @@ class BatchCommandsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void anOversizedRequestIsRefusedAndTheStreamStaysOpen(boolean forwarded) {
+  void anOversizedRequestIsRejectedAndTheStreamStaysOpen(boolean forwarded) {
     fake.methods.put("get", BatchCommandsTest::echoRawGet);
-    Store far = Store.newBuilder().setAddress("127.0.0.1:" + server.getPort()).build();
+    Store target = Store.newBuilder().setAddress("127.0.0.1:" + server.getPort()).build();
     KnownStores stores =
-        new KnownStores(Clock.system(), delays, () -> CLUSTER, () -> completedFuture(List.of(far)));
+        new KnownStores(
+            Clock.system(), delays, () -> CLUSTER, () -> completedFuture(List.of(target)));
     try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
-        OnePortServer near =
+        OnePortServer proxy =
             OnePortServer.builder()
                 .onEventLoop()
                 .direct(TikvGrpc.getBatchCommandsMethod())
@@ -149,21 +150,21 @@ class BatchCommandsTest {
       if (forwarded) {
         headers.put(
             Metadata.Key.of("tikv-forwarded-host", Metadata.ASCII_STRING_MARSHALLER),
-            far.getAddress());
+            target.getAddress());
       }
       Stream client =
           new Stream(
-              TikvGrpc.newStub(channels.channel("127.0.0.1:" + near.port()))
+              TikvGrpc.newStub(channels.channel("127.0.0.1:" + proxy.port()))
                   .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers)));
       client.send(Map.of(1L, rawGet("a"), 2L, rawPut("k".repeat(9 << 20))), List.of(1L, 2L));
       client.send(Map.of(3L, rawGet("b")), List.of(3L));
 
-      await().atMost(Duration.ofMinutes(1)).until(() -> client.answers.size() == 3);
-      assertThat(client.answers.get(1L).getRawGet().getRegionError().hasServerIsBusy()).isTrue();
-      var refusal = client.answers.get(2L).getRawPut().getRegionError();
-      assertThat(refusal.hasRaftEntryTooLarge()).isTrue();
-      assertThat(refusal.getMessage()).startsWith("request is too large");
-      assertThat(client.answers.get(3L).getRawGet().getValue().toStringUtf8()).isEqualTo("b");
+      await().atMost(Duration.ofMinutes(1)).until(() -> client.responses.size() == 3);
+      assertThat(client.responses.get(1L).getRawGet().getRegionError().hasServerIsBusy()).isTrue();
+      var error = client.responses.get(2L).getRawPut().getRegionError();
+      assertThat(error.hasRaftEntryTooLarge()).isTrue();
+      assertThat(error.getMessage()).startsWith("request is too large");
+      assertThat(client.responses.get(3L).getRawGet().getValue().toStringUtf8()).isEqualTo("b");
     }
   }
 
@@ -173,12 +174,12 @@ class BatchCommandsTest {
     fake.methods.put("put", request -> slow);
     fake.methods.put("get", BatchCommandsTest::echoRawGet);
     stream.send(Map.of(1L, rawPut("k"), 2L, rawGet("a"), 3L, rawGet("b")), List.of(1L, 2L, 3L));
-    await().until(() -> stream.answers.keySet().containsAll(List.of(2L, 3L)));
-    assertThat(stream.answers).doesNotContainKey(1L);
+    await().until(() -> stream.responses.keySet().containsAll(List.of(2L, 3L)));
+    assertThat(stream.responses).doesNotContainKey(1L);
     slow.complete(RawPutResponse.getDefaultInstance());
-    await().until(() -> stream.answers.containsKey(1L));
-    assertThat(stream.answers.get(1L).hasRawPut()).isTrue();
-    assertThat(stream.answers.get(2L).getRawGet().getValue().toStringUtf8()).isEqualTo("a");
+    await().until(() -> stream.responses.containsKey(1L));
+    assertThat(stream.responses.get(1L).hasRawPut()).isTrue();
+    assertThat(stream.responses.get(2L).getRawGet().getValue().toStringUtf8()).isEqualTo("a");
   }
 
   @Test
@@ -188,13 +189,13 @@ class BatchCommandsTest {
     fake.methods.put(
         "get",
         request -> {
-          CompletableFuture<Object> answer = new CompletableFuture<>();
+          CompletableFuture<Object> result = new CompletableFuture<>();
           RawGetResponse response =
               RawGetResponse.newBuilder().setValue(((RawGetRequest) request).getKey()).build();
           synchronized (shuffled) {
-            shuffled.add(random.nextInt(shuffled.size() + 1), () -> answer.complete(response));
+            shuffled.add(random.nextInt(shuffled.size() + 1), () -> result.complete(response));
           }
-          return answer;
+          return result;
         });
     int frames = 50;
     int perFrame = 100;
@@ -211,10 +212,10 @@ class BatchCommandsTest {
           }
         });
     shuffled.forEach(Runnable::run);
-    await().until(() -> stream.answers.size() == frames * perFrame);
-    stream.answers.forEach((id, response) ->
+    await().until(() -> stream.responses.size() == frames * perFrame);
+    stream.responses.forEach((id, response) ->
         assertThat(response.getRawGet().getValue().toStringUtf8()).isEqualTo("key" + id));
-    assertThat(stream.largestFrame).isLessThanOrEqualTo(BatchWriter.FRAME_ITEMS_MAX);
+    assertThat(stream.largestFrame).isLessThanOrEqualTo(BatchWriter.MAX_FRAME_ITEMS);
     assertThat(stream.duplicates.get()).isZero();
   }
 
@@ -229,9 +230,9 @@ class BatchCommandsTest {
     stream.send(
         Map.of(1L, rawGet("a"), 2L, get("x"), 3L, rawGet("b"), 4L, rawGet("c")),
         List.of(1L, 2L, 3L, 4L));
-    await().until(() -> stream.answers.size() == 4);
+    await().until(() -> stream.responses.size() == 4);
     assertThat(fake.getBatches).containsExactlyInAnyOrder(3, 1);
-    assertThat(stream.answers.get(2L).getGet().getNotFound()).isTrue();
+    assertThat(stream.responses.get(2L).getGet().getNotFound()).isTrue();
   }
 
   @Test
@@ -248,17 +249,17 @@ class BatchCommandsTest {
     stream.send(
         Map.of(1L, rawPut("a"), 2L, rawPut("b"), 3L, forCas, 4L, rawPut("c")),
         List.of(1L, 2L, 3L, 4L));
-    await().until(() -> stream.answers.size() == 4);
-    assertThat(stream.answers.values()).allMatch(Response::hasRawPut);
+    await().until(() -> stream.responses.size() == 4);
+    assertThat(stream.responses.values()).allMatch(Response::hasRawPut);
     assertThat(fake.putBatches).containsExactly(3);
     assertThat(atomic).containsExactlyInAnyOrder(false, false, false, true);
   }
 
   @Test
-  void anItemWithoutACommandGetsAnEmptyAnswer() {
+  void anItemWithoutACommandGetsAnEmptyResponse() {
     stream.send(Map.of(9L, Request.getDefaultInstance()), List.of(9L));
-    await().until(() -> stream.answers.containsKey(9L));
-    assertThat(stream.answers.get(9L)).isEqualTo(Response.getDefaultInstance());
+    await().until(() -> stream.responses.containsKey(9L));
+    assertThat(stream.responses.get(9L)).isEqualTo(Response.getDefaultInstance());
   }
 
   @Test
@@ -269,9 +270,9 @@ class BatchCommandsTest {
             .setEmpty(BatchCommandsEmptyRequest.newBuilder().setTestId(5).setDelayTime(100))
             .build();
     stream.send(Map.of(1L, item), List.of(1L));
-    await().until(() -> stream.answers.containsKey(1L));
+    await().until(() -> stream.responses.containsKey(1L));
     assertThat(Duration.ofNanos(System.nanoTime() - begin)).isGreaterThan(Duration.ofMillis(99));
-    assertThat(stream.answers.get(1L).getEmpty().getTestId()).isEqualTo(5);
+    assertThat(stream.responses.get(1L).getEmpty().getTestId()).isEqualTo(5);
   }
 
   @Test
@@ -307,18 +308,18 @@ class BatchCommandsTest {
             4L,
             Request.newBuilder().setGC(GCRequest.getDefaultInstance()).build()),
         List.of(1L, 2L, 3L, 4L));
-    await().until(() -> stream.answers.size() == 4);
+    await().until(() -> stream.responses.size() == 4);
     assertThat(
-            stream.answers.get(1L).getRawPut().getRegionError().getRegionNotFound().getRegionId())
+            stream.responses.get(1L).getRawPut().getRegionError().getRegionNotFound().getRegionId())
         .isEqualTo(5);
-    assertThat(stream.answers.get(2L).getRawDelete().getRegionError().hasUndeterminedResult())
+    assertThat(stream.responses.get(2L).getRawDelete().getRegionError().hasUndeterminedResult())
         .as("a write that failed unexpectedly may have taken effect")
         .isTrue();
-    assertThat(stream.answers.get(3L).getRawScan().getRegionError().getMessage())
+    assertThat(stream.responses.get(3L).getRawScan().getRegionError().getMessage())
         .contains("broken");
-    assertThat(stream.answers.get(4L).getGC().getError().getAbort()).contains("not supported");
+    assertThat(stream.responses.get(4L).getGC().getError().getAbort()).contains("not supported");
     stream.send(Map.of(5L, Request.getDefaultInstance()), List.of(5L));
-    await().until(() -> stream.answers.containsKey(5L));
+    await().until(() -> stream.responses.containsKey(5L));
   }
 
   @ParameterizedTest
@@ -348,24 +349,24 @@ class BatchCommandsTest {
     stream.send(
         Map.of(1L, put.build(), 2L, Request.newBuilder().setCommit(commit).build()),
         List.of(1L, 2L));
-    await().until(() -> stream.answers.size() == 2);
+    await().until(() -> stream.responses.size() == 2);
     if (javaClient) {
-      assertThat(stream.answers.get(1L).getRawPut().getRegionError().hasUndeterminedResult())
+      assertThat(stream.responses.get(1L).getRawPut().getRegionError().hasUndeterminedResult())
           .isTrue();
-      assertThat(stream.answers.get(2L).getCommit().getRegionError())
+      assertThat(stream.responses.get(2L).getCommit().getRegionError())
           .isEqualTo(undetermined.error());
     } else {
-      assertThat(stream.answers.values()).allMatch(item -> item.getSerializedSize() == 0);
+      assertThat(stream.responses.values()).allMatch(item -> item.getSerializedSize() == 0);
     }
     stream.send(Map.of(3L, rawGet("a")), List.of(3L));
-    await().until(() -> stream.answers.containsKey(3L));
+    await().until(() -> stream.responses.containsKey(3L));
 
     assertThatThrownBy(() -> TikvGrpc.newBlockingStub(channel).kvCommit(commit))
         .hasMessage("UNAVAILABLE: result undetermined: no quorum");
   }
 
   @Test
-  void aFrameOverTheQuotaIsRefusedAsBusyAndTheStreamStaysOpen() {
+  void aFrameOverTheQuotaIsRejectedAsBusyAndTheStreamStaysOpen() {
     CompletableFuture<RawPutResponse> slow = new CompletableFuture<>();
     fake.methods.put("put", request -> slow);
     fake.methods.put("get", BatchCommandsTest::echoRawGet);
@@ -374,16 +375,16 @@ class BatchCommandsTest {
     stream.send(
         Map.of(2L, rawPut(large), 3L, rawGet("a"), 4L, Request.getDefaultInstance()),
         List.of(2L, 3L, 4L));
-    await().until(() -> stream.answers.size() == 3);
-    assertThat(stream.answers.get(2L).getRawPut().getRegionError().getServerIsBusy().getReason())
+    await().until(() -> stream.responses.size() == 3);
+    assertThat(stream.responses.get(2L).getRawPut().getRegionError().getServerIsBusy().getReason())
         .contains("server.grpc-memory-pool-quota");
-    assertThat(stream.answers.get(3L).getRawGet().getRegionError().hasServerIsBusy()).isTrue();
-    assertThat(stream.answers.get(4L)).isEqualTo(Response.getDefaultInstance());
+    assertThat(stream.responses.get(3L).getRawGet().getRegionError().hasServerIsBusy()).isTrue();
+    assertThat(stream.responses.get(4L)).isEqualTo(Response.getDefaultInstance());
     slow.complete(RawPutResponse.getDefaultInstance());
     await().until(() -> memory.usedBytes() == 0);
     stream.send(Map.of(5L, rawPut(large), 6L, rawGet("a")), List.of(5L, 6L));
-    await().until(() -> stream.answers.size() == 6);
-    assertThat(stream.answers.get(5L).getRawPut()).isEqualTo(RawPutResponse.getDefaultInstance());
+    await().until(() -> stream.responses.size() == 6);
+    assertThat(stream.responses.get(5L).getRawPut()).isEqualTo(RawPutResponse.getDefaultInstance());
     await().until(() -> memory.usedBytes() == 0);
   }
 
@@ -394,7 +395,7 @@ class BatchCommandsTest {
 
     await().until(() -> stream.failure != null);
     assertThat(stream.failure).hasMessageStartingWith("RESOURCE_EXHAUSTED");
-    assertThat(stream.answers).isEmpty();
+    assertThat(stream.responses).isEmpty();
     await().until(() -> memory.usedBytes() == memory.limitBytes());
   }
 
@@ -414,30 +415,30 @@ class BatchCommandsTest {
           later.complete(null);
           return completedFuture(RawPutResponse.getDefaultInstance());
         });
-    Stream lazy = new Stream(TikvGrpc.newStub(channel), 0);
-    lazy.send(Map.of(1L, rawGet("k")), List.of(1L));
-    lazy.send(Map.of(2L, rawPut("k")), List.of(2L));
+    Stream stalled = new Stream(TikvGrpc.newStub(channel), 0);
+    stalled.send(Map.of(1L, rawGet("k")), List.of(1L));
+    stalled.send(Map.of(2L, rawPut("k")), List.of(2L));
     later.join();
     assertThat(memory.usedBytes()).isGreaterThan(3 << 20);
-    ((ClientCallStreamObserver<BatchCommandsRequest>) lazy.requests).request(9);
-    await().until(() -> lazy.answers.size() == 2 && memory.usedBytes() == 0);
+    ((ClientCallStreamObserver<BatchCommandsRequest>) stalled.requests).request(9);
+    await().until(() -> stalled.responses.size() == 2 && memory.usedBytes() == 0);
   }
 
   @Test
   void healthFeedbackIsSentOnRequestWithIncreasingSequenceNumbers() {
-    Request ask =
+    Request request =
         Request.newBuilder()
             .setGetHealthFeedback(GetHealthFeedbackRequest.getDefaultInstance())
             .build();
     for (long id = 1; id <= 3; id++) {
       long next = id;
-      stream.send(Map.of(id, ask), List.of(id));
-      await().until(() -> stream.answers.containsKey(next));
+      stream.send(Map.of(id, request), List.of(id));
+      await().until(() -> stream.responses.containsKey(next));
     }
     stream.send(Map.of(4L, Request.getDefaultInstance()), List.of(4L));
-    await().until(() -> stream.answers.containsKey(4L));
+    await().until(() -> stream.responses.containsKey(4L));
     assertThat(stream.feedbacks).hasSize(3).isSorted();
-    assertThat(stream.answers.get(3L).getGetHealthFeedback().getHealthFeedback().getStoreId())
+    assertThat(stream.responses.get(3L).getGetHealthFeedback().getHealthFeedback().getStoreId())
         .isEqualTo(3);
     assertThat(stream.transportLoad).isEqualTo(42);
   }
@@ -467,7 +468,7 @@ class BatchCommandsTest {
     assertThat(stream.completed).isFalse();
     slow.complete(RawPutResponse.getDefaultInstance());
     await().until(() -> stream.completed);
-    assertThat(stream.answers).containsOnlyKeys(1L);
+    assertThat(stream.responses).containsOnlyKeys(1L);
   }
 
   @Test
@@ -520,7 +521,7 @@ class BatchCommandsTest {
   /** The client's end of one stream. */
   private static final class Stream
       implements ClientResponseObserver<BatchCommandsRequest, BatchCommandsResponse> {
-    final Map<Long, Response> answers = new ConcurrentHashMap<>();
+    final Map<Long, Response> responses = new ConcurrentHashMap<>();
     final List<Long> feedbacks = new ArrayList<>();
     final StreamObserver<BatchCommandsRequest> requests;
     volatile @Nullable Throwable failure;
@@ -562,7 +563,7 @@ class BatchCommandsTest {
         feedbacks.add(frame.getHealthFeedback().getFeedbackSeqNo());
       }
       for (int i = 0; i < frame.getResponsesCount(); i++) {
-        if (answers.put(frame.getRequestIds(i), frame.getResponses(i)) != null) {
+        if (responses.put(frame.getRequestIds(i), frame.getResponses(i)) != null) {
           duplicates.incrementAndGet();
         }
       }

@@ -43,7 +43,7 @@ class BatchFrameTest {
   void corruptFramesAreDecodedOrRejectedLikeProtobuf() {
     long seed = 11;
     Random random = new Random(seed);
-    int refused = 0;
+    int rejected = 0;
     for (int i = 0; i < CORRUPT_FRAMES; i++) {
       byte[] bytes = frame(random, 1 + random.nextInt(4)).toByteArray();
       for (int change = random.nextInt(3); change >= 0; change--) {
@@ -58,7 +58,7 @@ class BatchFrameTest {
       try {
         BatchCommandsRequest.parseFrom(corrupt);
       } catch (InvalidProtocolBufferException e) {
-        refused++;
+        rejected++;
         assertThatThrownBy(() -> decode(corrupt))
             .as(where)
             .isInstanceOf(InvalidProtocolBufferException.class);
@@ -70,7 +70,7 @@ class BatchFrameTest {
         throw new AssertionError(where, e);
       }
     }
-    assertThat(refused).isBetween(CORRUPT_FRAMES / 100, CORRUPT_FRAMES * 99 / 100);
+    assertThat(rejected).isBetween(CORRUPT_FRAMES / 100, CORRUPT_FRAMES * 99 / 100);
   }
 
   @Test
@@ -114,7 +114,7 @@ class BatchFrameTest {
     ByteString ids = BatchCommandsRequest.newBuilder().addRequestIds(5).build().toByteString();
     BatchFrame frame = decode(raw(1, item).concat(ids).toByteArray());
     assertThat(frame.point(0)).isNull();
-    assertThat(frame.others()).containsExactly(put);
+    assertThat(frame.otherRequests()).containsExactly(put);
   }
 
   @Test
@@ -170,40 +170,40 @@ class BatchFrameTest {
   }
 
   private static void assertSame(byte[] bytes, String where) throws IOException {
-    BatchCommandsRequest wanted = BatchCommandsRequest.parseFrom(bytes);
+    BatchCommandsRequest expected = BatchCommandsRequest.parseFrom(bytes);
     BatchFrame frame = decode(bytes);
-    int count = Math.min(wanted.getRequestsCount(), wanted.getRequestIdsCount());
+    int count = Math.min(expected.getRequestsCount(), expected.getRequestIdsCount());
     assertThat(frame.count()).as(where).isEqualTo(count);
-    Iterator<Request> others = frame.others().iterator();
+    Iterator<Request> others = frame.otherRequests().iterator();
     for (int i = 0; i < count; i++) {
-      assertThat(frame.id(i)).as(where).isEqualTo(wanted.getRequestIds(i));
-      Request same = wanted.getRequests(i);
+      assertThat(frame.id(i)).as(where).isEqualTo(expected.getRequestIds(i));
+      Request expectedItem = expected.getRequests(i);
       switch (frame.point(i)) {
-        case null -> assertThat(others.next()).as(where).isEqualTo(same);
-        case RawGet get -> assertSame(get, same, where);
-        case RawPut put -> assertSame(put, same, where);
+        case null -> assertThat(others.next()).as(where).isEqualTo(expectedItem);
+        case RawGet get -> assertSame(get, expectedItem, where);
+        case RawPut put -> assertSame(put, expectedItem, where);
       }
     }
     assertThat(frame.encoded()).isEqualTo(bytes);
   }
 
   private static void assertSame(RawGet get, Request item, String where) {
-    RawGetRequest same = item.getRawGet();
+    RawGetRequest expectedItem = item.getRawGet();
     assertThat(item.hasRawGet()).as(where).isTrue();
-    assertThat(get.context()).as(where).isEqualTo(same.getContext());
-    assertThat(get.key()).as(where).isEqualTo(same.getKey().toByteArray());
-    assertThat(get.family()).as(where).isEqualTo(same.getCf());
+    assertThat(get.context()).as(where).isEqualTo(expectedItem.getContext());
+    assertThat(get.key()).as(where).isEqualTo(expectedItem.getKey().toByteArray());
+    assertThat(get.cf()).as(where).isEqualTo(expectedItem.getCf());
   }
 
   private static void assertSame(RawPut put, Request item, String where) {
-    RawPutRequest same = item.getRawPut();
+    RawPutRequest expectedItem = item.getRawPut();
     assertThat(item.hasRawPut()).as(where).isTrue();
-    assertThat(same.getForCas()).as(where).isFalse();
-    assertThat(put.context()).as(where).isEqualTo(same.getContext());
-    assertThat(put.key()).as(where).isEqualTo(same.getKey().toByteArray());
-    assertThat(put.value()).as(where).isEqualTo(same.getValue().toByteArray());
-    assertThat(put.family()).as(where).isEqualTo(same.getCf());
-    assertThat(put.ttl()).as(where).isEqualTo(same.getTtl());
+    assertThat(expectedItem.getForCas()).as(where).isFalse();
+    assertThat(put.context()).as(where).isEqualTo(expectedItem.getContext());
+    assertThat(put.key()).as(where).isEqualTo(expectedItem.getKey().toByteArray());
+    assertThat(put.value()).as(where).isEqualTo(expectedItem.getValue().toByteArray());
+    assertThat(put.cf()).as(where).isEqualTo(expectedItem.getCf());
+    assertThat(put.ttl()).as(where).isEqualTo(expectedItem.getTtl());
   }
 
   private static BatchCommandsRequest frame(Random random, int items) {
@@ -276,7 +276,7 @@ class BatchFrameTest {
   }
 
   @Test
-  void skipsTheItemsThatWouldPassItsMemoryLimit() throws IOException {
+  void skipsItemsThatWouldExceedTheMemoryLimit() throws IOException {
     BatchCommandsRequest.Builder request = BatchCommandsRequest.newBuilder();
     for (int valueBytes : new int[] {1 << 20, 2 << 20, 1 << 20, 10}) {
       request.addRequestIds(request.getRequestsCount());

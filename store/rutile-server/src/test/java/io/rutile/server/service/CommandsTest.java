@@ -90,14 +90,14 @@ class CommandsTest {
   private static <R> void reportsUndeterminedAsATransportError(Command<?, R> write) {
     for (Throwable undetermined :
         List.of(RegionErrors.undeterminedResult("no quorum"), new IllegalStateException("bug"))) {
-      assertThat(write.transportError(write.failed(undetermined)))
+      assertThat(write.transportError(write.errorResponse(undetermined)))
           .as(write.name())
           .extracting(Status::getCode)
           .isEqualTo(Status.Code.UNAVAILABLE);
-      assertThat(write.failedItem(undetermined))
+      assertThat(write.errorItem(undetermined))
           .as(write.name())
           .isEqualTo(Response.getDefaultInstance());
     }
-    assertThat(write.transportError(write.failed(RegionErrors.staleCommand()))).isNull();
+    assertThat(write.transportError(write.errorResponse(RegionErrors.staleCommand()))).isNull();
   }
 }

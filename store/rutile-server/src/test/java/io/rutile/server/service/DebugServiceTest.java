@@ -143,7 +143,7 @@ class DebugServiceTest {
   }
 
   @Test
-  void configurationChangesArePersistedAndRefusalsNameTheItem() {
+  void configChangesArePersistedAndErrorsNameTheSetting() {
     debug.modifyTikvConfig(modification("gc.batch-keys"));
     assertThat(calls).containsExactly("config {gc.batch-keys=1} true");
     assertThatThrownBy(() -> debug.modifyTikvConfig(modification("frozen")))
@@ -216,16 +216,16 @@ class DebugServiceTest {
     return ByteString.copyFromUtf8(text);
   }
 
-  private interface Answers {
-    Object answer(String method, Object[] arguments);
+  private interface MethodHandler {
+    Object invoke(String method, Object[] arguments);
   }
 
-  private static <T> T fake(Class<T> type, Answers answers) {
+  private static <T> T fake(Class<T> type, MethodHandler handler) {
     return type.cast(
         Proxy.newProxyInstance(
             type.getClassLoader(),
             new Class<?>[] {type},
-            (self, method, arguments) -> answers.answer(method.getName(), arguments)));
+            (self, method, arguments) -> handler.invoke(method.getName(), arguments)));
   }
 
   private final class Config implements OnlineConfig {

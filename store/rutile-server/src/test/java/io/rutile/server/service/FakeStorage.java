@@ -88,15 +88,15 @@ final class FakeStorage {
       serve("put", request)
           .whenComplete((response, failure) ->
               sink.accept(
-                  new int[] {index}, List.of(failure == null ? response : refused(failure))));
+                  new int[] {index}, List.of(failure == null ? response : errorResponse(failure))));
     }
   }
 
-  private static RawPutResponse refused(Throwable failure) {
-    if (!(failure instanceof RegionErrorException refusal)) {
+  private static RawPutResponse errorResponse(Throwable failure) {
+    if (!(failure instanceof RegionErrorException regionError)) {
       throw new IllegalStateException("expected a region error", failure);
     }
-    return RawPutResponse.newBuilder().setRegionError(refusal.error()).build();
+    return RawPutResponse.newBuilder().setRegionError(regionError.error()).build();
   }
 
   private static Message request(Object get) {
@@ -104,7 +104,7 @@ final class FakeStorage {
         ? RawGetRequest.newBuilder()
             .setContext(raw.context())
             .setKey(ByteString.copyFrom(raw.key()))
-            .setCf(raw.family())
+            .setCf(raw.cf())
             .build()
         : (Message) get;
   }

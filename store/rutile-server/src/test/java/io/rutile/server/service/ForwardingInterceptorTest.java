@@ -60,15 +60,15 @@ class ForwardingInterceptorTest {
   void start() throws Exception {
     far =
         listener()
-            .addTransportFilter(new Counting())
-            .addService(new Named("far"))
+            .addTransportFilter(new ConnectionCounter())
+            .addService(new NamedService("far"))
             .intercept(new IdentityCheck(() -> 7, () -> 2))
             .build()
             .start();
     near =
         OnePortServer.builder()
             .onEventLoop()
-            .service(new Named("near"))
+            .service(new NamedService("near"))
             .service(new DebugGrpc.DebugImplBase() {})
             .interceptor(new ForwardingInterceptor("near:1", stores, channels, 2))
             .start();
@@ -94,19 +94,21 @@ class ForwardingInterceptorTest {
 
   @Test
   void aCallForAnotherStoreIsAnsweredByThatStore() {
-    assertThat(to(address(far)).rawGet(RawGetRequest.getDefaultInstance()).getError())
+    assertThat(stubForwardedTo(address(far)).rawGet(RawGetRequest.getDefaultInstance()).getError())
         .isEqualTo("far");
   }
 
   @Test
   void aServerIsNotContactedUntilItJoinsTheCluster() {
     Store joining = members.removeFirst();
-    assertThatThrownBy(() -> to(address(far)).rawGet(RawGetRequest.getDefaultInstance()))
+    assertThatThrownBy(
+            () -> stubForwardedTo(address(far)).rawGet(RawGetRequest.getDefaultInstance()))
         .hasMessageContainingAll("INVALID_ARGUMENT", "not a store of this cluster");
     assertThat(farConnections).hasValue(0);
     members.add(joining);
     for (int i = 0; i < 10; i++) {
-      assertThat(to(address(far)).rawGet(RawGetRequest.getDefaultInstance()).getError())
+      assertThat(
+              stubForwardedTo(address(far)).rawGet(RawGetRequest.getDefaultInstance()).getError())
           .isEqualTo("far");
     }
     assertThat(farConnections).hasValue(2);
@@ -119,7 +121,8 @@ class ForwardingInterceptorTest {
             .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(header(address(far))));
     assertThatThrownBy(() -> debug.getStoreInfo(GetStoreInfoRequest.getDefaultInstance()))
         .hasMessageContaining("UNIMPLEMENTED");
-    assertThatThrownBy(() -> to(address(far)).checkLeader(CheckLeaderRequest.getDefaultInstance()))
+    assertThatThrownBy(() ->
+            stubForwardedTo(address(far)).checkLeader(CheckLeaderRequest.getDefaultInstance()))
         .hasMessageContaining("UNIMPLEMENTED");
     assertThat(farConnections).hasValue(0);
   }
@@ -128,15 +131,16 @@ class ForwardingInterceptorTest {
   void aCallForwardedToTheSameStoreEndsThere() {
     members.add(Store.newBuilder().setAddress(address(near)).build());
     for (String target : List.of("", "near:1", address(near))) {
-      assertThat(to(target).rawGet(RawGetRequest.getDefaultInstance()).getError())
+      assertThat(stubForwardedTo(target).rawGet(RawGetRequest.getDefaultInstance()).getError())
           .isEqualTo("near");
     }
   }
 
   @Test
-  void anotherStoreAtTheTargetAddressRefusesTheCall() {
+  void anotherStoreAtTheTargetAddressRejectsTheCall() {
     members.set(0, members.getFirst().toBuilder().setId(3).build());
-    assertThatThrownBy(() -> to(address(far)).rawGet(RawGetRequest.getDefaultInstance()))
+    assertThatThrownBy(
+            () -> stubForwardedTo(address(far)).rawGet(RawGetRequest.getDefaultInstance()))
         .hasMessage("UNAVAILABLE: store ID mismatch: expected 3, reached 2");
   }
 
@@ -147,7 +151,7 @@ class ForwardingInterceptorTest {
     StatusRuntimeException failure =
         Assertions.assertThrows(
             StatusRuntimeException.class,
-            () -> to(target).rawGet(RawGetRequest.getDefaultInstance()));
+            () -> stubForwardedTo(target).rawGet(RawGetRequest.getDefaultInstance()));
     assertThat(failure.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
   }
 
@@ -184,7 +188,7 @@ class ForwardingInterceptorTest {
     assertThat(ids).hasSize(1000).isSorted();
   }
 
-  private TikvGrpc.TikvBlockingStub to(String target) {
+  private TikvGrpc.TikvBlockingStub stubForwardedTo(String target) {
     return TikvGrpc.newBlockingStub(channel)
         .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(header(target)));
   }
@@ -200,7 +204,7 @@ class ForwardingInterceptorTest {
         .directExecutor();
   }
 
-  private final class Counting extends ServerTransportFilter {
+  private final class ConnectionCounter extends ServerTransportFilter {
     @Override
     public Attributes transportReady(Attributes attributes) {
       farConnections.incrementAndGet();
@@ -217,10 +221,10 @@ class ForwardingInterceptorTest {
   }
 
   /** Puts its name into each response. */
-  private static final class Named extends TikvGrpc.TikvImplBase {
+  private static final class NamedService extends TikvGrpc.TikvImplBase {
     private final String name;
 
-    Named(String name) {
+    NamedService(String name) {
       this.name = name;
     }
 

@@ -40,14 +40,14 @@ class KnownStoresTest {
 
   @Test
   void anyNumberOfUnknownAddressesShareOneLookup() {
-    List<CompletableFuture<Boolean>> answers =
+    List<CompletableFuture<Boolean>> results =
         IntStream.range(0, 1000).mapToObj(i -> contains("c:" + i)).toList();
     lookups.getLast().complete(List.of(A));
     timers.advanceNanos(KnownStores.LOOKUP_PAUSE_NANOS);
     lookups.getLast().complete(List.of(A));
     timers.advanceNanos(KnownStores.MAX_AGE_NANOS);
     assertThat(lookups).hasSize(2);
-    assertThat(answers).allSatisfy(answer -> assertThat(answer).isCompletedWithValue(false));
+    assertThat(results).allSatisfy(result -> assertThat(result).isCompletedWithValue(false));
   }
 
   @Test

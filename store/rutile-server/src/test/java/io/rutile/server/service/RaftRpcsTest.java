@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
  * order the executor runs its tasks in.
  */
 class RaftRpcsTest {
-  private final List<String> done = new ArrayList<>();
+  private final List<String> events = new ArrayList<>();
   private final List<Runnable> tasks = new ArrayList<>();
   private final FakeCall call = new FakeCall();
 
@@ -50,12 +50,12 @@ class RaftRpcsTest {
   @Test
   void anEmptySnapshotCompletesWhenItEndsRightAfterItsHeader() {
     for (int seed = 0; seed < 10; seed++) {
-      done.clear();
+      events.clear();
       StreamObserver<SnapshotChunk> stream = stream();
       stream.onNext(head());
       stream.onCompleted();
       runAll(new Random(seed));
-      assertThat(done).containsExactly("open 7", "complete");
+      assertThat(events).containsExactly("open 7", "complete");
     }
     assertThat(call.failure).isNull();
     assertThat(call.completed).isEqualTo(10);
@@ -64,14 +64,14 @@ class RaftRpcsTest {
   @Test
   void chunksKeepTheirOrder() {
     for (int seed = 0; seed < 20; seed++) {
-      done.clear();
+      events.clear();
       StreamObserver<SnapshotChunk> stream = stream();
       stream.onNext(head());
       stream.onNext(data("a"));
       stream.onNext(data("b"));
       stream.onCompleted();
       runAll(new Random(seed));
-      assertThat(done).containsExactly("open 7", "a", "b", "complete");
+      assertThat(events).containsExactly("open 7", "a", "b", "complete");
     }
   }
 
@@ -82,11 +82,11 @@ class RaftRpcsTest {
     stream.onNext(data("a"));
     stream.onError(new IllegalStateException("the link is gone"));
     runAll(new Random(1));
-    assertThat(done).containsExactly("open 7", "a", "abort");
+    assertThat(events).containsExactly("open 7", "a", "abort");
   }
 
   @Test
-  void aRefusedStreamIsNotClosedAgainByAShutdown() {
+  void aRejectedStreamIsNotClosedAgainByAShutdown() {
     OpenStreams streams = new OpenStreams();
     StreamObserver<RaftMessage> stream =
         new RaftRpcs(store(), tasks::add, Runnable::run, streams).raft(call);
@@ -111,21 +111,21 @@ class RaftRpcsTest {
               if (!method.getName().equals("receiveSnapshot")) {
                 throw new IllegalStateException("the test does not expect " + method.getName());
               }
-              done.add("open " + ((RaftMessage) arguments[0]).getRegionId());
+              events.add("open " + ((RaftMessage) arguments[0]).getRegionId());
               return new SnapshotSink() {
                 @Override
                 public void write(byte[] chunk) {
-                  done.add(ByteString.copyFrom(chunk).toStringUtf8());
+                  events.add(ByteString.copyFrom(chunk).toStringUtf8());
                 }
 
                 @Override
                 public void complete() {
-                  done.add("complete");
+                  events.add("complete");
                 }
 
                 @Override
                 public void abort() {
-                  done.add("abort");
+                  events.add("abort");
                 }
               };
             });

@@ -19,7 +19,7 @@ class RpcMetricsTest {
     for (String name : List.of(longest, tooLong)) {
       Context.Builder context = Context.newBuilder().setRequestSource(name);
       context.getResourceControlContextBuilder().setResourceGroupName(name);
-      metrics.from(context.build());
+      metrics.countBySourceAndGroup(context.build());
     }
     assertThat(new String(registry.scrape(), StandardCharsets.UTF_8))
         .contains(longest, "source=\"others\"", "resource_group=\"others\"")

@@ -17,9 +17,9 @@ class SlowLogTest {
   void onlySlowRequestsAreKeptWithTheirContext() {
     Context context = Context.newBuilder().setRegionId(9).setRequestSource("x".repeat(999)).build();
     log.setThresholds(SECOND, 3 * SECOND);
-    log.served("kv_get", SECOND - 1, context);
-    log.served("coprocessor", 2 * SECOND, context);
-    log.served("kv_scan", 2 * SECOND, context);
+    log.recordIfSlow("kv_get", SECOND - 1, context);
+    log.recordIfSlow("coprocessor", 2 * SECOND, context);
+    log.recordIfSlow("kv_scan", 2 * SECOND, context);
 
     assertThat(log.recent())
         .containsExactly(new SlowRequest(7_000, "kv_scan", 2_000, 9, "x".repeat(128) + "…", "", 0));
@@ -30,7 +30,7 @@ class SlowLogTest {
     log.setThresholds(1, 1);
     for (int second = 0; second < 21; second++) {
       for (int i = 0; i < 50; i++) {
-        log.served("kv_get", SECOND, Context.getDefaultInstance());
+        log.recordIfSlow("kv_get", SECOND, Context.getDefaultInstance());
       }
       clock.advanceMillis(1_000);
     }

@@ -129,7 +129,7 @@ class StatusRoutesTest {
   }
 
   @Test
-  void theLogLevelChangesAndAnUnknownOneIsRefused() throws Exception {
+  void theLogLevelChangesAndAnUnknownOneIsRejected() throws Exception {
     assertThat(send("PUT", "/log-level", "{\"log-level\":\"debug\"}").statusCode()).isEqualTo(200);
     assertThat(levels).containsExactly("debug");
     assertThat(Files.readString(file)).isEqualTo("# mine\n");
@@ -151,9 +151,9 @@ class StatusRoutesTest {
                 .headers()
                 .firstValue("content-type"))
         .contains("application/protobuf");
-    HttpResponse<String> picture = get("/debug/pprof/profile?seconds=1&format=svg");
-    assertThat(picture.headers().firstValue("content-type")).contains("image/svg+xml");
-    assertThat(picture.body()).contains("CPU time: store &lt;7&gt;, 1 s");
+    HttpResponse<String> svg = get("/debug/pprof/profile?seconds=1&format=svg");
+    assertThat(svg.headers().firstValue("content-type")).contains("image/svg+xml");
+    assertThat(svg.body()).contains("CPU time: store &lt;7&gt;, 1 s");
     HttpRequest goTool =
         request("/debug/pprof/heap?seconds=1").header("user-agent", "Go-http-client/1.1").build();
     assertThat(

@@ -1,7 +1,7 @@
 package io.rutile.store.agent;
 
 /**
- * An actor: private state and a mailbox, run by one thread at a time. {@link #turn} does pending
+ * An actor: private state and a mailbox, run by one thread at a time. {@link #runOnce} does pending
  * work and returns. It may block on the disk if that is the agent's job, but never on another
  * agent.
  */
@@ -12,20 +12,20 @@ public interface Agent extends AutoCloseable {
 
   /**
    * Whether the next iteration should wait for other agents of its {@link AgentPool}, until {@link
-   * #nextTurnNanos} at the latest. Only an iteration can start such a wait. Thread-safe.
+   * #nextRunNanos} at the latest. Only an iteration can start such a wait. Thread-safe.
    */
-  default boolean lingers() {
+  default boolean shouldLinger() {
     return false;
   }
 
   /** Runs one iteration. Returns whether there was any work. */
-  boolean turn();
+  boolean runOnce();
 
   /**
    * Monotonic time at which the next iteration is due even without new commands; Long.MAX_VALUE for
    * never.
    */
-  default long nextTurnNanos() {
+  default long nextRunNanos() {
     return Long.MAX_VALUE;
   }
 

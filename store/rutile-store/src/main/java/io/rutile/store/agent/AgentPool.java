@@ -32,12 +32,12 @@ public final class AgentPool {
   private static final Logger LOG = LoggerFactory.getLogger(AgentPool.class);
 
   /** The longest that an idle thread parks before checking the agents again. */
-  private static final long PARK_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+  private static final long MAX_PARK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** The recheck interval for a running agent, whose next due time is not known yet. */
   private static final long RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
-  private static final long PARK_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final long MIN_PARK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private final Clock clock;
   private final Consumer<Throwable> onFailure;
@@ -53,7 +53,7 @@ public final class AgentPool {
   /** Starts the threads. Each agent runs one iteration immediately. */
   public void start() {
     for (Slot slot : slots) {
-      slot.agent.mailbox().onMail(slot::schedule);
+      slot.agent.mailbox().setWakeupListener(slot::schedule);
       slot.poolThread.thread.start();
     }
   }
@@ -70,22 +70,22 @@ public final class AgentPool {
     }
     long deadline = clock.monotonicNanos() + timeout.toNanos();
     for (Slot slot : slots) {
-      awaitEnd(slot.poolThread.thread, deadline);
+      joinUntil(slot.poolThread.thread, deadline);
     }
   }
 
-  private void awaitEnd(Thread thread, long deadline) {
+  private void joinUntil(Thread thread, long deadline) {
     boolean interrupted = false;
     while (thread.isAlive() && thread != Thread.currentThread()) {
-      long rest = deadline - clock.monotonicNanos();
-      if (rest <= 0) {
+      long remainingNanos = deadline - clock.monotonicNanos();
+      if (remainingNanos <= 0) {
         LOG.atWarn()
             .addKeyValue("thread_name", thread.getName())
             .log("thread did not stop in time, abandoning it");
         break;
       }
       try {
-        thread.join(Duration.ofNanos(rest));
+        thread.join(Duration.ofNanos(remainingNanos));
       } catch (InterruptedException e) {
         interrupted = true;
       }
@@ -104,7 +104,7 @@ public final class AgentPool {
     /** The due time that the agent reported after its last iteration. */
     private volatile long dueNanos = Long.MAX_VALUE;
 
-    private volatile @Nullable Thread lingering;
+    private volatile @Nullable Thread lingeringThread;
 
     Slot(Agent agent) {
       this.agent = agent;
@@ -116,8 +116,8 @@ public final class AgentPool {
     }
 
     void wakeIfReady() {
-      Thread holder = lingering;
-      if (holder != null && !agent.lingers()) {
+      Thread holder = lingeringThread;
+      if (holder != null && !agent.shouldLinger()) {
         LockSupport.unpark(holder);
       }
     }
@@ -153,20 +153,20 @@ public final class AgentPool {
    * exactly once.
    */
   private final class PoolThread {
-    private final Slot own;
+    private final Slot homeSlot;
     private final Thread thread;
 
     /** Null while the thread is idle. Only then may other threads set it. */
-    private final AtomicReference<@Nullable Slot> held;
+    private final AtomicReference<@Nullable Slot> heldSlot;
 
-    PoolThread(Slot own) {
-      this.own = own;
-      this.held = new AtomicReference<>(own);
-      this.thread = Thread.ofPlatform().name(own.agent.name()).unstarted(this::run);
+    PoolThread(Slot homeSlot) {
+      this.homeSlot = homeSlot;
+      this.heldSlot = new AtomicReference<>(homeSlot);
+      this.thread = Thread.ofPlatform().name(homeSlot.agent.name()).unstarted(this::run);
     }
 
     boolean assign(Slot slot) {
-      boolean assigned = held.get() == null && held.compareAndSet(null, slot);
+      boolean assigned = heldSlot.get() == null && heldSlot.compareAndSet(null, slot);
       if (assigned) {
         LockSupport.unpark(thread);
       }
@@ -174,15 +174,15 @@ public final class AgentPool {
     }
 
     private void run() {
-      Slot slot = own;
+      Slot slot = homeSlot;
       try {
         while (!stopped) {
-          slot.agent.turn();
-          slot.dueNanos = slot.agent.nextTurnNanos();
+          slot.agent.runOnce();
+          slot.dueNanos = slot.agent.nextRunNanos();
           for (Slot other : slots) {
             other.wakeIfReady();
           }
-          slot = slot.agent.lingers() ? linger(slot) : nextSlot(slot);
+          slot = slot.agent.shouldLinger() ? linger(slot) : nextSlot(slot);
         }
       } catch (RuntimeException | Error e) {
         onFailure.accept(e);
@@ -196,18 +196,18 @@ public final class AgentPool {
      * if it ran another agent.
      */
     private Slot linger(Slot slot) {
-      slot.lingering = thread;
+      slot.lingeringThread = thread;
       long now = clock.monotonicNanos();
       for (Slot other : slots) {
         if (other.hasWork(now)) {
           other.schedule();
         }
       }
-      while (!stopped && slot.agent.lingers() && now < slot.dueNanos) {
+      while (!stopped && slot.agent.shouldLinger() && now < slot.dueNanos) {
         LockSupport.parkNanos(this, slot.dueNanos - now);
         now = clock.monotonicNanos();
       }
-      slot.lingering = null;
+      slot.lingeringThread = null;
       return slot;
     }
 
@@ -216,7 +216,8 @@ public final class AgentPool {
      */
     private Slot nextSlot(Slot last) {
       long now = clock.monotonicNanos();
-      Slot next = own.hasWork(now) && (own == last || own.tryAcquire()) ? own : null;
+      Slot next =
+          homeSlot.hasWork(now) && (homeSlot == last || homeSlot.tryAcquire()) ? homeSlot : null;
       for (Slot other : slots) {
         if (other == last || other.taken.get() || !other.hasWork(now)) {
           continue;
@@ -230,28 +231,28 @@ public final class AgentPool {
       if (next == last || (next == null && last.hasWork(now))) {
         return last;
       }
-      held.set(next);
+      heldSlot.set(next);
       last.release(now);
-      return next == null ? rest() : next;
+      return next == null ? parkUntilAssigned() : next;
     }
 
     /** Parks until a slot is assigned, and meanwhile schedules agents that become due. */
-    private Slot rest() {
-      Slot assigned = held.get();
+    private Slot parkUntilAssigned() {
+      Slot assigned = heldSlot.get();
       while (assigned == null) {
         long now = clock.monotonicNanos();
-        long due = now + PARK_NANOS_MAX;
+        long due = now + MAX_PARK_NANOS;
         for (Slot slot : slots) {
-          long wanted = slot.dueNanos;
-          if (stopped || wanted <= now) {
+          long slotDue = slot.dueNanos;
+          if (stopped || slotDue <= now) {
             slot.schedule();
           }
-          due = Math.min(due, wanted <= now ? now + RECHECK_NANOS : wanted);
+          due = Math.min(due, slotDue <= now ? now + RECHECK_NANOS : slotDue);
         }
-        if (held.get() == null) {
-          LockSupport.parkNanos(this, Math.max(PARK_NANOS_MIN, due - now));
+        if (heldSlot.get() == null) {
+          LockSupport.parkNanos(this, Math.max(MIN_PARK_NANOS, due - now));
         }
-        assigned = held.get();
+        assigned = heldSlot.get();
       }
       return assigned;
     }

@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
  * #size()}, {@link #messages()} or {@link #bytes()} first.
  */
 public final class Mailbox<T> {
-  private static final int CHUNK = 1024;
+  private static final int CHUNK_SIZE = 1024;
 
-  private final MpscUnboundedAtomicArrayQueue<T> queue = new MpscUnboundedAtomicArrayQueue<>(CHUNK);
+  private final MpscUnboundedAtomicArrayQueue<T> queue =
+      new MpscUnboundedAtomicArrayQueue<>(CHUNK_SIZE);
   private final AtomicLong bytes = new AtomicLong();
   private final AtomicLong messages = new AtomicLong();
   private final ToLongFunction<T> weigher;
@@ -44,7 +45,7 @@ public final class Mailbox<T> {
   }
 
   public void offer(T command) {
-    passOn(command);
+    offerWithoutWakeup(command);
     wake.run();
   }
 
@@ -52,7 +53,7 @@ public final class Mailbox<T> {
    * Offers a command without waking a thread. For use by an agent of the same {@link AgentPool}
    * whose iteration ends soon, since the pool checks all mailboxes after each iteration.
    */
-  public void passOn(T command) {
+  public void offerWithoutWakeup(T command) {
     add(bytes, weigher.applyAsLong(command));
     add(messages, messageCount.applyAsLong(command));
     queue.offer(command);
@@ -89,12 +90,12 @@ public final class Mailbox<T> {
   }
 
   /** How many commands have been offered so far. */
-  public long offered() {
+  public long offeredCount() {
     return queue.currentProducerIndex();
   }
 
   /** How many commands the owner has taken so far. */
-  public long taken() {
+  public long polledCount() {
     return queue.currentConsumerIndex();
   }
 
@@ -102,14 +103,14 @@ public final class Mailbox<T> {
     return queue.isEmpty();
   }
 
-  /** Wakes the owner if commands are queued, such as those from {@link #passOn}. */
+  /** Wakes the owner if commands are queued, such as those from {@link #offerWithoutWakeup}. */
   public void wake() {
     if (!queue.isEmpty()) {
       wake.run();
     }
   }
 
-  void onMail(Runnable listener) {
+  void setWakeupListener(Runnable listener) {
     wake = listener;
   }
 }

@@ -23,7 +23,7 @@ public final class Worker implements Agent {
   }
 
   @Override
-  public boolean turn() {
+  public boolean runOnce() {
     Runnable task = mailbox.poll();
     if (task == null) {
       return false;

@@ -33,8 +33,8 @@ public final class Workers {
     }
 
     void run(Runnable task) {
-      int at = Math.floorMod(next.getAndIncrement(), workers.size());
-      workers.get(at).mailbox().offer(task);
+      int index = Math.floorMod(next.getAndIncrement(), workers.size());
+      workers.get(index).mailbox().offer(task);
     }
   }
 

@@ -1,6 +1,6 @@
 /**
  * Runs a store's single-threaded components. An agent's state belongs to the caller of {@link
- * io.rutile.store.agent.Agent#turn}: a pool thread in production, the simulator in tests. Agents
+ * io.rutile.store.agent.Agent#runOnce}: a pool thread in production, the simulator in tests. Agents
  * communicate only through mailboxes.
  */
 @NullMarked

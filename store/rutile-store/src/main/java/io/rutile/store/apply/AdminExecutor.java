@@ -47,19 +47,19 @@ final class AdminExecutor {
   }
 
   AdminOutcome execute(Entry entry, RaftRequestHeader header, AdminRequest admin) {
-    RegionErrorException refusal = refusal(header, admin.getCmdType());
-    if (refusal != null) {
-      return refused(entry, refusal);
+    RegionErrorException error = checkCommand(header, admin.getCmdType());
+    if (error != null) {
+      return rejected(entry, error);
     }
     try {
       return switch (admin.getCmdType()) {
         case CompactLog -> compactLog(entry, admin.getCompactLog());
         case BatchSplit -> split(entry, admin.getSplits());
-        case Split -> split(entry, single(admin));
+        case Split -> split(entry, toBatchSplit(admin));
         case PrepareFlashback -> flashback(entry, true, admin.getPrepareFlashback().getStartTs());
         case FinishFlashback -> flashback(entry, false, 0);
         case TransferLeader ->
-            new AdminOutcome.LeadershipOffered(
+            new AdminOutcome.TransferLeaderApplied(
                 entry.getIndex(), entry.getTerm(), admin.getTransferLeader().getPeer().getId());
         case ComputeHash ->
             new AdminOutcome.HashRequested(
@@ -73,12 +73,12 @@ final class AdminExecutor {
         case PrepareMerge -> prepareMerge(entry, admin.getPrepareMerge());
         case RollbackMerge -> rollbackMerge(entry, admin.getRollbackMerge());
         case UpdateGcPeer, InvalidAdmin ->
-            refused(entry, RegionErrors.staleCommand()); // Every peer rejects these alike.
+            rejected(entry, RegionErrors.staleCommand()); // Every peer rejects these alike.
         case ChangePeer, ChangePeerV2, BatchSwitchWitness, CommitMerge, UNRECOGNIZED ->
             throw new UnknownEntryException("admin command type " + admin.getCmdTypeValue());
       };
     } catch (RegionErrorException e) {
-      return refused(entry, e);
+      return rejected(entry, e);
     }
   }
 
@@ -86,7 +86,7 @@ final class AdminExecutor {
    * Returns the error that rejects an admin command, or null. A merge source accepts only
    * RollbackMerge, and a region in flashback is neither split nor moved.
    */
-  @Nullable RegionErrorException refusal(RaftRequestHeader header, AdminCmdType type) {
+  @Nullable RegionErrorException checkCommand(RaftRequestHeader header, AdminCmdType type) {
     Region current = region.image().region();
     if (FlashbackRules.rejectsAdmin(current.getIsInFlashback(), type, header)) {
       return RegionErrors.flashbackInProgress(current.getId(), current.getFlashbackStartTs());
@@ -101,12 +101,12 @@ final class AdminExecutor {
 
   AdminOutcome changePeers(
       Entry entry, RaftRequestHeader header, AdminRequest admin, ConfChangeV2 change) {
-    for (ChangePeerRequest asked : PeerChanges.of(admin)) {
-      if (asked.getPeer().getIsWitness()) {
+    for (ChangePeerRequest request : PeerChanges.of(admin)) {
+      if (request.getPeer().getIsWitness()) {
         throw new UnknownEntryException("witness peers are not supported");
       }
     }
-    RegionErrorException error = refusal(header, admin.getCmdType());
+    RegionErrorException error = checkCommand(header, admin.getCmdType());
     if (error == null) {
       try {
         Region changed = PeerChanges.apply(region.image().region(), admin);
@@ -122,7 +122,7 @@ final class AdminExecutor {
   private AdminOutcome compactLog(Entry entry, CompactLogRequest request) {
     long index = request.getCompactIndex();
     if (index <= region.truncated().getIndex() || index >= entry.getIndex()) {
-      return refused(entry, null);
+      return rejected(entry, null);
     }
     region.truncate(
         RaftTruncatedState.newBuilder().setIndex(index).setTerm(request.getCompactTerm()).build());
@@ -136,7 +136,7 @@ final class AdminExecutor {
    */
   private AdminOutcome prepareMerge(Entry entry, PrepareMergeRequest request) {
     if (request.getMinIndex() <= region.truncated().getIndex()) {
-      return refused(entry, RegionErrors.staleCommand());
+      return rejected(entry, RegionErrors.staleCommand());
     }
     RegionImage before = region.image();
     RegionImage image = before.with(MergePlan.prepared(before.region()));
@@ -160,7 +160,7 @@ final class AdminExecutor {
     RegionLocalState state = region.localState();
     if (state.getState() != PeerState.Merging
         || state.getMergeState().getCommit() != request.getCommit()) {
-      return refused(entry, RegionErrors.staleCommand());
+      return rejected(entry, RegionErrors.staleCommand());
     }
     RegionImage before = region.image();
     RegionImage image = before.with(MergePlan.rolledBack(before.region()));
@@ -214,10 +214,10 @@ final class AdminExecutor {
       if (i == plan.derivedIndex()) {
         continue;
       }
-      if (create(splitRegion, before)) {
+      if (tryCreatePeer(splitRegion, before)) {
         created.add(splitRegion);
       } else {
-        abandon(splitRegion);
+        abandonSplitRegion(splitRegion);
       }
     }
     return new AdminOutcome.Split(
@@ -227,7 +227,7 @@ final class AdminExecutor {
   /**
    * Creates the peer of a split region, unless a newer peer of that region is or was on this store.
    */
-  private boolean create(Region splitRegion, RegionImage parent) {
+  private boolean tryCreatePeer(Region splitRegion, RegionImage parent) {
     Peer peer = peerOnStore(splitRegion, parent.self().getStoreId());
     if (peer == null
         || context.engine().get(Cf.RAFT, LocalKeys.regionState(splitRegion.getId())) != null
@@ -253,12 +253,12 @@ final class AdminExecutor {
    * Abandons a split region that gets no peer on this store. Either its peer was removed or
    * replaced, or PD reused its ID, in which case no snapshot will restore the rows.
    */
-  private void abandon(Region splitRegion) {
+  private void abandonSplitRegion(Region splitRegion) {
     LOG.atWarn()
         .addKeyValue("region_id", region.image().id())
         .addKeyValue("new_region_id", splitRegion.getId())
         .log("split region not created: its peer was removed, or its ID is in use on this store");
-    Remnants.keep(context.batch(), Remnants.of(splitRegion, 0, 0));
+    Remnants.put(context.batch(), Remnants.of(splitRegion, 0, 0));
   }
 
   private AdminOutcome flashback(Entry entry, boolean begin, long startTs) {
@@ -271,12 +271,12 @@ final class AdminExecutor {
     return new AdminOutcome.FlashbackChanged(entry.getIndex(), entry.getTerm(), region.image());
   }
 
-  private static BatchSplitRequest single(AdminRequest admin) {
+  private static BatchSplitRequest toBatchSplit(AdminRequest admin) {
     @SuppressWarnings("deprecation") // Old logs may contain the legacy single split.
     var split = admin.getSplit();
     @SuppressWarnings("deprecation")
-    boolean right = split.getRightDerive();
-    return BatchSplitRequest.newBuilder().addRequests(split).setRightDerive(right).build();
+    boolean rightDerive = split.getRightDerive();
+    return BatchSplitRequest.newBuilder().addRequests(split).setRightDerive(rightDerive).build();
   }
 
   private static @Nullable Peer peerOnStore(Region region, long storeId) {
@@ -288,7 +288,7 @@ final class AdminExecutor {
     return null;
   }
 
-  private static AdminOutcome refused(Entry entry, @Nullable RegionErrorException error) {
-    return new AdminOutcome.Refused(entry.getIndex(), entry.getTerm(), error);
+  private static AdminOutcome rejected(Entry entry, @Nullable RegionErrorException error) {
+    return new AdminOutcome.Rejected(entry.getIndex(), entry.getTerm(), error);
   }
 }

@@ -25,7 +25,7 @@ public sealed interface AdminOutcome {
   }
 
   /** A command without effect: it was rejected, or there was nothing to do. */
-  record Refused(long index, long term, @Nullable RegionErrorException error)
+  record Rejected(long index, long term, @Nullable RegionErrorException error)
       implements AdminOutcome {}
 
   /**
@@ -80,7 +80,7 @@ public sealed interface AdminOutcome {
    * TransferLeader was applied: the leader has replicated its in-memory locks, and the target peer
    * acknowledges on applying this entry.
    */
-  record LeadershipOffered(long index, long term, long peerId) implements AdminOutcome {}
+  record TransferLeaderApplied(long index, long term, long peerId) implements AdminOutcome {}
 
   /** Flashback began or ended. */
   record FlashbackChanged(long index, long term, RegionImage image) implements AdminOutcome {}

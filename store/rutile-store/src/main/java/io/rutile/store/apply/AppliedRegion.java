@@ -20,9 +20,9 @@ import io.rutile.proto.raftserverpb.RaftApplyState;
 import io.rutile.proto.raftserverpb.RaftTruncatedState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.region.Modify;
+import io.rutile.region.OldValue;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
-import io.rutile.region.ValueBefore;
 import io.rutile.region.observe.AppliedBatch;
 import io.rutile.store.region.ApplyStates;
 import io.rutile.store.region.DataKeys;
@@ -71,7 +71,7 @@ final class AppliedRegion implements EntryReader.Visitor {
   private long reportedTerm;
   private long durableIndex;
   private boolean touched;
-  private AdminOutcome.@Nullable HashRequested hashAsked;
+  private AdminOutcome.@Nullable HashRequested pendingHashRequest;
   private long writes;
   private long writtenBytes;
   private long writtenKeys;
@@ -83,15 +83,15 @@ final class AppliedRegion implements EntryReader.Visitor {
   private boolean paused;
   private final List<Entry> backlog = new ArrayList<>();
 
-  AppliedRegion(ApplyCommand.Register start, ApplyContext context) {
-    this.handle = start.handle();
+  AppliedRegion(ApplyCommand.Register registration, ApplyContext context) {
+    this.handle = registration.handle();
     this.context = context;
     this.admin = new AdminExecutor(this, context);
-    this.image = start.image();
-    setState(start.state());
-    this.truncated = start.truncated();
-    this.appliedIndex = start.appliedIndex();
-    this.appliedTerm = start.appliedTerm();
+    this.image = registration.image();
+    setState(registration.state());
+    this.truncated = registration.truncated();
+    this.appliedIndex = registration.appliedIndex();
+    this.appliedTerm = registration.appliedTerm();
     this.reportedTerm = appliedTerm;
     this.durableIndex = appliedIndex;
     this.dataIndex = appliedIndex;
@@ -123,7 +123,7 @@ final class AppliedRegion implements EntryReader.Visitor {
       }
     }
     if (paused) {
-      abandon();
+      failPendingWrites();
       touch();
     } else {
       apply(commit.entries());
@@ -153,12 +153,12 @@ final class AppliedRegion implements EntryReader.Visitor {
         return;
       }
       if (!isBlocked()) {
-        applied(entry);
+        markApplied(entry);
       }
-      AdminOutcome.HashRequested asked = hashAsked;
-      if (asked != null) {
-        hashAsked = null;
-        hash(asked.context());
+      AdminOutcome.HashRequested hashRequest = pendingHashRequest;
+      if (hashRequest != null) {
+        pendingHashRequest = null;
+        computeHash(hashRequest.context());
       }
     }
     touch();
@@ -174,25 +174,25 @@ final class AppliedRegion implements EntryReader.Visitor {
   /**
    * Starts hashing the region's data as of this entry, so that all replicas hash the same state.
    */
-  private void hash(ByteString method) {
+  private void computeHash(ByteString method) {
     touch();
     context.flush();
     ApplyServices services = context.services();
     RegionImage hashed = image;
     long index = appliedIndex;
-    EngineSnapshot frozen = context.engine().snapshot();
+    EngineSnapshot snapshot = context.engine().snapshot();
     services
         .scan()
         .accept(() -> {
           RegionHash hash = null;
-          try (frozen) {
+          try (snapshot) {
             hash =
                 HashMethod.hash(
-                    frozen,
+                    snapshot,
                     hashed.region(),
                     method,
                     services.hooks().recordReader(),
-                    services.hooks()::collectedUpTo);
+                    services.hooks()::gcSafePoint);
           } catch (EngineException e) {
             if (!services.listener().readFailed(hashed.id(), e)) {
               throw e;
@@ -203,19 +203,19 @@ final class AppliedRegion implements EntryReader.Visitor {
   }
 
   /** Pauses apply until a snapshot replaces the data. */
-  private void pause(Entry entry, UnknownEntryException why) {
+  private void pause(Entry entry, UnknownEntryException cause) {
     LOG.atError()
         .addKeyValue("region_id", image.id())
         .addKeyValue("index", entry.getIndex())
-        .addKeyValue("reason", why.getMessage())
+        .addKeyValue("reason", cause.getMessage())
         .log("cannot apply Raft entry, apply paused until a snapshot arrives");
     paused = true;
-    abandon();
+    failPendingWrites();
     touch();
     context.services().listener().dataMissing(image.id());
   }
 
-  private void applied(Entry entry) {
+  private void markApplied(Entry entry) {
     appliedIndex = entry.getIndex();
     appliedTerm = entry.getTerm();
     if (entryChangesData) {
@@ -225,56 +225,57 @@ final class AppliedRegion implements EntryReader.Visitor {
   }
 
   /** Whether this region is waiting to merge {@code sourceId}. */
-  boolean awaits(long sourceId) {
+  boolean isWaitingForSource(long sourceId) {
     PendingMerge merge = pendingMerge;
     return merge != null && merge.request().getSource().getId() == sourceId;
   }
 
   /** Commits the merge now that its source has caught up, and resumes apply. */
-  void absorb(RegionLocalState source) {
+  void finishMerge(RegionLocalState source) {
     PendingMerge merge = pendingMerge;
     if (merge == null) {
       throw new IllegalStateException(image + " is not waiting for merge source " + source);
     }
     pendingMerge = null;
     outcomes.add(admin.commitMerge(merge.entry(), merge.request(), source));
-    finish(merge.entry(), null);
-    applied(merge.entry());
+    completeWrites(merge.entry(), null);
+    markApplied(merge.entry());
     List<Entry> deferred = List.copyOf(backlog);
     backlog.clear();
     apply(deferred);
   }
 
   /** The SSTs that must be ingested before apply can continue. */
-  List<SSTMeta> awaitedFiles() {
-    PendingIngest files = pendingIngest;
-    return files == null ? List.of() : files.files();
+  List<SSTMeta> pendingIngestFiles() {
+    PendingIngest ingest = pendingIngest;
+    return ingest == null ? List.of() : ingest.files();
   }
 
   /**
    * Resumes after an ingestion, or pauses apply if an SST was missing. The files are kept until the
    * entry can no longer be replayed.
    */
-  void ingested(boolean done) {
-    PendingIngest files = pendingIngest;
-    if (files == null) {
+  void onIngested(boolean succeeded) {
+    PendingIngest ingest = pendingIngest;
+    if (ingest == null) {
       throw new IllegalStateException(image + " has no pending SST ingestion");
     }
     pendingIngest = null;
     List<Entry> deferred = List.copyOf(backlog);
     backlog.clear();
-    if (!done) {
-      pause(files.entry(), new UnknownEntryException("the SST to ingest is missing on this store"));
+    if (!succeeded) {
+      pause(
+          ingest.entry(), new UnknownEntryException("the SST to ingest is missing on this store"));
       return;
     }
-    for (SSTMeta file : files.files()) {
+    for (SSTMeta file : ingest.files()) {
       writtenKeys += file.getTotalKvs();
       writtenBytes += file.getLength();
     }
-    finish(files.entry(), null);
-    applied(files.entry());
+    completeWrites(ingest.entry(), null);
+    markApplied(ingest.entry());
     context.syncNext();
-    context.afterWrite(() -> context.services().imports().release(files.files()));
+    context.afterWrite(() -> context.services().imports().release(ingest.files()));
     apply(deferred);
   }
 
@@ -304,7 +305,7 @@ final class AppliedRegion implements EntryReader.Visitor {
   @Nullable ApplyResult takeResult() {
     touched = false;
     boolean event = hasEvent();
-    if (!event && !handle.isFollowed()) {
+    if (!event && !handle.isSubscribed()) {
       return null;
     }
     reportedTerm = appliedTerm;
@@ -321,7 +322,7 @@ final class AppliedRegion implements EntryReader.Visitor {
   }
 
   /** Fails the pending writes as undetermined, since they will not be applied here. */
-  void abandon() {
+  void failPendingWrites() {
     for (PendingWrite write : pending) {
       context.completeLater(
           write,
@@ -362,7 +363,7 @@ final class AppliedRegion implements EntryReader.Visitor {
       return;
     }
     if (entry.getData().isEmpty()) {
-      finish(entry, null);
+      completeWrites(entry, null);
       return;
     }
     EntryReader reader = context.reader();
@@ -375,7 +376,8 @@ final class AppliedRegion implements EntryReader.Visitor {
       }
     } else if (command != null) {
       AdminOutcome outcome = admin.execute(entry, reader.header(), command);
-      hashAsked = outcome instanceof AdminOutcome.HashRequested asked ? asked : null;
+      pendingHashRequest =
+          outcome instanceof AdminOutcome.HashRequested hashRequest ? hashRequest : null;
       outcomes.add(outcome);
     } else {
       error = applyRequests(entry, reader);
@@ -383,16 +385,16 @@ final class AppliedRegion implements EntryReader.Visitor {
         return;
       }
     }
-    finish(entry, error);
+    completeWrites(entry, error);
   }
 
   /**
    * If the merge is valid, asks the source to catch up and freeze. Nothing is applied until it has.
    */
   private boolean beginMerge(Entry entry, RaftRequestHeader header, CommitMergeRequest request) {
-    RegionErrorException refusal = admin.refusal(header, AdminCmdType.CommitMerge);
-    if (refusal != null || !MergePlan.areAdjacent(image.region(), request.getSource())) {
-      outcomes.add(new AdminOutcome.Refused(entry.getIndex(), entry.getTerm(), refusal));
+    RegionErrorException error = admin.checkCommand(header, AdminCmdType.CommitMerge);
+    if (error != null || !MergePlan.areAdjacent(image.region(), request.getSource())) {
+      outcomes.add(new AdminOutcome.Rejected(entry.getIndex(), entry.getTerm(), error));
       return false;
     }
     pendingMerge = new PendingMerge(entry, request);
@@ -408,11 +410,11 @@ final class AppliedRegion implements EntryReader.Visitor {
     if (!Epochs.admitsWrites(reader.version(), image)) {
       return context.epochNotMatch(image);
     }
-    RegionErrorException refusal = refusal(reader.flags());
-    if (refusal != null) {
-      return refusal;
+    RegionErrorException error = checkWritable(reader.flags());
+    if (error != null) {
+      return error;
     }
-    boolean observing = context.observing();
+    boolean observing = context.hasObservers();
     observed = observing ? new ArrayList<>() : null;
     WriteBatch batch = context.batch();
     batch.setSavePoint();
@@ -446,21 +448,21 @@ final class AppliedRegion implements EntryReader.Visitor {
               entry.getIndex(),
               onePc,
               List.copyOf(observed),
-              before(entry)));
+              oldValues(entry)));
       observed = null;
     }
     return null;
   }
 
-  private List<ValueBefore> before(Entry entry) {
+  private List<OldValue> oldValues(Entry entry) {
     PendingWrite write = pending.peekFirst();
     return write != null && write.index() == entry.getIndex() && write.term() == entry.getTerm()
-        ? write.before()
+        ? write.oldValues()
         : List.of();
   }
 
   /** Returns an error if the region's state forbids the write, otherwise null. */
-  private @Nullable RegionErrorException refusal(long flags) {
+  private @Nullable RegionErrorException checkWritable(long flags) {
     if (FlashbackRules.rejectsWrite(inFlashback, flags)) {
       return inFlashback
           ? RegionErrors.flashbackInProgress(image.id(), image.region().getFlashbackStartTs())
@@ -472,18 +474,18 @@ final class AppliedRegion implements EntryReader.Visitor {
     return null;
   }
 
-  private void finish(Entry entry, @Nullable RegionErrorException error) {
+  private void completeWrites(Entry entry, @Nullable RegionErrorException error) {
     if (pending.isEmpty()) {
       return;
     }
     PendingWrite next = pending.peekFirst();
     while (next != null && next.index() <= entry.getIndex()) {
       pending.removeFirst();
-      boolean mine = next.index() == entry.getIndex() && next.term() == entry.getTerm();
-      if (mine && error == null) {
+      boolean isSameEntry = next.index() == entry.getIndex() && next.term() == entry.getTerm();
+      if (isSameEntry && error == null) {
         writes += next.requests();
       }
-      context.completeLater(next, mine ? error : RegionErrors.staleCommand());
+      context.completeLater(next, isSameEntry ? error : RegionErrors.staleCommand());
       next = pending.peekFirst();
     }
   }
@@ -498,14 +500,18 @@ final class AppliedRegion implements EntryReader.Visitor {
           image + ": conf change entry " + entry.getIndex() + " carries no command");
     }
     outcomes.add(admin.changePeers(entry, reader.header(), reader.admin(), change));
-    finish(entry, null);
+    completeWrites(entry, null);
   }
 
   @Override
   public void put(Cf cf, byte[] dataKey, byte[] value) {
-    requireWithin(dataKey);
+    checkKeyInRegion(dataKey);
     context.batch().put(cf, dataKey, value);
-    context.services().metrics().loops().written(context.countPut(), dataKey.length, value.length);
+    context
+        .services()
+        .metrics()
+        .loops()
+        .recordPut(context.countPut(), dataKey.length, value.length);
     writtenKeys++;
     writtenBytes += dataKey.length + value.length;
     countInBucket(dataKey, dataKey.length + value.length);
@@ -516,7 +522,7 @@ final class AppliedRegion implements EntryReader.Visitor {
 
   @Override
   public void delete(Cf cf, byte[] dataKey) {
-    requireWithin(dataKey);
+    checkKeyInRegion(dataKey);
     context.batch().delete(cf, dataKey);
     writtenKeys++;
     writtenBytes += dataKey.length;
@@ -549,17 +555,17 @@ final class AppliedRegion implements EntryReader.Visitor {
   @Override
   public void ingest(ByteString request) {
     SSTMeta file = IngestCheck.read(request);
-    RegionErrorException refusal =
-        IngestCheck.isOfEpoch(file, image)
-            ? IngestCheck.refusal(file, image)
+    RegionErrorException error =
+        IngestCheck.matchesEpoch(file, image)
+            ? IngestCheck.validate(file, image)
             : context.epochNotMatch(image);
-    if (refusal != null) {
-      throw refusal;
+    if (error != null) {
+      throw error;
     }
     ssts.add(file);
   }
 
-  private void requireWithin(byte[] dataKey) {
+  private void checkKeyInRegion(byte[] dataKey) {
     byte[] start = image.start();
     byte[] end = image.end();
     if (compareOrigin(dataKey, start) < 0 || (end.length > 0 && compareOrigin(dataKey, end) >= 0)) {

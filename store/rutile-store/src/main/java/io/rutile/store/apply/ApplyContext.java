@@ -63,7 +63,7 @@ final class ApplyContext {
     return reader;
   }
 
-  boolean observing() {
+  boolean hasObservers() {
     return !services.observers().isEmpty();
   }
 
@@ -125,7 +125,7 @@ final class ApplyContext {
       region.publish();
     }
     long writeNanos = services.clock().monotonicNanos() - started;
-    services.metrics().applyLog(writeNanos);
+    services.metrics().recordApplyLog(writeNanos);
     publish(writeNanos);
   }
 

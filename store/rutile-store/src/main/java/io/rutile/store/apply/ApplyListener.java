@@ -35,5 +35,5 @@ public interface ApplyListener {
   }
 
   /** No target is waiting for this frozen merge source, so it can resume. */
-  void thaw(long sourceId);
+  void unfreeze(long sourceId);
 }

@@ -6,7 +6,8 @@ import java.util.List;
  * A region's apply progress, as reported to its peer.
  *
  * @param appliedTerm term of the entry at {@code appliedIndex}
- * @param event whether there are outcomes or the term has changed; such a result is always reported
+ * @param hasEvent whether there are outcomes or the term has changed; such a result is always
+ *     reported
  * @param outcomes results of admin entries, in log order
  */
 public record ApplyResult(
@@ -14,5 +15,5 @@ public record ApplyResult(
     long peerId,
     long appliedIndex,
     long appliedTerm,
-    boolean event,
+    boolean hasEvent,
     List<AdminOutcome> outcomes) {}

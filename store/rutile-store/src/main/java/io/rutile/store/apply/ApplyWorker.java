@@ -20,7 +20,7 @@ import org.agrona.collections.Long2ObjectHashMap;
  */
 public final class ApplyWorker implements Agent {
   /** The batch size at which it is written even though more entries are waiting. */
-  private static final long BATCH_BYTES = 1 << 20;
+  private static final long MAX_BATCH_BYTES = 1 << 20;
 
   private final String name;
   private final Mailbox<ApplyCommand> mailbox = new Mailbox<>(ApplyCommand::bytes);
@@ -28,7 +28,8 @@ public final class ApplyWorker implements Agent {
   private final Long2ObjectHashMap<AppliedRegion> regions = new Long2ObjectHashMap<>();
 
   /** The deferred commands of regions whose data another thread is changing. */
-  private final Long2ObjectHashMap<List<ApplyCommand>> held = new Long2ObjectHashMap<>();
+  private final Long2ObjectHashMap<List<ApplyCommand>> deferredCommands =
+      new Long2ObjectHashMap<>();
 
   public ApplyWorker(int index, ApplyServices services) {
     this.name = "apply-" + index;
@@ -46,38 +47,38 @@ public final class ApplyWorker implements Agent {
   }
 
   @Override
-  public boolean turn() {
+  public boolean runOnce() {
     boolean worked = false;
     ApplyServices services = context.services();
     ApplyCommand command = mailbox.poll();
-    long began = command == null ? 0 : services.clock().monotonicNanos();
+    long startNanos = command == null ? 0 : services.clock().monotonicNanos();
     FlightEvents.Apply event = new FlightEvents.Apply();
     event.begin();
     if (command instanceof ApplyCommand.Commit first) {
-      services.metrics().applyWait(began - first.committedNanos());
+      services.metrics().recordApplyWait(startNanos - first.committedNanos());
     }
     while (command != null) {
       worked = true;
-      take(command);
-      command = context.batch().sizeBytes() < BATCH_BYTES ? mailbox.poll() : null;
+      dispatch(command);
+      command = context.batch().sizeBytes() < MAX_BATCH_BYTES ? mailbox.poll() : null;
     }
     if (worked) {
       context.flush();
-      services.metrics().applyIteration(services.clock().monotonicNanos() - began);
+      services.metrics().recordApplyIteration(services.clock().monotonicNanos() - startNanos);
       event.commit();
     }
     return worked;
   }
 
-  private void take(ApplyCommand command) {
-    List<ApplyCommand> waiting = held.get(command.regionId());
-    boolean ends =
+  private void dispatch(ApplyCommand command) {
+    List<ApplyCommand> waiting = deferredCommands.get(command.regionId());
+    boolean unblocks =
         command instanceof ApplyCommand.Replaced || command instanceof ApplyCommand.Ingested;
-    if (waiting != null && !ends) {
+    if (waiting != null && !unblocks) {
       waiting.add(command);
     } else {
       handle(command);
-      ingestFor(command.regionId());
+      maybeStartIngest(command.regionId());
     }
   }
 
@@ -96,10 +97,10 @@ public final class ApplyWorker implements Agent {
         region.apply(commit);
       }
       case ApplyCommand.Probe probe -> context.afterWrite(probe.done());
-      case ApplyCommand.SourceReady ready -> absorb(ready);
+      case ApplyCommand.SourceReady ready -> onSourceReady(ready);
       case ApplyCommand.SourceLost lost -> {
         AppliedRegion region = regions.get(lost.regionId());
-        if (region != null && region.awaits(lost.sourceId())) {
+        if (region != null && region.isWaitingForSource(lost.sourceId())) {
           context.services().listener().dataMissing(lost.regionId());
         }
       }
@@ -107,7 +108,7 @@ public final class ApplyWorker implements Agent {
         context.flush();
         AppliedRegion region = regions.get(remove.regionId());
         if (region != null && region.image().self().getId() == remove.peerId()) {
-          region.abandon();
+          region.failPendingWrites();
           regions.remove(remove.regionId());
         }
         remove.done().run();
@@ -116,9 +117,9 @@ public final class ApplyWorker implements Agent {
         context.flush();
         AppliedRegion region = regions.remove(replace.regionId());
         if (region != null) {
-          region.abandon();
+          region.failPendingWrites();
         }
-        held.put(replace.regionId(), new ArrayList<>());
+        deferredCommands.put(replace.regionId(), new ArrayList<>());
         context
             .services()
             .install()
@@ -131,7 +132,7 @@ public final class ApplyWorker implements Agent {
       case ApplyCommand.Ingested ingested -> {
         AppliedRegion region = regions.get(ingested.regionId());
         if (region != null) {
-          region.ingested(ingested.done());
+          region.onIngested(ingested.done());
         }
         resume(ingested.regionId());
       }
@@ -139,22 +140,22 @@ public final class ApplyWorker implements Agent {
   }
 
   private void resume(long regionId) {
-    List<ApplyCommand> deferred = held.remove(regionId);
-    ingestFor(regionId);
+    List<ApplyCommand> deferred = deferredCommands.remove(regionId);
+    maybeStartIngest(regionId);
     if (deferred != null) {
-      deferred.forEach(this::take);
+      deferred.forEach(this::dispatch);
     }
   }
 
   /** Starts ingesting the SSTs that the region is waiting for, if any. */
-  private void ingestFor(long regionId) {
+  private void maybeStartIngest(long regionId) {
     AppliedRegion region = regions.get(regionId);
-    List<SSTMeta> files = region == null ? List.of() : region.awaitedFiles();
-    if (files.isEmpty() || held.containsKey(regionId)) {
+    List<SSTMeta> files = region == null ? List.of() : region.pendingIngestFiles();
+    if (files.isEmpty() || deferredCommands.containsKey(regionId)) {
       return;
     }
     context.flush();
-    held.put(regionId, new ArrayList<>());
+    deferredCommands.put(regionId, new ArrayList<>());
     ApplyServices services = context.services();
     services
         .install()
@@ -164,13 +165,13 @@ public final class ApplyWorker implements Agent {
         });
   }
 
-  private void absorb(ApplyCommand.SourceReady ready) {
+  private void onSourceReady(ApplyCommand.SourceReady ready) {
     long sourceId = ready.source().getRegion().getId();
     AppliedRegion region = regions.get(ready.regionId());
-    if (region != null && region.awaits(sourceId)) {
-      region.absorb(ready.source());
+    if (region != null && region.isWaitingForSource(sourceId)) {
+      region.finishMerge(ready.source());
     } else {
-      context.services().listener().thaw(sourceId);
+      context.services().listener().unfreeze(sourceId);
     }
   }
 

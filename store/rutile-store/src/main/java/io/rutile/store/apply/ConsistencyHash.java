@@ -28,10 +28,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConsistencyHash {
   /** The first byte of a request's context that selects an MVCC hash, as in TiKV. */
-  private static final byte BY_VERSION = 1;
+  private static final byte MVCC_METHOD = 1;
 
   private static final int CONTEXT_LENGTH = 1 + Long.BYTES;
-  private static final int GROUP = 9;
+  private static final int ENCODED_GROUP_BYTES = 9;
   private static final ReadOptions SCAN = ReadOptions.DEFAULT.withFillCache(false);
 
   private final EngineReader data;
@@ -57,12 +57,12 @@ public final class ConsistencyHash {
     return safePoint == 0
         ? ByteString.EMPTY
         : ByteString.copyFrom(
-            ByteBuffer.allocate(CONTEXT_LENGTH).put(BY_VERSION).putLong(safePoint).flip());
+            ByteBuffer.allocate(CONTEXT_LENGTH).put(MVCC_METHOD).putLong(safePoint).flip());
   }
 
   /** Decodes the safe point of a context; 0 if it has none. */
   static long safePoint(ByteString context) {
-    return context.size() == CONTEXT_LENGTH && context.byteAt(0) == BY_VERSION
+    return context.size() == CONTEXT_LENGTH && context.byteAt(0) == MVCC_METHOD
         ? context.asReadOnlyByteBuffer().getLong(1)
         : 0;
   }
@@ -70,11 +70,10 @@ public final class ConsistencyHash {
   /**
    * Whether a hash at this safe point can be compared.
    *
-   * @param collectedUpTo this replica's GC safe point when the hash was finished
+   * @param gcSafePoint this replica's GC safe point when the hash was finished
    */
-  static boolean holds(long safePoint, OptionalLong collectedUpTo) {
-    return collectedUpTo.isPresent()
-        && Long.compareUnsigned(collectedUpTo.getAsLong(), safePoint) <= 0;
+  static boolean isComparable(long safePoint, OptionalLong gcSafePoint) {
+    return gcSafePoint.isPresent() && Long.compareUnsigned(gcSafePoint.getAsLong(), safePoint) <= 0;
   }
 
   /** Hashes all data in the region's range. Blocks on disk. */
@@ -170,8 +169,8 @@ public final class ConsistencyHash {
   private boolean isOld(byte[] key) {
     int row = key.length - KeyCodec.TIMESTAMP_LENGTH;
     return safePoint != 0
-        && row > GROUP
-        && (row - 1) % GROUP == 0
+        && row > ENCODED_GROUP_BYTES
+        && (row - 1) % ENCODED_GROUP_BYTES == 0
         && Long.compareUnsigned(KeyCodec.timestamp(key), safePoint) <= 0;
   }
 }

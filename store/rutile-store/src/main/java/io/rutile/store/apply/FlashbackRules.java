@@ -24,7 +24,7 @@ public final class FlashbackRules {
   static boolean rejectsAdmin(boolean inFlashback, AdminCmdType type, RaftRequestHeader header) {
     // Rutile puts its term into every header, and TiKV into none of its own admin commands.
     boolean fromTikv = header.getTerm() == 0;
-    return inFlashback && (fromTikv ? !changesState(type) : Epochs.isHeldByFlashback(type));
+    return inFlashback && (fromTikv ? !changesState(type) : Epochs.isBlockedByFlashback(type));
   }
 
   static boolean rejectsWrite(boolean inFlashback, long flags) {

@@ -24,19 +24,20 @@ public final class HashMethod {
   /**
    * Builds the ComputeHash context.
    *
-   * @param collected the leader's GC safe point
-   * @param mixed whether TiKV may have a replica
+   * @param gcSafePoint the leader's GC safe point
+   * @param mayHaveTikvReplica whether TiKV may have a replica
    * @param tikvMethod TiKV's configured method, {@code mvcc} or {@code raw}; TiKV exits if asked
    *     for the other
    */
-  public static ByteString context(long collected, boolean mixed, String tikvMethod) {
-    if (!mixed) {
-      return ConsistencyHash.context(collected);
+  public static ByteString context(
+      long gcSafePoint, boolean mayHaveTikvReplica, String tikvMethod) {
+    if (!mayHaveTikvReplica) {
+      return ConsistencyHash.context(gcSafePoint);
     }
     // TiKV skips the check at a safe point of 0, so a cluster without GC uses the next higher one.
     return tikvMethod.equals("raw")
         ? RawHash.CONTEXT
-        : MvccHash.context(Math.max(collected, TimeStamp.compose(1, 0)));
+        : MvccHash.context(Math.max(gcSafePoint, TimeStamp.compose(1, 0)));
   }
 
   /** Describes the data that a context selects, for the operator. */
@@ -54,16 +55,16 @@ public final class HashMethod {
       Region region,
       ByteString context,
       RecordReader records,
-      Supplier<OptionalLong> collectedUpTo) {
+      Supplier<OptionalLong> gcSafePoint) {
     if (RawHash.isSelectedBy(context)) {
       return RawHash.of(data, region);
     }
-    boolean asTikv = MvccHash.isSelectedBy(context);
-    long safePoint = asTikv ? MvccHash.safePoint(context) : ConsistencyHash.safePoint(context);
+    boolean useTikvHash = MvccHash.isSelectedBy(context);
+    long safePoint = useTikvHash ? MvccHash.safePoint(context) : ConsistencyHash.safePoint(context);
     RegionHash hash =
-        asTikv
+        useTikvHash
             ? MvccHash.of(data, region, safePoint, records)
             : ConsistencyHash.regionHash(data, region, safePoint, records);
-    return ConsistencyHash.holds(safePoint, collectedUpTo.get()) ? hash : null;
+    return ConsistencyHash.isComparable(safePoint, gcSafePoint.get()) ? hash : null;
   }
 }

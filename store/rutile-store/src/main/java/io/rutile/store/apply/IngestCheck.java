@@ -37,7 +37,7 @@ final class IngestCheck {
    * Whether the SST has the region's epoch. Checks conf_ver too, since a peer that was added after
    * the upload lacks the file.
    */
-  static boolean isOfEpoch(SSTMeta file, RegionImage image) {
+  static boolean matchesEpoch(SSTMeta file, RegionImage image) {
     RegionEpoch epoch = file.getRegionEpoch();
     return epoch.getVersion() == image.version() && epoch.getConfVer() == image.confVer();
   }
@@ -46,7 +46,7 @@ final class IngestCheck {
    * Returns an error if the region cannot ingest the file, otherwise null. Does not check the
    * epoch.
    */
-  static @Nullable RegionErrorException refusal(SSTMeta file, RegionImage image) {
+  static @Nullable RegionErrorException validate(SSTMeta file, RegionImage image) {
     if (file.getUuid().size() != UUID_BYTES) {
       return invalid("invalid SST UUID length: " + file.getUuid().size() + " bytes");
     }

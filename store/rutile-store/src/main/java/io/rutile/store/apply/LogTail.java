@@ -90,14 +90,14 @@ public final class LogTail implements EntryReader.Visitor {
             : PeerChanges.confChangeOf(entry).getContext());
     AdminRequest admin = reader.admin();
     if (admin != null) {
-      follow(admin, reader.header());
+      trackAdminCommand(admin, reader.header());
     } else if (reader.version() >= minVersion
         && !FlashbackRules.rejectsWrite(region.getIsInFlashback(), reader.flags())) {
       reader.visit(this);
     }
   }
 
-  private void follow(AdminRequest admin, RaftRequestHeader header) {
+  private void trackAdminCommand(AdminRequest admin, RaftRequestHeader header) {
     RegionEpoch requested = header.getRegionEpoch();
     AdminCmdType type = admin.getCmdType();
     Epochs.Rule rule = Epochs.ruleOf(type);

@@ -36,10 +36,10 @@ final class MvccHash {
 
   private final long safePoint;
   private final CRC32 checksum = new CRC32();
-  private final CRC32 older = new CRC32();
+  private final CRC32 legacyChecksum = new CRC32();
   private final RecordReader records;
-  private long[] committed = new long[8];
-  private int committedCount;
+  private long[] startTimestamps = new long[8];
+  private int startTsCount;
   private boolean sorted;
 
   private MvccHash(long safePoint, RecordReader records) {
@@ -48,8 +48,8 @@ final class MvccHash {
   }
 
   /** Builds the ComputeHash context from the leader's GC safe point. */
-  static ByteString context(long collected) {
-    long safePoint = TimeStamp.compose(TimeStamp.physicalMillis(collected) + WINDOW_MILLIS, 0);
+  static ByteString context(long gcSafePoint) {
+    long safePoint = TimeStamp.compose(TimeStamp.physicalMillis(gcSafePoint) + WINDOW_MILLIS, 0);
     return ByteString.copyFrom(
         ByteBuffer.allocate(CONTEXT_LENGTH)
             .order(ByteOrder.LITTLE_ENDIAN)
@@ -92,17 +92,19 @@ final class MvccHash {
       return null;
     }
     RawHash.addState(hash.checksum, data, region.getId());
-    RawHash.addState(hash.older, data, region.getId());
-    return RegionHash.of(hash.checksum.getValue(), hash.older.getValue());
+    RawHash.addState(hash.legacyChecksum, data, region.getId());
+    return RegionHash.of(hash.checksum.getValue(), hash.legacyChecksum.getValue());
   }
 
   private void addRow(EngineIterator locks, EngineIterator values, EngineIterator writes) {
-    byte[] locked = locks.valid() ? locks.key() : null;
-    byte[] written = writes.valid() ? KeyCodec.truncateTimestamp(writes.key()) : null;
+    byte[] lockKey = locks.valid() ? locks.key() : null;
+    byte[] writeKey = writes.valid() ? KeyCodec.truncateTimestamp(writes.key()) : null;
     int order =
-        locked == null ? 1 : written == null ? -1 : Integer.signum(Bytes.compare(locked, written));
-    byte[] row = order < 0 ? locked : written;
-    committedCount = 0;
+        lockKey == null
+            ? 1
+            : writeKey == null ? -1 : Integer.signum(Bytes.compare(lockKey, writeKey));
+    byte[] row = order < 0 ? lockKey : writeKey;
+    startTsCount = 0;
     if (order >= 0) {
       for (; writes.valid() && isVersionOf(row, writes.key()); writes.next()) {
         addWrite(writes.key(), writes.value());
@@ -132,34 +134,34 @@ final class MvccHash {
     }
     records.readWrite(value);
     add(checksum, key, value);
-    add(older, key, value);
-    if (committedCount == committed.length) {
-      committed = Arrays.copyOf(committed, 2 * committedCount);
+    add(legacyChecksum, key, value);
+    if (startTsCount == startTimestamps.length) {
+      startTimestamps = Arrays.copyOf(startTimestamps, 2 * startTsCount);
     }
-    committed[committedCount++] = records.startTs();
+    startTimestamps[startTsCount++] = records.startTs();
   }
 
   private void addLock(byte[] key, byte[] value) {
     if (!isOld(records.lockStartTs(value))) { // TiKV does not hash shared locks either.
       add(checksum, key, value);
-      add(older, key, value);
+      add(legacyChecksum, key, value);
     }
   }
 
   private void addValue(byte[] key, byte[] value) {
     if (!sorted) {
-      Arrays.sort(committed, 0, committedCount);
+      Arrays.sort(startTimestamps, 0, startTsCount);
       sorted = true;
     }
     long startTs = KeyCodec.timestamp(key);
     if (isOld(startTs)) {
       return;
     }
-    if (isFound(startTs)) {
+    if (binarySearch(startTs)) {
       add(checksum, key, value);
     }
-    if (isFoundByOlder(startTs)) {
-      add(older, key, value);
+    if (legacyBinarySearch(startTs)) {
+      add(legacyChecksum, key, value);
     }
   }
 
@@ -168,21 +170,21 @@ final class MvccHash {
     checksum.update(value);
   }
 
-  private boolean isFound(long startTs) {
+  private boolean binarySearch(long startTs) {
     int base = 0;
-    for (int size = committedCount; size > 1; size -= size / 2) {
+    for (int size = startTsCount; size > 1; size -= size / 2) {
       int middle = base + size / 2;
-      base = Long.compareUnsigned(committed[middle], startTs) > 0 ? base : middle;
+      base = Long.compareUnsigned(startTimestamps[middle], startTs) > 0 ? base : middle;
     }
-    return committedCount > 0 && committed[base] == startTs;
+    return startTsCount > 0 && startTimestamps[base] == startTs;
   }
 
-  private boolean isFoundByOlder(long startTs) {
+  private boolean legacyBinarySearch(long startTs) {
     int left = 0;
-    int right = committedCount;
+    int right = startTsCount;
     while (left < right) {
       int middle = left + (right - left) / 2;
-      int order = Long.compareUnsigned(committed[middle], startTs);
+      int order = Long.compareUnsigned(startTimestamps[middle], startTs);
       if (order == 0) {
         return true;
       }

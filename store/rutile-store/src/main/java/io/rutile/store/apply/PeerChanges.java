@@ -46,7 +46,7 @@ public final class PeerChanges {
     if (!admin.hasChangePeerV2()
         && single.getChangeType() == ConfChangeType.AddLearnerNode
         && indexOfStore(region.getPeersList(), single.getPeer().getStoreId()) >= 0) {
-      throw refused(
+      throw invalidChange(
           region, "store " + single.getPeer().getStoreId() + " already has a peer of this region");
     }
     return apply(region, of(admin));
@@ -59,25 +59,25 @@ public final class PeerChanges {
    */
   public static Region apply(Region region, List<ChangePeerRequest> changes) {
     List<Peer> peers = new ArrayList<>(region.getPeersList());
-    long steps;
+    long confVerIncrement;
     if (changes.isEmpty()) {
-      steps = leaveJoint(region, peers);
+      confVerIncrement = leaveJoint(region, peers);
     } else {
       if (isJoint(region)) {
-        throw refused(region, "the region must leave its joint state first");
+        throw invalidChange(region, "the region must leave its joint state first");
       }
       boolean joint = changes.size() > 1;
       for (ChangePeerRequest change : changes) {
-        change(region, peers, change, joint);
+        applyChange(region, peers, change, joint);
       }
-      steps = changes.size();
+      confVerIncrement = changes.size();
     }
     return region.toBuilder()
         .clearPeers()
         .addAllPeers(peers)
         .setRegionEpoch(
             region.getRegionEpoch().toBuilder()
-                .setConfVer(region.getRegionEpoch().getConfVer() + steps))
+                .setConfVer(region.getRegionEpoch().getConfVer() + confVerIncrement))
         .build();
   }
 
@@ -92,75 +92,76 @@ public final class PeerChanges {
   }
 
   private static long leaveJoint(Region region, List<Peer> peers) {
-    long steps = 0;
+    long confVerIncrement = 0;
     for (int i = 0; i < peers.size(); i++) {
       Peer peer = peers.get(i);
       switch (peer.getRole()) {
         case IncomingVoter -> {
           peers.set(i, peer.toBuilder().setRole(PeerRole.Voter).build());
-          steps++;
+          confVerIncrement++;
         }
         case DemotingVoter -> {
           peers.set(i, peer.toBuilder().setRole(PeerRole.Learner).build());
-          steps++;
+          confVerIncrement++;
         }
         case Voter, Learner, UNRECOGNIZED -> {}
       }
     }
-    if (steps == 0) {
-      throw refused(region, "cannot leave the joint state: the region is not in one");
+    if (confVerIncrement == 0) {
+      throw invalidChange(region, "cannot leave the joint state: the region is not in one");
     }
-    return steps;
+    return confVerIncrement;
   }
 
-  private static void change(
+  private static void applyChange(
       Region region, List<Peer> peers, ChangePeerRequest change, boolean joint) {
-    Peer wanted = change.getPeer();
-    int at = indexOfStore(peers, wanted.getStoreId());
+    Peer target = change.getPeer();
+    int index = indexOfStore(peers, target.getStoreId());
     switch (change.getChangeType()) {
       case AddNode -> {
-        refuseWitness(region, wanted);
+        checkNotWitness(region, target);
         PeerRole role = joint ? PeerRole.IncomingVoter : PeerRole.Voter;
-        if (at < 0) {
-          peers.add(wanted.toBuilder().setRole(role).build());
-        } else if (peers.get(at).getId() == wanted.getId()
-            && peers.get(at).getRole() == PeerRole.Learner) {
-          peers.set(at, peers.get(at).toBuilder().setRole(role).build());
+        if (index < 0) {
+          peers.add(target.toBuilder().setRole(role).build());
+        } else if (peers.get(index).getId() == target.getId()
+            && peers.get(index).getRole() == PeerRole.Learner) {
+          peers.set(index, peers.get(index).toBuilder().setRole(role).build());
         } else {
-          throw refused(
-              region, "store " + wanted.getStoreId() + " already has a voter of this region");
+          throw invalidChange(
+              region, "store " + target.getStoreId() + " already has a voter of this region");
         }
       }
       case AddLearnerNode -> {
-        refuseWitness(region, wanted);
-        if (at < 0) {
-          peers.add(wanted.toBuilder().setRole(PeerRole.Learner).build());
-        } else if (peers.get(at).getId() == wanted.getId()
-            && peers.get(at).getRole() == PeerRole.Voter) {
+        checkNotWitness(region, target);
+        if (index < 0) {
+          peers.add(target.toBuilder().setRole(PeerRole.Learner).build());
+        } else if (peers.get(index).getId() == target.getId()
+            && peers.get(index).getRole() == PeerRole.Voter) {
           PeerRole role = joint ? PeerRole.DemotingVoter : PeerRole.Learner;
-          peers.set(at, peers.get(at).toBuilder().setRole(role).build());
+          peers.set(index, peers.get(index).toBuilder().setRole(role).build());
         } else {
-          throw refused(
-              region, "store " + wanted.getStoreId() + " already has a peer of this region");
+          throw invalidChange(
+              region, "store " + target.getStoreId() + " already has a peer of this region");
         }
       }
       case RemoveNode -> {
-        if (at < 0 || !peers.get(at).equals(wanted)) { // As in TiKV, the role must match too.
-          throw refused(
-              region, "the region has no peer " + wanted.getId() + " in that role to remove");
+        if (index < 0 || !peers.get(index).equals(target)) { // As in TiKV, the role must match too.
+          throw invalidChange(
+              region, "the region has no peer " + target.getId() + " in that role to remove");
         }
-        if (joint && peers.get(at).getRole() == PeerRole.Voter) {
-          throw refused(region, "a joint change must demote voter " + wanted.getId() + " first");
+        if (joint && peers.get(index).getRole() == PeerRole.Voter) {
+          throw invalidChange(
+              region, "a joint change must demote voter " + target.getId() + " first");
         }
-        peers.remove(at);
+        peers.remove(index);
       }
-      case UNRECOGNIZED -> throw refused(region, "unknown change type");
+      case UNRECOGNIZED -> throw invalidChange(region, "unknown change type");
     }
   }
 
-  private static void refuseWitness(Region region, Peer wanted) {
-    if (wanted.getIsWitness()) {
-      throw refused(region, "witness peers are not supported");
+  private static void checkNotWitness(Region region, Peer target) {
+    if (target.getIsWitness()) {
+      throw invalidChange(region, "witness peers are not supported");
     }
   }
 
@@ -173,11 +174,11 @@ public final class PeerChanges {
     return -1;
   }
 
-  private static RegionErrorException refused(Region region, String why) {
+  private static RegionErrorException invalidChange(Region region, String reason) {
     return RegionErrors.message(
         ErrorCodes.RAFTSTORE_UNKNOWN,
         ErrorCategory.CALLER,
-        "invalid conf change for region " + region.getId() + ": " + why);
+        "invalid conf change for region " + region.getId() + ": " + reason);
   }
 
   public static ConfChangeV2 confChangeOf(Entry entry) {

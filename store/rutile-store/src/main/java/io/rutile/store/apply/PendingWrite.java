@@ -1,8 +1,8 @@
 package io.rutile.store.apply;
 
 import io.rutile.region.Applied;
+import io.rutile.region.OldValue;
 import io.rutile.region.RegionErrorException;
-import io.rutile.region.ValueBefore;
 import io.rutile.region.WriteTimeline;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
  *
  * @param requests the number of client requests in the writes
  * @param unconditional whether the entry is certain to take effect once it is committed
- * @param before old values of the changed keys
+ * @param oldValues old values of the changed keys
  */
 public record PendingWrite(
     long term,
@@ -21,7 +21,7 @@ public record PendingWrite(
     WriteTimeline timeline,
     int requests,
     boolean unconditional,
-    List<ValueBefore> before,
+    List<OldValue> oldValues,
     List<CompletableFuture<Applied>> waiters) {
 
   /** The monotonic time at which the entry was proposed. */

@@ -11,17 +11,17 @@ import java.util.Arrays;
  *
  * @param isExchanged whether it uses Rutile's own method, whose hashes the replicas exchange
  */
-public record RegionHash(byte[] hash, byte[] ofOlderRelease, boolean isExchanged) {
+public record RegionHash(byte[] hash, byte[] legacyHash, boolean isExchanged) {
   static RegionHash of(long checksum) {
     return of(checksum, checksum);
   }
 
-  static RegionHash of(long checksum, long ofOlderRelease) {
-    return new RegionHash(bytes(checksum), bytes(ofOlderRelease), false);
+  static RegionHash of(long checksum, long legacyHash) {
+    return new RegionHash(bytes(checksum), bytes(legacyHash), false);
   }
 
-  static RegionHash exchanged(long checksum, long ofOlderRelease) {
-    return new RegionHash(bytes(checksum), bytes(ofOlderRelease), true);
+  static RegionHash exchanged(long checksum, long legacyHash) {
+    return new RegionHash(bytes(checksum), bytes(legacyHash), true);
   }
 
   private static byte[] bytes(long checksum) {
@@ -29,13 +29,13 @@ public record RegionHash(byte[] hash, byte[] ofOlderRelease, boolean isExchanged
   }
 
   /** Whether the hash is the same in all releases, and so can be sent to any replica. */
-  public boolean isCertain() {
-    return Arrays.equals(hash, ofOlderRelease);
+  public boolean isSameInAllReleases() {
+    return Arrays.equals(hash, legacyHash);
   }
 
   /** Whether a leader with the same data could have sent this hash. */
   public boolean matches(byte[] received) {
-    return Arrays.equals(hash, received) || Arrays.equals(ofOlderRelease, received);
+    return Arrays.equals(hash, received) || Arrays.equals(legacyHash, received);
   }
 
   @Override

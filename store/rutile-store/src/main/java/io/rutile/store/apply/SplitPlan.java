@@ -41,11 +41,11 @@ public record SplitPlan(List<Region> regions, int derivedIndex) {
     bounds.add(region.getStartKey());
     splits.forEach(split -> bounds.add(split.getSplitKey()));
     bounds.add(region.getEndKey());
-    boolean right = request.getRightDerive();
+    boolean rightDerive = request.getRightDerive();
     List<Region> regions = new ArrayList<>();
     int next = 0;
     for (int i = 0; i <= splits.size(); i++) {
-      boolean derived = i == (right ? splits.size() : 0);
+      boolean derived = i == (rightDerive ? splits.size() : 0);
       Region.Builder split = derived ? region.toBuilder() : newRegion(region, splits.get(next++));
       regions.add(
           split
@@ -54,7 +54,7 @@ public record SplitPlan(List<Region> regions, int derivedIndex) {
               .setRegionEpoch(epoch)
               .build());
     }
-    return new SplitPlan(List.copyOf(regions), right ? splits.size() : 0);
+    return new SplitPlan(List.copyOf(regions), rightDerive ? splits.size() : 0);
   }
 
   public Region derived() {
@@ -64,16 +64,16 @@ public record SplitPlan(List<Region> regions, int derivedIndex) {
   /** Validates split keys, before IDs are allocated. */
   public static void checkKeys(RegionImage image, List<SplitRequest> splits) {
     if (splits.isEmpty()) {
-      throw refused("missing split requests");
+      throw invalidSplit("missing split requests");
     }
     byte[] last = image.start();
     for (SplitRequest split : splits) {
       byte[] key = split.getSplitKey().toByteArray();
       if (key.length == 0) {
-        throw refused("missing split key");
+        throw invalidSplit("missing split key");
       }
       if (Bytes.compare(key, last) <= 0) {
-        throw refused(
+        throw invalidSplit(
             "split key "
                 + Bytes.hex(key)
                 + " must be greater than "
@@ -90,7 +90,7 @@ public record SplitPlan(List<Region> regions, int derivedIndex) {
 
   private static Region.Builder newRegion(Region region, SplitRequest split) {
     if (split.getNewPeerIdsCount() != region.getPeersCount()) {
-      throw refused(
+      throw invalidSplit(
           "invalid new peer id count, need "
               + region.getPeersCount()
               + ", but got "
@@ -104,7 +104,7 @@ public record SplitPlan(List<Region> regions, int derivedIndex) {
     return created;
   }
 
-  private static RegionErrorException refused(String why) {
-    return RegionErrors.message(ErrorCodes.RAFTSTORE_UNKNOWN, ErrorCategory.CALLER, why);
+  private static RegionErrorException invalidSplit(String reason) {
+    return RegionErrors.message(ErrorCodes.RAFTSTORE_UNKNOWN, ErrorCategory.CALLER, reason);
   }
 }

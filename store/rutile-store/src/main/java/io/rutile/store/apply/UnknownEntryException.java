@@ -9,7 +9,7 @@ import io.rutile.base.error.RutileException;
  * TiKV. Skipping it would make the replica diverge from the leader.
  */
 final class UnknownEntryException extends RutileException {
-  UnknownEntryException(String what) {
-    super(ErrorCodes.RAFTSTORE_UNKNOWN, ErrorCategory.RETRY_LATER, what);
+  UnknownEntryException(String message) {
+    super(ErrorCodes.RAFTSTORE_UNKNOWN, ErrorCategory.RETRY_LATER, message);
   }
 }

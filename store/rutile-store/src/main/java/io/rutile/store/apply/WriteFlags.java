@@ -12,7 +12,7 @@ public final class WriteFlags {
    * Rutile's first release used this bit for flashback, and a replica may still run that release.
    * TiKV sets it on only one admin command, and checks it only at proposal.
    */
-  private static final long FIRST_FLASHBACK = 4;
+  private static final long LEGACY_FLASHBACK = 4;
 
   /** All bits that TiKV currently defines. */
   private static final long KNOWN = 0x1F;
@@ -20,15 +20,15 @@ public final class WriteFlags {
   private WriteFlags() {}
 
   public static long of(WriteBatchData.Flags flags) {
-    return (flags.onePc() ? ONE_PC : 0) | (flags.flashback() ? FLASHBACK | FIRST_FLASHBACK : 0);
+    return (flags.onePc() ? ONE_PC : 0) | (flags.flashback() ? FLASHBACK | LEGACY_FLASHBACK : 0);
   }
 
   public static boolean isFlashback(long flags) {
-    return (flags & (FLASHBACK | FIRST_FLASHBACK)) != 0;
+    return (flags & (FLASHBACK | LEGACY_FLASHBACK)) != 0;
   }
 
   static boolean isFlashbackFromTikv(long flags) {
-    return (flags & (FLASHBACK | FIRST_FLASHBACK)) == FLASHBACK;
+    return (flags & (FLASHBACK | LEGACY_FLASHBACK)) == FLASHBACK;
   }
 
   static boolean areKnown(long flags) {

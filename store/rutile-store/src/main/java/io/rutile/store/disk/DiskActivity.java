@@ -27,21 +27,24 @@ public final class DiskActivity {
   /** When the operations in flight began, oldest first, for each kind. */
   private final List<ArrayDeque<Long>> inFlight = new ArrayList<>();
 
-  /** Creates a tracker in which log writes that take at least {@code slow} raise the slow score. */
-  public DiskActivity(Clock clock, Duration slow) {
+  /**
+   * Creates a tracker in which log writes that take at least {@code slowThreshold} raise the slow
+   * score.
+   */
+  public DiskActivity(Clock clock, Duration slowThreshold) {
     this.clock = clock;
-    this.slowScore = new SlowScore(slow.toNanos(), clock.monotonicNanos());
+    this.slowScore = new SlowScore(slowThreshold.toNanos(), clock.monotonicNanos());
     for (Io _ : Io.values()) {
       inFlight.add(new ArrayDeque<>());
     }
   }
 
   public void run(Io io, Runnable operation) {
-    long began = begin(io);
+    long startNanos = begin(io);
     try {
       operation.run();
     } finally {
-      end(io, began);
+      end(io, startNanos);
     }
   }
 
@@ -52,11 +55,11 @@ public final class DiskActivity {
     return now;
   }
 
-  public synchronized void end(Io io, long beganNanos) {
-    inFlight.get(io.ordinal()).removeFirstOccurrence(beganNanos);
+  public synchronized void end(Io io, long startNanos) {
+    inFlight.get(io.ordinal()).removeFirstOccurrence(startNanos);
     if (io == Io.LOG) {
       long now = clock.monotonicNanos();
-      slowScore.onWrite(now, now - beganNanos);
+      slowScore.onWrite(now, now - startNanos);
     }
   }
 

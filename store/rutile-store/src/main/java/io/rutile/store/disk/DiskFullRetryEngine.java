@@ -27,21 +27,22 @@ public final class DiskFullRetryEngine extends ForwardingEngine {
 
   @Override
   public void write(WriteBatch batch, boolean sync) {
-    disk.persist(() -> activity.run(sync ? Io.DATA_SYNC : Io.DATA, () -> super.write(batch, sync)));
+    disk.writeWithRetry(
+        () -> activity.run(sync ? Io.DATA_SYNC : Io.DATA, () -> super.write(batch, sync)));
   }
 
   @Override
   public void sync() {
-    disk.persist(() -> activity.run(Io.DATA_SYNC, super::sync));
+    disk.writeWithRetry(() -> activity.run(Io.DATA_SYNC, super::sync));
   }
 
   @Override
   public void flush() {
-    disk.persist(() -> super.flush());
+    disk.writeWithRetry(() -> super.flush());
   }
 
   @Override
   public void ingest(Cf cf, KeyRange range, List<Path> files, boolean move) {
-    disk.persist(() -> super.ingest(cf, range, files, move));
+    disk.writeWithRetry(() -> super.ingest(cf, range, files, move));
   }
 }

@@ -12,8 +12,8 @@ import java.util.ArrayDeque;
  * writes, it falls from 100 to 1 within five minutes.
  */
 final class SlowScore {
-  private static final double WORST = 100;
-  private static final double SLOW_SHARE_MAX = 0.1;
+  private static final double MAX_SCORE = 100;
+  private static final double MAX_SLOW_RATIO = 0.1;
   private static final long RECOVERY_NANOS = 300_000_000_000L;
   private static final long UPDATE_INTERVAL_NANOS = 15_000_000_000L;
 
@@ -26,7 +26,7 @@ final class SlowScore {
   private long slowWriteNanos;
   private double score = 1;
   private long writes;
-  private long slow;
+  private long slowWrites;
   private long updatedNanos;
 
   /**
@@ -44,9 +44,9 @@ final class SlowScore {
   void onWrite(long nowNanos, long nanos) {
     writes++;
     if (nanos >= slowNanos) {
-      slow++;
+      slowWrites++;
       slowWriteNanos += nanos;
-      forgetOldWrites(nowNanos);
+      expireOldWrites(nowNanos);
       recent.add(new SlowWrite(nowNanos, nanos));
     }
   }
@@ -62,12 +62,12 @@ final class SlowScore {
    * busy disk.
    */
   boolean hasRecurringSlowWrites(long nowNanos) {
-    forgetOldWrites(nowNanos);
+    expireOldWrites(nowNanos);
     return recent.size() > 1
         && 2 * recent.stream().mapToLong(SlowWrite::nanos).sum() >= RECENT_NANOS;
   }
 
-  private void forgetOldWrites(long nowNanos) {
+  private void expireOldWrites(long nowNanos) {
     recent.removeIf(write -> nowNanos - write.endedNanos() > RECENT_NANOS);
   }
 
@@ -81,15 +81,15 @@ final class SlowScore {
     if (elapsed >= UPDATE_INTERVAL_NANOS) {
       updatedNanos = nowNanos;
       boolean stuck = pendingNanos >= slowNanos;
-      double share = stuck ? 1 : writes == 0 ? 0 : slow / (double) writes;
-      if (share == 0) {
-        score -= WORST * elapsed / RECOVERY_NANOS;
+      double slowRatio = stuck ? 1 : writes == 0 ? 0 : slowWrites / (double) writes;
+      if (slowRatio == 0) {
+        score -= MAX_SCORE * elapsed / RECOVERY_NANOS;
       } else {
-        score *= 1 + Math.min(share, SLOW_SHARE_MAX) / SLOW_SHARE_MAX;
+        score *= 1 + Math.min(slowRatio, MAX_SLOW_RATIO) / MAX_SLOW_RATIO;
       }
-      score = Math.clamp(score, 1, WORST);
+      score = Math.clamp(score, 1, MAX_SCORE);
       writes = 0;
-      slow = 0;
+      slowWrites = 0;
     }
     return (int) score;
   }

@@ -40,7 +40,7 @@ public final class StoreDisk implements DiskSpace, AutoCloseable {
    * @param write must be safe to repeat after a failure
    * @throws EngineException if it fails for another reason, or the store closes meanwhile
    */
-  public void persist(Runnable write) {
+  public void writeWithRetry(Runnable write) {
     try {
       write.run();
     } catch (EngineException e) {
@@ -51,13 +51,14 @@ public final class StoreDisk implements DiskSpace, AutoCloseable {
     }
   }
 
-  private void retryUntilWritten(Runnable write, EngineException full) {
+  private void retryUntilWritten(Runnable write, EngineException firstFailure) {
     if (waiting.getAndIncrement() == 0) {
       LOG.error(
-          "disk is full: writes are blocked until space is freed, reads are still served", full);
+          "disk is full: writes are blocked until space is freed, reads are still served",
+          firstFailure);
     }
     try {
-      EngineException failure = full;
+      EngineException failure = firstFailure;
       while (!awaitClose()) {
         try {
           write.run();

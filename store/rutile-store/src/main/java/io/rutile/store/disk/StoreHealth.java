@@ -6,13 +6,13 @@ public final class StoreHealth {
   private static final int SLOW = 80;
 
   /**
-   * The store's condition, from best to worst. A store that is not {@link #FIT} declines leader
+   * The store's condition, from best to worst. A store that is not {@link #HEALTHY} declines leader
    * transfers.
    */
   public enum Condition {
-    FIT,
+    HEALTHY,
     /** Catching up and warming up, after a restart or one of the conditions below. */
-    RETURNING,
+    RECOVERING,
     /** PD does not answer: leaders move to stores that reach it. */
     WITHOUT_PD,
     /** A write has exceeded the stall timeout: the leaders of active regions move. */
@@ -26,14 +26,14 @@ public final class StoreHealth {
   }
 
   /** The overall state of the store's disks, which PD and the dashboard report unchanged. */
-  public enum DiskVerdict {
+  public enum DiskStatus {
     OK,
     SLOW,
     STALLED
   }
 
   private final DiskActivity disk;
-  private volatile Condition condition = Condition.FIT;
+  private volatile Condition condition = Condition.HEALTHY;
   private volatile boolean reachable = true;
 
   public StoreHealth(DiskActivity disk) {
@@ -48,7 +48,7 @@ public final class StoreHealth {
     return condition;
   }
 
-  public void set(Condition changed) {
+  public void setCondition(Condition changed) {
     condition = changed;
   }
 
@@ -61,13 +61,13 @@ public final class StoreHealth {
     this.reachable = reachable;
   }
 
-  public DiskVerdict diskVerdict() {
+  public DiskStatus diskStatus() {
     if (condition.isDiskStalled()) {
-      return DiskVerdict.STALLED;
+      return DiskStatus.STALLED;
     }
     return disk.hasRecurringSlowWrites() || disk.slowScore() >= SLOW
-        ? DiskVerdict.SLOW
-        : DiskVerdict.OK;
+        ? DiskStatus.SLOW
+        : DiskStatus.OK;
   }
 
   /**

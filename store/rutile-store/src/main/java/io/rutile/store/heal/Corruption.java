@@ -33,20 +33,20 @@ sealed interface Corruption {
     return true;
   }
 
-  static Corruption of(CorruptFile file, Supplier<Optional<String>> rebuildObstacle) {
+  static Corruption of(CorruptFile file, Supplier<Optional<String>> rebuildBlocker) {
     byte[] start = file.range().start();
     byte[] end = file.range().end();
     if (file.cf() == Cf.RAFT || start.length == 0 || start[0] < DataKeys.PREFIX) {
-      return new OfMetadata(file, rebuildObstacle.get().orElse(null));
+      return new MetadataSst(file, rebuildBlocker.get().orElse(null));
     }
     // A file's range includes the end of a range deletion, which may be the end of all data.
     byte[] from = start[0] == DataKeys.PREFIX ? DataKeys.origin(start) : Bytes.EMPTY;
     byte[] to = end[0] == DataKeys.PREFIX ? DataKeys.origin(end) : Bytes.EMPTY;
-    return new OfFile(file, new KeyRange(from, to));
+    return new DataSst(file, new KeyRange(from, to));
   }
 
   /** An SST file of region data. */
-  record OfFile(CorruptFile file, KeyRange range) implements Corruption {
+  record DataSst(CorruptFile file, KeyRange range) implements Corruption {
     /**
      * Deletes the file's key range. The largest key is deleted separately, since its successor is
      * not a valid bound.
@@ -86,7 +86,7 @@ sealed interface Corruption {
   }
 
   /** A replica whose data differs from that of the majority. */
-  record Outvoted(KeyRange range, String cause) implements Corruption {
+  record Diverged(KeyRange range, String cause) implements Corruption {
     @Override
     public String type() {
       return "replica";
@@ -97,12 +97,12 @@ sealed interface Corruption {
    * An SST file that holds the store's metadata. All replicas are moved away, and the store is
    * rebuilt.
    *
-   * @param obstacle the reason why the store cannot be rebuilt, or null if it can
+   * @param rebuildBlocker the reason why the store cannot be rebuilt, or null if it can
    */
-  record OfMetadata(CorruptFile file, @Nullable String obstacle) implements Corruption {
+  record MetadataSst(CorruptFile file, @Nullable String rebuildBlocker) implements Corruption {
     @Override
     public boolean isRepairable() {
-      return obstacle == null;
+      return rebuildBlocker == null;
     }
 
     @Override
@@ -114,7 +114,9 @@ sealed interface Corruption {
     public String cause() {
       return file.reason()
           + " (the store's own metadata"
-          + (obstacle == null ? ")" : "; the store is not rebuilt because " + obstacle + ")");
+          + (rebuildBlocker == null
+              ? ")"
+              : "; the store is not rebuilt because " + rebuildBlocker + ")");
     }
 
     @Override

@@ -26,17 +26,17 @@ final class HealMetrics {
     registry
         .gauge("rutile_corruptions", "Corrupt files and replicas that await repair.")
         .labels()
-        .callback(() -> quarantine.causes().size());
+        .setSource(() -> quarantine.causes().size());
     registry
         .gauge("rutile_corrupt_replicas", "Replicas that have to be replaced to repair corruption.")
         .labels()
-        .callback(() -> quarantine.regionIds().size());
+        .setSource(() -> quarantine.regionIds().size());
     registry
         .gauge(
             "rutile_replica_mismatches",
             "Checks since the start that found replicas to differ for a second time.")
         .labels()
-        .callback(() -> (double) quarantine.repeatedDifferences());
+        .setSource(() -> (double) quarantine.repeatedMismatches());
   }
 
   void onFound(Corruption corruption) {

@@ -58,51 +58,51 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Invariants: the healer never removes a replica. It drops a file only if the stored region
  * states show no replica in the file's range, and no snapshot enters the range until the file is
- * gone. Its findings are {@linkplain QuarantineFile saved}, and {@linkplain #restore restored}
- * before the first heartbeat, or PD would count a restarted store's replicas as healthy.
+ * gone. Its findings are {@linkplain QuarantineFile quarantineFile}, and {@linkplain #restore
+ * restored} before the first heartbeat, or PD would count a restarted store's replicas as healthy.
  *
  * <p>Owned by: its own thread, which may block on disk.
  */
 public final class Healer implements Agent {
   private static final Logger LOG = LoggerFactory.getLogger(Healer.class);
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-  private static final long REREAD_MAX_NANOS = TimeUnit.MINUTES.toNanos(10);
+  private static final long MAX_REREAD_DELAY_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   // How long the probe of a leader transfer target stays valid. Read errors can be intermittent.
-  private static final long READABLE_NANOS = TimeUnit.SECONDS.toNanos(10);
-  private static final long UNREADABLE_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long READABLE_PROBE_TTL_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long UNREADABLE_PROBE_TTL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /**
    * The healer's dependencies.
    *
-   * @param evacuate asks a region's leader to transfer leadership to another voter
+   * @param transferLeaders asks a region's leader to transfer leadership to another voter
    * @param background runs a compaction
-   * @param compare starts a consistency check of a region, if this store leads it
-   * @param rebuildObstacle supplies the reason, if any, why the store cannot be rebuilt
+   * @param checkConsistency starts a consistency check of a region, if this store leads it
+   * @param rebuildBlocker supplies the reason, if any, why the store cannot be rebuilt
    * @param stateDir the directory of the {@link QuarantineFile}
    */
-  public record Parts(
+  public record Dependencies(
       KvEngine engine,
       RegionDirectory directory,
       Quarantine quarantine,
       Clock clock,
-      LongConsumer evacuate,
+      LongConsumer transferLeaders,
       Consumer<Runnable> background,
-      LongConsumer compare,
+      LongConsumer checkConsistency,
       Supplier<Duration> recheckDelay,
-      Supplier<Optional<String>> rebuildObstacle,
+      Supplier<Optional<String>> rebuildBlocker,
       Path stateDir) {}
 
-  private record Recheck(long regionId, long disputedNanos) {}
+  private record Recheck(long regionId, long mismatchNanos) {}
 
   private record Reread(long dueNanos, long delayNanos) {}
 
-  private final Parts parts;
+  private final Dependencies deps;
   private final KvEngine engine;
   private final Quarantine quarantine;
   private final HealMetrics metrics;
-  private final QuarantineFile saved;
-  private final List<Corruption> known = new ArrayList<>();
+  private final QuarantineFile quarantineFile;
+  private final List<Corruption> corruptions = new ArrayList<>();
 
   /** When each known corruption is next read again. */
   private final Map<Corruption, Reread> rereads = new HashMap<>();
@@ -113,12 +113,12 @@ public final class Healer implements Agent {
   private final ArrayDeque<Recheck> rechecks = new ArrayDeque<>();
   private long nextNanos = Long.MAX_VALUE;
 
-  public Healer(Parts parts, MetricRegistry registry) {
-    this.parts = parts;
-    this.engine = parts.engine();
-    this.quarantine = parts.quarantine();
+  public Healer(Dependencies deps, MetricRegistry registry) {
+    this.deps = deps;
+    this.engine = deps.engine();
+    this.quarantine = deps.quarantine();
     this.metrics = new HealMetrics(registry, quarantine);
-    this.saved = new QuarantineFile(parts.stateDir());
+    this.quarantineFile = new QuarantineFile(deps.stateDir());
     engine.integrity().setSuspectListener(quarantine::wake);
     quarantine.wake(); // a compaction may have failed while the store was starting
   }
@@ -129,24 +129,28 @@ public final class Healer implements Agent {
    * the first iteration.
    */
   public void restore() {
-    if (!saved.load()) {
+    if (!quarantineFile.load()) {
       return;
     }
     FileIntegrity integrity = engine.integrity();
-    integrity.files().stream().filter(saved::lists).forEach(file -> integrity.verify(file.name()));
+    integrity.files().stream()
+        .filter(quarantineFile::contains)
+        .forEach(file -> integrity.verify(file.name()));
     inspectFiles();
-    for (RegionImage image : parts.directory().overlapping(Bytes.EMPTY, Bytes.EMPTY)) {
-      if (saved.listsOutvoted(image)) {
+    for (RegionImage image : deps.directory().overlapping(Bytes.EMPTY, Bytes.EMPTY)) {
+      if (quarantineFile.containsDiverged(image)) {
         add(
-            new Corruption.Outvoted(
+            new Corruption.Diverged(
                 new KeyRange(image.start(), image.end()),
                 "region " + image.id() + " differs from the majority of its replicas"));
       }
-      if (saved.listsUnreadable(image)) {
+      if (quarantineFile.containsUnreadable(image)) {
         probe(image);
       }
     }
-    remnants().forEach(remnant -> saved.verdictsOn(remnant.getRegion()).forEach(this::add));
+    remnants()
+        .forEach(
+            remnant -> quarantineFile.restoreForRemnant(remnant.getRegion()).forEach(this::add));
   }
 
   @Override
@@ -160,32 +164,32 @@ public final class Healer implements Agent {
   }
 
   @Override
-  public long nextTurnNanos() {
+  public long nextRunNanos() {
     return nextNanos;
   }
 
   @Override
-  public boolean turn() {
+  public boolean runOnce() {
     boolean woken = false;
     while (mailbox().poll() != null) {
       woken = true;
     }
-    long now = parts.clock().monotonicNanos();
+    long now = deps.clock().monotonicNanos();
     boolean due = now >= nextNanos;
     if (!woken && !due) {
       return false;
     }
     quarantine.expireProbes(now);
-    int before = known.size();
+    int countBefore = corruptions.size();
     boolean failed = false;
     try {
-      takeVerdicts(now);
+      processCheckResults(now);
       inspectFiles();
       probeSuspect();
-      probeSuccessor();
-      if (due || known.size() > before) {
-        evacuate();
-        List.copyOf(known).forEach(this::removeIfUnused);
+      probeTransferTarget();
+      if (due || corruptions.size() > countBefore) {
+        transferLeaders();
+        List.copyOf(corruptions).forEach(this::removeIfUnused);
         reopenToDropFiles();
         rereadOne(now);
       }
@@ -193,11 +197,11 @@ public final class Healer implements Agent {
       LOG.warn("failed to repair corrupt data; retrying", e);
       failed = true;
     }
-    saved.save(known, parts.directory());
-    if (known.isEmpty() && rechecks.isEmpty() && !quarantine.hasSuspects() && !failed) {
+    quarantineFile.save(corruptions, deps.directory());
+    if (corruptions.isEmpty() && rechecks.isEmpty() && !quarantine.hasSuspects() && !failed) {
       nextNanos = Long.MAX_VALUE;
     } else if (due || nextNanos == Long.MAX_VALUE) {
-      nextNanos = parts.clock().monotonicNanos() + RETRY_NANOS;
+      nextNanos = deps.clock().monotonicNanos() + RETRY_NANOS;
     }
     return true;
   }
@@ -206,22 +210,24 @@ public final class Healer implements Agent {
    * Handles the results of consistency checks. Every store that saw a mismatch schedules the
    * recheck, since any of them may be the leader by then.
    */
-  private void takeVerdicts(long now) {
-    for (Long id = quarantine.takeDisputed(); id != null; id = quarantine.takeDisputed()) {
+  private void processCheckResults(long now) {
+    for (Long id = quarantine.pollMismatchedRegion();
+        id != null;
+        id = quarantine.pollMismatchedRegion()) {
       rechecks.add(new Recheck(id, now));
     }
-    long delayNanos = parts.recheckDelay().get().toNanos();
-    while (!rechecks.isEmpty() && now - rechecks.getFirst().disputedNanos() >= delayNanos) {
-      parts.compare().accept(rechecks.remove().regionId());
+    long delayNanos = deps.recheckDelay().get().toNanos();
+    while (!rechecks.isEmpty() && now - rechecks.getFirst().mismatchNanos() >= delayNanos) {
+      deps.checkConsistency().accept(rechecks.remove().regionId());
     }
-    for (var verdict = quarantine.takeVerdict();
-        verdict != null;
-        verdict = quarantine.takeVerdict()) {
-      KeyRange range = verdict.range();
-      if (known.stream()
+    for (var diverged = quarantine.pollDiverged();
+        diverged != null;
+        diverged = quarantine.pollDiverged()) {
+      KeyRange range = diverged.range();
+      if (corruptions.stream()
           .noneMatch(
-              old -> old instanceof Corruption.Outvoted same && same.range().equals(range))) {
-        add(verdict);
+              old -> old instanceof Corruption.Diverged other && other.range().equals(range))) {
+        add(diverged);
       }
     }
   }
@@ -233,9 +239,9 @@ public final class Healer implements Agent {
   private void inspectFiles() {
     List<CorruptFile> corrupt = engine.integrity().verifySuspects();
     List<Corruption> files =
-        corrupt.stream().map(file -> Corruption.of(file, parts.rebuildObstacle())).toList();
+        corrupt.stream().map(file -> Corruption.of(file, deps.rebuildBlocker())).toList();
     List<Corruption> outdated =
-        known.stream().filter(old -> fileOf(old) != null && !files.contains(old)).toList();
+        corruptions.stream().filter(old -> fileOf(old) != null && !files.contains(old)).toList();
     files.forEach(this::add);
     for (Corruption old : outdated) {
       if (corrupt.contains(fileOf(old))) {
@@ -245,9 +251,9 @@ public final class Healer implements Agent {
       }
     }
     if (engine.integrity().takeBlobCorruptionFlag()
-        && known.isEmpty()
+        && corruptions.isEmpty()
         && !quarantine.hasSuspects()) {
-      parts.directory().images().forEach(image -> quarantine.suspect(image.id(), Optional.empty()));
+      deps.directory().images().forEach(image -> quarantine.suspect(image.id(), Optional.empty()));
     }
   }
 
@@ -265,14 +271,14 @@ public final class Healer implements Agent {
   }
 
   /** Probes one quarantined replica that a corrupt leader has chosen as its transfer target. */
-  private void probeSuccessor() {
+  private void probeTransferTarget() {
     Long regionId = quarantine.takeProbeRequest();
     ReadView view = regionId == null ? null : viewOf(regionId);
     if (view != null) {
       RegionImage image = view.image();
       boolean readable = ReplicaProbe.run(engine, new KeyRange(image.start(), image.end())) == null;
-      long validNanos = readable ? READABLE_NANOS : UNREADABLE_NANOS;
-      quarantine.onProbed(image, readable, parts.clock().monotonicNanos() + validNanos);
+      long validNanos = readable ? READABLE_PROBE_TTL_NANOS : UNREADABLE_PROBE_TTL_NANOS;
+      quarantine.onProbed(image, readable, deps.clock().monotonicNanos() + validNanos);
     }
   }
 
@@ -291,12 +297,12 @@ public final class Healer implements Agent {
 
   /** Rereads at most one corrupt item per call, since a failing disk may be slow to respond. */
   private void rereadOne(long now) {
-    for (Corruption corruption : known) {
+    for (Corruption corruption : corruptions) {
       Reread reread = Objects.requireNonNull(rereads.get(corruption));
       if (now - reread.dueNanos() >= 0) {
-        scheduleReread(corruption, Math.min(2 * reread.delayNanos(), REREAD_MAX_NANOS));
+        scheduleReread(corruption, Math.min(2 * reread.delayNanos(), MAX_REREAD_DELAY_NANOS));
         if (isReadableAgain(corruption)) {
-          clear(corruption);
+          onReadableAgain(corruption);
         }
         return;
       }
@@ -304,46 +310,46 @@ public final class Healer implements Agent {
   }
 
   private void scheduleReread(Corruption corruption, long delayNanos) {
-    rereads.put(corruption, new Reread(parts.clock().monotonicNanos() + delayNanos, delayNanos));
+    rereads.put(corruption, new Reread(deps.clock().monotonicNanos() + delayNanos, delayNanos));
   }
 
   private boolean isReadableAgain(Corruption corruption) {
     return switch (corruption) {
-      case Corruption.OfFile data -> engine.integrity().recheck(data.file());
-      case Corruption.OfMetadata metadata ->
+      case Corruption.DataSst data -> engine.integrity().recheck(data.file());
+      case Corruption.MetadataSst metadata ->
           !quarantine.isReopenNeeded() && engine.integrity().recheck(metadata.file());
       case Corruption.Unreadable replica -> ReplicaProbe.run(engine, replica.range()) == null;
-      case Corruption.Outvoted _ -> false;
+      case Corruption.Diverged _ -> false;
     };
   }
 
-  private void clear(Corruption corruption) {
+  private void onReadableAgain(Corruption corruption) {
     forget(corruption);
     LOG.atWarn().addKeyValue("cause", corruption.cause()).log("data is readable again; keeping it");
     if (corruption instanceof Corruption.Unreadable) {
       // The corrupt value may merely have been overwritten.
-      parts.background().accept(() -> compact(corruption.range()));
+      deps.background().accept(() -> compact(corruption.range()));
     }
   }
 
   private boolean isKnownCorrupt(Optional<String> dataFile) {
-    return known.stream()
+    return corruptions.stream()
         .map(Healer::fileOf)
         .anyMatch(file -> file != null && dataFile.equals(Optional.of(file.name())));
   }
 
-  private void evacuate() {
+  private void transferLeaders() {
     for (long regionId : quarantine.regionIds()) {
       ReadView view = viewOf(regionId);
       if (view != null && view.leader()) {
-        parts.evacuate().accept(regionId);
+        deps.transferLeaders().accept(regionId);
       }
     }
   }
 
   private void removeIfUnused(Corruption corruption) {
     switch (corruption) {
-      case Corruption.OfFile file -> {
+      case Corruption.DataSst file -> {
         if (!awaitingClose.contains(file.file().name()) && isUnused(file.range())) {
           drop(file);
         }
@@ -351,19 +357,19 @@ public final class Healer implements Agent {
       case Corruption.Unreadable replica -> {
         if (isUnused(replica.range())) {
           release(replica);
-          parts.background().accept(() -> compact(replica.range()));
+          deps.background().accept(() -> compact(replica.range()));
         }
       }
-      case Corruption.Outvoted replica -> {
+      case Corruption.Diverged replica -> {
         if (isUnused(replica.range())) {
           release(replica);
         }
       }
-      case Corruption.OfMetadata _ -> {
+      case Corruption.MetadataSst _ -> {
         // The stored region states may be unreadable. The rebuild checks with PD before it sets any
         // data aside.
         if (corruption.isRepairable() && holdsNoRows()) {
-          quarantine.needReopen();
+          quarantine.requestReopen();
         }
       }
     }
@@ -374,9 +380,9 @@ public final class Healer implements Agent {
    * directions, so the directory is checked before and after the remnants.
    */
   private boolean holdsNoRows() {
-    return parts.directory().isFree(Bytes.EMPTY, Bytes.EMPTY)
+    return deps.directory().isFree(Bytes.EMPTY, Bytes.EMPTY)
         && remnants().isEmpty()
-        && parts.directory().isFree(Bytes.EMPTY, Bytes.EMPTY);
+        && deps.directory().isFree(Bytes.EMPTY, Bytes.EMPTY);
   }
 
   /** The store's remnants. Empty if their records are corrupt, since no recovery could use them. */
@@ -397,7 +403,7 @@ public final class Healer implements Agent {
    * checked last, because a snapshot holds its claim in the directory until its state is stored.
    */
   private boolean isUnused(KeyRange range) {
-    return parts.directory().isFree(range.start(), range.end())
+    return deps.directory().isFree(range.start(), range.end())
         && Remnants.overlapping(engine, range.start(), range.end()).isEmpty()
         && LocalRecords.regionStates(engine).stream()
             .filter(state -> state.getState() != PeerState.Tombstone)
@@ -409,7 +415,7 @@ public final class Healer implements Agent {
                     state.getRegion().getEndKey().toByteArray()));
   }
 
-  private void drop(Corruption.OfFile corruption) {
+  private void drop(Corruption.DataSst corruption) {
     CorruptFile file = corruption.file();
     engine.sync(); // so that a crash cannot restore a replica whose data was dropped
     FileIntegrity.DropResult outcome = engine.integrity().drop(file);
@@ -435,8 +441,8 @@ public final class Healer implements Agent {
    * cannot be rebuilt, since it might not start again.
    */
   private void reopenToDropFiles() {
-    if (!awaitingClose.isEmpty() && known.stream().allMatch(Corruption::isRepairable)) {
-      quarantine.needReopen();
+    if (!awaitingClose.isEmpty() && corruptions.stream().allMatch(Corruption::isRepairable)) {
+      quarantine.requestReopen();
     }
   }
 
@@ -455,12 +461,12 @@ public final class Healer implements Agent {
   }
 
   private void add(Corruption corruption) {
-    if (known.contains(corruption)) {
+    if (corruptions.contains(corruption)) {
       return;
     }
-    known.add(corruption);
+    corruptions.add(corruption);
     scheduleReread(corruption, RETRY_NANOS);
-    quarantine.publish(known);
+    quarantine.publish(corruptions);
     metrics.onFound(corruption);
     LOG.atError()
         .addKeyValue("cause", corruption.cause())
@@ -472,9 +478,9 @@ public final class Healer implements Agent {
   }
 
   private void forget(Corruption corruption) {
-    known.remove(corruption);
+    corruptions.remove(corruption);
     rereads.remove(corruption);
-    quarantine.publish(known);
+    quarantine.publish(corruptions);
   }
 
   private void release(Corruption corruption) {
@@ -484,15 +490,15 @@ public final class Healer implements Agent {
   }
 
   private @Nullable ReadView viewOf(long regionId) {
-    RegionHandle handle = parts.directory().handle(regionId);
+    RegionHandle handle = deps.directory().handle(regionId);
     return handle == null ? null : handle.view();
   }
 
   private static @Nullable CorruptFile fileOf(Corruption corruption) {
     return switch (corruption) {
-      case Corruption.OfFile data -> data.file();
-      case Corruption.OfMetadata metadata -> metadata.file();
-      case Corruption.Unreadable _, Corruption.Outvoted _ -> null;
+      case Corruption.DataSst data -> data.file();
+      case Corruption.MetadataSst metadata -> metadata.file();
+      case Corruption.Unreadable _, Corruption.Diverged _ -> null;
     };
   }
 }

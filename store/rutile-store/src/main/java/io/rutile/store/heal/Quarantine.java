@@ -36,12 +36,12 @@ public final class Quarantine {
   private final ConcurrentSkipListMap<Long, Optional<String>> suspects =
       new ConcurrentSkipListMap<>();
   private final CompletableFuture<Void> reopen = new CompletableFuture<>();
-  private final Queue<Corruption.Outvoted> verdicts = new ConcurrentLinkedQueue<>();
-  private final Queue<Long> disputed = new ConcurrentLinkedQueue<>();
-  private final AtomicLong differences = new AtomicLong();
-  private final AtomicLong repeatedDifferences = new AtomicLong();
+  private final Queue<Corruption.Diverged> divergedReplicas = new ConcurrentLinkedQueue<>();
+  private final Queue<Long> mismatchedRegions = new ConcurrentLinkedQueue<>();
+  private final AtomicLong mismatches = new AtomicLong();
+  private final AtomicLong repeatedMismatches = new AtomicLong();
   private final AtomicLong version = new AtomicLong();
-  private volatile List<Corruption> known = List.of();
+  private volatile List<Corruption> corruptions = List.of();
 
   /**
    * Maps each region to the epoch version at which a read hit corruption. A split may move the bad
@@ -49,11 +49,11 @@ public final class Quarantine {
    */
   private final Map<Long, Long> failedReads = new ConcurrentHashMap<>();
 
-  private final ConcurrentSkipListSet<Long> toProbe = new ConcurrentSkipListSet<>();
-  private final Map<Long, Probed> probed = new ConcurrentHashMap<>();
+  private final ConcurrentSkipListSet<Long> probeRequests = new ConcurrentSkipListSet<>();
+  private final Map<Long, ProbeResult> probeResults = new ConcurrentHashMap<>();
 
   /** Whether all of a replica could be read at that epoch version. */
-  private record Probed(long version, boolean readable, long expiresNanos) {}
+  private record ProbeResult(long version, boolean readable, long expiresNanos) {}
 
   public Quarantine(RegionDirectory directory) {
     this.directory = directory;
@@ -73,7 +73,7 @@ public final class Quarantine {
     ReadView view = handle == null ? null : handle.view();
     if (view != null) {
       failedReads.put(regionId, view.image().version());
-      probed.computeIfPresent(regionId, (_, last) -> last.readable() ? null : last);
+      probeResults.computeIfPresent(regionId, (_, last) -> last.readable() ? null : last);
     }
     suspect(regionId, corruption.dataFile());
     return true;
@@ -84,19 +84,19 @@ public final class Quarantine {
    * recheck.
    */
   public void onReplicasDiffer(long regionId, boolean repeated) {
-    differences.incrementAndGet();
+    mismatches.incrementAndGet();
     if (repeated) {
-      repeatedDifferences.incrementAndGet();
+      repeatedMismatches.incrementAndGet();
     } else {
-      disputed.add(regionId);
+      mismatchedRegions.add(regionId);
       wake();
     }
   }
 
   /** The local replica has differed from the majority twice, most recently at {@code index}. */
-  public void onOutvoted(RegionImage image, long index) {
-    verdicts.add(
-        new Corruption.Outvoted(
+  public void onDiverged(RegionImage image, long index) {
+    divergedReplicas.add(
+        new Corruption.Diverged(
             new KeyRange(image.start(), image.end()),
             "region "
                 + image.id()
@@ -106,20 +106,20 @@ public final class Quarantine {
   }
 
   /** The number of consistency checks that have found a mismatch, on any replica. */
-  public long differences() {
-    return differences.get();
+  public long mismatches() {
+    return mismatches.get();
   }
 
-  long repeatedDifferences() {
-    return repeatedDifferences.get();
+  long repeatedMismatches() {
+    return repeatedMismatches.get();
   }
 
-  Corruption.@Nullable Outvoted takeVerdict() {
-    return verdicts.poll();
+  Corruption.@Nullable Diverged pollDiverged() {
+    return divergedReplicas.poll();
   }
 
-  @Nullable Long takeDisputed() {
-    return disputed.poll();
+  @Nullable Long pollMismatchedRegion() {
+    return mismatchedRegions.poll();
   }
 
   public boolean covers(RegionImage image) {
@@ -131,7 +131,7 @@ public final class Quarantine {
    */
   public boolean isProvenCorrupt(RegionImage image) {
     return covers(image)
-        && (failedReads.getOrDefault(image.id(), -1L) == image.version() || isCondemned(image));
+        && (failedReads.getOrDefault(image.id(), -1L) == image.version() || isMarkedBad(image));
   }
 
   /**
@@ -139,14 +139,14 @@ public final class Quarantine {
    * probe if there is no recent result.
    */
   public boolean isProvenReadable(RegionImage image) {
-    if (isCondemned(image)) {
+    if (isMarkedBad(image)) {
       return false;
     }
-    Probed last = probed.get(image.id());
+    ProbeResult last = probeResults.get(image.id());
     if (last != null && last.version() == image.version()) {
       return last.readable();
     }
-    if (toProbe.add(image.id())) {
+    if (probeRequests.add(image.id())) {
       wake();
     }
     return false;
@@ -157,35 +157,36 @@ public final class Quarantine {
    * attempts. Blocks on disk.
    */
   public boolean isIntact(EngineReader engine, KeyRange range) {
-    return known.stream()
-            .noneMatch(one -> one instanceof Corruption.Outvoted && one.range().overlaps(range))
+    return corruptions.stream()
+            .noneMatch(corruption ->
+                corruption instanceof Corruption.Diverged && corruption.range().overlaps(range))
         && IntStream.range(0, 2).anyMatch(_ -> ReplicaProbe.run(engine, range) == null);
   }
 
   @Nullable Long takeProbeRequest() {
-    return toProbe.pollFirst();
+    return probeRequests.pollFirst();
   }
 
   void expireProbes(long nowNanos) {
-    probed.values().removeIf(last -> nowNanos - last.expiresNanos() >= 0);
+    probeResults.values().removeIf(last -> nowNanos - last.expiresNanos() >= 0);
   }
 
   void onProbed(RegionImage image, boolean readable, long expiresNanos) {
     if (readable) {
       failedReads.remove(image.id());
     }
-    probed.put(image.id(), new Probed(image.version(), readable, expiresNanos));
-    toProbe.remove(image.id()); // The request may have been repeated during the probe.
+    probeResults.put(image.id(), new ProbeResult(image.version(), readable, expiresNanos));
+    probeRequests.remove(image.id()); // The request may have been repeated during the probe.
   }
 
-  private boolean isCondemned(RegionImage image) {
-    return known.stream().anyMatch(corruption -> condemns(corruption, image));
+  private boolean isMarkedBad(RegionImage image) {
+    return corruptions.stream().anyMatch(corruption -> marksReplicaBad(corruption, image));
   }
 
-  private static boolean condemns(Corruption corruption, RegionImage image) {
+  private static boolean marksReplicaBad(Corruption corruption, RegionImage image) {
     return switch (corruption) {
-      case Corruption.OfFile _, Corruption.OfMetadata _ -> false;
-      case Corruption.Outvoted _, Corruption.Unreadable _ ->
+      case Corruption.DataSst _, Corruption.MetadataSst _ -> false;
+      case Corruption.Diverged _, Corruption.Unreadable _ ->
           Bytes.overlap(
               corruption.range().start(), corruption.range().end(), image.start(), image.end());
     };
@@ -198,7 +199,7 @@ public final class Quarantine {
    */
   public List<Long> regionIds() {
     TreeSet<Long> ids = new TreeSet<>();
-    for (KeyRange range : ranges(known)) {
+    for (KeyRange range : ranges(corruptions)) {
       directory
           .overlapping(range.start(), range.end())
           .forEach(image -> addWithTargets(image.id(), ids));
@@ -214,7 +215,7 @@ public final class Quarantine {
   }
 
   public boolean isEmpty() {
-    return known.isEmpty();
+    return corruptions.isEmpty();
   }
 
   /** Returns a counter that increases just before corruption is added or released. */
@@ -224,7 +225,7 @@ public final class Quarantine {
 
   /** A one-line description of each corruption. */
   public List<String> causes() {
-    return known.stream().map(Corruption::cause).toList();
+    return corruptions.stream().map(Corruption::cause).toList();
   }
 
   /** Completes when a repair can only finish by closing the engine and opening it again. */
@@ -236,13 +237,13 @@ public final class Quarantine {
    * Describes any corruption in the store's own records, which only a rebuild of the store repairs.
    */
   public Optional<String> corruptMetadata() {
-    return known.stream()
-        .filter(Corruption.OfMetadata.class::isInstance)
+    return corruptions.stream()
+        .filter(Corruption.MetadataSst.class::isInstance)
         .map(Corruption::cause)
         .findFirst();
   }
 
-  void needReopen() {
+  void requestReopen() {
     reopen.complete(null);
   }
 
@@ -275,16 +276,16 @@ public final class Quarantine {
 
   void publish(List<Corruption> current) {
     version.incrementAndGet();
-    probed.clear();
-    if (current.size() < known.size()) {
+    probeResults.clear();
+    if (current.size() < corruptions.size()) {
       failedReads.clear();
     }
     directory.setQuarantined(ranges(current));
-    known = List.copyOf(current);
+    corruptions = List.copyOf(current);
   }
 
   public List<KeyRange> ranges() {
-    return ranges(known);
+    return ranges(corruptions);
   }
 
   private static List<KeyRange> ranges(List<Corruption> corruptions) {

@@ -52,7 +52,7 @@ final class QuarantineFile {
    * The file's lines for each diverged or unreadable replica. They are kept after the peer is
    * removed, since its rows may stay as a remnant.
    */
-  private final Map<Corruption, Set<String>> verdicts = new HashMap<>();
+  private final Map<Corruption, Set<String>> replicaLines = new HashMap<>();
 
   QuarantineFile(Path directory) {
     this.path = directory.resolve(NAME);
@@ -75,15 +75,15 @@ final class QuarantineFile {
     return !stored.isEmpty();
   }
 
-  boolean lists(FileIntegrity.DataFile file) {
+  boolean contains(FileIntegrity.DataFile file) {
     return stored.contains(FILE + file.name());
   }
 
-  boolean listsOutvoted(RegionImage replica) {
+  boolean containsDiverged(RegionImage replica) {
     return stored.contains(line(OUTVOTED, replica));
   }
 
-  boolean listsUnreadable(RegionImage replica) {
+  boolean containsUnreadable(RegionImage replica) {
     return stored.contains(line(UNREADABLE, replica));
   }
 
@@ -91,7 +91,7 @@ final class QuarantineFile {
    * Returns the corruption recorded for the peer that left this remnant. It stays listed until it
    * is released.
    */
-  List<Corruption> verdictsOn(Region remnant) {
+  List<Corruption> restoreForRemnant(Region remnant) {
     KeyRange range =
         new KeyRange(remnant.getStartKey().toByteArray(), remnant.getEndKey().toByteArray());
     List<Corruption> found = new ArrayList<>();
@@ -102,9 +102,9 @@ final class QuarantineFile {
         String cause = "the removed replica of region " + remnant.getId() + " was " + kind.strip();
         found.add(
             kind.equals(OUTVOTED)
-                ? new Corruption.Outvoted(range, cause)
+                ? new Corruption.Diverged(range, cause)
                 : new Corruption.Unreadable(range, cause));
-        verdicts.put(found.getLast(), new TreeSet<>(Set.of(line)));
+        replicaLines.put(found.getLast(), new TreeSet<>(Set.of(line)));
       }
     }
     return found;
@@ -114,15 +114,15 @@ final class QuarantineFile {
    * Rewrites the file if the list has changed. A failure does not block the repair; the next call
    * retries.
    */
-  void save(List<Corruption> known, RegionDirectory directory) {
-    verdicts.keySet().retainAll(known);
+  void save(List<Corruption> corruptions, RegionDirectory directory) {
+    replicaLines.keySet().retainAll(corruptions);
     NavigableSet<String> lines = new TreeSet<>();
-    for (Corruption corruption : known) {
+    for (Corruption corruption : corruptions) {
       lines.addAll(
           switch (corruption) {
-            case Corruption.OfFile data -> List.of(FILE + data.file().name());
-            case Corruption.OfMetadata metadata -> List.of(FILE + metadata.file().name());
-            case Corruption.Outvoted _ -> lines(OUTVOTED, corruption, directory);
+            case Corruption.DataSst data -> List.of(FILE + data.file().name());
+            case Corruption.MetadataSst metadata -> List.of(FILE + metadata.file().name());
+            case Corruption.Diverged _ -> lines(OUTVOTED, corruption, directory);
             case Corruption.Unreadable _ -> lines(UNREADABLE, corruption, directory);
           });
     }
@@ -149,7 +149,7 @@ final class QuarantineFile {
   }
 
   private Set<String> lines(String kind, Corruption corruption, RegionDirectory directory) {
-    Set<String> lines = verdicts.computeIfAbsent(corruption, _ -> new TreeSet<>());
+    Set<String> lines = replicaLines.computeIfAbsent(corruption, _ -> new TreeSet<>());
     directory
         .overlapping(corruption.range().start(), corruption.range().end())
         .forEach(replica -> lines.add(line(kind, replica)));

@@ -51,7 +51,7 @@ record ScrubRecord(long startedMillis, long finishedMillis, Phase phase, byte[] 
     }
   }
 
-  ScrubRecord at(Phase next, byte[] reached) {
-    return new ScrubRecord(startedMillis, finishedMillis, next, reached);
+  ScrubRecord withPosition(Phase next, byte[] newPosition) {
+    return new ScrubRecord(startedMillis, finishedMillis, next, newPosition);
   }
 }

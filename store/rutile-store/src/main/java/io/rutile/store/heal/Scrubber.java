@@ -66,15 +66,15 @@ public final class Scrubber implements Agent {
   /**
    * The scrubber's dependencies.
    *
-   * @param compare runs a region's consistency check; completes once this store has hashed its
-   *     replica
+   * @param checkConsistency runs a region's consistency check; completes once this store has hashed
+   *     its replica
    */
-  public record Parts(
+  public record Dependencies(
       KvEngine engine,
       RegionDirectory directory,
       Clock clock,
       Supplier<ScrubConfig> config,
-      LongFunction<CompletionStage<Void>> compare) {}
+      LongFunction<CompletionStage<Void>> checkConsistency) {}
 
   /** Commands for the scrubber; never lost. */
   public enum Event {
@@ -83,7 +83,7 @@ public final class Scrubber implements Agent {
     NOT_COMPARED
   }
 
-  private final Parts parts;
+  private final Dependencies deps;
   private final Clock clock;
   private final Mailbox<Event> mailbox = new Mailbox<>();
   private final ArrayDeque<DataFile> files = new ArrayDeque<>();
@@ -96,17 +96,17 @@ public final class Scrubber implements Agent {
   private boolean planned;
   private boolean requested;
   private boolean comparing;
-  private boolean lastAsked;
+  private boolean lastRegionChecked;
   private long totalBytes;
   private long doneBytes;
   private long verified;
   private long compared;
   private long skipped;
 
-  public Scrubber(Parts parts, MetricRegistry registry) {
-    this.parts = parts;
-    this.clock = parts.clock();
-    this.record = ScrubRecord.read(parts.engine());
+  public Scrubber(Dependencies deps, MetricRegistry registry) {
+    this.deps = deps;
+    this.clock = deps.clock();
+    this.record = ScrubRecord.read(deps.engine());
     this.openedNanos = clock.monotonicNanos();
     this.nextNanos = openedNanos + POLL_NANOS;
     this.status =
@@ -116,11 +116,11 @@ public final class Scrubber implements Agent {
             "rutile_scrub_finished_timestamp_seconds",
             "When the last scrub finished, in Unix time; 0 if none has.")
         .labels()
-        .callback(() -> status.finishedMillis() / 1e3);
+        .setSource(() -> status.finishedMillis() / 1e3);
     registry
         .gauge("rutile_scrub_progress", "Progress of the running scrub, from 0 to 1.")
         .labels()
-        .callback(() -> status.percent() / 1e2);
+        .setSource(() -> status.percent() / 1e2);
   }
 
   /** Starts a scrub at the full rate. A scheduled one that is running starts over. */
@@ -143,12 +143,12 @@ public final class Scrubber implements Agent {
   }
 
   @Override
-  public long nextTurnNanos() {
+  public long nextRunNanos() {
     return comparing ? Long.MAX_VALUE : nextNanos;
   }
 
   @Override
-  public boolean turn() {
+  public boolean runOnce() {
     Event event = mailbox.poll();
     if (event == null && (comparing || clock.monotonicNanos() < nextNanos)) {
       return false;
@@ -157,7 +157,7 @@ public final class Scrubber implements Agent {
       if (event == null) {
         step();
       } else {
-        on(event);
+        handle(event);
       }
     } catch (EngineException e) {
       LOG.warn("scrub step failed", e);
@@ -171,7 +171,7 @@ public final class Scrubber implements Agent {
     return true;
   }
 
-  private void on(Event event) {
+  private void handle(Event event) {
     switch (event) {
       case REQUESTED -> {
         if (!requested) {
@@ -187,7 +187,7 @@ public final class Scrubber implements Agent {
 
   private void step() {
     nextNanos = clock.monotonicNanos() + POLL_NANOS;
-    if (!requested && parts.config().get().interval().isZero()) {
+    if (!requested && deps.config().get().interval().isZero()) {
       return;
     }
     if (record.phase() != Phase.IDLE && !planned) {
@@ -205,7 +205,7 @@ public final class Scrubber implements Agent {
   }
 
   private boolean isDue() {
-    long intervalMillis = parts.config().get().interval().toMillis();
+    long intervalMillis = deps.config().get().interval().toMillis();
     if (record.startedMillis() == 0) {
       long upNanos = clock.monotonicNanos() - openedNanos;
       return upNanos >= Math.min(FIRST_DELAY_NANOS, TimeUnit.MILLISECONDS.toNanos(intervalMillis));
@@ -217,7 +217,7 @@ public final class Scrubber implements Agent {
   private void begin() {
     record = new ScrubRecord(clock.wallMillis(), record.finishedMillis(), Phase.FILES, Bytes.EMPTY);
     planned = false;
-    lastAsked = false;
+    lastRegionChecked = false;
     verified = 0;
     compared = 0;
     skipped = 0;
@@ -234,7 +234,7 @@ public final class Scrubber implements Agent {
     boolean inFiles = record.phase() == Phase.FILES;
     String last = new String(record.position(), UTF_8);
     for (DataFile file :
-        parts.engine().integrity().files().stream()
+        deps.engine().integrity().files().stream()
             .sorted(Comparator.comparing(DataFile::name, FILE_ORDER))
             .toList()) {
       boolean pending = inFiles && FILE_ORDER.compare(file.name(), last) > 0;
@@ -243,8 +243,8 @@ public final class Scrubber implements Agent {
       }
       count(file.bytes(), pending);
     }
-    for (RegionImage image : parts.directory().images()) {
-      if (leads(image)) {
+    for (RegionImage image : deps.directory().images()) {
+      if (isLeader(image)) {
         count(sizeOf(image), inFiles || Bytes.compare(image.start(), record.position()) >= 0);
       }
     }
@@ -259,14 +259,14 @@ public final class Scrubber implements Agent {
   private void verifyNextFile() {
     DataFile file = files.poll();
     if (file == null) {
-      save(record.at(Phase.REGIONS, Bytes.EMPTY));
+      save(record.withPosition(Phase.REGIONS, Bytes.EMPTY));
       nextNanos = clock.monotonicNanos();
       return;
     }
     pace(file.bytes());
-    parts.engine().integrity().verify(file.name());
+    deps.engine().integrity().verify(file.name());
     verified++;
-    save(record.at(Phase.FILES, file.name().getBytes(UTF_8)));
+    save(record.withPosition(Phase.FILES, file.name().getBytes(UTF_8)));
   }
 
   /**
@@ -275,20 +275,20 @@ public final class Scrubber implements Agent {
    */
   private void compareNextRegion() {
     RegionImage next =
-        parts.directory().overlapping(record.position(), Bytes.EMPTY).stream()
-            .filter(this::leads)
+        deps.directory().overlapping(record.position(), Bytes.EMPTY).stream()
+            .filter(this::isLeader)
             .findFirst()
             .orElse(null);
-    if (next == null || lastAsked) {
+    if (next == null || lastRegionChecked) {
       finish();
       return;
     }
     pace(sizeOf(next));
-    lastAsked = next.end().length == 0;
-    save(record.at(Phase.REGIONS, lastAsked ? next.start() : next.end()));
+    lastRegionChecked = next.end().length == 0;
+    save(record.withPosition(Phase.REGIONS, lastRegionChecked ? next.start() : next.end()));
     comparing = true;
     Async.whenComplete(
-        parts.compare().apply(next.id()),
+        deps.checkConsistency().apply(next.id()),
         (_, failure) -> mailbox.offer(failure == null ? Event.COMPARED : Event.NOT_COMPARED));
   }
 
@@ -303,24 +303,24 @@ public final class Scrubber implements Agent {
   }
 
   private void pace(long bytes) {
-    ScrubConfig config = parts.config().get();
+    ScrubConfig config = deps.config().get();
     double rate = (double) config.maxBytesPerSecond();
     if (!requested) {
-      double sufficient = totalBytes / (config.interval().toMillis() / 2e3);
-      rate = Math.min(rate, Math.max(sufficient, (double) MIN_BYTES_PER_SECOND));
+      double requiredRate = totalBytes / (config.interval().toMillis() / 2e3);
+      rate = Math.min(rate, Math.max(requiredRate, (double) MIN_BYTES_PER_SECOND));
     }
-    long counted = Math.max(bytes, MIN_STEP_BYTES);
-    doneBytes += counted;
-    nextNanos = clock.monotonicNanos() + (long) (counted / rate * 1e9);
+    long chargedBytes = Math.max(bytes, MIN_STEP_BYTES);
+    doneBytes += chargedBytes;
+    nextNanos = clock.monotonicNanos() + (long) (chargedBytes / rate * 1e9);
   }
 
   private void save(ScrubRecord changed) {
     record = changed;
-    changed.write(parts.engine());
+    changed.write(deps.engine());
   }
 
-  private boolean leads(RegionImage image) {
-    RegionHandle handle = parts.directory().handle(image.id());
+  private boolean isLeader(RegionImage image) {
+    RegionHandle handle = deps.directory().handle(image.id());
     ReadView view = handle == null ? null : handle.view();
     return view != null && view.leader();
   }
@@ -329,8 +329,7 @@ public final class Scrubber implements Agent {
     long bytes = 0;
     for (Cf cf : Cf.data()) {
       bytes +=
-          parts
-              .engine()
+          deps.engine()
               .approximateSize(cf, DataKeys.of(image.start()), DataKeys.endOf(image.end()));
     }
     return bytes;

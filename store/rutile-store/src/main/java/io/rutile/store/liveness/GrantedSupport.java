@@ -61,10 +61,11 @@ final class GrantedSupport {
   /**
    * Withdraws support if the promise has expired.
    *
-   * @param patienceNanos how long to wait for the next request, if that is longer than the promise
+   * @param gracePeriodNanos how long to wait for the next request, if that is longer than the
+   *     promise
    */
-  void tick(long patienceNanos) {
-    if (grant != null && time.hasPassed(promisedAt, Math.max(promisedNanos, patienceNanos))) {
+  void tick(long gracePeriodNanos) {
+    if (grant != null && time.hasPassed(promisedAt, Math.max(promisedNanos, gracePeriodNanos))) {
       withdraw();
     }
   }

@@ -17,16 +17,16 @@ final class HeldSupport {
   private LeaseBound bound = new LeaseBound();
 
   /** Grants for requests that were sent at or before this time are stale. */
-  private long answeredNanos;
+  private long lastAnsweredNanos;
 
   private long doubts;
 
   /** When this store last saw the neighbor's doubt count or epoch change. */
-  private long undoubtedNanos;
+  private long embargoSinceNanos;
 
   HeldSupport(long incarnation, long nowNanos) {
     this.incarnation = incarnation;
-    this.answeredNanos = nowNanos - 1;
+    this.lastAnsweredNanos = nowNanos - 1;
   }
 
   /** Whether there is an epoch that has not been released; its promise may have run out. */
@@ -53,22 +53,22 @@ final class HeldSupport {
   /** Handles a grant, and returns whether it renewed the support. */
   boolean onGrant(SupportGrant grant, long nowNanos, long timeoutNanos) {
     long sentNanos = grant.getRequest().getSentNanos();
-    if (grant.getRequest().getIncarnation() != incarnation || sentNanos - answeredNanos <= 0) {
+    if (grant.getRequest().getIncarnation() != incarnation || sentNanos - lastAnsweredNanos <= 0) {
       return false;
     }
     if (!held || epoch != grant.getEpoch()) {
       bound.end();
       bound = new LeaseBound();
-      undoubtedNanos = nowNanos;
+      embargoSinceNanos = nowNanos;
     } else if (doubts != grant.getDoubts()) {
-      undoubtedNanos = nowNanos;
+      embargoSinceNanos = nowNanos;
     }
     doubts = grant.getDoubts();
     held = true;
     epoch = grant.getEpoch();
-    answeredNanos = sentNanos;
+    lastAnsweredNanos = sentNanos;
     bound.setEmbargo(
-        new LeaseBound.Embargo(undoubtedNanos, sentNanos, grant.getNoticeNanos() / 10 * 9));
+        new LeaseBound.Embargo(embargoSinceNanos, sentNanos, grant.getNoticeNanos() / 10 * 9));
     bound.extendTo(sentNanos + timeoutNanos / 10 * 9);
     return true;
   }
@@ -79,7 +79,7 @@ final class HeldSupport {
       held = false;
       bound.end();
       releasedEpoch = epoch;
-      answeredNanos = nowNanos;
+      lastAnsweredNanos = nowNanos;
     }
   }
 }

@@ -37,7 +37,7 @@ public final class LivenessView {
    * @param suspects the stores whose leaders the neighbor considers failed
    * @param downSinceNanos the time of the last round trip, if the neighbor is down
    */
-  record Standing(
+  record NeighborStatus(
       State state,
       boolean late,
       long heldEpoch,
@@ -47,28 +47,29 @@ public final class LivenessView {
       List<Long> suspects,
       long downSinceNanos) {}
 
-  private static final Standing UNKNOWN_STORE =
-      new Standing(State.PENDING, false, 0, new LeaseBound(), 0, false, List.of(), 0);
+  private static final NeighborStatus UNKNOWN_STORE =
+      new NeighborStatus(State.PENDING, false, 0, new LeaseBound(), 0, false, List.of(), 0);
 
   private final long incarnation;
-  private final Long2ObjectHashMap<Standing> neighbors;
+  private final Long2ObjectHashMap<NeighborStatus> neighbors;
   private final boolean standingDown;
 
-  LivenessView(long incarnation, Long2ObjectHashMap<Standing> neighbors, boolean standingDown) {
+  LivenessView(
+      long incarnation, Long2ObjectHashMap<NeighborStatus> neighbors, boolean standingDown) {
     this.incarnation = incarnation;
     this.neighbors = neighbors;
     this.standingDown = standingDown;
   }
 
-  Standing of(long storeId) {
+  NeighborStatus of(long storeId) {
     return neighbors.getOrDefault(storeId, UNKNOWN_STORE);
   }
 
-  boolean shows(Long2ObjectHashMap<Standing> standings) {
-    return neighbors.equals(standings);
+  boolean hasSameStatuses(Long2ObjectHashMap<NeighborStatus> statuses) {
+    return neighbors.equals(statuses);
   }
 
-  boolean knows(long storeId) {
+  boolean contains(long storeId) {
     return neighbors.containsKey(storeId);
   }
 
@@ -106,8 +107,8 @@ public final class LivenessView {
 
   /** Whether a store is reachable in both directions and able to store a vote. */
   public boolean canVote(long storeId) {
-    Standing standing = of(storeId);
-    return standing.state() == State.SUPPORTING && !standing.late() && !standing.unfit();
+    NeighborStatus status = of(storeId);
+    return status.state() == State.SUPPORTING && !status.late() && !status.unfit();
   }
 
   public boolean isUnfit(long storeId) {
@@ -121,16 +122,16 @@ public final class LivenessView {
 
   /** Returns how long the store has been {@link State#DOWN}, or zero if it is not. */
   public Duration downFor(long storeId, long nowNanos) {
-    Standing standing = of(storeId);
-    return standing.state() == State.DOWN
-        ? Duration.ofNanos(nowNanos - standing.downSinceNanos())
+    NeighborStatus status = of(storeId);
+    return status.state() == State.DOWN
+        ? Duration.ofNanos(nowNanos - status.downSinceNanos())
         : Duration.ZERO;
   }
 
   public Set<Long> downStores() {
     Set<Long> down = new TreeSet<>();
-    neighbors.forEachLong((storeId, standing) -> {
-      if (standing.state() == State.DOWN) {
+    neighbors.forEachLong((storeId, status) -> {
+      if (status.state() == State.DOWN) {
         down.add(storeId);
       }
     });

@@ -23,17 +23,17 @@ final class Neighbor {
   private final Clock clock;
   private final RunningTime time;
   private final long ownTimeoutNanos;
-  private final Patience ownPatience;
+  private final GracePeriod ownGracePeriod;
   private final GrantedSupport granted;
   private final HeldSupport held;
   private long timeoutNanos;
-  private long patienceNanos;
-  private long heardAt;
+  private long gracePeriodNanos;
+  private long lastHeartbeatAt;
   private long renewedAt;
   private long renewedNanos;
 
   /** When this store sent the last request that the neighbor has answered. */
-  private long askedNanos;
+  private long lastAnsweredRequestNanos;
 
   private boolean legacy;
   private boolean unfit;
@@ -43,17 +43,17 @@ final class Neighbor {
       Clock clock,
       RunningTime time,
       long timeoutNanos,
-      Patience ownPatience,
+      GracePeriod ownGracePeriod,
       SupportEpochs epochs) {
     this.clock = clock;
     this.time = time;
     this.ownTimeoutNanos = timeoutNanos;
-    this.ownPatience = ownPatience;
+    this.ownGracePeriod = ownGracePeriod;
     this.timeoutNanos = timeoutNanos;
     this.granted = new GrantedSupport(time, epochs);
     this.held = new HeldSupport(epochs.incarnation(), clock.monotonicNanos());
-    this.heardAt = time.now();
-    noteRenewal(clock.monotonicNanos());
+    this.lastHeartbeatAt = time.now();
+    recordRenewal(clock.monotonicNanos());
   }
 
   /**
@@ -63,8 +63,8 @@ final class Neighbor {
    */
   void onHeartbeat(Heartbeat heartbeat, boolean standingDown) {
     timeoutNanos = Math.max(ownTimeoutNanos, heartbeat.getTimeoutNanos());
-    patienceNanos = heartbeat.getPatienceNanos();
-    heardAt = time.now();
+    gracePeriodNanos = heartbeat.getPatienceNanos();
+    lastHeartbeatAt = time.now();
     unfit = heartbeat.getUnfit();
     suspects = heartbeat.getSuspectedStoreIdsList();
     granted.onReleased(heartbeat.getReleasedEpoch());
@@ -73,16 +73,16 @@ final class Neighbor {
     }
     if (standingDown) {
       // No grant is expected, so any heartbeat shows that the neighbor is up.
-      noteRenewal(clock.monotonicNanos());
+      recordRenewal(clock.monotonicNanos());
     } else if (heartbeat.hasGrant()
         && held.onGrant(heartbeat.getGrant(), clock.monotonicNanos(), timeoutNanos)) {
       legacy = false;
-      noteRenewal(heartbeat.getGrant().getRequest().getSentNanos());
+      recordRenewal(heartbeat.getGrant().getRequest().getSentNanos());
     }
   }
 
-  private void noteRenewal(long sentNanos) {
-    askedNanos = sentNanos;
+  private void recordRenewal(long sentNanos) {
+    lastAnsweredRequestNanos = sentNanos;
     renewedAt = time.now();
     renewedNanos = clock.monotonicNanos();
   }
@@ -94,8 +94,8 @@ final class Neighbor {
   }
 
   void tick() {
-    granted.tick(patienceNanos);
-    if (time.hasPassed(renewedAt, Math.max(timeoutNanos, ownPatience.nanos()))) {
+    granted.tick(gracePeriodNanos);
+    if (time.hasPassed(renewedAt, Math.max(timeoutNanos, ownGracePeriod.nanos()))) {
       release();
     }
   }
@@ -107,7 +107,7 @@ final class Neighbor {
 
   /** The age of the last answered request. Unlike running time, it includes this store's pauses. */
   long silenceNanos() {
-    return clock.monotonicNanos() - askedNanos;
+    return clock.monotonicNanos() - lastAnsweredRequestNanos;
   }
 
   void release() {
@@ -126,7 +126,7 @@ final class Neighbor {
 
   /** Whether the neighbor could take over from this store. */
   boolean isFit() {
-    return !unfit && !time.hasPassed(heardAt, timeoutNanos);
+    return !unfit && !time.hasPassed(lastHeartbeatAt, timeoutNanos);
   }
 
   /** Whether this store considers the neighbor's leaders failed. */
@@ -141,11 +141,11 @@ final class Neighbor {
     return !held.isHeld() && granted.epoch() == 0;
   }
 
-  LivenessView.Standing standing() {
+  LivenessView.NeighborStatus status() {
     State state = state();
-    return new LivenessView.Standing(
+    return new LivenessView.NeighborStatus(
         state,
-        time.hasPassed(renewedAt, Math.max(timeoutNanos, patienceNanos)),
+        time.hasPassed(renewedAt, Math.max(timeoutNanos, gracePeriodNanos)),
         held.epoch(),
         held.bound(),
         granted.epoch(),
@@ -155,7 +155,7 @@ final class Neighbor {
   }
 
   /** Fills in the fields that are about this neighbor. */
-  void describe(Heartbeat.Builder heartbeat, long doubts, Duration notice) {
+  void fillHeartbeat(Heartbeat.Builder heartbeat, long doubts, Duration notice) {
     heartbeat.setReleasedEpoch(held.releasedEpoch());
     SupportGrant grant = granted.grant();
     if (grant != null) {

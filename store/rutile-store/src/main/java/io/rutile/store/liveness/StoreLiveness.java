@@ -5,7 +5,7 @@ import io.rutile.proto.livenesspb.Heartbeat;
 import io.rutile.proto.livenesspb.SupportRequest;
 import io.rutile.store.agent.Agent;
 import io.rutile.store.agent.Mailbox;
-import io.rutile.store.liveness.LivenessView.Standing;
+import io.rutile.store.liveness.LivenessView.NeighborStatus;
 import io.rutile.store.liveness.LivenessView.State;
 import java.time.Duration;
 import java.util.Map;
@@ -56,8 +56,8 @@ public final class StoreLiveness implements Agent {
    *
    * @param incarnation a random number that differs after every restart
    * @param timeout the liveness timeout, or zero if store liveness is disabled
-   * @param maxTimeout the maximum {@link Patience}
-   * @param notice how long a follower still withholds its vote after {@link #doubt}
+   * @param maxTimeout the maximum {@link GracePeriod}
+   * @param notice how long a follower still withholds its vote after {@link #reportDoubt}
    */
   public record Identity(
       long clusterId,
@@ -80,7 +80,7 @@ public final class StoreLiveness implements Agent {
   private final Identity self;
   private final Clock clock;
   private final RunningTime time;
-  private final Patience patience;
+  private final GracePeriod gracePeriod;
   private final SupportEpochs epochs;
   private final Mailbox<Input> mailbox = new Mailbox<>();
   private final Map<Long, Neighbor> neighbors = new TreeMap<>();
@@ -89,15 +89,15 @@ public final class StoreLiveness implements Agent {
   private volatile LivenessView view;
   private volatile long longestPromiseNanos;
   private boolean unfit;
-  private long forgottenAt;
+  private long prunedAt;
 
   public StoreLiveness(Identity self, Clock clock) {
     this.self = self;
     this.clock = clock;
     this.time = new RunningTime(clock, self.timeout().dividedBy(HEARTBEATS_PER_TIMEOUT));
-    this.patience = new Patience(time, self.maxTimeout());
+    this.gracePeriod = new GracePeriod(time, self.maxTimeout());
     this.epochs = new SupportEpochs(self.incarnation());
-    this.view = new LivenessView(self.incarnation(), newStandings(), false);
+    this.view = new LivenessView(self.incarnation(), newStatusMap(), false);
   }
 
   /**
@@ -151,13 +151,13 @@ public final class StoreLiveness implements Agent {
    * Reports that a local follower may soon vote against its leader on that store. Later heartbeats
    * no longer prolong the leases that rely on the follower's past acknowledgments.
    */
-  public void doubt(long storeId) {
+  public void reportDoubt(long storeId) {
     doubts.merge(storeId, 1L, Long::sum);
   }
 
   /** Starts monitoring a store that shares a region with this one. */
   public void watch(long storeId) {
-    if (storeId != self.storeId() && !view.knows(storeId)) {
+    if (storeId != self.storeId() && !view.contains(storeId)) {
       offer(new Input.Watch(storeId));
     }
   }
@@ -189,12 +189,12 @@ public final class StoreLiveness implements Agent {
   }
 
   @Override
-  public long nextTurnNanos() {
+  public long nextRunNanos() {
     return neighbors.isEmpty() ? Long.MAX_VALUE : time.nextTickNanos();
   }
 
   @Override
-  public boolean turn() {
+  public boolean runOnce() {
     boolean received = false;
     boolean changed = false;
     for (Input input = mailbox.poll(); input != null; input = mailbox.poll()) {
@@ -203,9 +203,9 @@ public final class StoreLiveness implements Agent {
     }
     boolean ticked = !neighbors.isEmpty() && time.tick();
     if (ticked) {
-      patience.tick(majoritySilenceNanos());
+      gracePeriod.tick(majoritySilenceNanos());
       neighbors.values().forEach(Neighbor::tick);
-      forgetUnusedNeighbors();
+      pruneUnusedNeighbors();
     }
     boolean urgent = (changed || ticked) && publish();
     if (ticked || urgent) {
@@ -221,7 +221,7 @@ public final class StoreLiveness implements Agent {
         longestPromiseNanos = Math.max(longestPromiseNanos, heartbeat.getTimeoutNanos());
         Neighbor sender = neighbor(heartbeat.getFromStoreId());
         sender.onHeartbeat(heartbeat, view.isStandingDown());
-        return !sender.standing().equals(view.of(heartbeat.getFromStoreId()));
+        return !sender.status().equals(view.of(heartbeat.getFromStoreId()));
       }
       case Input.Unsupported(long storeId) -> neighbor(storeId).onUnsupported();
       case Input.Watch(long storeId) -> neighbor(storeId);
@@ -232,7 +232,7 @@ public final class StoreLiveness implements Agent {
 
   private Neighbor neighbor(long storeId) {
     return neighbors.computeIfAbsent(
-        storeId, _ -> new Neighbor(clock, time, self.timeout().toNanos(), patience, epochs));
+        storeId, _ -> new Neighbor(clock, time, self.timeout().toNanos(), gracePeriod, epochs));
   }
 
   /** The median silence of all stores, counting this store's as zero. */
@@ -247,9 +247,9 @@ public final class StoreLiveness implements Agent {
   }
 
   /** Forgets the stores that do not answer and share no region, so no majority counts them. */
-  private void forgetUnusedNeighbors() {
-    if (time.hasPassed(forgottenAt, self.timeout().toNanos())) {
-      forgottenAt = time.now();
+  private void pruneUnusedNeighbors() {
+    if (time.hasPassed(prunedAt, self.timeout().toNanos())) {
+      prunedAt = time.now();
       neighbors
           .entrySet()
           .removeIf(e -> e.getValue().isDetached() && !host().sharesRegionWith(e.getKey()));
@@ -263,21 +263,21 @@ public final class StoreLiveness implements Agent {
     if (standingDown) {
       neighbors.values().forEach(Neighbor::release);
     }
-    Long2ObjectHashMap<Standing> standings = newStandings();
-    neighbors.forEach((storeId, neighbor) -> standings.put(storeId, neighbor.standing()));
+    Long2ObjectHashMap<NeighborStatus> statuses = newStatusMap();
+    neighbors.forEach((storeId, neighbor) -> statuses.put(storeId, neighbor.status()));
     boolean urgent = standingDown != old.isStandingDown();
-    if (!urgent && old.shows(standings)) {
+    if (!urgent && old.hasSameStatuses(statuses)) {
       return false;
     }
     boolean supportChanged = false;
     for (long storeId : neighbors.keySet()) {
-      Standing before = old.of(storeId);
-      Standing after = standings.getOrDefault(storeId, before);
-      supportChanged |= countedEpoch(before) != countedEpoch(after);
-      urgent |= before.grantedEpoch() != after.grantedEpoch() || !old.knows(storeId);
-      report(storeId, before.state(), after.state());
+      NeighborStatus before = old.of(storeId);
+      NeighborStatus after = statuses.getOrDefault(storeId, before);
+      supportChanged |= activeEpoch(before) != activeEpoch(after);
+      urgent |= before.grantedEpoch() != after.grantedEpoch() || !old.contains(storeId);
+      onStateChange(storeId, before.state(), after.state());
     }
-    view = new LivenessView(self.incarnation(), standings, standingDown);
+    view = new LivenessView(self.incarnation(), statuses, standingDown);
     if (standingDown != old.isStandingDown()) {
       LOG.warn(standingDown ? "store is unhealthy, giving up its leaders" : "store may lead again");
     }
@@ -285,11 +285,11 @@ public final class StoreLiveness implements Agent {
     return urgent || supportChanged;
   }
 
-  private static long countedEpoch(Standing standing) {
-    return standing.state() == State.SUPPORTING ? standing.heldEpoch() : 0;
+  private static long activeEpoch(NeighborStatus status) {
+    return status.state() == State.SUPPORTING ? status.heldEpoch() : 0;
   }
 
-  private static Long2ObjectHashMap<Standing> newStandings() {
+  private static Long2ObjectHashMap<NeighborStatus> newStatusMap() {
     // Disable iterator caching, because many threads read the map.
     return new Long2ObjectHashMap<>(8, 0.65f, false);
   }
@@ -306,7 +306,7 @@ public final class StoreLiveness implements Agent {
             .setClusterId(self.clusterId())
             .setFromStoreId(self.storeId())
             .setTimeoutNanos(self.timeout().toNanos())
-            .setPatienceNanos(patience.nanos())
+            .setPatienceNanos(gracePeriod.nanos())
             .setUnfit(unfit);
     if (!view.isStandingDown()) {
       common.setRequest(
@@ -321,12 +321,12 @@ public final class StoreLiveness implements Agent {
     });
     neighbors.forEach((storeId, neighbor) -> {
       Heartbeat.Builder heartbeat = common.clone().setToStoreId(storeId);
-      neighbor.describe(heartbeat, doubts.getOrDefault(storeId, 0L), self.notice());
+      neighbor.fillHeartbeat(heartbeat, doubts.getOrDefault(storeId, 0L), self.notice());
       host().send(heartbeat.build());
     });
   }
 
-  private void report(long storeId, State before, State after) {
+  private void onStateChange(long storeId, State before, State after) {
     if (before == after) {
       return;
     }

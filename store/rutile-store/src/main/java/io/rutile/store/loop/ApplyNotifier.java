@@ -38,7 +38,7 @@ record ApplyNotifier(Consumer<StoreCommand> toLoop, Quarantine quarantine)
   }
 
   @Override
-  public void thaw(long sourceId) {
+  public void unfreeze(long sourceId) {
     toLoop.accept(new PeerCommand.Unfreeze(sourceId));
   }
 }

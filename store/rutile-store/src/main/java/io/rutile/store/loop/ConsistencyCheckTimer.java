@@ -33,17 +33,17 @@ final class ConsistencyCheckTimer {
       return;
     }
     lastNanos = now;
-    Long oldest = choose(now);
+    Long oldest = leastRecentlyChecked(now);
     if (oldest != null) {
       checkedNanos.put(oldest, now);
       toPeer.accept(new PeerCommand.CheckConsistency(oldest, false, new CompletableFuture<>()));
     }
   }
 
-  private @Nullable Long choose(long now) {
-    Map<Long, Long> led = new HashMap<>();
+  private @Nullable Long leastRecentlyChecked(long now) {
+    Map<Long, Long> leaderCheckTimes = new HashMap<>();
     Long oldest = null;
-    long longest = -1;
+    long maxAge = -1;
     for (RegionHandle handle : store.directory().handles()) {
       ReadView view = handle.view();
       if (view == null || !view.leader()) {
@@ -51,15 +51,15 @@ final class ConsistencyCheckTimer {
       }
       Long checked = checkedNanos.get(handle.regionId());
       if (checked != null) {
-        led.put(handle.regionId(), checked);
+        leaderCheckTimes.put(handle.regionId(), checked);
       }
-      long ago = checked == null ? Long.MAX_VALUE : now - checked;
-      if (ago > longest || (ago == longest && oldest != null && handle.regionId() < oldest)) {
-        longest = ago;
+      long age = checked == null ? Long.MAX_VALUE : now - checked;
+      if (age > maxAge || (age == maxAge && oldest != null && handle.regionId() < oldest)) {
+        maxAge = age;
         oldest = handle.regionId();
       }
     }
-    checkedNanos = led;
+    checkedNanos = leaderCheckTimes;
     return oldest;
   }
 }

@@ -22,7 +22,7 @@ public record EncodedAppends(
 
   private static final int ENTRY_OVERHEAD_BYTES = 8;
 
-  private static final RaftLogBatch.Encoder<Entry> ENTRIES =
+  private static final RaftLogBatch.Encoder<Entry> ENTRY_ENCODER =
       new RaftLogBatch.Encoder<>() {
         @Override
         public int size(Entry entry) {
@@ -41,7 +41,7 @@ public record EncodedAppends(
       };
 
   /** Encodes as many of the pending appends as fill one write. */
-  static EncodedAppends firstOf(List<LogAppend> pending, RaftLog log) {
+  static EncodedAppends encodeNextBatch(List<LogAppend> pending, RaftLog log) {
     List<LogAppend> appends = new ArrayList<>(pending.size());
     long bytes = 0;
     long leaderBytes = 0;
@@ -73,7 +73,7 @@ public record EncodedAppends(
     }
     if (!append.entries().isEmpty()) {
       long first = append.entries().getFirst().getIndex();
-      batch.append(append.regionId(), first, append.entries(), ENTRIES);
+      batch.append(append.regionId(), first, append.entries(), ENTRY_ENCODER);
     }
     if (append.state() != null) {
       batch.putState(append.regionId(), append.state().toByteArray());

@@ -17,7 +17,7 @@ final class FailoverQueue {
   /**
    * High enough to share log syncs and network frames, and low enough to finish in milliseconds.
    */
-  private static final int ELECTIONS_MAX = 128;
+  private static final int MAX_CONCURRENT_ELECTIONS = 128;
 
   private record Attempt(long dueNanos, Peer peer) {}
 
@@ -44,7 +44,7 @@ final class FailoverQueue {
       return;
     }
     electing.removeIf(attempt -> attempt.dueNanos() <= nowNanos || !attempt.peer().isElecting());
-    while (electing.size() < ELECTIONS_MAX
+    while (electing.size() < MAX_CONCURRENT_ELECTIONS
         && !waiting.isEmpty()
         && waiting.element().dueNanos() <= nowNanos) {
       Peer peer = waiting.remove().peer();
@@ -60,7 +60,7 @@ final class FailoverQueue {
 
   /** When {@link #run} has work even if no message arrives. */
   long nextNanos() {
-    if (electing.size() >= ELECTIONS_MAX) {
+    if (electing.size() >= MAX_CONCURRENT_ELECTIONS) {
       return electing.stream().mapToLong(Attempt::dueNanos).min().orElseThrow();
     }
     return waiting.isEmpty() ? Long.MAX_VALUE : waiting.element().dueNanos();

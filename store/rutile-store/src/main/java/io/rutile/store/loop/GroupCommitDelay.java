@@ -15,9 +15,9 @@ final class GroupCommitDelay {
    * The maximum delay that a slow loop causes the others, as a multiple of the last write's
    * duration.
    */
-  private static final int WRITES_MAX = 2;
+  private static final int MAX_DELAY_FACTOR = 2;
 
-  private static final long NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(25);
+  private static final long MAX_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
   private final List<? extends Mailbox<?>> loops;
   private final long[] offered;
@@ -25,7 +25,7 @@ final class GroupCommitDelay {
 
   private GroupCommitDelay(List<? extends Mailbox<?>> loops, long deadlineNanos) {
     this.loops = loops;
-    this.offered = loops.stream().mapToLong(Mailbox::offered).toArray();
+    this.offered = loops.stream().mapToLong(Mailbox::offeredCount).toArray();
     this.deadlineNanos = deadlineNanos;
   }
 
@@ -37,12 +37,13 @@ final class GroupCommitDelay {
   static GroupCommitDelay after(
       long beganNanos, long endedNanos, List<? extends Mailbox<?>> loops) {
     return new GroupCommitDelay(
-        loops, endedNanos + Math.min(WRITES_MAX * (endedNanos - beganNanos), NANOS_MAX));
+        loops,
+        endedNanos + Math.min(MAX_DELAY_FACTOR * (endedNanos - beganNanos), MAX_DELAY_NANOS));
   }
 
   boolean loopsCaughtUp() {
     for (int i = 0; i < offered.length; i++) {
-      if (loops.get(i).taken() < offered[i]) {
+      if (loops.get(i).polledCount() < offered[i]) {
         return false;
       }
     }

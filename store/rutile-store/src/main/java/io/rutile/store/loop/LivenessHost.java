@@ -23,7 +23,7 @@ record LivenessHost(RaftTransport transport, List<Mailbox<StoreCommand>> loops, 
 
   @Override
   public void onDown(long storeId) {
-    store.metrics().messages().storeDown(storeId);
+    store.metrics().messages().recordStoreDown(storeId);
   }
 
   @Override

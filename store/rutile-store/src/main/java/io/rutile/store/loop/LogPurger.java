@@ -23,42 +23,42 @@ import org.slf4j.LoggerFactory;
  */
 final class LogPurger {
   private static final Logger LOG = LoggerFactory.getLogger(LogPurger.class);
-  private static final int TICKS = 2;
+  private static final int PURGE_INTERVAL_TICKS = 2;
 
   /**
    * A forced compaction takes a few ticks to free any space, so it is repeated no more often than
    * this.
    */
-  private static final int FORCE_TICKS = 10;
+  private static final int FORCE_INTERVAL_TICKS = 10;
 
   private final StoreContext store;
   private final Mailbox<LogCommand> logWriter;
-  private final LongConsumer force;
-  private List<LogCommand.Compact> gathered = new ArrayList<>();
+  private final LongConsumer forceCompact;
+  private List<LogCommand.Compact> pending = new ArrayList<>();
   private int ticks;
 
   /**
    * Creates the purger.
    *
-   * @param force makes a region compact its log, if this store leads it
+   * @param forceCompact makes a region compact its log, if this store leads it
    */
-  LogPurger(StoreContext store, Mailbox<LogCommand> logWriter, LongConsumer force) {
+  LogPurger(StoreContext store, Mailbox<LogCommand> logWriter, LongConsumer forceCompact) {
     this.store = store;
     this.logWriter = logWriter;
-    this.force = force;
+    this.forceCompact = forceCompact;
   }
 
   synchronized void add(LogCommand.Compact compaction) {
-    gathered.add(compaction);
+    pending.add(compaction);
   }
 
   synchronized void tick() {
-    if (++ticks % TICKS != 0) {
+    if (++ticks % PURGE_INTERVAL_TICKS != 0) {
       return;
     }
-    boolean forceDue = ticks % FORCE_TICKS == 0;
-    List<LogCommand.Compact> compactions = gathered;
-    gathered = new ArrayList<>();
+    boolean forceDue = ticks % FORCE_INTERVAL_TICKS == 0;
+    List<LogCommand.Compact> compactions = pending;
+    pending = new ArrayList<>();
     store
         .workers()
         .background(() -> {
@@ -82,7 +82,9 @@ final class LogPurger {
     long used = store.raftLog().usedBytes();
     long spare = Math.max(0, store.disk().availableBytes() - store.disk().reservedBytes());
     try {
-      store.raftLog().purge(used / 2 + spare / 2, forceDue || used > spare ? force : _ -> {});
+      store
+          .raftLog()
+          .purge(used / 2 + spare / 2, forceDue || used > spare ? forceCompact : _ -> {});
     } catch (EngineException e) {
       if (!StoreDisk.isFull(e)) {
         throw e;

@@ -67,7 +67,7 @@ final class LogWriteBatch {
   }
 
   void writeWhenSpaceAllows(boolean sync) {
-    disk.persist(() -> write(sync));
+    disk.writeWithRetry(() -> write(sync));
   }
 
   /**
@@ -86,7 +86,7 @@ final class LogWriteBatch {
     } finally {
       ended = clock.monotonicNanos();
       activity.end(DiskActivity.Io.LOG, started);
-      metrics.appendLog(ended - started, bytes);
+      metrics.recordAppendLog(ended - started, bytes);
       event.bytes = bytes;
       event.commit();
     }

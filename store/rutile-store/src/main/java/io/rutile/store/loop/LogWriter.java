@@ -22,7 +22,7 @@ public final class LogWriter implements Agent {
   private static final long SMALL_BATCH_BYTES = 256 << 10;
 
   private final LogWriteBatch writes;
-  private final boolean severalLoops;
+  private final boolean multipleLoops;
   private final Clock clock;
   private final LogBacklog backlog;
   private final LoopMetrics metrics;
@@ -30,12 +30,12 @@ public final class LogWriter implements Agent {
       new Mailbox<>(command ->
           command instanceof LogCommand.Append append ? append.encoded().heapBytes() : 0);
   private final List<LogCommand.Append> written = new ArrayList<>();
-  private final List<Runnable> done = new ArrayList<>();
+  private final List<Runnable> callbacks = new ArrayList<>();
   private volatile GroupCommitDelay delay = GroupCommitDelay.NONE;
 
   public LogWriter(StoreContext store) {
     this.writes = new LogWriteBatch(store);
-    this.severalLoops = store.config().pools().storeLoops() > 1;
+    this.multipleLoops = store.config().pools().storeLoops() > 1;
     this.clock = store.clock();
     this.backlog = store.logBacklog();
     this.metrics = store.metrics().loops();
@@ -52,52 +52,55 @@ public final class LogWriter implements Agent {
   }
 
   @Override
-  public boolean lingers() {
+  public boolean shouldLinger() {
     return !delay.loopsCaughtUp();
   }
 
   @Override
-  public long nextTurnNanos() {
+  public long nextRunNanos() {
     return delay.deadlineNanos();
   }
 
   @Override
-  public boolean turn() {
+  public boolean runOnce() {
     delay = GroupCommitDelay.NONE;
     LogCommand command = mailbox.poll();
     if (command == null) {
       return false;
     }
-    long began = clock.monotonicNanos();
+    long startNanos = clock.monotonicNanos();
     if (command instanceof LogCommand.Append first) {
-      metrics.logWait(began - first.nanos());
+      metrics.recordLogWait(startNanos - first.nanos());
     }
     boolean sync = false;
     while (command != null) {
-      sync |= gather(command);
+      sync |= addToBatch(command);
       command = writes.isFull() ? null : mailbox.poll();
     }
-    metrics.logGathered(clock.monotonicNanos() - began);
+    metrics.recordLogBatchBuild(clock.monotonicNanos() - startNanos);
     writes.writeWhenSpaceAllows(sync);
     for (LogCommand.Append append : written) {
-      append.loop().mailbox().passOn(new StoreCommand.Persisted(append.encoded().appends()));
+      append
+          .loop()
+          .mailbox()
+          .offerWithoutWakeup(new StoreCommand.Persisted(append.encoded().appends()));
     }
     // A single loop already submits the appends of all regions together.
-    if (severalLoops && mailbox.size() > 0 && mailbox.bytes() < SMALL_BATCH_BYTES) {
+    if (multipleLoops && mailbox.size() > 0 && mailbox.bytes() < SMALL_BATCH_BYTES) {
       delay =
           GroupCommitDelay.after(
-              began,
+              startNanos,
               clock.monotonicNanos(),
               written.stream().map(append -> append.loop().mailbox()).toList());
     }
     written.clear();
-    done.forEach(Runnable::run);
-    done.clear();
+    callbacks.forEach(Runnable::run);
+    callbacks.clear();
     return true;
   }
 
   /** Adds a command to the batch, and returns whether it needs a sync. */
-  private boolean gather(LogCommand command) {
+  private boolean addToBatch(LogCommand command) {
     return switch (command) {
       case LogCommand.Append append -> {
         EncodedAppends encoded = append.encoded();
@@ -111,12 +114,12 @@ public final class LogWriter implements Agent {
         yield false;
       }
       case LogCommand.Barrier barrier -> {
-        done.add(barrier.done());
+        callbacks.add(barrier.done());
         yield false;
       }
       case LogCommand.Remove remove -> {
         writes.remove(remove.regionId());
-        done.add(remove.done());
+        callbacks.add(remove.done());
         yield true;
       }
     };

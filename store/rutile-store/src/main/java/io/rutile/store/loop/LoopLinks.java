@@ -20,7 +20,7 @@ public record LoopLinks(
     List<Mailbox<StoreCommand>> loops,
     List<Mailbox<ApplyCommand>> applies,
     Mailbox<LogCommand> logWriter,
-    PeerLoader starts,
+    PeerLoader peerLoader,
     RaftTransport transport,
     Consumer<LogCommand.Compact> compactLog,
     IntConsumer onTick) {

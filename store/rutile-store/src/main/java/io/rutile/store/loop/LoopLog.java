@@ -24,10 +24,10 @@ final class LoopLog {
   private final StoreLoop loop;
   private final LoopLinks links;
   private final RaftLog log;
-  private final @Nullable LogWriteBatch own;
-  private final List<LogAppend> gathered = new ArrayList<>();
+  private final @Nullable LogWriteBatch inlineBatch;
+  private final List<LogAppend> pending = new ArrayList<>();
   private final List<LogAppend> written = new ArrayList<>();
-  private int handedOver;
+  private int batchesInFlight;
 
   private final Clock clock;
   private final LogBacklog backlog;
@@ -38,16 +38,16 @@ final class LoopLog {
     this.log = store.raftLog();
     this.clock = store.clock();
     this.backlog = store.logBacklog();
-    this.own = store.config().pools().logWriters() == 0 ? new LogWriteBatch(store) : null;
+    this.inlineBatch = store.config().pools().logWriters() == 0 ? new LogWriteBatch(store) : null;
   }
 
   void add(LogAppend append) {
-    gathered.add(append);
+    pending.add(append);
   }
 
   /** Drops a region's pending appends, which would otherwise follow the removal of its log. */
-  void forget(long regionId) {
-    gathered.removeIf(append -> append.regionId() == regionId);
+  void dropPending(long regionId) {
+    pending.removeIf(append -> append.regionId() == regionId);
   }
 
   /**
@@ -56,25 +56,28 @@ final class LoopLog {
    */
   void flush() {
     int from = 0;
-    while (from < gathered.size()) {
-      EncodedAppends batch = EncodedAppends.firstOf(gathered.subList(from, gathered.size()), log);
+    while (from < pending.size()) {
+      EncodedAppends batch =
+          EncodedAppends.encodeNextBatch(pending.subList(from, pending.size()), log);
       from += batch.appends().size();
-      if (own != null && handedOver == 0 && writeInline(own, batch)) {
+      if (inlineBatch != null && batchesInFlight == 0 && writeInline(inlineBatch, batch)) {
         written.addAll(batch.appends());
       } else {
-        handedOver++;
+        batchesInFlight++;
         backlog.add(batch.leaderBytes(), batch.followerBytes());
-        links.logWriter().passOn(new LogCommand.Append(loop, batch, clock.monotonicNanos()));
+        links
+            .logWriter()
+            .offerWithoutWakeup(new LogCommand.Append(loop, batch, clock.monotonicNanos()));
       }
     }
-    gathered.clear();
+    pending.clear();
   }
 
   /** Writes the batch on the loop's thread. Returns false if the disk is full. */
-  private boolean writeInline(LogWriteBatch writes, EncodedAppends made) {
+  private boolean writeInline(LogWriteBatch writes, EncodedAppends encoded) {
     links.applies().forEach(Mailbox::wake); // Committed entries must not wait for this sync.
     try {
-      writes.put(made);
+      writes.put(encoded);
       writes.write(true);
       return true;
     } catch (EngineException e) {
@@ -93,7 +96,7 @@ final class LoopLog {
 
   /** Called when the log writer has finished one of this loop's batches. */
   void onPersisted() {
-    handedOver--;
+    batchesInFlight--;
   }
 
   /** Returns the appends that the loop has made durable itself since the last call. */

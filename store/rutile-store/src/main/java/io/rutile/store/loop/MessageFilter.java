@@ -42,7 +42,7 @@ final class MessageFilter {
    */
   private static final int MAX_EARLY_VOTES = 10_000;
 
-  enum Verdict {
+  enum Action {
     STEP,
     /** Create the peer, then step the message. */
     CREATE,
@@ -66,88 +66,88 @@ final class MessageFilter {
     this.store = store;
   }
 
-  Verdict classify(@Nullable Peer peer, RaftMessage message) {
+  Action classify(@Nullable Peer peer, RaftMessage message) {
     long toPeer = message.getToPeer().getId();
     if (peer == null) {
       return message.getIsTombstone()
-          ? Verdict.DROP
-          : PeerRemoval.orIfCorrupt(() -> classifyUnknown(message), Verdict.DROP);
+          ? Action.DROP
+          : PeerRemoval.readOrDefaultIfCorrupt(() -> classifyUnknown(message), Action.DROP);
     }
     if (toPeer < peer.peerId()) {
-      return Verdict.DROP;
+      return Action.DROP;
     }
     if (toPeer > peer.peerId()) {
-      return isBehind(message, peer) ? Verdict.DROP : Verdict.DESTROY;
+      return hasStaleEpoch(message, peer) ? Action.DROP : Action.DESTROY;
     }
     if (message.getIsTombstone()) {
       return classifyTombstone(peer, message);
     }
-    if (senderLeft(peer, message)) {
-      return isStalenessProbe(message) ? Verdict.SENDER_STALE : Verdict.DROP;
+    if (isSenderRemoved(peer, message)) {
+      return isStalenessProbe(message) ? Action.SENDER_STALE : Action.DROP;
     }
     return message.getMessage().getMsgType() == MessageType.MsgSnapshot
         ? classifySnapshot(peer, message.getMessage())
-        : Verdict.STEP;
+        : Action.STEP;
   }
 
-  private static boolean isBehind(RaftMessage message, Peer peer) {
+  private static boolean hasStaleEpoch(RaftMessage message, Peer peer) {
     return Epochs.isStale(message.getRegionEpoch(), peer.image().epoch());
   }
 
-  private static Verdict classifyTombstone(Peer peer, RaftMessage message) {
+  private static Action classifyTombstone(Peer peer, RaftMessage message) {
     if (message.hasMergeTarget()) {
-      return isBehind(message, peer) ? Verdict.DROP : Verdict.MERGED;
+      return hasStaleEpoch(message, peer) ? Action.DROP : Action.MERGED;
     }
-    RegionEpoch mine = peer.image().epoch();
-    return Epochs.isStale(mine, message.getRegionEpoch()) ? Verdict.DESTROY : Verdict.DROP;
+    RegionEpoch localEpoch = peer.image().epoch();
+    return Epochs.isStale(localEpoch, message.getRegionEpoch()) ? Action.DESTROY : Action.DROP;
   }
 
   /**
    * Whether the sender is not a member of the local configuration, which is newer than the
    * sender's.
    */
-  private static boolean senderLeft(Peer peer, RaftMessage message) {
+  private static boolean isSenderRemoved(Peer peer, RaftMessage message) {
     RegionImage image = peer.image();
     return message.getRegionEpoch().getConfVer() < image.confVer()
         && image.initialized()
         && !image.isMember(message.getFromPeer().getId());
   }
 
-  private Verdict classifyUnknown(RaftMessage message) {
-    RegionLocalState tombstone = stored(message.getRegionId());
+  private Action classifyUnknown(RaftMessage message) {
+    RegionLocalState tombstone = readRegionState(message.getRegionId());
     if (tombstone != null) {
       if (tombstone.getState() != PeerState.Tombstone) {
         // An applied split has stored the region, but the loop has not created its peer yet.
         if (isVote(message.getMessage())) {
           keepEarlyVote(message);
         }
-        return Verdict.DROP;
+        return Action.DROP;
       }
-      long goneAt = tombstone.getRegion().getRegionEpoch().getConfVer();
-      if (tombstone.hasMergeState() || message.getRegionEpoch().getConfVer() <= goneAt) {
-        boolean left =
+      long removedConfVer = tombstone.getRegion().getRegionEpoch().getConfVer();
+      if (tombstone.hasMergeState() || message.getRegionEpoch().getConfVer() <= removedConfVer) {
+        boolean senderRemoved =
             tombstone.hasMergeState()
                 || !isMember(tombstone.getRegion(), message.getFromPeer().getId());
-        return left && isStalenessProbe(message) ? Verdict.SENDER_STALE : Verdict.DROP;
+        return senderRemoved && isStalenessProbe(message) ? Action.SENDER_STALE : Action.DROP;
       }
       // A peer that was destroyed while it lagged leaves a tombstone with an old conf_ver. It must
       // not be recreated, because its vote is lost.
       if (isMember(tombstone.getRegion(), message.getToPeer().getId())) {
-        return Verdict.DROP;
+        return Action.DROP;
       }
     }
     if (message.hasExtraMsg()
         || !PeerMessenger.mayCreatePeer(message.getMessage())
         || wasStopped(message)) {
-      return Verdict.DROP;
+      return Action.DROP;
     }
-    List<RegionImage> blocking = blocking(message);
+    List<RegionImage> blocking = regionsBlockingVote(message);
     if (!blocking.isEmpty()) {
       blocking.forEach(other -> host.post(other.id(), new PeerCommand.BlocksVote(other.id())));
       keepEarlyVote(message);
-      return Verdict.DROP;
+      return Action.DROP;
     }
-    return Verdict.CREATE;
+    return Action.CREATE;
   }
 
   /**
@@ -164,35 +164,35 @@ final class MessageFilter {
     return region.getPeersList().stream().anyMatch(peer -> peer.getId() == peerId);
   }
 
-  private @Nullable RegionLocalState stored(long regionId) {
+  private @Nullable RegionLocalState readRegionState(long regionId) {
     return LocalRecords.regionState(store.engine(), regionId);
   }
 
   /** Builds the reply that tells a stale sender that it was removed. */
   RaftMessage tombstoneFor(@Nullable Peer peer, RaftMessage message) {
-    RaftMessage.Builder answer =
+    RaftMessage.Builder reply =
         RaftMessage.newBuilder()
             .setRegionId(message.getRegionId())
             .setFromPeer(message.getToPeer())
             .setToPeer(message.getFromPeer())
             .setIsTombstone(true);
     if (peer == null) {
-      describeTombstone(message.getRegionId(), answer);
+      fillFromTombstone(message.getRegionId(), reply);
     } else {
-      answer.setRegionEpoch(peer.image().epoch());
+      reply.setRegionEpoch(peer.image().epoch());
     }
-    return answer.build();
+    return reply.build();
   }
 
   /** Adds the epoch at which the local peer was removed, and its merge target if it had one. */
-  private void describeTombstone(long regionId, RaftMessage.Builder answer) {
-    RegionLocalState tombstone = stored(regionId);
+  private void fillFromTombstone(long regionId, RaftMessage.Builder reply) {
+    RegionLocalState tombstone = readRegionState(regionId);
     if (tombstone == null) {
       return;
     }
-    answer.setRegionEpoch(tombstone.getRegion().getRegionEpoch());
+    reply.setRegionEpoch(tombstone.getRegion().getRegionEpoch());
     if (tombstone.hasMergeState()) {
-      answer.setMergeTarget(tombstone.getMergeState().getTarget());
+      reply.setMergeTarget(tombstone.getMergeState().getTarget());
     }
   }
 
@@ -209,7 +209,7 @@ final class MessageFilter {
   }
 
   /** The local regions that overlap a candidate, because they have not applied its split. */
-  private List<RegionImage> blocking(RaftMessage message) {
+  private List<RegionImage> regionsBlockingVote(RaftMessage message) {
     if (!isVote(message.getMessage())) {
       return List.of();
     }
@@ -242,20 +242,20 @@ final class MessageFilter {
   }
 
   /** Reserves the snapshot's range, unless other local regions overlap it. */
-  private Verdict classifySnapshot(Peer peer, Message message) {
+  private Action classifySnapshot(Peer peer, Message message) {
     Region region = SnapshotFiles.dataOf(message.getSnapshot()).getRegion();
     if (!isMember(region, peer.peerId()) || peer.isFrozen() || peer.isRestoring()) {
-      return Verdict.DROP;
+      return Action.DROP;
     }
     List<RegionImage> others = overlapping(peer.regionId(), region);
     if (!others.isEmpty()) {
       long version = region.getRegionEpoch().getVersion();
-      boolean older = others.stream().allMatch(other -> other.version() < version);
-      return older ? Verdict.OVERLAPS : Verdict.DROP;
+      boolean allOlder = others.stream().allMatch(other -> other.version() < version);
+      return allOlder ? Action.OVERLAPS : Action.DROP;
     }
     return store.directory().claimRange(new RegionImage(region, peer.image().self()), others)
-        ? Verdict.STEP
-        : Verdict.DROP;
+        ? Action.STEP
+        : Action.DROP;
   }
 
   List<RegionImage> overlapping(long regionId, Region region) {

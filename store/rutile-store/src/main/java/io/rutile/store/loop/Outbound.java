@@ -36,7 +36,7 @@ final class Outbound {
   void flush() {
     byStore.forEachLong((storeId, messages) -> {
       if (!messages.isEmpty()) {
-        metrics.sent(storeId, messages, transport.send(loop, storeId, messages));
+        metrics.recordSent(storeId, messages, transport.send(loop, storeId, messages));
         messages.clear();
       }
     });

@@ -37,22 +37,22 @@ public final class PeerLoader {
   }
 
   /** The states of all regions with a live peer on this store, by region ID. */
-  public List<RegionLocalState> stored() {
+  public List<RegionLocalState> readLive() {
     return LocalRecords.regionStates(engine).stream()
         .filter(state -> state.getState() != PeerState.Tombstone)
         .toList();
   }
 
   /** A region's state, or null if it has no live peer on this store. */
-  @Nullable RegionLocalState stored(long regionId) {
+  @Nullable RegionLocalState readLive(long regionId) {
     RegionLocalState state = LocalRecords.regionState(engine, regionId);
     return state == null || state.getState() == PeerState.Tombstone ? null : state;
   }
 
   /** Loads an existing peer, and adds it to the directory. */
-  public PeerStart restarted(RegionLocalState state, int loopIndex) {
+  public PeerStart loadExisting(RegionLocalState state, int loopIndex) {
     Region region = state.getRegion();
-    Peer self = peerHere(region);
+    Peer self = localPeer(region);
     RegionHandle handle = new RegionHandle(region.getId(), self.getId(), loopIndex);
     directory.add(handle);
     RegionImage image = new RegionImage(region, self);
@@ -68,8 +68,8 @@ public final class PeerLoader {
   }
 
   /** Loads the peer of a region that a split or unsafe recovery has just stored. */
-  public PeerStart afterSplit(Region region, int loopIndex) {
-    Peer self = peerHere(region);
+  public PeerStart loadAfterSplit(Region region, int loopIndex) {
+    Peer self = localPeer(region);
     RegionHandle handle = new RegionHandle(region.getId(), self.getId(), loopIndex);
     directory.add(handle);
     RaftLocalState raftState = raftState(region.getId());
@@ -84,7 +84,7 @@ public final class PeerLoader {
   }
 
   /** Prepares the peer that a message is for. It stays uninitialized until it gets a snapshot. */
-  public @Nullable PeerStart created(RaftMessage message, int loopIndex) {
+  public @Nullable PeerStart createUninitialized(RaftMessage message, int loopIndex) {
     long regionId = message.getRegionId();
     RegionHandle handle = new RegionHandle(regionId, message.getToPeer().getId(), loopIndex);
     if (!directory.add(handle)) {
@@ -100,7 +100,7 @@ public final class PeerLoader {
         !raftState.hasHardState());
   }
 
-  private Peer peerHere(Region region) {
+  private Peer localPeer(Region region) {
     for (Peer peer : region.getPeersList()) {
       if (peer.getStoreId() == storeId) {
         return peer;

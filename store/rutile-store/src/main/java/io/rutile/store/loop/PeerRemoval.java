@@ -31,7 +31,7 @@ public final class PeerRemoval {
   private static final Logger LOG = LoggerFactory.getLogger(PeerRemoval.class);
 
   /** What to do with a removed peer's data. */
-  enum Rows {
+  enum DataPolicy {
     KEEP,
     /** Keep the data, and apply the log's unapplied writes to it. For unsafe recovery. */
     KEEP_WITH_LOG,
@@ -47,14 +47,14 @@ public final class PeerRemoval {
    * @param sameRange whether the peer is known not to have missed a split, which could leave it
    *     with the last copy of another region
    */
-  static Rows rowsOf(StoreContext store, Peer peer, boolean sameRange) {
+  static DataPolicy dataPolicy(StoreContext store, Peer peer, boolean sameRange) {
     ReadView view = peer.handle().view();
-    boolean repaired =
+    boolean isBeingRepaired =
         sameRange
             && view != null
             && view.leaderId() != 0
             && store.directory().isQuarantined(peer.image().start(), peer.image().end());
-    return repaired ? Rows.DELETE : Rows.KEEP;
+    return isBeingRepaired ? DataPolicy.DELETE : DataPolicy.KEEP;
   }
 
   /**
@@ -78,23 +78,24 @@ public final class PeerRemoval {
    * Reserves the peer's range at once; returns the task that writes its tombstone and frees the
    * range.
    */
-  static Runnable prepare(StoreContext store, RegionImage image, Rows rows) {
+  static Runnable prepare(StoreContext store, RegionImage image, DataPolicy policy) {
     if (!image.initialized()) {
       return () -> {};
     }
     store.directory().beginClearing(image);
     return () -> {
       KvEngine engine = store.engine();
-      Region region = orIfCorrupt(() -> newest(engine, image), image.region());
-      Remnant applied = orIfCorrupt(() -> Remnants.of(engine, region), Remnants.of(region, 0, 0));
+      Region region = readOrDefaultIfCorrupt(() -> latestRegion(engine, image), image.region());
+      Remnant applied =
+          readOrDefaultIfCorrupt(() -> Remnants.of(engine, region), Remnants.of(region, 0, 0));
       writeTombstone(
           engine,
           region,
           batch -> {
-            switch (rows) {
-              case KEEP -> Remnants.keep(batch, applied);
+            switch (policy) {
+              case KEEP -> Remnants.put(batch, applied);
               case KEEP_WITH_LOG ->
-                  Remnants.keep(batch, LogTail.replay(store.raftLog(), applied, batch));
+                  Remnants.put(batch, LogTail.replay(store.raftLog(), applied, batch));
               case DELETE ->
                   Remnants.deleteRows(
                       batch, region.getStartKey().toByteArray(), region.getEndKey().toByteArray());
@@ -108,7 +109,7 @@ public final class PeerRemoval {
    * Returns the fallback if the read hits corruption. A store that exited over a corrupt record
    * could not restart, and it may hold the last copy of some regions.
    */
-  static <T> T orIfCorrupt(Supplier<T> read, T fallback) {
+  static <T> T readOrDefaultIfCorrupt(Supplier<T> read, T fallback) {
     try {
       return read.get();
     } catch (EngineException e) {
@@ -120,12 +121,13 @@ public final class PeerRemoval {
   }
 
   static void writeTombstone(KvEngine engine, Region region) {
-    writeTombstone(engine, region, batch -> Remnants.keep(batch, Remnants.of(engine, region)));
+    writeTombstone(engine, region, batch -> Remnants.put(batch, Remnants.of(engine, region)));
   }
 
-  private static void writeTombstone(KvEngine engine, Region region, Consumer<WriteBatch> rows) {
+  private static void writeTombstone(
+      KvEngine engine, Region region, Consumer<WriteBatch> handleData) {
     try (WriteBatch batch = engine.newWriteBatch()) {
-      rows.accept(batch);
+      handleData.accept(batch);
       batch.delete(Cf.RAFT, LocalKeys.applyState(region.getId()));
       batch.put(
           Cf.RAFT,
@@ -143,7 +145,7 @@ public final class PeerRemoval {
    * Returns the newest metadata of the region. A split may have been applied since the loop's image
    * was taken, and the split-off regions must keep their rows.
    */
-  private static Region newest(KvEngine engine, RegionImage image) {
+  private static Region latestRegion(KvEngine engine, RegionImage image) {
     RegionLocalState stored = LocalRecords.regionState(engine, image.id());
     if (stored == null) {
       return image.region();

@@ -21,7 +21,7 @@ import java.util.function.Consumer;
  */
 final class PeerScheduler {
   /** How late a hibernated peer's periodic work may be. */
-  private static final int PATROL_TICKS_MAX = 5;
+  private static final int MAX_PATROL_TICKS = 5;
 
   /** The pause between two batches of a sweep that sends messages to other servers. */
   private static final long PACE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
@@ -34,7 +34,7 @@ final class PeerScheduler {
 
   private final StoreContext store;
   private final Collection<Peer> peers;
-  private final BiConsumer<Peer, Consumer<Peer>> enter;
+  private final BiConsumer<Peer, Consumer<Peer>> runOnPeer;
   private final TickQueue<Peer> ticks;
   private final PeerSweeps<Peer> sweeps;
   private final FailoverQueue failovers = new FailoverQueue();
@@ -44,15 +44,15 @@ final class PeerScheduler {
   /**
    * Creates the scheduler.
    *
-   * @param enter runs an action on a peer, unless the peer has been destroyed
+   * @param runOnPeer runs an action on a peer, unless the peer has been destroyed
    */
   PeerScheduler(
-      StoreContext store, Collection<Peer> peers, BiConsumer<Peer, Consumer<Peer>> enter) {
+      StoreContext store, Collection<Peer> peers, BiConsumer<Peer, Consumer<Peer>> runOnPeer) {
     this.store = store;
     this.peers = peers;
-    this.enter = enter;
+    this.runOnPeer = runOnPeer;
     this.ticks = new TickQueue<>(store.clock(), store.config().election().baseTick());
-    this.sweeps = new PeerSweeps<>(peers, store.clock(), enter);
+    this.sweeps = new PeerSweeps<>(peers, store.clock(), runOnPeer);
     this.unfitDrain = new UnfitStoreDrain(store);
   }
 
@@ -65,7 +65,7 @@ final class PeerScheduler {
   }
 
   /** Visits all peers at a pace at which other servers can absorb their messages. */
-  void sweepSlowly(Object reason, Consumer<Peer> visit, Runnable done) {
+  void startPacedSweep(Object reason, Consumer<Peer> visit, Runnable done) {
     sweeps.start(reason, PACE_NANOS, visit, done);
   }
 
@@ -83,8 +83,8 @@ final class PeerScheduler {
     List<Peer> due = ticks.takeDue(backlogged ? nowNanos - backlogDelayNanos() : nowNanos);
     if (!due.isEmpty()) {
       long began = store.clock().monotonicNanos();
-      due.forEach(peer -> enter.accept(peer, Peer::tick));
-      store.metrics().ticked(store.clock().monotonicNanos() - began);
+      due.forEach(peer -> runOnPeer.accept(peer, Peer::tick));
+      store.metrics().recordTickDuration(store.clock().monotonicNanos() - began);
     }
     boolean swept = sweeps.run(nowNanos);
     failovers.run(nowNanos);
@@ -113,7 +113,7 @@ final class PeerScheduler {
                 config.heartbeat().region(),
                 config.split().checkTick(),
                 config.peers().staleCheck()));
-    int period = Math.clamp(shortest.dividedBy(tick), 1, PATROL_TICKS_MAX);
+    int period = Math.clamp(shortest.dividedBy(tick), 1, MAX_PATROL_TICKS);
     if (++ticksSincePatrol >= period) {
       ticksSincePatrol = 0;
       long pause = period * tick.toNanos() / batches();
@@ -121,16 +121,16 @@ final class PeerScheduler {
     }
   }
 
-  void on(StoreCommand.ForAllPeers command) {
+  void handle(StoreCommand.ForAllPeers command) {
     switch (command) {
       case StoreCommand.Awaken _ -> sweeps.start(command, PACE_NANOS, Peer::awaken);
       case StoreCommand.ResendHeartbeats _ ->
           sweeps.start(command, PACE_NANOS, Peer::sendHeartbeat);
       case StoreCommand.ReplicationChanged change ->
-          sweeps.start(command, 0, Peer::onReplicationChanged, change.taken());
+          sweeps.start(command, 0, Peer::onReplicationChanged, change.done());
       case StoreCommand.LivenessChanged _ -> onLivenessChanged();
-      case StoreCommand.Unreachable lost ->
-          sweeps.start(command, 0, peer -> peer.onUnreachable(lost.storeId()));
+      case StoreCommand.Unreachable unreachable ->
+          sweeps.start(command, 0, peer -> peer.onUnreachable(unreachable.storeId()));
       case StoreCommand.HealthCheck sweep -> onHealthCheck(sweep);
     }
     sweeps.run(store.clock().monotonicNanos());
@@ -164,12 +164,12 @@ final class PeerScheduler {
   }
 
   private int batches() {
-    return peers.size() / PeerSweeps.BATCH + 1;
+    return peers.size() / PeerSweeps.BATCH_SIZE + 1;
   }
 
   private void onHealthCheck(StoreCommand.HealthCheck sweep) {
     unfitDrain.sweep(peers, ticks::waiting);
-    if (store.health().condition() != Condition.RETURNING) {
+    if (store.health().condition() != Condition.RECOVERING) {
       sweep.done().accept(Backlog.NONE);
       return;
     }

@@ -15,7 +15,7 @@ import java.util.function.Consumer;
  * by: the store loop.
  */
 final class PeerSweeps<P> {
-  static final int BATCH = 256;
+  static final int BATCH_SIZE = 256;
 
   /** A sweep that is running late visits at most one extra batch per this much delay. */
   private static final long CATCH_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -24,7 +24,7 @@ final class PeerSweeps<P> {
     final Consumer<P> visit;
     Runnable done;
     final long pauseNanos;
-    final Iterator<P> left = new ArrayList<>(peers).iterator();
+    final Iterator<P> remaining = new ArrayList<>(peers).iterator();
     long dueNanos = clock.monotonicNanos();
 
     Sweep(long pauseNanos, Consumer<P> visit, Runnable done) {
@@ -36,7 +36,7 @@ final class PeerSweeps<P> {
 
   private final Collection<P> peers;
   private final Clock clock;
-  private final BiConsumer<P, Consumer<P>> enter;
+  private final BiConsumer<P, Consumer<P>> runOnPeer;
   private final Map<Object, Sweep> running = new LinkedHashMap<>();
   private long nextNanos = Long.MAX_VALUE;
 
@@ -44,12 +44,12 @@ final class PeerSweeps<P> {
    * Creates the sweeper.
    *
    * @param peers a live view of the loop's peers
-   * @param enter runs an action on a peer, unless the peer has been destroyed
+   * @param runOnPeer runs an action on a peer, unless the peer has been destroyed
    */
-  PeerSweeps(Collection<P> peers, Clock clock, BiConsumer<P, Consumer<P>> enter) {
+  PeerSweeps(Collection<P> peers, Clock clock, BiConsumer<P, Consumer<P>> runOnPeer) {
     this.peers = peers;
     this.clock = clock;
-    this.enter = enter;
+    this.runOnPeer = runOnPeer;
   }
 
   void start(Object reason, long pauseNanos, Consumer<P> visit) {
@@ -90,12 +90,12 @@ final class PeerSweeps<P> {
   private void advance(Object reason, Sweep sweep, long nowNanos) {
     if (sweep.dueNanos <= nowNanos) {
       long batches = 1 + (nowNanos - sweep.dueNanos) / Math.max(sweep.pauseNanos, CATCH_UP_NANOS);
-      for (long i = 0; i < batches * BATCH && sweep.left.hasNext(); i++) {
-        enter.accept(sweep.left.next(), sweep.visit);
+      for (long i = 0; i < batches * BATCH_SIZE && sweep.remaining.hasNext(); i++) {
+        runOnPeer.accept(sweep.remaining.next(), sweep.visit);
       }
       sweep.dueNanos = Math.max(nowNanos + sweep.pauseNanos, clock.monotonicNanos());
     }
-    if (sweep.left.hasNext()) {
+    if (sweep.remaining.hasNext()) {
       nextNanos = Math.min(nextNanos, sweep.dueNanos);
       return;
     }

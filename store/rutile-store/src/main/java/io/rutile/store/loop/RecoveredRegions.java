@@ -31,33 +31,33 @@ public final class RecoveredRegions {
   /**
    * Stores the region, and tells its loop to create the peer.
    *
-   * @param free whether the loop has no peer with that region ID
+   * @param isIdFree whether the loop has no peer with that region ID
    */
   static void create(
       StoreContext store,
-      StoreCommand.CreateRegion order,
-      boolean free,
+      StoreCommand.CreateRegion command,
+      boolean isIdFree,
       Mailbox<StoreCommand> loop) {
-    Region region = order.region();
-    if (!free || !claim(store, region)) {
+    Region region = command.region();
+    if (!isIdFree || !claim(store, region)) {
       LOG.atWarn()
           .addKeyValue("region_id", region.getId())
           .addKeyValue("region", region)
           .log("unsafe recovery: failed to create region, its ID or key range is in use");
-      order.done().run();
+      command.done().run();
       return;
     }
     store
         .workers()
         .install(() -> {
-          store.hooks().onForeignData();
+          store.hooks().beforeApplySnapshot();
           write(store.engine(), region, remnantsIn(store.engine(), region), false);
           store
               .workers()
               .background(() -> {
                 store.engine().sync();
                 loop.offer(new StoreCommand.CreatePeer(region, true));
-                order.done().run();
+                command.done().run();
               });
         });
   }
@@ -70,9 +70,9 @@ public final class RecoveredRegions {
         if (!store.directory().claimForRecovery(image)) {
           return false;
         }
-        KeyRange wanted = new KeyRange(image.start(), image.end());
+        KeyRange regionRange = new KeyRange(image.start(), image.end());
         if (store.quarantine().ranges().stream()
-            .filter(wanted::overlaps)
+            .filter(regionRange::overlaps)
             .allMatch(range -> isInUse(store, range))) {
           return true;
         }
@@ -102,7 +102,7 @@ public final class RecoveredRegions {
    * Deletes the data in the region that no remnant covers. Earlier releases left such data behind
    * without a record.
    */
-  private static void clear(WriteBatch batch, Region region, List<Remnant> kept) {
+  private static void deleteOutsideRemnants(WriteBatch batch, Region region, List<Remnant> kept) {
     byte[] from = region.getStartKey().toByteArray();
     byte[] end = region.getEndKey().toByteArray();
     for (Remnant remnant : kept) {
@@ -122,8 +122,8 @@ public final class RecoveredRegions {
 
   private static void write(KvEngine engine, Region region, List<Remnant> kept, boolean sync) {
     try (WriteBatch batch = engine.newWriteBatch()) {
-      clear(batch, region, kept);
-      Remnants.cutOut(engine, batch, region);
+      deleteOutsideRemnants(batch, region, kept);
+      Remnants.removeOverlap(engine, batch, region);
       batch.put(
           Cf.RAFT,
           LocalKeys.regionState(region.getId()),

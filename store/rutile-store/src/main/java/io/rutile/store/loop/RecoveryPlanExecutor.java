@@ -53,7 +53,7 @@ final class RecoveryPlanExecutor {
   private final List<Mailbox<StoreCommand>> loops;
   private final LongFunction<Mailbox<StoreCommand>> loopOf;
   private final Consumer<StoreReport> report;
-  private @Nullable RecoveryPlan newest;
+  private @Nullable RecoveryPlan latestPlan;
   private boolean running;
 
   /**
@@ -73,16 +73,16 @@ final class RecoveryPlanExecutor {
   }
 
   void onPlan(RecoveryPlan plan) {
-    boolean known;
+    boolean isRepeat;
     synchronized (this) {
       if (running) {
         return;
       }
       running = true;
-      known = plan.equals(newest);
-      newest = plan;
+      isRepeat = plan.equals(latestPlan);
+      latestPlan = plan;
     }
-    List<Consumer<Runnable>> tasks = known ? new ArrayList<>() : tasks(plan);
+    List<Consumer<Runnable>> tasks = isRepeat ? new ArrayList<>() : tasks(plan);
     RangeReport.Builder ranges = RangeReport.newBuilder();
     if (plan.getChecksCount() > 0) {
       tasks.add(done -> store.workers().scan(() -> check(plan, ranges, done)));
@@ -94,8 +94,9 @@ final class RecoveryPlanExecutor {
           .log("unsafe recovery: executing plan from PD");
     }
     boolean empty = tasks.isEmpty() && !plan.hasForceLeader();
-    Countdown all = new Countdown(tasks.size(), () -> collect(plan, ranges, empty && !known));
-    tasks.forEach(task -> task.accept(all::done));
+    Countdown countdown =
+        new Countdown(tasks.size(), () -> collect(plan, ranges, empty && !isRepeat));
+    tasks.forEach(task -> task.accept(countdown::done));
   }
 
   private List<Consumer<Runnable>> tasks(RecoveryPlan plan) {
@@ -121,13 +122,13 @@ final class RecoveryPlanExecutor {
   }
 
   private void check(RecoveryPlan plan, RangeReport.Builder ranges, Runnable done) {
-    for (var asked : plan.getChecksList()) {
+    for (var requested : plan.getChecksList()) {
       KeyRange range =
-          new KeyRange(asked.getStartKey().toByteArray(), asked.getEndKey().toByteArray());
+          new KeyRange(requested.getStartKey().toByteArray(), requested.getEndKey().toByteArray());
       if (store.quarantine().isIntact(store.engine(), range)) {
-        ranges.addIntact(asked);
+        ranges.addIntact(requested);
       } else {
-        ranges.addCorrupt(asked);
+        ranges.addCorrupt(requested);
       }
     }
     done.run();
@@ -137,35 +138,35 @@ final class RecoveryPlanExecutor {
     loopOf.apply(command.regionId()).offer(command);
   }
 
-  private void collect(RecoveryPlan plan, RangeReport.Builder ranges, boolean resign) {
+  private void collect(RecoveryPlan plan, RangeReport.Builder ranges, boolean exitForceLeader) {
     List<PeerReport> peers = new ArrayList<>();
-    Countdown all =
+    Countdown countdown =
         new Countdown(loops.size(), () -> store.workers().install(() -> send(plan, peers, ranges)));
     for (Mailbox<StoreCommand> loop : loops) {
       loop.offer(
           new StoreCommand.ReportPeers(
-              resign,
+              exitForceLeader,
               (found, uninitialized) -> {
                 synchronized (peers) {
                   peers.addAll(found);
                   ranges.addAllUninitialized(uninitialized);
                 }
-                all.done();
+                countdown.done();
               }));
     }
   }
 
   /** Reports one loop's peers. It also wakes them, so that regions with a quorum elect a leader. */
-  static void describe(Collection<Peer> peers, StoreCommand.ReportPeers query) {
+  static void reportPeers(Collection<Peer> peers, StoreCommand.ReportPeers query) {
     List<PeerReport> reports = new ArrayList<>();
     List<Long> uninitialized = new ArrayList<>();
     for (Peer peer : peers) {
-      if (query.resign()) {
+      if (query.exitForceLeader()) {
         peer.exitForceLeader();
       }
       if (peer.image().initialized()) {
         peer.awaken();
-        reports.add(peer.describe());
+        reports.add(peer.toPeerReport());
       } else {
         uninitialized.add(peer.regionId());
       }
@@ -180,7 +181,7 @@ final class RecoveryPlanExecutor {
           .setStartKey(ByteString.copyFrom(range.start()))
           .setEndKey(ByteString.copyFrom(range.end()));
     }
-    StoreReport.Builder whole =
+    StoreReport.Builder storeReport =
         StoreReport.newBuilder().setStep(plan.getStep()).addAllPeerReports(peers);
     try {
       addStored(peers, ranges);
@@ -196,7 +197,7 @@ final class RecoveryPlanExecutor {
     synchronized (this) {
       running = false;
     }
-    report.accept(whole.setRanges(ranges).build());
+    report.accept(storeReport.setRanges(ranges).build());
   }
 
   /**
@@ -239,24 +240,24 @@ final class RecoveryPlanExecutor {
 
   /** Runs an action once a number of tasks are done, or at once if there are none. */
   private static final class Countdown {
-    private final Runnable after;
-    private int left;
+    private final Runnable onComplete;
+    private int remaining;
 
-    Countdown(int tasks, Runnable after) {
-      this.after = after;
-      this.left = tasks;
+    Countdown(int tasks, Runnable onComplete) {
+      this.onComplete = onComplete;
+      this.remaining = tasks;
       if (tasks == 0) {
-        after.run();
+        onComplete.run();
       }
     }
 
     void done() {
       boolean last;
       synchronized (this) {
-        last = --left == 0;
+        last = --remaining == 0;
       }
       if (last) {
-        after.run();
+        onComplete.run();
       }
     }
   }

@@ -46,11 +46,11 @@ final class RemnantSweep {
   }
 
   void fill(StoreHeartbeatRequest.Builder request) {
-    Page asked = page;
-    if (!asked.remnants().isEmpty()) {
-      long ageNanos = store.clock().monotonicNanos() - asked.sinceNanos();
+    Page current = page;
+    if (!current.remnants().isEmpty()) {
+      long ageNanos = store.clock().monotonicNanos() - current.sinceNanos();
       request
-          .addAllRemnants(asked.remnants())
+          .addAllRemnants(current.remnants())
           .setRemnantsAgeMs(TimeUnit.NANOSECONDS.toMillis(ageNanos));
       for (int i = 0; i < request.getRemnantsCount(); i++) {
         Region range = request.getRemnants(i).getRegion();
@@ -63,7 +63,7 @@ final class RemnantSweep {
     }
   }
 
-  void onAnswer(StoreHeartbeatRequest request, StoreHeartbeatResponse response) {
+  void onResponse(StoreHeartbeatRequest request, StoreHeartbeatResponse response) {
     if (response.getHeader().hasError() || !busy.compareAndSet(false, true)) {
       return;
     }
@@ -76,7 +76,7 @@ final class RemnantSweep {
                     ? response.getReleased().getIndexesList().stream()
                         .map(request::getRemnants)
                         .toList()
-                    : ofRemovedPeers());
+                    : remnantsOfRemovedPeers());
             nextPage();
           } catch (EngineException e) {
             if (!EngineException.isCorruption(e)) {
@@ -92,14 +92,14 @@ final class RemnantSweep {
   }
 
   /**
-   * Durably marks the peers that a recovery plan stops, and then runs {@code carryOut}. The marks
-   * protect their rows, which may be the only copies, from an older PD that becomes leader next.
-   * They include the peer IDs, so that a late message cannot recreate an uninitialized peer.
+   * Durably marks the peers that a recovery plan stops, and then runs {@code executePlan}. The
+   * marks protect their rows, which may be the only copies, from an older PD that becomes leader
+   * next. They include the peer IDs, so that a late message cannot recreate an uninitialized peer.
    */
-  void guard(StoreHeartbeatResponse response, Runnable carryOut) {
+  void markStoppedPeers(StoreHeartbeatResponse response, Runnable executePlan) {
     List<Long> stopped = response.getRecoveryPlan().getTombstonesList();
     if (!response.hasReleased() || stopped.isEmpty()) {
-      carryOut.run();
+      executePlan.run();
       return;
     }
     store
@@ -115,7 +115,7 @@ final class RemnantSweep {
             }
             store.engine().write(batch, true);
           }
-          carryOut.run();
+          executePlan.run();
         });
   }
 
@@ -128,10 +128,10 @@ final class RemnantSweep {
    * if PD reused its ID, it may have no peer anywhere. The current page is included so that the
    * sweep gets past remnants that must stay.
    */
-  private List<Remnant> ofRemovedPeers() {
+  private List<Remnant> remnantsOfRemovedPeers() {
     return Stream.concat(
             page.remnants().stream(),
-            Remnants.from(store.engine(), Bytes.EMPTY, PAGE_BYTES).stream())
+            Remnants.scanFrom(store.engine(), Bytes.EMPTY, PAGE_BYTES).stream())
         .distinct()
         .filter(remnant -> remnant.getIndex() > 0 && !wasStopped(remnant.getRegion().getId()))
         .toList();
@@ -159,10 +159,10 @@ final class RemnantSweep {
     List<Remnant> next = List.of();
     if (last.stream().mapToLong(Remnant::getSerializedSize).sum() >= PAGE_BYTES) {
       byte[] after = Bytes.next(last.getLast().getRegion().getStartKey().toByteArray());
-      next = Remnants.from(store.engine(), after, PAGE_BYTES);
+      next = Remnants.scanFrom(store.engine(), after, PAGE_BYTES);
     }
     if (next.isEmpty()) {
-      next = Remnants.from(store.engine(), Bytes.EMPTY, PAGE_BYTES);
+      next = Remnants.scanFrom(store.engine(), Bytes.EMPTY, PAGE_BYTES);
     }
     if (!next.equals(last)) {
       page = new Page(next, store.clock().monotonicNanos());

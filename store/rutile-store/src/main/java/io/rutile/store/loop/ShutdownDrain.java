@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * does not wait for a region that has no other live voter.
  */
 final class ShutdownDrain {
-  private final Set<Peer> leading = new HashSet<>();
+  private final Set<Peer> leaders = new HashSet<>();
   private final PeerScheduler scheduler;
   private @Nullable Runnable done;
   private boolean sweeping;
@@ -38,25 +38,25 @@ final class ShutdownDrain {
   void tick() {
     if (done != null && !sweeping) {
       sweeping = true;
-      scheduler.sweepSlowly(this, this::drain, () -> sweeping = false);
+      scheduler.startPacedSweep(this, this::drain, () -> sweeping = false);
     }
   }
 
   private void drain(Peer peer) {
     if (peer.isLeader()) {
-      leading.add(peer);
-      peer.on(new PeerCommand.DrainLeader(peer.regionId(), () -> leading.remove(peer)));
+      leaders.add(peer);
+      peer.onCommand(new PeerCommand.DrainLeader(peer.regionId(), () -> leaders.remove(peer)));
     }
   }
 
   /** Called at the end of each loop iteration. */
   void checkDone() {
-    Runnable waiting = done;
-    if (waiting == null || sweeping) {
+    Runnable callback = done;
+    if (callback == null || sweeping) {
       return;
     }
-    leading.removeIf(peer -> !peer.isLeader());
-    if (!leading.isEmpty()) {
+    leaders.removeIf(peer -> !peer.isLeader());
+    if (!leaders.isEmpty()) {
       return;
     }
     if (!rechecked) {
@@ -64,7 +64,7 @@ final class ShutdownDrain {
       tick(); // Leaders may have arrived during the sweep.
     } else {
       done = null;
-      waiting.run();
+      callback.run();
     }
   }
 }

@@ -19,15 +19,16 @@ final class SnapshotAdmission {
   private SnapshotAdmission() {}
 
   /** Returns the response, or null if the message is not a precheck. */
-  static @Nullable RaftMessage answer(RaftMessage message, StoreContext store) {
+  static @Nullable RaftMessage handlePrecheck(RaftMessage message, StoreContext store) {
     if (!message.hasExtraMsg()
         || message.getExtraMsg().getType() != ExtraMessageType.MsgSnapGenPrecheckRequest) {
       return null;
     }
-    boolean room =
+    boolean canAccept =
         Admission.acceptsSnapshots(store.disk().usage())
             && !store.engine().isLevel0Backlogged()
-            && !PeerRemoval.orIfCorrupt(() -> isQuarantined(message.getRegionId(), store), true);
+            && !PeerRemoval.readOrDefaultIfCorrupt(
+                () -> isQuarantined(message.getRegionId(), store), true);
     return RaftMessage.newBuilder()
         .setRegionId(message.getRegionId())
         .setFromPeer(message.getToPeer())
@@ -37,7 +38,7 @@ final class SnapshotAdmission {
             ExtraMessage.newBuilder()
                 .setType(ExtraMessageType.MsgSnapGenPrecheckResponse)
                 .setSnapGenPrecheckPassed(
-                    room && store.snapshotRegistry().reserve(message.getRegionId())))
+                    canAccept && store.snapshotRegistry().reserve(message.getRegionId())))
         .build();
   }
 

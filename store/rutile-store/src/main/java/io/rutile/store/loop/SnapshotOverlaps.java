@@ -30,75 +30,75 @@ import org.jspecify.annotations.Nullable;
  * peers.
  */
 final class SnapshotOverlaps {
-  static final class Wait {
+  static final class PendingSnapshot {
     final Peer peer;
     final RaftMessage message;
-    final List<RegionLocalState> gone = new ArrayList<>();
-    private final Set<Long> open = new HashSet<>();
-    private boolean refused;
+    final List<RegionLocalState> yieldedRegions = new ArrayList<>();
+    private final Set<Long> awaitedRegionIds = new HashSet<>();
+    private boolean rejected;
 
-    private Wait(Peer peer, RaftMessage message) {
+    private PendingSnapshot(Peer peer, RaftMessage message) {
       this.peer = peer;
       this.message = message;
     }
 
     /** Whether every region has yielded its range. */
-    boolean isCleared() {
-      return !refused;
+    boolean allYielded() {
+      return !rejected;
     }
   }
 
-  private final Map<Long, Wait> waits = new HashMap<>();
+  private final Map<Long, PendingSnapshot> pendingByRegion = new HashMap<>();
 
   /**
    * Asks the overlapping regions to yield their ranges.
    *
-   * @param ask sends a request to the loop that owns its region
-   * @param own the mailbox that receives the responses
+   * @param sendRequest sends a request to the loop that owns its region
+   * @param replyTo the mailbox that receives the responses
    */
   void begin(
       Peer peer,
       RaftMessage message,
       List<RegionImage> others,
-      Consumer<PeerCommand.YieldRange> ask,
-      Mailbox<StoreCommand> own) {
+      Consumer<PeerCommand.YieldRange> sendRequest,
+      Mailbox<StoreCommand> replyTo) {
     long target = message.getRegionId();
     Region region = SnapshotFiles.dataOf(message.getMessage().getSnapshot()).getRegion();
-    Wait wait = new Wait(peer, message);
-    waits.put(target, wait);
-    others.forEach(other -> wait.open.add(other.id()));
+    PendingSnapshot pending = new PendingSnapshot(peer, message);
+    pendingByRegion.put(target, pending);
+    others.forEach(other -> pending.awaitedRegionIds.add(other.id()));
     for (RegionImage other : others) {
-      ask.accept(
+      sendRequest.accept(
           new PeerCommand.YieldRange(
               other.id(),
               region,
-              state -> own.offer(new StoreCommand.RangeYielded(target, other.id(), state))));
+              state -> replyTo.offer(new StoreCommand.RangeYielded(target, other.id(), state))));
     }
   }
 
   boolean isWaiting(long regionId) {
-    return waits.containsKey(regionId);
+    return pendingByRegion.containsKey(regionId);
   }
 
   /**
    * Records a response. Returns the pending snapshot once all regions have responded, otherwise
    * null.
    */
-  @Nullable Wait onAnswer(StoreCommand.RangeYielded answer) {
-    Wait wait = waits.get(answer.regionId());
-    if (wait == null || !wait.open.remove(answer.sourceId())) {
+  @Nullable PendingSnapshot onResponse(StoreCommand.RangeYielded response) {
+    PendingSnapshot pending = pendingByRegion.get(response.regionId());
+    if (pending == null || !pending.awaitedRegionIds.remove(response.sourceId())) {
       return null;
     }
-    RegionLocalState state = answer.state();
+    RegionLocalState state = response.state();
     if (state == null) {
-      wait.refused = true;
+      pending.rejected = true;
     } else {
-      wait.gone.add(state);
+      pending.yieldedRegions.add(state);
     }
-    if (!wait.open.isEmpty()) {
+    if (!pending.awaitedRegionIds.isEmpty()) {
       return null;
     }
-    waits.remove(answer.regionId());
-    return wait;
+    pendingByRegion.remove(response.regionId());
+    return pending;
   }
 }

@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Wires up and runs a store's agents. Built by the thread that opens the store, and thread-safe
  * afterwards. {@link #start} gives them threads, with one shared {@link AgentPool} for the write
- * path; a simulator calls {@link #turnAll} instead.
+ * path; a simulator calls {@link #runAllOnce} instead.
  *
  * <p>The first failure of any agent is fatal: an invariant or the disk is broken, and nothing may
  * be acknowledged after that. If the process survives, as in a test or with other stores in it, all
@@ -59,7 +59,7 @@ public final class StoreAgents implements AutoCloseable {
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
   private final StoreContext context;
-  private final PeerLoader starts;
+  private final PeerLoader peerLoader;
   private final RaftTransport transport;
   private final Fatal fatal;
   private final List<StoreLoop> storeLoops = new ArrayList<>();
@@ -70,7 +70,7 @@ public final class StoreAgents implements AutoCloseable {
   private final List<AgentPool> pools = new ArrayList<>();
   private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
   private final StoreReporter reporter;
-  private final Worker reporting = new Worker("store-heartbeat");
+  private final Worker heartbeatWorker = new Worker("store-heartbeat");
   private final RecoveryPlanExecutor recovery;
   private final Healer healer;
   private final Scrubber scrubber;
@@ -78,13 +78,13 @@ public final class StoreAgents implements AutoCloseable {
 
   public StoreAgents(
       StoreContext context,
-      PeerLoader starts,
+      PeerLoader peerLoader,
       RaftTransport transport,
       MetricRegistry metrics,
       Fatal fatal,
-      Supplier<Optional<String>> rebuildObstacle) {
+      Supplier<Optional<String>> rebuildBlocker) {
     this.context = context;
-    this.starts = starts;
+    this.peerLoader = peerLoader;
     this.transport = new SiteTransport(transport, context.replication());
     this.fatal = fatal;
     LogWriter logWriter = new LogWriter(context);
@@ -97,22 +97,22 @@ public final class StoreAgents implements AutoCloseable {
     }
     LogPurger purger =
         new LogPurger(
-            context, logWriter.mailbox(), region -> toLoop(new PeerCommand.ForceLogGc(region)));
+            context, logWriter.mailbox(), region -> sendToLoop(new PeerCommand.ForceLogGc(region)));
     this.reporter =
         new StoreReporter(
             context,
-            () -> toAllLoops(new StoreCommand.Awaken()),
+            () -> sendToAllLoops(new StoreCommand.Awaken()),
             plan -> onPlan(plan),
             this::onReplication);
     this.recovery =
         new RecoveryPlanExecutor(context, loopMailboxes, this::loopOf, reporter::onRecovered);
-    ConsistencyCheckTimer checks = new ConsistencyCheckTimer(context, this::toLoop);
+    ConsistencyCheckTimer checks = new ConsistencyCheckTimer(context, this::sendToLoop);
     LoopLinks links =
         new LoopLinks(
             loopMailboxes,
             applies,
             logWriter.mailbox(),
-            starts,
+            peerLoader,
             this.transport,
             purger::add,
             index -> onTick(index, purger, checks));
@@ -127,48 +127,49 @@ public final class StoreAgents implements AutoCloseable {
     context.liveness().attach(new LivenessHost(this.transport, loopMailboxes, context));
     agents.addAll(writePath);
     standalone.add(context.liveness());
-    standalone.add(reporting);
+    standalone.add(heartbeatWorker);
     standalone.addAll(context.workers().all());
-    standalone.add(new HealthWatch(context, loopMailboxes, context.liveness()::setUnfit));
-    this.healer = healer(metrics, rebuildObstacle);
+    standalone.add(new HealthMonitor(context, loopMailboxes, context.liveness()::setUnfit));
+    this.healer = newHealer(metrics, rebuildBlocker);
     standalone.add(healer);
     this.scrubber =
         new Scrubber(
-            new Scrubber.Parts(
+            new Scrubber.Dependencies(
                 context.engine(),
                 context.directory(),
                 context.clock(),
                 () -> context.config().scrub(),
-                this::compare),
+                this::checkConsistency),
             metrics);
     standalone.add(scrubber);
     agents.addAll(standalone);
   }
 
-  private Healer healer(MetricRegistry metrics, Supplier<Optional<String>> rebuildObstacle) {
+  private Healer newHealer(MetricRegistry metrics, Supplier<Optional<String>> rebuildBlocker) {
     return new Healer(
-        new Healer.Parts(
+        new Healer.Dependencies(
             context.engine(),
             context.directory(),
             context.quarantine(),
             context.clock(),
-            regionId -> toLoop(new PeerCommand.Evacuate(regionId)),
+            regionId -> sendToLoop(new PeerCommand.Evacuate(regionId)),
             context.workers()::scan,
             regionId ->
-                toLoop(new PeerCommand.CheckConsistency(regionId, true, new CompletableFuture<>())),
+                sendToLoop(
+                    new PeerCommand.CheckConsistency(regionId, true, new CompletableFuture<>())),
             () -> context.config().scrub().recheckDelay(),
             () ->
                 context.config().scrub().rebuildCorruptStore()
-                    ? rebuildObstacle.get()
+                    ? rebuildBlocker.get()
                     : Optional.of("raftstore.rebuild-corrupt-store is off"),
             context.snapshotRegistry().directory()),
         metrics);
   }
 
   /** Runs a consistency check for the scrub. Completes once this store has hashed its replica. */
-  private CompletionStage<Void> compare(long regionId) {
+  private CompletionStage<Void> checkConsistency(long regionId) {
     CompletableFuture<HashComparison> sent = new CompletableFuture<>();
-    toLoop(new PeerCommand.CheckConsistency(regionId, true, sent));
+    sendToLoop(new PeerCommand.CheckConsistency(regionId, true, sent));
     return sent.thenRun(() -> {});
   }
 
@@ -182,9 +183,9 @@ public final class StoreAgents implements AutoCloseable {
    */
   private ApplyServices applyServices() {
     int loopCount = context.config().pools().storeLoops();
-    List<List<ApplyResult>> gathered = new ArrayList<>();
+    List<List<ApplyResult>> resultsByLoop = new ArrayList<>();
     for (int i = 0; i < loopCount; i++) {
-      gathered.add(new ArrayList<>());
+      resultsByLoop.add(new ArrayList<>());
     }
     return new ApplyServices(
         context.engine(),
@@ -194,16 +195,18 @@ public final class StoreAgents implements AutoCloseable {
         context.metrics(),
         context.hooks(),
         context.config().split().rightDerive(),
-        (handle, result) -> gathered.get(handle.loopIndex()).add(result),
+        (handle, result) -> resultsByLoop.get(handle.loopIndex()).add(result),
         () -> {
           for (int i = 0; i < loopCount; i++) {
-            if (!gathered.get(i).isEmpty()) {
-              loopMailboxes.get(i).passOn(new StoreCommand.Applied(gathered.get(i)));
-              gathered.set(i, new ArrayList<>());
+            if (!resultsByLoop.get(i).isEmpty()) {
+              loopMailboxes
+                  .get(i)
+                  .offerWithoutWakeup(new StoreCommand.Applied(resultsByLoop.get(i)));
+              resultsByLoop.set(i, new ArrayList<>());
             }
           }
         },
-        new ApplyNotifier(this::toLoop, context.quarantine()),
+        new ApplyNotifier(this::sendToLoop, context.quarantine()),
         context.workers()::scan,
         context.workers()::install,
         context.imports());
@@ -214,12 +217,12 @@ public final class StoreAgents implements AutoCloseable {
   }
 
   /** Resends all region heartbeats, since PD may have lost them. */
-  public void reportAgain() {
-    toAllLoops(new StoreCommand.ResendHeartbeats());
+  public void resendRegionHeartbeats() {
+    sendToAllLoops(new StoreCommand.ResendHeartbeats());
   }
 
   /** Transfers all leaders away. Completes once no region is left that another store could lead. */
-  public CompletableFuture<Void> leaveAll() {
+  public CompletableFuture<Void> transferAllLeaders() {
     reporter.onStopping();
     List<CompletableFuture<Void>> loops = new ArrayList<>();
     for (Mailbox<StoreCommand> loop : loopMailboxes) {
@@ -232,16 +235,16 @@ public final class StoreAgents implements AutoCloseable {
 
   /** Applies PD's DR auto-sync status. */
   public void onReplication(ReplicationStatus status) {
-    context.replication().onStatus(status, this::spreadReplication);
+    context.replication().onStatus(status, this::broadcastReplicationState);
   }
 
-  private void spreadReplication() {
+  private void broadcastReplicationState() {
     ReplicationView view = context.replication().view();
-    AtomicInteger missing = new AtomicInteger(loopMailboxes.size());
-    toAllLoops(
+    AtomicInteger pendingLoops = new AtomicInteger(loopMailboxes.size());
+    sendToAllLoops(
         new StoreCommand.ReplicationChanged(() -> {
-          if (missing.decrementAndGet() == 0) {
-            context.replication().onTaken(view);
+          if (pendingLoops.decrementAndGet() == 0) {
+            context.replication().onApplied(view);
           }
         }));
   }
@@ -250,11 +253,11 @@ public final class StoreAgents implements AutoCloseable {
     recovery.onPlan(plan);
   }
 
-  private void toAllLoops(StoreCommand command) {
+  private void sendToAllLoops(StoreCommand command) {
     loopMailboxes.forEach(loop -> loop.offer(command));
   }
 
-  private void toLoop(StoreCommand command) {
+  private void sendToLoop(StoreCommand command) {
     switch (command) {
       case PeerCommand forPeer -> loopOf(forPeer.regionId()).offer(forPeer);
       case StoreCommand.CatchUp catchUp -> loopOf(catchUp.regionId()).offer(catchUp);
@@ -265,7 +268,7 @@ public final class StoreAgents implements AutoCloseable {
   private void onTick(int loopIndex, LogPurger purger, ConsistencyCheckTimer checks) {
     if (loopIndex == 0) {
       purger.tick();
-      reporting.mailbox().offer(reporter::tick);
+      heartbeatWorker.mailbox().offer(reporter::tick);
       checks.tick();
     }
   }
@@ -273,13 +276,13 @@ public final class StoreAgents implements AutoCloseable {
   /** Loads an existing peer. Only before {@link #start}. */
   public void load(RegionLocalState state, StopRecord lastStop) {
     int index = loopIndex(state.getRegion().getId());
-    PeerStart start = starts.restarted(state, index);
+    PeerStart start = peerLoader.loadExisting(state, index);
     Peer peer = storeLoops.get(index).load(start);
     if (lastStop.peerIds().contains(peer.peerId())) {
       peer.shortenRestartEmbargo(start, lastStop.promise());
     }
     if (state.getRegion().getPeersCount() > 1) {
-      context.health().set(StoreHealth.Condition.RETURNING);
+      context.health().setCondition(StoreHealth.Condition.RECOVERING);
     }
   }
 
@@ -304,9 +307,9 @@ public final class StoreAgents implements AutoCloseable {
     return loopMailboxes;
   }
 
-  public void onOrder(RegionHeartbeatResponse order) {
-    if (order.getRegionId() != 0) {
-      loopOf(order.getRegionId()).offer(new PeerCommand.OperatorStep(order));
+  public void onOperatorStep(RegionHeartbeatResponse response) {
+    if (response.getRegionId() != 0) {
+      loopOf(response.getRegionId()).offer(new PeerCommand.OperatorStep(response));
     }
   }
 
@@ -320,19 +323,19 @@ public final class StoreAgents implements AutoCloseable {
   }
 
   /** Runs one iteration of each permitted agent, in a fixed order. Returns whether any did work. */
-  public boolean turnAll(Predicate<Agent> mayRun) {
+  public boolean runAllOnce(Predicate<Agent> mayRun) {
     boolean worked = false;
     for (Agent agent : agents) {
-      worked |= mayRun.test(agent) && agent.turn();
+      worked |= mayRun.test(agent) && agent.runOnce();
     }
     return worked;
   }
 
   /** The next time at which an agent has work even if no command arrives. */
-  public long nextTurnNanos(Predicate<Agent> mayRun) {
+  public long nextRunNanos(Predicate<Agent> mayRun) {
     long next = Long.MAX_VALUE;
     for (Agent agent : agents) {
-      next = mayRun.test(agent) ? Math.min(next, agent.nextTurnNanos()) : next;
+      next = mayRun.test(agent) ? Math.min(next, agent.nextRunNanos()) : next;
     }
     return next;
   }

@@ -66,7 +66,7 @@ public final class StoreLoop implements Agent, PeerHost {
   private final PeerScheduler scheduler;
   private @Nullable Peer current;
   private volatile List<Long> owingOnlySupport = List.of();
-  private boolean crowded;
+  private boolean manyPeersDirty;
   private long iterationNanos;
 
   public StoreLoop(int index, StoreContext store, LoopLinks links) {
@@ -94,7 +94,7 @@ public final class StoreLoop implements Agent, PeerHost {
   }
 
   @Override
-  public long nextTurnNanos() {
+  public long nextRunNanos() {
     return dirty.isEmpty() && !log.hasWritten()
         ? Math.min(ticker.nextNanos(), scheduler.nextNanos())
         : iterationNanos;
@@ -118,15 +118,17 @@ public final class StoreLoop implements Agent, PeerHost {
 
   /** Runs one iteration, and adds the current peer's state to any unexpected exception. */
   @Override
-  public boolean turn() {
+  public boolean runOnce() {
     current = null;
     try {
       return runIteration();
     } catch (CorruptionException e) {
       throw e; // The message already identifies the corrupt data.
     } catch (RuntimeException e) {
-      Peer broken = current;
-      throw broken == null ? e : new IllegalStateException(broken + ": " + e.getMessage(), e);
+      Peer failedPeer = current;
+      throw failedPeer == null
+          ? e
+          : new IllegalStateException(failedPeer + ": " + e.getMessage(), e);
     }
   }
 
@@ -134,30 +136,30 @@ public final class StoreLoop implements Agent, PeerHost {
     iterationNanos = store.clock().monotonicNanos();
     List<LogAppend> written = log.takeWritten();
     onPersisted(written);
-    int taken = written.size();
+    int handled = written.size();
     int limit = store.config().pools().messagesPerTick();
     StoreCommand command = mailbox.poll();
     while (command != null) {
       handle(command);
-      taken += Math.max(1, command.messageCount());
-      command = taken < limit ? mailbox.poll() : null;
+      handled += Math.max(1, command.messageCount());
+      command = handled < limit ? mailbox.poll() : null;
     }
     boolean ticked = ticker.tryTick();
     if (ticked) {
       tick();
     }
-    boolean visited = scheduler.run(iterationNanos, taken >= limit);
-    boolean worked = taken > 0 || ticked || visited || !dirty.isEmpty();
-    crowded = dirty.size() >= store.config().pools().crowd();
+    boolean visited = scheduler.run(iterationNanos, handled >= limit);
+    boolean worked = handled > 0 || ticked || visited || !dirty.isEmpty();
+    manyPeersDirty = dirty.size() >= store.config().pools().crowd();
     if (!dirty.isEmpty()) {
-      store.metrics().loops().driven(dirty.size());
+      store.metrics().loops().recordPeersProcessed(dirty.size());
     }
-    long began = store.clock().monotonicNanos();
+    long startNanos = store.clock().monotonicNanos();
     drive();
     if (worked) {
-      long ended = store.clock().monotonicNanos();
-      store.metrics().processed(ended - began);
-      store.metrics().storeIteration(ended - iterationNanos);
+      long endNanos = store.clock().monotonicNanos();
+      store.metrics().recordReadyDuration(endNanos - startNanos);
+      store.metrics().recordStoreIteration(endNanos - iterationNanos);
     }
     return worked;
   }
@@ -200,9 +202,9 @@ public final class StoreLoop implements Agent, PeerHost {
         Peer peer = peers.get(forPeer.regionId());
         current = peer;
         if (peer == null) {
-          forPeer.refuse(RegionErrors.regionNotFound(forPeer.regionId()));
+          forPeer.fail(RegionErrors.regionNotFound(forPeer.regionId()));
         } else {
-          peer.on(forPeer);
+          peer.onCommand(forPeer);
         }
       }
       case StoreCommand.Messages frame -> frame.messages().forEach(this::onMessage);
@@ -212,29 +214,30 @@ public final class StoreLoop implements Agent, PeerHost {
       }
       case StoreCommand.Applied applied -> onApplied(applied.results());
       case StoreCommand.CreatePeer creation -> createPeer(creation.region(), creation.campaign());
-      case StoreCommand.ForAllPeers event -> scheduler.on(event);
+      case StoreCommand.ForAllPeers event -> scheduler.handle(event);
       case StoreCommand.CatchUp catchUp -> mergeSources.add(catchUp);
       case StoreCommand.RangeYielded yielded -> {
-        SnapshotOverlaps.Wait wait = overlaps.onAnswer(yielded);
-        if (wait != null) {
-          onOverlapsResolved(wait);
+        SnapshotOverlaps.PendingSnapshot pending = overlaps.onResponse(yielded);
+        if (pending != null) {
+          onOverlapsResolved(pending);
         }
       }
       case StoreCommand.ReloadPeer reload -> reload(reload);
-      case StoreCommand.ReportPeers query -> RecoveryPlanExecutor.describe(peers.values(), query);
-      case StoreCommand.CreateRegion order -> {
-        long id = order.region().getId();
-        boolean free = !peers.containsKey(id) && !removing.contains(id);
-        RecoveredRegions.create(store, order, free, mailbox);
+      case StoreCommand.ReportPeers query ->
+          RecoveryPlanExecutor.reportPeers(peers.values(), query);
+      case StoreCommand.CreateRegion request -> {
+        long id = request.region().getId();
+        boolean isIdFree = !peers.containsKey(id) && !removing.contains(id);
+        RecoveredRegions.create(store, request, isIdFree, mailbox);
       }
-      case StoreCommand.DrainLeaders order -> shutdownDrain.begin(order.done());
+      case StoreCommand.DrainLeaders request -> shutdownDrain.begin(request.done());
       case StoreCommand.Removed removed -> onRemoved(removed.regionId());
     }
   }
 
   private void onRemoved(long regionId) {
     removing.remove(regionId);
-    store.directory().endDeparture(regionId);
+    store.directory().endUnload(regionId);
     StoreCommand.CreatePeer creation = createAfterRemoval.remove(regionId);
     if (creation != null) {
       handle(creation);
@@ -242,22 +245,22 @@ public final class StoreLoop implements Agent, PeerHost {
   }
 
   private void onMessage(RaftMessage message) {
-    RaftMessage admission = SnapshotAdmission.answer(message, store);
-    if (admission != null) {
-      send(admission);
+    RaftMessage precheckResponse = SnapshotAdmission.handlePrecheck(message, store);
+    if (precheckResponse != null) {
+      send(precheckResponse);
       return;
     }
     long regionId = message.getRegionId();
     Peer peer = peers.get(regionId);
     current = peer;
-    MessageFilter.Verdict verdict =
-        removing.contains(regionId) ? MessageFilter.Verdict.DROP : filter.classify(peer, message);
-    if (verdict != MessageFilter.Verdict.STEP
-        && verdict != MessageFilter.Verdict.OVERLAPS
+    MessageFilter.Action action =
+        removing.contains(regionId) ? MessageFilter.Action.DROP : filter.classify(peer, message);
+    if (action != MessageFilter.Action.STEP
+        && action != MessageFilter.Action.OVERLAPS
         && message.getMessage().getMsgType() == MessageType.MsgSnapshot) {
       dropSnapshot(message);
     }
-    switch (verdict) {
+    switch (action) {
       case STEP -> step(peer, message);
       case CREATE -> step(createUninitialized(message), message);
       case OVERLAPS -> {
@@ -277,7 +280,10 @@ public final class StoreLoop implements Agent, PeerHost {
       }
       case SENDER_STALE -> send(filter.tombstoneFor(peer, message));
       case DROP ->
-          store.metrics().loops().dropped(peer == null ? "region_nonexistent" : "stale_msg");
+          store
+              .metrics()
+              .loops()
+              .recordDroppedMessage(peer == null ? "region_nonexistent" : "stale_msg");
     }
   }
 
@@ -312,21 +318,17 @@ public final class StoreLoop implements Agent, PeerHost {
     }
     peer.freeze(true);
     overlaps.begin(
-        peer,
-        message,
-        others,
-        question -> links.loopOf(question.regionId()).offer(question),
-        mailbox);
+        peer, message, others, request -> links.loopOf(request.regionId()).offer(request), mailbox);
   }
 
-  private void onOverlapsResolved(SnapshotOverlaps.Wait wait) {
-    RaftMessage message = wait.message;
-    Peer peer = wait.peer;
+  private void onOverlapsResolved(SnapshotOverlaps.PendingSnapshot pending) {
+    RaftMessage message = pending.message;
+    Peer peer = pending.peer;
     Region region = SnapshotFiles.dataOf(message.getMessage().getSnapshot()).getRegion();
     boolean alive = peer.equals(peers.get(peer.regionId()));
     peer.freeze(false);
-    if (alive && wait.isCleared() && store.directory().isVacant(peer.image().with(region))) {
-      peer.setReplacedRegions(wait.gone);
+    if (alive && pending.allYielded() && store.directory().isVacant(peer.image().with(region))) {
+      peer.setReplacedRegions(pending.yieldedRegions);
       step(peer, message);
     } else {
       if (alive) {
@@ -335,9 +337,9 @@ public final class StoreLoop implements Agent, PeerHost {
       dropSnapshot(message);
     }
     if (!peer.isRestoring()) {
-      for (RegionLocalState gone : wait.gone) {
-        long id = gone.getRegion().getId();
-        StoreCommand reload = new StoreCommand.ReloadPeer(id, gone.getMergeState().getTarget());
+      for (RegionLocalState yielded : pending.yieldedRegions) {
+        long id = yielded.getRegion().getId();
+        StoreCommand reload = new StoreCommand.ReloadPeer(id, yielded.getMergeState().getTarget());
         // The reloaded peer reads its log, which must have everything that the stopped one wrote.
         links.logWriter().offer(new LogCommand.Barrier(() -> post(id, reload)));
       }
@@ -346,7 +348,7 @@ public final class StoreLoop implements Agent, PeerHost {
 
   private void reload(StoreCommand.ReloadPeer reload) {
     long regionId = reload.regionId();
-    RegionLocalState state = Objects.requireNonNull(links.starts().stored(regionId));
+    RegionLocalState state = Objects.requireNonNull(links.peerLoader().readLive(regionId));
     if (LocalRecords.isBeingRemoved(state, store.storeId())) {
       store
           .workers()
@@ -356,7 +358,7 @@ public final class StoreLoop implements Agent, PeerHost {
           });
       return;
     }
-    load(links.starts().restarted(state, index));
+    load(links.peerLoader().loadExisting(state, index));
     onRemoved(regionId);
     peers.get(regionId).onMergedElsewhere(reload.mergedInto());
   }
@@ -367,7 +369,7 @@ public final class StoreLoop implements Agent, PeerHost {
   }
 
   private @Nullable Peer createUninitialized(RaftMessage message) {
-    PeerStart start = links.starts().created(message, index);
+    PeerStart start = links.peerLoader().createUninitialized(message, index);
     if (start == null) {
       return null;
     }
@@ -411,14 +413,14 @@ public final class StoreLoop implements Agent, PeerHost {
       createAfterRemoval.put(region.getId(), new StoreCommand.CreatePeer(region, campaign));
       return;
     }
-    Peer early = peers.remove(region.getId());
-    if (early != null) {
-      early.destroy();
+    Peer uninitialized = peers.remove(region.getId());
+    if (uninitialized != null) {
+      uninitialized.destroy();
     }
-    PeerStart start = links.starts().afterSplit(region, index);
+    PeerStart start = links.peerLoader().loadAfterSplit(region, index);
     Peer peer = newPeer(start);
-    if (early != null && early.peerId() == peer.peerId()) {
-      peer.inheritEmbargo(early);
+    if (uninitialized != null && uninitialized.peerId() == peer.peerId()) {
+      peer.inheritEmbargo(uninitialized);
     }
     peers.put(region.getId(), peer);
     store.directory().putRange(null, peer.image());
@@ -463,7 +465,7 @@ public final class StoreLoop implements Agent, PeerHost {
 
   @Override
   public void apply(ApplyCommand command) {
-    links.applyOf(command.regionId()).passOn(command);
+    links.applyOf(command.regionId()).offerWithoutWakeup(command);
   }
 
   @Override
@@ -477,8 +479,8 @@ public final class StoreLoop implements Agent, PeerHost {
   }
 
   @Override
-  public boolean isCrowded() {
-    return crowded;
+  public boolean hasManyDirtyPeers() {
+    return manyPeersDirty;
   }
 
   @Override
@@ -488,8 +490,8 @@ public final class StoreLoop implements Agent, PeerHost {
 
   private void destroy(Peer peer, boolean sameRange) {
     if (!peer.deferRemoval()) {
-      PeerRemoval.Rows rows = PeerRemoval.rowsOf(store, peer, sameRange);
-      forget(peer, PeerRemoval.prepare(store, peer.image(), rows));
+      PeerRemoval.DataPolicy policy = PeerRemoval.dataPolicy(store, peer, sameRange);
+      unloadAndRemove(peer, PeerRemoval.prepare(store, peer.image(), policy));
     }
   }
 
@@ -497,12 +499,12 @@ public final class StoreLoop implements Agent, PeerHost {
    * Unloads the peer at once. The task runs in the background once its committed entries are
    * applied, and then its log is deleted.
    */
-  private void forget(Peer peer, Runnable writeTombstone) {
-    log.forget(peer.regionId());
-    stop(peer, inBackground(peer, writeTombstone));
+  private void unloadAndRemove(Peer peer, Runnable writeTombstone) {
+    log.dropPending(peer.regionId());
+    stop(peer, removalTask(peer, writeTombstone));
   }
 
-  private Runnable inBackground(Peer peer, Runnable writeTombstone) {
+  private Runnable removalTask(Peer peer, Runnable writeTombstone) {
     long regionId = peer.regionId();
     Runnable task =
         () -> {
@@ -549,7 +551,7 @@ public final class StoreLoop implements Agent, PeerHost {
     StoreCommand command = mailbox.poll();
     while (command != null) {
       if (command instanceof PeerCommand forPeer) {
-        forPeer.refuse(RegionErrors.closing());
+        forPeer.fail(RegionErrors.closing());
       }
       command = mailbox.poll();
     }
@@ -583,13 +585,13 @@ public final class StoreLoop implements Agent, PeerHost {
     }
 
     @Override
-    public void salvage() {
+    public void destroyForRecovery() {
       if (!peer.deferRemoval()) {
         Runnable writeTombstone =
-            PeerRemoval.prepare(store, peer.image(), PeerRemoval.Rows.KEEP_WITH_LOG);
+            PeerRemoval.prepare(store, peer.image(), PeerRemoval.DataPolicy.KEEP_WITH_LOG);
         // The removal reads the log, so it must wait for the writes in flight.
-        LogCommand barrier = new LogCommand.Barrier(inBackground(peer, writeTombstone));
-        log.forget(peer.regionId());
+        LogCommand barrier = new LogCommand.Barrier(removalTask(peer, writeTombstone));
+        log.dropPending(peer.regionId());
         stop(peer, () -> links.logWriter().offer(barrier));
       }
     }
@@ -598,13 +600,13 @@ public final class StoreLoop implements Agent, PeerHost {
      * The log is deleted only after the merge target's write, which took over the data, is synced.
      */
     @Override
-    public void retire() {
-      forget(peer, store.engine()::sync);
+    public void destroyMergedSource() {
+      unloadAndRemove(peer, store.engine()::sync);
     }
 
     @Override
     public void yieldRange(Runnable done) {
-      store.directory().beginDeparture(peer.image());
+      store.directory().beginUnload(peer.image());
       stop(peer, done);
     }
   }

@@ -31,17 +31,18 @@ public final class StoreReporter {
 
   private final StoreContext store;
   private final Runnable awaken;
-  private final Consumer<RecoveryPlan> recover;
-  private final Consumer<ReplicationStatus> replicate;
-  private final AtomicReference<@Nullable StoreReport> recovered = new AtomicReference<>();
+  private final Consumer<RecoveryPlan> onRecoveryPlan;
+  private final Consumer<ReplicationStatus> onReplicationStatus;
+  private final AtomicReference<@Nullable StoreReport> pendingRecoveryReport =
+      new AtomicReference<>();
   private final long startSeconds;
 
   private final RemnantSweep sweep;
   private long lastSeconds;
   private long nextNanos;
   private volatile boolean stopping;
-  private boolean stoppingTold;
-  private Condition reportedCondition = Condition.FIT;
+  private boolean reportedStopping;
+  private Condition reportedCondition = Condition.HEALTHY;
   private Usage reportedUsage = Usage.NORMAL;
   private List<Long> reportedCorrupt = List.of();
 
@@ -55,17 +56,17 @@ public final class StoreReporter {
    * Creates the reporter.
    *
    * @param awaken wakes all hibernated regions, which PD requests when stores are unhealthy
-   * @param recover receives unsafe recovery plans
-   * @param replicate receives the DR auto-sync status
+   * @param onRecoveryPlan receives unsafe recovery plans
+   * @param onReplicationStatus receives the DR auto-sync status
    */
   public StoreReporter(
       StoreContext store,
       Runnable awaken,
-      Consumer<RecoveryPlan> recover,
-      Consumer<ReplicationStatus> replicate) {
+      Consumer<RecoveryPlan> onRecoveryPlan,
+      Consumer<ReplicationStatus> onReplicationStatus) {
     this.awaken = awaken;
-    this.recover = recover;
-    this.replicate = replicate;
+    this.onRecoveryPlan = onRecoveryPlan;
+    this.onReplicationStatus = onReplicationStatus;
     this.store = store;
     this.sweep = new RemnantSweep(store);
     this.startSeconds = store.clock().wallMillis() / MILLIS_PER_SECOND;
@@ -75,7 +76,7 @@ public final class StoreReporter {
 
   /** Makes the next tick report a finished step of unsafe recovery. Thread-safe. */
   public void onRecovered(StoreReport report) {
-    recovered.set(report);
+    pendingRecoveryReport.set(report);
   }
 
   /** Makes the next tick tell PD that the store is stopping. Thread-safe. */
@@ -85,65 +86,66 @@ public final class StoreReporter {
 
   public void tick() {
     long now = store.clock().monotonicNanos();
-    StoreReport step = recovered.getAndSet(null);
-    boolean switched = !Objects.equals(store.replication().taken(), reportedReplication);
+    StoreReport recoveryReport = pendingRecoveryReport.getAndSet(null);
+    boolean replicationChanged =
+        !Objects.equals(store.replication().appliedStatus(), reportedReplication);
     Condition condition = store.health().condition();
     List<Long> corrupt = store.quarantine().regionIds();
     Usage usage = store.disk().usage();
-    boolean news =
-        switched
+    boolean changed =
+        replicationChanged
             || !corrupt.equals(reportedCorrupt)
             || condition != reportedCondition
             || usage != reportedUsage
-            || (stopping && !stoppingTold);
-    if (now - nextNanos < 0 && step == null && !news) {
+            || (stopping && !reportedStopping);
+    if (now - nextNanos < 0 && recoveryReport == null && !changed) {
       return;
     }
-    stoppingTold = stopping;
+    reportedStopping = stopping;
     reportedCondition = condition;
     reportedUsage = usage;
     reportedCorrupt = corrupt;
     nextNanos = now + store.config().heartbeat().store().toNanos();
-    report(step);
+    report(recoveryReport);
   }
 
-  private void report(@Nullable StoreReport step) {
+  private void report(@Nullable StoreReport recoveryReport) {
     int regions = 0;
     int leaders = 0;
-    int asleep = 0;
+    int hibernated = 0;
     int leaderless = 0;
     int buckets = 0;
     int flashbacks = 0;
     for (RegionHandle handle : store.directory().handles()) {
       ReadView view = handle.view();
       regions++;
-      asleep += handle.hibernating() ? 1 : 0;
+      hibernated += handle.hibernating() ? 1 : 0;
       leaderless += view != null && view.leaderId() == 0 ? 1 : 0;
       leaders += view != null && view.leader() ? 1 : 0;
-      RegionBuckets divided = handle.buckets();
-      buckets += divided == null ? 0 : divided.bounds().size() - 1;
+      RegionBuckets regionBuckets = handle.buckets();
+      buckets += regionBuckets == null ? 0 : regionBuckets.bounds().size() - 1;
       flashbacks += view != null && view.flashbackStartTs() != 0 ? 1 : 0;
     }
-    store.metrics().details(buckets, flashbacks);
-    store.metrics().counts(regions, leaders);
-    store.metrics().hibernated(regions - asleep, asleep);
-    store.metrics().leaderless(leaderless);
+    store.metrics().setBucketAndFlashbackCounts(buckets, flashbacks);
+    store.metrics().setRegionCounts(regions, leaders);
+    store.metrics().setHibernationCounts(regions - hibernated, hibernated);
+    store.metrics().setLeaderlessCount(leaderless);
     store
         .metrics()
         .snapshots()
-        .inFlight(
+        .setInFlight(
             store.snapshotRegistry().sendingCount(),
             store.snapshotRegistry().receivingCount(),
             store.snapshotRegistry().installingCount());
     long slowScore = store.health().slowScore();
-    store.metrics().slowScore(slowScore);
+    store.metrics().setSlowScore(slowScore);
     long nowSeconds = store.clock().wallMillis() / MILLIS_PER_SECOND;
     StoreStats.Builder stats =
         StoreStats.newBuilder()
             .setStoreId(store.storeId())
             .setRegionCount(regions)
             .setStartTime((int) startSeconds)
-            .setIsStopping(stoppingTold)
+            .setIsStopping(reportedStopping)
             .addAllDamagedRegionsId(reportedCorrupt)
             .setInterval(
                 TimeInterval.newBuilder()
@@ -153,14 +155,14 @@ public final class StoreReporter {
             .setReceivingSnapCount(store.snapshotRegistry().receivingCount())
             .setApplyingSnapCount(store.snapshotRegistry().installingCount())
             .setSlowScore(slowScore);
-    Admission.describe(stats, store.disk(), reportedCondition, store.config());
+    Admission.fillStats(stats, store.disk(), reportedCondition, store.config());
     LoadReport.fill(stats, store.directory().handles(), nowSeconds - lastSeconds);
     lastSeconds = nowSeconds;
     StoreHeartbeatRequest.Builder request = StoreHeartbeatRequest.newBuilder().setStats(stats);
-    if (step != null) {
-      request.setStoreReport(step);
+    if (recoveryReport != null) {
+      request.setStoreReport(recoveryReport);
     }
-    reportedReplication = store.replication().taken();
+    reportedReplication = store.replication().appliedStatus();
     if (reportedReplication != null) {
       request.setDrAutosyncStatus(reportedReplication);
     }
@@ -172,15 +174,16 @@ public final class StoreReporter {
     Async.thenAccept(
         store.pd().storeHeartbeat(request),
         response -> {
-          sweep.onAnswer(request, response);
+          sweep.onResponse(request, response);
           if (response.getRepairing()) {
-            store.snapshotRegistry().pace().onUrgentSnapshot();
+            store.snapshotRegistry().throttle().onUrgentSnapshot();
           }
           if (response.hasReplicationStatus()) {
-            replicate.accept(response.getReplicationStatus());
+            onReplicationStatus.accept(response.getReplicationStatus());
           }
           if (response.hasRecoveryPlan()) {
-            sweep.guard(response, () -> recover.accept(response.getRecoveryPlan()));
+            sweep.markStoppedPeers(
+                response, () -> onRecoveryPlan.accept(response.getRecoveryPlan()));
           }
           if (response.hasAwakenRegions()) {
             awaken.run();

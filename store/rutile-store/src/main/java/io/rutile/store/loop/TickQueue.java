@@ -20,7 +20,7 @@ final class TickQueue<P> {
   private static final int SLICES = 16;
 
   /** The maximum number of ticks per loop iteration, unless the loop has fallen behind. */
-  static final int BATCH_MAX = 128;
+  static final int MAX_BATCH_SIZE = 128;
 
   private static final class Batch<P> {
     final List<P> peers = new ArrayList<>();
@@ -45,7 +45,7 @@ final class TickQueue<P> {
     long now = clock.monotonicNanos();
     Batch<P> last = batches.peekLast();
     if (last == null
-        || last.peers.size() == BATCH_MAX
+        || last.peers.size() == MAX_BATCH_SIZE
         || now - last.openedNanos > intervalNanos / SLICES) {
       last = new Batch<>(now);
       batches.add(last);

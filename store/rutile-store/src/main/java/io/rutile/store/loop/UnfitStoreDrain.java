@@ -20,8 +20,8 @@ import java.util.function.Supplier;
  * of PD itself costs only a few messages.
  */
 final class UnfitStoreDrain {
-  private static final int BATCH_MIN = 32;
-  private static final int BATCH_MAX = 1_024;
+  private static final int MIN_BATCH_SIZE = 32;
+  private static final int MAX_BATCH_SIZE = 1_024;
 
   private final StoreContext store;
   private final ArrayDeque<Peer> waiting = new ArrayDeque<>();
@@ -50,8 +50,8 @@ final class UnfitStoreDrain {
   }
 
   private void nextBatch(Collection<Peer> peers) {
-    long left = batch.stream().filter(peer -> !peer.isLeader()).count();
-    long size = Math.min(BATCH_MIN + 2 * left, BATCH_MAX);
+    long transferred = batch.stream().filter(peer -> !peer.isLeader()).count();
+    long size = Math.min(MIN_BATCH_SIZE + 2 * transferred, MAX_BATCH_SIZE);
     batch.clear();
     if (waiting.isEmpty()) {
       peers.stream().filter(Peer::isLeader).forEach(waiting::add);
@@ -66,6 +66,6 @@ final class UnfitStoreDrain {
   }
 
   private static void evacuate(Peer peer) {
-    peer.on(new PeerCommand.Evacuate(peer.regionId()));
+    peer.onCommand(new PeerCommand.Evacuate(peer.regionId()));
   }
 }

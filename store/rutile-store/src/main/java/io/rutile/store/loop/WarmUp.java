@@ -17,10 +17,10 @@ final class WarmUp {
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /** Regions that never catch up must not keep the store busy forever. */
-  private static final long CATCH_UP_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
+  private static final long MAX_CATCH_UP_NANOS = TimeUnit.MINUTES.toNanos(5);
 
   /** The store counts as caught up if at most one follower in this many lags. */
-  private static final int LAGGING_ONE_IN = 100;
+  private static final int FOLLOWERS_PER_LAGGING = 100;
 
   private boolean observed;
   private Backlog last = Backlog.NONE;
@@ -50,7 +50,7 @@ final class WarmUp {
     }
     long elapsed = lastNanos - firstNanos;
     boolean caughtUp =
-        last.lagging() <= last.followers() / LAGGING_ONE_IN || elapsed >= CATCH_UP_NANOS_MAX;
+        last.lagging() <= last.followers() / FOLLOWERS_PER_LAGGING || elapsed >= MAX_CATCH_UP_NANOS;
     return caughtUp && (elapsed >= length.toNanos() || lastNanos - activeNanos >= IDLE_NANOS);
   }
 }

@@ -16,7 +16,7 @@ public final class Admission {
   private Admission() {}
 
   public static boolean acceptsLeaders(Condition condition, Usage usage) {
-    return condition == Condition.FIT && acceptsWrites(usage);
+    return condition == Condition.HEALTHY && acceptsWrites(usage);
   }
 
   public static boolean acceptsWrites(Usage usage) {
@@ -28,13 +28,13 @@ public final class Admission {
   }
 
   /** Fills in the disk space and the {@link StoreConstraints}. */
-  public static void describe(
+  public static void fillStats(
       StoreStats.Builder stats, DiskSpace disk, Condition condition, RaftstoreConfig config) {
     stats
         .setCapacity(disk.capacityBytes())
         .setAvailable(disk.availableBytes())
         .setUsedSize(disk.usedBytes())
-        .setIsBusy(condition != Condition.FIT);
+        .setIsBusy(condition != Condition.HEALTHY);
     Usage usage = disk.usage();
     long snapshotRate = config.snapshots().ioMaxBytesPerSecond();
     new StoreConstraints(

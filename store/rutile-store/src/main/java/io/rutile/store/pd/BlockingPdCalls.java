@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class BlockingPdCalls {
   private static final Logger LOG = LoggerFactory.getLogger(BlockingPdCalls.class);
-  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Clock clock;
 
@@ -43,7 +43,7 @@ public final class BlockingPdCalls {
           throw cause;
         }
         LOG.atWarn().addKeyValue("error", cause.getMessage()).log("PD is unavailable, retrying");
-        if (!clock.awaitMonotonic(clock.monotonicNanos() + PAUSE_NANOS)) {
+        if (!clock.awaitMonotonic(clock.monotonicNanos() + RETRY_DELAY_NANOS)) {
           throw cause; // The wait was interrupted.
         }
       }
@@ -51,8 +51,8 @@ public final class BlockingPdCalls {
   }
 
   private static boolean isUnavailable(RuntimeException failure) {
-    return failure instanceof RutileException known
-        && known.category() == ErrorCategory.RETRY_LATER
-        && known.code().equals(ErrorCodes.PD_IO);
+    return failure instanceof RutileException error
+        && error.category() == ErrorCategory.RETRY_LATER
+        && error.code().equals(ErrorCodes.PD_IO);
   }
 }

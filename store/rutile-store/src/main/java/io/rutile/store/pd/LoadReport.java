@@ -15,7 +15,7 @@ import java.util.List;
  * store heartbeat worker.
  */
 public final class LoadReport {
-  private static final int HOT_MAX = 1_000;
+  private static final int MAX_HOT_PEERS = 1_000;
   private static final long HOT_KEYS_PER_SECOND = 128;
   private static final long HOT_BYTES_PER_SECOND = 8L << 10;
   private static final long HOT_QUERIES_PER_SECOND = 128;
@@ -65,6 +65,6 @@ public final class LoadReport {
         .setKeysWritten(writtenKeys)
         .setQueryStats(
             RegionReporter.queries(new RegionLoad.Totals(gets, scans, 0, 0, writes, 0, 0)))
-        .addAllPeerStats(hot.subList(0, Math.min(HOT_MAX, hot.size())));
+        .addAllPeerStats(hot.subList(0, Math.min(MAX_HOT_PEERS, hot.size())));
   }
 }

@@ -62,11 +62,11 @@ public interface PdGateway {
    * Sets the listener for PD's operators on this store's regions. Called once, before the first
    * heartbeat.
    */
-  void onRegionOrders(Consumer<RegionHeartbeatResponse> listener);
+  void setOperatorListener(Consumer<RegionHeartbeatResponse> listener);
 
   /**
    * Runs {@code listener} whenever the region heartbeat stream reconnects, since PD may have missed
-   * earlier heartbeats. Called once, before {@link #onRegionOrders}.
+   * earlier heartbeats. Called once, before {@link #setOperatorListener}.
    */
   void onReconnected(Runnable listener);
 

@@ -29,20 +29,23 @@ public final class RegionReporter {
   private final Consumer<RegionHeartbeatRequest> pd;
   private final RegionHandle handle;
   private final Duration tick;
-  private final Supplier<Duration> maxDown;
-  private final LongFunction<Duration> storeDown;
+  private final Supplier<Duration> maxPeerDownDuration;
+  private final LongFunction<Duration> storeDownDuration;
 
   /** The pending peers in the last heartbeat. */
   private List<Peer> reportedPending = List.of();
 
   private RegionLoad.Totals reported = RegionLoad.Totals.ZERO;
 
-  /** The region's size when the write counters were at {@code atBytes} and {@code atKeys}. */
+  /**
+   * The region's size when the write counters were at {@code writtenBytesAtBase} and {@code
+   * writtenKeysAtBase}.
+   */
   private long baseBytes;
 
   private long baseKeys;
-  private long atBytes;
-  private long atKeys;
+  private long writtenBytesAtBase;
+  private long writtenKeysAtBase;
 
   /**
    * Whether the size has been measured. Until then, it covers only writes since the peer was
@@ -57,21 +60,21 @@ public final class RegionReporter {
    * Creates the reporter.
    *
    * @param tick the Raft tick interval; ticks stop while the region hibernates
-   * @param maxDown how long a peer may be silent before it counts as down
-   * @param storeDown returns how long a store has been down, which also works for hibernating
-   *     regions
+   * @param maxPeerDownDuration how long a peer may be silent before it counts as down
+   * @param storeDownDuration returns how long a store has been down, which also works for
+   *     hibernating regions
    */
   public RegionReporter(
       Consumer<RegionHeartbeatRequest> pd,
       RegionHandle handle,
       Duration tick,
-      Supplier<Duration> maxDown,
-      LongFunction<Duration> storeDown) {
-    this.storeDown = storeDown;
+      Supplier<Duration> maxPeerDownDuration,
+      LongFunction<Duration> storeDownDuration) {
+    this.storeDownDuration = storeDownDuration;
     this.pd = pd;
     this.handle = handle;
     this.tick = tick;
-    this.maxDown = maxDown;
+    this.maxPeerDownDuration = maxPeerDownDuration;
   }
 
   /** Records a size measured by a split check. */
@@ -83,16 +86,16 @@ public final class RegionReporter {
   private void rebase(long bytes, long keys) {
     baseBytes = bytes;
     baseKeys = keys;
-    atBytes = handle.load().writtenBytes();
-    atKeys = handle.load().writtenKeys();
+    writtenBytesAtBase = handle.load().writtenBytes();
+    writtenKeysAtBase = handle.load().writtenKeys();
   }
 
   private long approximateBytes() {
-    return baseBytes + handle.load().writtenBytes() - atBytes;
+    return baseBytes + handle.load().writtenBytes() - writtenBytesAtBase;
   }
 
   private long approximateKeys() {
-    return baseKeys + handle.load().writtenKeys() - atKeys;
+    return baseKeys + handle.load().writtenKeys() - writtenKeysAtBase;
   }
 
   /** Sets the region's replication status. In majority mode its state ID is 0. */
@@ -100,13 +103,13 @@ public final class RegionReporter {
     replication = status;
   }
 
-  /** Assumes that a split into {@code parts} regions divided the data evenly. */
-  public void onSplit(int parts) {
-    rebase(approximateBytes() / parts, approximateKeys() / parts);
+  /** Assumes that a split into {@code regionCount} regions divided the data evenly. */
+  public void onSplit(int regionCount) {
+    rebase(approximateBytes() / regionCount, approximateKeys() / regionCount);
   }
 
   /** Starts a new reporting interval when the peer becomes leader. */
-  public void onLeading(long wallMillis) {
+  public void onBecameLeader(long wallMillis) {
     reportedPending = List.of();
     reported = handle.load().totals();
     lastReportSeconds = wallMillis / MILLIS_PER_SECOND;
@@ -116,7 +119,7 @@ public final class RegionReporter {
    * Starts a heartbeat with the region's size, if it has been measured. PD treats a size of 0 as
    * unknown, so an empty region reports one byte, as in TiKV.
    */
-  private RegionHeartbeatRequest.Builder withSize() {
+  private RegionHeartbeatRequest.Builder newRequestWithSize() {
     RegionHeartbeatRequest.Builder request = RegionHeartbeatRequest.newBuilder();
     if (measured) {
       long bytes = Math.max(1, approximateBytes());
@@ -133,7 +136,7 @@ public final class RegionReporter {
   }
 
   /** Whether the last heartbeat listed the peer as pending. */
-  public boolean reportedPending(long peerId) {
+  public boolean wasReportedPending(long peerId) {
     for (Peer peer : reportedPending) {
       if (peer.getId() == peerId) {
         return true;
@@ -165,12 +168,14 @@ public final class RegionReporter {
         if (peer.getId() != progress.id() || peer.getId() == status.id()) {
           continue;
         }
-        Duration silent =
+        Duration silence =
             Collections.max(
                 List.of(
-                    tick.multipliedBy(progress.silentTicks()), storeDown.apply(peer.getStoreId())));
-        if (silent.compareTo(maxDown.get()) >= 0) {
-          down.add(PeerStats.newBuilder().setPeer(peer).setDownSeconds(silent.toSeconds()).build());
+                    tick.multipliedBy(progress.silentTicks()),
+                    storeDownDuration.apply(peer.getStoreId())));
+        if (silence.compareTo(maxPeerDownDuration.get()) >= 0) {
+          down.add(
+              PeerStats.newBuilder().setPeer(peer).setDownSeconds(silence.toSeconds()).build());
         }
       }
     }
@@ -191,15 +196,20 @@ public final class RegionReporter {
    * expected one. Otherwise clients could not locate its keys until then. Peers that are pending in
    * the parent lack the new region's data too, and must not be promoted.
    */
-  public void reportSplitRegion(Region part, long storeId) {
+  public void reportSplitRegion(Region splitRegion, long storeId) {
     List<Peer> pending =
-        part.getPeersList().stream()
+        splitRegion.getPeersList().stream()
             .filter(peer ->
                 reportedPending.stream().anyMatch(old -> old.getStoreId() == peer.getStoreId()))
             .toList();
-    for (Peer peer : part.getPeersList()) {
+    for (Peer peer : splitRegion.getPeersList()) {
       if (peer.getStoreId() == storeId) {
-        pd.accept(withSize().setRegion(part).setLeader(peer).addAllPendingPeers(pending).build());
+        pd.accept(
+            newRequestWithSize()
+                .setRegion(splitRegion)
+                .setLeader(peer)
+                .addAllPendingPeers(pending)
+                .build());
       }
     }
   }
@@ -213,7 +223,7 @@ public final class RegionReporter {
     reported = totals;
     reportedPending = pendingPeers(region, status, truncatedIndex);
     RegionHeartbeatRequest.Builder request =
-        withSize()
+        newRequestWithSize()
             .setRegion(region)
             .setLeader(leader)
             .addAllDownPeers(downPeers(region, status))

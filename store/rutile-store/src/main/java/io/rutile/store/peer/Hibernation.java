@@ -46,7 +46,7 @@ final class Hibernation {
 
   private final Replica replica;
   private final RaftNode node;
-  private final LeaseKeeper support;
+  private final LeaseKeeper lease;
   private final Leadership leadership;
   private final PeerRequests requests;
   private final ConfChanges confChanges;
@@ -58,27 +58,27 @@ final class Hibernation {
   private boolean requestDue;
 
   /** The context of the leader's last heartbeats. */
-  private ByteString round = ByteString.EMPTY;
+  private ByteString roundContext = ByteString.EMPTY;
 
   /** The leader's last index when it requested hibernation, or 0 if it has not. */
-  private long askedIndex;
+  private long requestIndex;
 
   // The members that were asked and those that have agreed, as bit masks indexed by position in the
   // region. Consent carries over between heartbeat rounds; otherwise an overloaded follower would
   // always respond too late.
-  private long asked;
-  private long agreed;
+  private long requestedMask;
+  private long agreedMask;
   private boolean hibernated;
 
   // The request that a follower answers at the end of the loop iteration.
-  private long askedBy;
-  private long askedByIndex;
+  private long requesterId;
+  private long requesterIndex;
 
   Hibernation(
       Replica replica, Leadership leadership, PeerRequests requests, ConfChanges confChanges) {
     this.replica = replica;
     this.node = replica.node();
-    this.support = leadership.lease();
+    this.lease = leadership.lease();
     this.leadership = leadership;
     this.requests = requests;
     this.confChanges = confChanges;
@@ -90,7 +90,7 @@ final class Hibernation {
     boolean appended = node.lastIndex() != seenIndex;
     if (appended
         && !requests.hasReads()
-        && support.isUnanimous()
+        && lease.isUnanimous()
         && node.replication().replicatedIndex() == node.lastIndex()) {
       node.replication().postponeHeartbeat();
     }
@@ -98,13 +98,13 @@ final class Hibernation {
     idleTicks = !appended && isIdle() && !requests.hasReads() ? idleTicks + 1 : 0;
     if (idleTicks >= replica.store().config().election().electionTicks()) {
       requestDue = true;
-      replica.slot().await();
+      replica.slot().markAwaited();
     }
   }
 
   private boolean isIdle() {
     return node.isLeader()
-        && !support.isSuspended()
+        && !lease.isSuspended()
         && node.lastIndex() == replica.appliedIndex()
         && replica.appliedTerm() == node.term()
         && node.leaderTransferee() == 0
@@ -119,24 +119,24 @@ final class Hibernation {
   }
 
   /** Whether an outgoing message carries the hibernate flag. */
-  boolean flags(Message message) {
+  boolean shouldSetFlag(Message message) {
     if (message.getMsgType() != MessageType.MsgHeartbeat) {
       return message.getMsgType() == MessageType.MsgHeartbeatResponse && node.isQuiesced();
     }
-    if (!message.getContext().equals(round)) {
+    if (!message.getContext().equals(roundContext)) {
       beginRound(message.getContext());
     }
-    return askedIndex == node.lastIndex();
+    return requestIndex == node.lastIndex();
   }
 
   private void beginRound(ByteString context) {
-    round = context;
+    roundContext = context;
     requestDue = false; // Heartbeat responses would arrive after the followers' consent.
-    boolean busy = support.isCovered() && isReadOften();
+    boolean busy = lease.isCovered() && isReadOften();
     restartReadCount();
     idleTicks = busy ? 0 : idleTicks;
-    if (!support.isCovered() || busy || !tryAsk()) {
-      askedIndex = 0;
+    if (!lease.isCovered() || busy || !tryRequestHibernation()) {
+      requestIndex = 0;
     }
   }
 
@@ -145,7 +145,7 @@ final class Hibernation {
    * wake a peer.
    */
   void wakeIfBusy() {
-    if (node.isLeader() && support.isCovered() && isReadOften()) {
+    if (node.isLeader() && lease.isCovered() && isReadOften()) {
       replica.wake();
     } else {
       restartReadCount();
@@ -163,7 +163,7 @@ final class Hibernation {
   }
 
   /** Starts to wait for the followers' consent, if the region could hibernate now. */
-  private boolean tryAsk() {
+  private boolean tryRequestHibernation() {
     if (!isIdle()) {
       return false;
     }
@@ -171,17 +171,17 @@ final class Hibernation {
     long needed = 0;
     for (int i = 0; i < members.size(); i++) {
       long id = members.get(i).getId();
-      if (isAsked(id)) {
+      if (needsConsent(id)) {
         if (i >= Long.SIZE || !node.replication().isCaughtUp(id)) {
           return false;
         }
         needed |= 1L << i;
       }
     }
-    agreed = hibernated || askedIndex != node.lastIndex() ? 0 : agreed & needed;
+    agreedMask = hibernated || requestIndex != node.lastIndex() ? 0 : agreedMask & needed;
     hibernated = false;
-    asked = needed;
-    askedIndex = node.lastIndex();
+    requestedMask = needed;
+    requestIndex = node.lastIndex();
     return true;
   }
 
@@ -189,13 +189,13 @@ final class Hibernation {
    * Whether the peer must agree. Peers on stores that are down need not; the leader wakes up when
    * such a store returns.
    */
-  private boolean isAsked(long peerId) {
-    return peerId != replica.peerId() && !support.isDown(peerId);
+  private boolean needsConsent(long peerId) {
+    return peerId != replica.peerId() && !lease.isDown(peerId);
   }
 
   /** A follower has answered a heartbeat without the flag, so it is awake. */
   void onAwake(long follower) {
-    agreed &= ~bitOf(follower);
+    agreedMask &= ~bitOf(follower);
   }
 
   /** Called after the Raft node has stepped a message with the hibernate flag. */
@@ -229,17 +229,17 @@ final class Hibernation {
 
   /** The leader, whose log ends at {@code index}, has sent a {@code MsgHibernateRequest}. */
   void onRequest(long leader, long index) {
-    askedBy = leader;
-    askedByIndex = index;
-    replica.slot().await();
+    requesterId = leader;
+    requesterIndex = index;
+    replica.slot().markAwaited();
   }
 
   /** Records that a follower has hibernated, with a log that ends at {@code index}. */
   void onResponse(long follower, long index) {
-    if (askedIndex != 0 && index == askedIndex) {
-      agreed |= bitOf(follower);
+    if (requestIndex != 0 && index == requestIndex) {
+      agreedMask |= bitOf(follower);
       if (allAgree()) {
-        replica.slot().await();
+        replica.slot().markAwaited();
       }
     }
   }
@@ -256,19 +256,19 @@ final class Hibernation {
 
   /** Called after the peer has sent everything else. */
   void afterDrive() {
-    if (requestDue && tryAsk()) {
+    if (requestDue && tryRequestHibernation()) {
       idleTicks = 0;
-      replica.messenger().others().stream()
-          .filter(member -> isAsked(member.getId()))
-          .forEach(member -> send(member, ExtraMessageType.MsgHibernateRequest, askedIndex));
+      replica.messenger().otherPeers().stream()
+          .filter(member -> needsConsent(member.getId()))
+          .forEach(member -> send(member, ExtraMessageType.MsgHibernateRequest, requestIndex));
     }
     requestDue = false;
-    Peer asker = askedBy == 0 ? null : replica.image().peer(askedBy);
-    if (asker != null && tryAgree(askedBy, askedByIndex)) {
-      send(asker, ExtraMessageType.MsgHibernateResponse, askedByIndex);
+    Peer requester = requesterId == 0 ? null : replica.image().peer(requesterId);
+    if (requester != null && tryAgree(requesterId, requesterIndex)) {
+      send(requester, ExtraMessageType.MsgHibernateResponse, requesterIndex);
     }
-    askedBy = 0;
-    if (allAgree() && askedIndex == node.lastIndex() && isIdle() && !requests.hasReads()) {
+    requesterId = 0;
+    if (allAgree() && requestIndex == node.lastIndex() && isIdle() && !requests.hasReads()) {
       hibernated = true;
       idleTicks = 0;
       node.quiesce();
@@ -276,7 +276,7 @@ final class Hibernation {
   }
 
   private boolean allAgree() {
-    return (agreed & asked) == asked;
+    return (agreedMask & requestedMask) == requestedMask;
   }
 
   private void send(Peer to, ExtraMessageType type, long index) {

@@ -25,8 +25,8 @@ public final class OutdatedDataException extends RutileException {
    * Whether a failure is, or was caused by, this exception. The store loop wraps it to add the
    * peer's state.
    */
-  public static boolean caused(Throwable failure) {
+  public static boolean isCauseOf(Throwable failure) {
     Throwable cause = failure.getCause();
-    return failure instanceof OutdatedDataException || (cause != null && caused(cause));
+    return failure instanceof OutdatedDataException || (cause != null && isCauseOf(cause));
   }
 }

@@ -24,7 +24,7 @@ import io.rutile.store.peer.api.PeerCommand;
 import io.rutile.store.peer.api.PeerHost;
 import io.rutile.store.peer.api.PeerSlot;
 import io.rutile.store.peer.api.PeerStart;
-import io.rutile.store.peer.api.Periods;
+import io.rutile.store.peer.api.PeriodicSchedule;
 import io.rutile.store.peer.api.StoreCommand;
 import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.peer.leadership.Failover;
@@ -60,7 +60,7 @@ public final class Peer {
   private final RaftNode node;
   private final PeerSlot slot;
   private final Hibernation hibernation;
-  private final Periods periods;
+  private final PeriodicSchedule periods;
   private RaftstoreConfig config;
   private boolean tickRequested;
   private boolean destroyed;
@@ -68,14 +68,14 @@ public final class Peer {
   public Peer(StoreContext store, PeerHost host, PeerSlot slot, PeerStart start) {
     this.log = new PeerLog(store, host, slot, start);
     this.replica = log.replica();
-    this.leadership = new Leadership(log, start.mayOweLease(store));
+    this.leadership = new Leadership(log, start.mayBeBoundByLease(store));
     this.requests = new PeerRequests(replica, leadership);
     this.admin = new AdminCommands(log, leadership, requests, start.state());
     this.repair = new Repair(log, leadership, admin);
     this.node = replica.node();
     this.slot = slot;
     this.hibernation = new Hibernation(replica, leadership, requests, admin.confChanges());
-    this.periods = new Periods(replica.regionId(), host.iterationNanos());
+    this.periods = new PeriodicSchedule(replica.regionId(), host.iterationNanos());
     this.config = store.config();
   }
 
@@ -138,28 +138,28 @@ public final class Peer {
     return slot.isFrozen();
   }
 
-  public void freeze(boolean on) {
-    slot.freeze(on);
+  public void freeze(boolean frozen) {
+    slot.freeze(frozen);
   }
 
   // Commands and messages.
 
-  public void on(PeerCommand command) {
-    settle();
+  public void onCommand(PeerCommand command) {
+    pollProgress();
     switch (command) {
       case PeerCommand.Write write -> requests.write(write.request());
       case PeerCommand.Read read -> requests.read(read.request());
       case PeerCommand.AwaitApplied request -> requests.awaitApplied(request);
       case PeerCommand.EntriesFetched fetched -> log.onFetched(fetched, this::drive);
-      case PeerCommand.ForLog forLog -> log.on(forLog);
-      case PeerCommand.ForLeadership forLeadership -> leadership.on(forLeadership);
-      case PeerCommand.ForAdmin forAdmin -> admin.on(forAdmin);
-      case PeerCommand.ForRepair forRepair -> repair.on(forRepair);
+      case PeerCommand.ForLog forLog -> log.handle(forLog);
+      case PeerCommand.ForLeadership forLeadership -> leadership.handle(forLeadership);
+      case PeerCommand.ForAdmin forAdmin -> admin.handle(forAdmin);
+      case PeerCommand.ForRepair forRepair -> repair.handle(forRepair);
       case PeerCommand.Evacuate _ -> {
         if (node.isLeader()) {
           leadership.transfer().evacuate();
         } else {
-          requests.releaseStalled();
+          requests.completeStalledRequests();
         }
       }
     }
@@ -170,9 +170,9 @@ public final class Peer {
     if (slot.isFrozen()) {
       return;
     }
-    settle();
+    pollProgress();
     leadership.disks().onMessage(envelope);
-    replica.messenger().learn(envelope);
+    replica.messenger().recordSender(envelope);
     if (envelope.hasExtraMsg()) {
       onExtraMessage(envelope);
       return;
@@ -187,7 +187,7 @@ public final class Peer {
     if (message.getMsgType() == MessageType.MsgTransferLeader) {
       leadership.onTransferMessage(message);
     } else if (log.isOverBacklog(message)) {
-      replica.store().metrics().loops().dropped("log_backlog");
+      replica.store().metrics().loops().recordDroppedMessage("log_backlog");
     } else {
       step(envelope, message);
     }
@@ -211,10 +211,10 @@ public final class Peer {
     log.awaitLog();
     if (type == MessageType.MsgAppend || type == MessageType.MsgHeartbeat) {
       repair.onLeaderMessage(message.getFrom());
-      leadership.watchdog().onHeard(message.getFrom());
+      leadership.watchdog().onMessageFrom(message.getFrom());
       log.onLeaderCommit(message.getCommit());
     } else {
-      leadership.heartbeat().onHeard(message.getFrom());
+      leadership.heartbeat().onMessageFrom(message.getFrom());
       admin.confChanges().advance();
     }
     if (type != MessageType.MsgAppendResponse || node.hasReady()) {
@@ -237,7 +237,7 @@ public final class Peer {
       case MsgSnapGenPrecheckResponse ->
           log.onSnapshotPrecheck(from, extra.getSnapGenPrecheckPassed());
       case MsgCheckStalePeerResponse -> {
-        leadership.watchdog().onHeard(from);
+        leadership.watchdog().onMessageFrom(from);
         repair.onExtraMessage(envelope);
       }
       default -> repair.onExtraMessage(envelope);
@@ -255,7 +255,7 @@ public final class Peer {
     if (destroyed || slot.isFrozen()) {
       return;
     }
-    settle();
+    pollProgress();
     leadership.lease().refresh();
     if (leadership.lease().isSuspended()) {
       requests.refuseUnproposed();
@@ -284,7 +284,7 @@ public final class Peer {
   }
 
   private void handleReady(Ready ready) {
-    replica.store().metrics().loops().handled(ready);
+    replica.store().metrics().loops().recordReady(ready);
     if (ready.heartbeatRound() > 0) {
       leadership.lease().onRoundSent(ready.heartbeatRound());
     }
@@ -295,7 +295,7 @@ public final class Peer {
       RaftMessage.Builder envelope = replica.messenger().address(message);
       if (envelope != null && !leadership.lease().suppresses(message)) {
         leadership.lease().stamp(envelope);
-        log.send(envelope.setHibernate(hibernation.flags(message)).build());
+        log.send(envelope.setHibernate(hibernation.shouldSetFlag(message)).build());
       }
     }
     log.persist(ready);
@@ -328,7 +328,7 @@ public final class Peer {
    * Catches up with the log writer and the apply worker. Most of their progress needs no reaction,
    * so they notify only a peer that waits for it, and the peer polls whenever it has other work.
    */
-  private void settle() {
+  private void pollProgress() {
     for (LogAppend durable = log.pollDurable(); durable != null; durable = log.pollDurable()) {
       Snapshot snapshot = durable.snapshot();
       if (snapshot != null) {
@@ -336,7 +336,7 @@ public final class Peer {
         admin.merge().onRestored();
         requests.abandonWrites();
         leadership.publishView();
-        leadership.drMode().follow();
+        leadership.drMode().refresh();
       }
       requests.onPersisted(durable);
       log.onPersisted(durable);
@@ -348,7 +348,7 @@ public final class Peer {
 
   /** Called when an append that the peer waits for is durable. */
   public void onPersisted() {
-    settle();
+    pollProgress();
     if (node.hasReady()) {
       slot.markDirty();
     }
@@ -359,7 +359,7 @@ public final class Peer {
     if (destroyed) {
       return;
     }
-    boolean ownTermReached =
+    boolean appliedCurrentTerm =
         replica.appliedTerm() != node.term() && result.appliedTerm() == node.term();
     log.onResult(result);
     boolean changed = false;
@@ -376,7 +376,7 @@ public final class Peer {
     }
     log.advanceApplied(replica.appliedIndex());
     requests.onApplied();
-    if (ownTermReached || changed || leadership.viewHasOldRange()) {
+    if (appliedCurrentTerm || changed || leadership.viewHasOldRange()) {
       leadership.publishView();
     }
     if (slot.isAwaited() || node.hasReady()) {
@@ -403,7 +403,7 @@ public final class Peer {
   }
 
   public void tick() {
-    settle();
+    pollProgress();
     admin.merge().tick();
     if (!slot.isFrozen()) {
       leadership.watchdog().tick();
@@ -453,7 +453,7 @@ public final class Peer {
       admin.loadSplitter().tick();
       hibernation.wakeIfBusy();
     } else {
-      leadership.watchdog().review(periods.due(config.peers().staleCheck()));
+      leadership.watchdog().checkLeader(periods.isDue(config.peers().staleCheck()));
     }
   }
 
@@ -470,7 +470,7 @@ public final class Peer {
   }
 
   private void sendHeartbeatIfDue() {
-    if (node.isLeader() && periods.due(config.heartbeat().region())) {
+    if (node.isLeader() && periods.isDue(config.heartbeat().region())) {
       leadership.heartbeat().report();
     }
   }
@@ -501,7 +501,7 @@ public final class Peer {
     long next = leadership.failover().attempt();
     if (next == Failover.NEVER
         && requests.hasWritesInFlight()
-        && leadership.failover().isStranded()) {
+        && leadership.failover().isCutOffFromLeader()) {
       requests.abandonWrites();
     }
     return next;
@@ -533,7 +533,7 @@ public final class Peer {
 
   /** Applies a change of the DR auto-sync state. */
   public void onReplicationChanged() {
-    leadership.drMode().follow();
+    leadership.drMode().refresh();
   }
 
   /** Sends a region heartbeat now, since PD may have lost the last one. */
@@ -542,8 +542,8 @@ public final class Peer {
   }
 
   /** Describes the peer to PD's unsafe recovery. */
-  public PeerReport describe() {
-    settle();
+  public PeerReport toPeerReport() {
+    pollProgress();
     return repair.report();
   }
 
@@ -560,9 +560,9 @@ public final class Peer {
 
   /** Applies this merge source's whole log and then freezes it, at its target's request. */
   public void catchUp(StoreCommand.CatchUp request) {
-    settle();
+    pollProgress();
     admin.merge().onCatchUp(request);
-    slot.await();
+    slot.markAwaited();
   }
 
   /** Called when another store reports that the region was merged into {@code target}. */
@@ -572,8 +572,8 @@ public final class Peer {
   }
 
   /** Tells the next snapshot which regions it replaces. Their peers are already unloaded. */
-  public void setReplacedRegions(List<RegionLocalState> gone) {
-    log.setReplacedRegions(gone);
+  public void setReplacedRegions(List<RegionLocalState> regions) {
+    log.setReplacedRegions(regions);
   }
 
   /**

@@ -42,35 +42,35 @@ final class RegionCursor extends InPlaceCursor {
 
   @Override
   public boolean seek(byte[] key) {
-    return moved(inner.seek(DataKeys.of(key)));
+    return onMoved(inner.seek(DataKeys.of(key)));
   }
 
   @Override
   public boolean seekForPrev(byte[] key) {
-    return moved(inner.seekForPrev(DataKeys.of(key)));
+    return onMoved(inner.seekForPrev(DataKeys.of(key)));
   }
 
   @Override
   public boolean seekToFirst() {
-    return moved(inner.seekToFirst());
+    return onMoved(inner.seekToFirst());
   }
 
   @Override
   public boolean seekToLast() {
-    return moved(inner.seekToLast());
+    return onMoved(inner.seekToLast());
   }
 
   @Override
   public boolean next() {
-    return moved(inner.next());
+    return onMoved(inner.next());
   }
 
   @Override
   public boolean prev() {
-    return moved(inner.prev());
+    return onMoved(inner.prev());
   }
 
-  private boolean moved(boolean valid) {
+  private boolean onMoved(boolean valid) {
     if (valid) {
       keyAddress = inner.keyAddress() + PREFIX_BYTES;
       keyLength = inner.keyLength() - PREFIX_BYTES;
@@ -86,8 +86,8 @@ final class RegionCursor extends InPlaceCursor {
   }
 
   @Override
-  public @Nullable LookAheadBatch lookAhead(int most) {
-    ahead = inner.lookAhead(most);
+  public @Nullable LookAheadBatch lookAhead(int maxEntries) {
+    ahead = inner.lookAhead(maxEntries);
     if (ahead != null) {
       ahead.stripKeyPrefix(PREFIX_BYTES);
     }
@@ -104,7 +104,7 @@ final class RegionCursor extends InPlaceCursor {
       }
     }
     inner.skip(count);
-    moved(true);
+    onMoved(true);
   }
 
   @Override

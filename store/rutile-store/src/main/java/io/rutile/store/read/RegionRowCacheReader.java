@@ -21,7 +21,7 @@ public final class RegionRowCacheReader implements RowCacheReader {
   private final CachedRows rows;
   private final RegionHandle handle;
   private final ReadView view;
-  private final BooleanSupplier leased;
+  private final BooleanSupplier isLeaseValid;
   private final @Nullable KeySampler sampler;
   private long readKeys;
   private long readBytes;
@@ -30,16 +30,16 @@ public final class RegionRowCacheReader implements RowCacheReader {
   /**
    * Creates a reader.
    *
-   * @param leased whether {@code view} is still current and its lease still valid; a replaced view
-   *     may have lost keys to another region
+   * @param isLeaseValid whether {@code view} is still current and its lease still valid; a replaced
+   *     view may have lost keys to another region
    */
   public RegionRowCacheReader(
-      CachedRows rows, RegionHandle handle, ReadView view, BooleanSupplier leased) {
+      CachedRows rows, RegionHandle handle, ReadView view, BooleanSupplier isLeaseValid) {
     this.rows = rows;
     this.handle = handle;
     this.view = view;
-    this.leased = leased;
-    this.sampler = handle.load().wantsSample() ? new KeySampler() : null;
+    this.isLeaseValid = isLeaseValid;
+    this.sampler = handle.load().shouldSample() ? new KeySampler() : null;
   }
 
   @Override
@@ -60,8 +60,8 @@ public final class RegionRowCacheReader implements RowCacheReader {
   }
 
   @Override
-  public boolean confirm() {
-    if (!leased.getAsBoolean()) {
+  public boolean validate() {
+    if (!isLeaseValid.getAsBoolean()) {
       return false;
     }
     if (readKeys > 0) {

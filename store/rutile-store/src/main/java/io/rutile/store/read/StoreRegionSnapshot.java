@@ -60,7 +60,7 @@ public final class StoreRegionSnapshot implements RegionSnapshot {
     this.dataVersion = dataVersion;
     this.maxTsSynced = view.maxTsSynced();
     this.flashbackStartTs = view.flashbackStartTs();
-    this.sampler = handle.load().wantsSample() ? new KeySampler() : null;
+    this.sampler = handle.load().shouldSample() ? new KeySampler() : null;
   }
 
   @Override
@@ -161,7 +161,7 @@ public final class StoreRegionSnapshot implements RegionSnapshot {
   }
 
   @Override
-  public void keep(Cf cf, byte[] key, CachedRow row) {
+  public void cacheRow(Cf cf, byte[] key, CachedRow row) {
     data.offerToRowCache(cf, key, row);
   }
 
@@ -203,8 +203,10 @@ public final class StoreRegionSnapshot implements RegionSnapshot {
 
   @Override
   public @Nullable Buckets buckets() {
-    RegionBuckets known = handle.buckets();
-    return known != null && known.epochVersion() == image.version() ? known.published() : null;
+    RegionBuckets current = handle.buckets();
+    return current != null && current.epochVersion() == image.version()
+        ? current.published()
+        : null;
   }
 
   @Override
@@ -217,7 +219,7 @@ public final class StoreRegionSnapshot implements RegionSnapshot {
     if (closed.compareAndSet(false, true)) {
       data.close();
       if (from != null) {
-        count(handle.load(), from);
+        recordLoad(handle.load(), from);
       }
     }
   }
@@ -232,7 +234,7 @@ public final class StoreRegionSnapshot implements RegionSnapshot {
     }
   }
 
-  private void count(RegionLoad load, byte[] first) {
+  private void recordLoad(RegionLoad load, byte[] first) {
     if (scans > 0) {
       load.onScans(scans, readKeys, readBytes);
     } else {
@@ -289,14 +291,14 @@ public final class StoreRegionSnapshot implements RegionSnapshot {
 
     @Override
     public boolean seek(byte[] key) {
-      byte[] at = DataKeys.of(key);
-      return inner.seek(Bytes.compare(at, lower) < 0 ? lower : at);
+      byte[] dataKey = DataKeys.of(key);
+      return inner.seek(Bytes.compare(dataKey, lower) < 0 ? lower : dataKey);
     }
 
     @Override
     public boolean seekForPrev(byte[] key) {
-      byte[] at = DataKeys.of(key);
-      return Bytes.compare(at, upper) >= 0 ? inner.seekToLast() : inner.seekForPrev(at);
+      byte[] dataKey = DataKeys.of(key);
+      return Bytes.compare(dataKey, upper) >= 0 ? inner.seekToLast() : inner.seekForPrev(dataKey);
     }
 
     @Override

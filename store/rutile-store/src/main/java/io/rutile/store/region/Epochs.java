@@ -19,7 +19,7 @@ public final class Epochs {
   private static final Rule RANGE_CHANGE = new Rule(true, true, true, false);
   private static final Rule PREPARE_MERGE = new Rule(true, true, true, true);
   private static final Rule CHECKED = new Rule(true, true, false, false);
-  private static final Rule FREE = new Rule(false, false, false, false);
+  private static final Rule UNCHECKED = new Rule(false, false, false, false);
 
   private Epochs() {}
 
@@ -29,7 +29,7 @@ public final class Epochs {
       case Split, BatchSplit, CommitMerge, RollbackMerge -> RANGE_CHANGE;
       case PrepareMerge -> PREPARE_MERGE;
       case PrepareFlashback, FinishFlashback -> CHECKED;
-      case TransferLeader, CompactLog, ComputeHash, VerifyHash, UpdateGcPeer -> FREE;
+      case TransferLeader, CompactLog, ComputeHash, VerifyHash, UpdateGcPeer -> UNCHECKED;
       case InvalidAdmin, UNRECOGNIZED -> CHECKED;
     };
   }
@@ -39,7 +39,7 @@ public final class Epochs {
    * merge that has already begun may finish, or a flashback of both regions would deadlock: its
    * source can be prepared only after the merge.
    */
-  public static boolean isHeldByFlashback(AdminCmdType type) {
+  public static boolean isBlockedByFlashback(AdminCmdType type) {
     return switch (type) {
       case ChangePeer, ChangePeerV2, BatchSwitchWitness, Split, BatchSplit, PrepareMerge -> true;
       case CommitMerge,

@@ -36,12 +36,14 @@ public final class InitialStates {
   }
 
   /** The initial Raft state, keeping any term and vote that the peer already has. */
-  public static RaftLocalState raftState(RaftLocalState given) {
-    HardState hard = given.getHardState();
+  public static RaftLocalState raftState(RaftLocalState existing) {
+    HardState hardState = existing.getHardState();
     return RaftLocalState.newBuilder()
         .setLastIndex(LOG_INDEX)
         .setHardState(
-            hard.toBuilder().setTerm(Math.max(hard.getTerm(), LOG_TERM)).setCommit(LOG_INDEX))
+            hardState.toBuilder()
+                .setTerm(Math.max(hardState.getTerm(), LOG_TERM))
+                .setCommit(LOG_INDEX))
         .build();
   }
 

@@ -66,14 +66,15 @@ public final class LocalRecords {
   /**
    * Parses a stored record.
    *
-   * @param what the record's name, for the error message
+   * @param description the record's name, for the error message
    * @throws CorruptionException if the bytes cannot be parsed
    */
-  public static <M> M parse(Parser<M> parser, byte[] bytes, String what) {
+  public static <M> M parse(Parser<M> parser, byte[] bytes, String description) {
     try {
       return parser.parseFrom(bytes);
     } catch (InvalidProtocolBufferException e) {
-      throw new CorruptionException("KV:Raftstore:Corruption", what + " cannot be decoded", e);
+      throw new CorruptionException(
+          "KV:Raftstore:Corruption", description + " cannot be decoded", e);
     }
   }
 

@@ -37,7 +37,7 @@ public record ReadView(
   }
 
   /** Whether a read at {@code nowNanos} can be served without ReadIndex. */
-  public boolean leasedAt(long nowNanos) {
+  public boolean hasLeaseAt(long nowNanos) {
     return ownsRange() && lease.validAt(nowNanos);
   }
 }

@@ -42,7 +42,7 @@ public final class RegionDirectory {
   private final List<RegionImage> clearing = new ArrayList<>();
 
   /** Ranges of stopped peers whose records have yet to become tombstones, by region. */
-  private final Map<Long, RegionImage> departing = new HashMap<>();
+  private final Map<Long, RegionImage> unloading = new HashMap<>();
 
   /** Ranges with corrupt data. */
   private volatile List<KeyRange> quarantined = List.of();
@@ -96,8 +96,8 @@ public final class RegionDirectory {
    * peer of it.
    */
   public synchronized boolean claimForSplit(RegionImage created) {
-    RegionHandle held = byId.get(created.id());
-    if (held != null && held.peerId() > created.self().getId()) {
+    RegionHandle existing = byId.get(created.id());
+    if (existing != null && existing.peerId() > created.self().getId()) {
       return false;
     }
     List<RegionImage> snapshot = rangeClaims.get(created.id());
@@ -133,17 +133,17 @@ public final class RegionDirectory {
    *     region, being cleared or quarantined
    */
   public synchronized boolean claimRange(RegionImage image, List<RegionImage> others) {
-    List<RegionImage> wanted = new ArrayList<>(others);
-    wanted.add(image);
-    if (!isVacant(image, wanted) || overlap(departing.values(), wanted)) {
+    List<RegionImage> ranges = new ArrayList<>(others);
+    ranges.add(image);
+    if (!isVacant(image, ranges) || overlap(unloading.values(), ranges)) {
       return false;
     }
     for (Map.Entry<Long, List<RegionImage>> claim : rangeClaims.entrySet()) {
-      if (claim.getKey() != image.id() && overlap(claim.getValue(), wanted)) {
+      if (claim.getKey() != image.id() && overlap(claim.getValue(), ranges)) {
         return false;
       }
     }
-    rangeClaims.computeIfAbsent(image.id(), id -> new ArrayList<>()).addAll(wanted);
+    rangeClaims.computeIfAbsent(image.id(), id -> new ArrayList<>()).addAll(ranges);
     return true;
   }
 
@@ -154,35 +154,35 @@ public final class RegionDirectory {
     return isVacant(image, List.of(image));
   }
 
-  private boolean isVacant(RegionImage image, List<RegionImage> wanted) {
+  private boolean isVacant(RegionImage image, List<RegionImage> ranges) {
     // A split's peer would replace the restored one, with an older range and membership.
     return !splitClaims.containsKey(image.id())
-        && !overlap(splitClaims.values(), wanted)
-        && !overlap(clearing, wanted)
+        && !overlap(splitClaims.values(), ranges)
+        && !overlap(clearing, ranges)
         && !isQuarantined(image.start(), image.end())
         && overlapping(image.start(), image.end()).stream()
-            .allMatch(held -> wanted.stream().anyMatch(known -> known.id() == held.id()));
+            .allMatch(existing -> ranges.stream().anyMatch(range -> range.id() == existing.id()));
   }
 
   /** Rejects new snapshots in a stopped peer's range, until the peer is reloaded or removed. */
-  public synchronized void beginDeparture(RegionImage image) {
-    departing.put(image.id(), image);
+  public synchronized void beginUnload(RegionImage image) {
+    unloading.put(image.id(), image);
   }
 
-  public synchronized boolean isDeparting(long regionId) {
-    return departing.containsKey(regionId);
+  public synchronized boolean isUnloading(long regionId) {
+    return unloading.containsKey(regionId);
   }
 
-  public synchronized void endDeparture(long regionId) {
-    departing.remove(regionId);
+  public synchronized void endUnload(long regionId) {
+    unloading.remove(regionId);
   }
 
-  private static boolean overlap(Collection<RegionImage> held, List<RegionImage> wanted) {
-    return held.stream()
-        .anyMatch(one ->
-            wanted.stream()
-                .anyMatch(
-                    other -> Bytes.overlap(one.start(), one.end(), other.start(), other.end())));
+  private static boolean overlap(Collection<RegionImage> existing, List<RegionImage> ranges) {
+    return existing.stream()
+        .anyMatch(claimed ->
+            ranges.stream()
+                .anyMatch(other ->
+                    Bytes.overlap(claimed.start(), claimed.end(), other.start(), other.end())));
   }
 
   /**
@@ -213,7 +213,7 @@ public final class RegionDirectory {
   public synchronized boolean isFree(byte[] start, byte[] end) {
     return overlapping(start, end).isEmpty()
         && Stream.concat(
-                Stream.of(clearing, splitClaims.values(), departing.values())
+                Stream.of(clearing, splitClaims.values(), unloading.values())
                     .flatMap(Collection::stream),
                 rangeClaims.values().stream().flatMap(List::stream))
             .noneMatch(image -> Bytes.overlap(image.start(), image.end(), start, end));
@@ -246,8 +246,8 @@ public final class RegionDirectory {
   }
 
   public synchronized void removeRange(long regionId, byte[] start) {
-    RegionImage held = byStart.get(start);
-    if (held != null && held.id() == regionId) {
+    RegionImage existing = byStart.get(start);
+    if (existing != null && existing.id() == regionId) {
       byStart.remove(start);
     }
   }
@@ -290,26 +290,26 @@ public final class RegionDirectory {
   public synchronized List<Region> currentRegions(RegionImage image, boolean rightDerive) {
     List<Region> regions = new ArrayList<>();
     regions.add(image.region());
-    RegionImage at = image;
+    RegionImage current = image;
     while (regions.size() <= MAX_SIBLINGS) {
-      RegionImage neighbor = rightDerive ? before(at) : after(at);
+      RegionImage neighbor = rightDerive ? previousNeighbor(current) : nextNeighbor(current);
       if (neighbor == null) {
         break;
       }
       regions.add(neighbor.region());
-      at = neighbor;
+      current = neighbor;
     }
     return regions;
   }
 
-  private @Nullable RegionImage before(RegionImage image) {
+  private @Nullable RegionImage previousNeighbor(RegionImage image) {
     Map.Entry<byte[], RegionImage> entry = byStart.lowerEntry(image.start());
     return entry != null && Bytes.compare(entry.getValue().end(), image.start()) == 0
         ? entry.getValue()
         : null;
   }
 
-  private @Nullable RegionImage after(RegionImage image) {
+  private @Nullable RegionImage nextNeighbor(RegionImage image) {
     return image.end().length == 0 ? null : byStart.get(image.end());
   }
 

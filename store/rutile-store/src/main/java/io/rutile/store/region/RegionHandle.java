@@ -18,7 +18,7 @@ public final class RegionHandle {
   private volatile long observedIndex;
   private volatile long mergedInto;
   private volatile int events;
-  private volatile boolean followed;
+  private volatile boolean subscribed;
   private volatile boolean hibernating;
 
   public RegionHandle(long regionId, long peerId, int loopIndex) {
@@ -46,8 +46,8 @@ public final class RegionHandle {
   }
 
   /** Publishes the read view. Called only by the owning store loop. */
-  public void publish(@Nullable ReadView image) {
-    view = image;
+  public void publish(@Nullable ReadView newView) {
+    view = newView;
   }
 
   /**
@@ -99,13 +99,13 @@ public final class RegionHandle {
    * Otherwise it reads {@link #appliedIndex()} when it next runs. The apply worker checks this flag
    * after publishing, and the peer rereads the index after setting it, so no progress is missed.
    */
-  public boolean isFollowed() {
-    return followed;
+  public boolean isSubscribed() {
+    return subscribed;
   }
 
   /** Called only by the owning store loop. */
-  public void follow(boolean on) {
-    followed = on;
+  public void setSubscribed(boolean value) {
+    subscribed = value;
   }
 
   /** Whether the peer is hibernating; may lag by a tick. */
@@ -114,8 +114,8 @@ public final class RegionHandle {
   }
 
   /** Called only by the owning store loop. */
-  public void publishHibernating(boolean asleep) {
-    hibernating = asleep;
+  public void publishHibernating(boolean value) {
+    hibernating = value;
   }
 
   /** The region that absorbed this one while this peer lagged, or 0. */
@@ -134,8 +134,8 @@ public final class RegionHandle {
   }
 
   /** Called only by the owning store loop. */
-  public void publishBuckets(@Nullable RegionBuckets found) {
-    buckets = found;
+  public void publishBuckets(@Nullable RegionBuckets newBuckets) {
+    buckets = newBuckets;
   }
 
   /** The peer's read and write statistics. */

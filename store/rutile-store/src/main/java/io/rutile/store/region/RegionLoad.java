@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.LongAdder;
  */
 public final class RegionLoad {
   /** No more samples are added beyond this number until {@link #takeSamples} is called. */
-  private static final int SAMPLES_MAX = 64;
+  private static final int MAX_SAMPLES = 64;
 
   private static final int NEVER = Integer.MAX_VALUE;
 
@@ -93,14 +93,14 @@ public final class RegionLoad {
   }
 
   /** Whether the next read should be passed to {@link #sample}. */
-  public boolean wantsSample() {
-    int every = sampleEvery;
-    if (every == NEVER) {
+  public boolean shouldSample() {
+    int interval = sampleEvery;
+    if (interval == NEVER) {
       return false;
     }
-    int left = untilSample - 1;
-    untilSample = left > 0 ? left : every;
-    return left <= 0;
+    int remaining = untilSample - 1;
+    untilSample = remaining > 0 ? remaining : interval;
+    return remaining <= 0;
   }
 
   /** Counts the remaining keys of a batch get toward the next sample. */
@@ -116,7 +116,7 @@ public final class RegionLoad {
    */
   public void sample(List<ReadRange> ranges) {
     synchronized (samples) {
-      if (samples.size() < SAMPLES_MAX) {
+      if (samples.size() < MAX_SAMPLES) {
         samples.addAll(ranges);
       }
     }
@@ -156,12 +156,12 @@ public final class RegionLoad {
 
   /** The load since the last call. Called by the store heartbeat worker only. */
   public Totals takeUnreported() {
-    Totals now = totals();
-    if (now.equals(reported)) {
+    Totals current = totals();
+    if (current.equals(reported)) {
       return Totals.ZERO;
     }
-    Totals delta = now.since(reported);
-    reported = now;
+    Totals delta = current.since(reported);
+    reported = current;
     return delta;
   }
 }

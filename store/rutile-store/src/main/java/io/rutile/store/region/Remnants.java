@@ -44,24 +44,24 @@ public final class Remnants {
         .build();
   }
 
-  public static void keep(WriteBatch batch, Remnant remnant) {
+  public static void put(WriteBatch batch, Remnant remnant) {
     batch.put(Cf.RAFT, LocalKeys.remnant(start(remnant.getRegion())), remnant.toByteArray());
   }
 
   /** Records the parts of the remnant that are outside the range of {@code owner}. */
-  public static void keepOutside(WriteBatch batch, Remnant remnant, Region owner) {
+  public static void putOutside(WriteBatch batch, Remnant remnant, Region owner) {
     Region range = remnant.getRegion();
     if (!Bytes.overlap(start(range), end(range), start(owner), end(owner))) {
-      keep(batch, remnant);
+      put(batch, remnant);
       return;
     }
     if (Bytes.compare(start(range), start(owner)) < 0) {
       Region left = range.toBuilder().setEndKey(owner.getStartKey()).build();
-      keep(batch, remnant.toBuilder().setRegion(left).build());
+      put(batch, remnant.toBuilder().setRegion(left).build());
     }
     if (end(owner).length > 0 && Bytes.inRange(end(owner), start(range), end(range))) {
       Region right = range.toBuilder().setStartKey(owner.getEndKey()).build();
-      keep(batch, remnant.toBuilder().setRegion(right).build());
+      put(batch, remnant.toBuilder().setRegion(right).build());
     }
   }
 
@@ -69,10 +69,10 @@ public final class Remnants {
    * Removes the range of {@code owner} from the remnant records, without deleting its data. Call at
    * most once per batch.
    */
-  public static void cutOut(EngineReader engine, WriteBatch batch, Region owner) {
+  public static void removeOverlap(EngineReader engine, WriteBatch batch, Region owner) {
     for (Remnant remnant : overlapping(engine, start(owner), end(owner))) {
       batch.delete(Cf.RAFT, LocalKeys.remnant(start(remnant.getRegion())));
-      keepOutside(batch, remnant, owner);
+      putOutside(batch, remnant, owner);
     }
   }
 
@@ -96,13 +96,13 @@ public final class Remnants {
    * the records.
    */
   public static void reconcile(KvEngine engine) {
-    if (from(engine, Bytes.EMPTY, 1).isEmpty()) {
+    if (scanFrom(engine, Bytes.EMPTY, 1).isEmpty()) {
       return;
     }
     for (RegionLocalState state : LocalRecords.regionStates(engine)) {
       if (state.getState() != PeerState.Tombstone) {
         try (WriteBatch batch = engine.newWriteBatch()) {
-          cutOut(engine, batch, state.getRegion());
+          removeOverlap(engine, batch, state.getRegion());
           if (batch.count() > 0) {
             engine.write(batch, true);
           }
@@ -132,7 +132,7 @@ public final class Remnants {
   }
 
   /** The remnants that start at or after a key, until their records reach {@code maxBytes}. */
-  public static List<Remnant> from(EngineReader engine, byte[] start, long maxBytes) {
+  public static List<Remnant> scanFrom(EngineReader engine, byte[] start, long maxBytes) {
     List<Remnant> found = new ArrayList<>();
     long bytes = 0;
     try (EngineIterator it = iterator(engine)) {

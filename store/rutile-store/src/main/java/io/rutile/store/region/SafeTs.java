@@ -15,7 +15,7 @@ public final class SafeTs {
   private final LongSupplier appliedIndex;
   private volatile @Nullable Announcement oldest;
   private @Nullable Announcement newest;
-  private volatile Announcement reached = new Announcement(0, 0, 0);
+  private volatile Announcement effective = new Announcement(0, 0, 0);
 
   /**
    * Creates a safe ts of 0.
@@ -29,7 +29,7 @@ public final class SafeTs {
   /** Records that {@code ts} is safe once {@code index} is applied. */
   public synchronized void announce(long index, long ts, long epochVersion) {
     advance();
-    if (Long.compareUnsigned(ts, (newest == null ? reached : newest).ts()) > 0) {
+    if (Long.compareUnsigned(ts, (newest == null ? effective : newest).ts()) > 0) {
       newest = new Announcement(index, ts, epochVersion);
       if (oldest == null) {
         oldest = newest;
@@ -41,8 +41,8 @@ public final class SafeTs {
   public synchronized void lower(long ts) {
     oldest = null;
     newest = null;
-    if (Long.compareUnsigned(reached.ts(), ts) > 0) {
-      reached = new Announcement(reached.index(), ts, reached.epochVersion());
+    if (Long.compareUnsigned(effective.ts(), ts) > 0) {
+      effective = new Announcement(effective.index(), ts, effective.epochVersion());
     }
   }
 
@@ -60,7 +60,7 @@ public final class SafeTs {
     if (oldest != null) {
       advance();
     }
-    return reached;
+    return effective;
   }
 
   private synchronized void advance() {
@@ -70,11 +70,11 @@ public final class SafeTs {
     }
     long applied = appliedIndex.getAsLong();
     if (applied >= newest.index()) {
-      reached = newest;
+      effective = newest;
       newest = null;
       oldest = null;
     } else if (applied >= first.index()) {
-      reached = first;
+      effective = first;
       oldest = newest;
     }
   }

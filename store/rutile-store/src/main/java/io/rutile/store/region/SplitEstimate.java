@@ -49,7 +49,7 @@ final class SplitEstimate {
     List<byte[]> found = new ArrayList<>();
     byte[] start = DataKeys.of(image.start());
     byte[] end = DataKeys.endOf(image.end());
-    while (found.size() < limit && pieces(start, end) >= 1 + minRemainder) {
+    while (found.size() < limit && sizeInPieces(start, end) >= 1 + minRemainder) {
       byte[] key = endOfPiece(start, end);
       if (key == null) {
         break;
@@ -69,7 +69,7 @@ final class SplitEstimate {
     byte[] low = first;
     for (int step = 0; step < MAX_STEPS && Bytes.compare(low, high) < 0; step++) {
       byte[] middle = midpoint(low, high);
-      double size = pieces(start, middle);
+      double size = sizeInPieces(start, middle);
       if (Math.abs(size - 1) <= TOLERANCE) {
         low = middle;
         break;
@@ -87,7 +87,7 @@ final class SplitEstimate {
         : SplitScan.splitKeyAt(image, entry, SplitScan.userKey(DataKeys.origin(first)));
   }
 
-  private double pieces(byte[] start, byte[] end) {
+  private double sizeInPieces(byte[] start, byte[] end) {
     long bytes = 0;
     for (Cf cf : Cf.data()) {
       bytes += engine.approximateSize(cf, start, end);
@@ -97,14 +97,14 @@ final class SplitEstimate {
   }
 
   private byte @Nullable [] firstKey(byte[] start, byte[] end) {
-    return edges(start, end, true).stream().min(Bytes.ORDER).orElse(null);
+    return boundaryKeys(start, end, true).stream().min(Bytes.ORDER).orElse(null);
   }
 
   private byte @Nullable [] lastKey(byte[] start, byte[] end) {
-    return edges(start, end, false).stream().max(Bytes.ORDER).orElse(null);
+    return boundaryKeys(start, end, false).stream().max(Bytes.ORDER).orElse(null);
   }
 
-  private List<byte[]> edges(byte[] start, byte[] end, boolean first) {
+  private List<byte[]> boundaryKeys(byte[] start, byte[] end, boolean first) {
     List<byte[]> keys = new ArrayList<>();
     for (Cf cf : Cf.data()) {
       try (EngineIterator cursor = engine.iterator(cf, start, end, SEEKS)) {

@@ -70,21 +70,21 @@ public final class SplitKeyChoice {
   private static double score(byte[] key, List<ReadRange> reads, RaftstoreConfig.LoadSplit config) {
     int left = 0;
     int right = 0;
-    int across = 0;
+    int spanning = 0;
     for (ReadRange read : reads) {
       if (Bytes.compare(read.from(), key) >= 0) {
         right++;
       } else if (Bytes.compare(read.to(), key) < 0) {
         left++;
       } else {
-        across++;
+        spanning++;
       }
     }
     if (left == 0 || right == 0) {
       return Double.POSITIVE_INFINITY;
     }
     double imbalance = Math.abs(left - right) / (double) (left + right);
-    double contained = across / (double) reads.size();
+    double contained = spanning / (double) reads.size();
     return imbalance > config.balanceScore() || contained > config.containedScore()
         ? Double.POSITIVE_INFINITY
         : imbalance + contained;

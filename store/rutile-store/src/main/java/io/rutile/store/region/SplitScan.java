@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SplitScan {
   private static final Cf[] DATA_CFS = {Cf.DEFAULT, Cf.LOCK, Cf.WRITE};
-  private static final long ESTIMATED_BYTES = 64L << 20;
-  private static final int GROUP = 9;
-  private static final int TIMESTAMP = 8;
+  private static final long ESTIMATE_THRESHOLD_BYTES = 64L << 20;
+  private static final int ENCODED_GROUP_BYTES = 9;
+  private static final int TIMESTAMP_BYTES = 8;
 
   /**
    * The result of a split check.
@@ -66,15 +66,15 @@ public final class SplitScan {
     long keys = rows == 0 ? engine.approximateKeys(Cf.DEFAULT, start, end) : rows;
     if (force) {
       List<byte[]> middle =
-          bytes < ESTIMATED_BYTES
-              ? new Middle(image).of(engine)
+          bytes < ESTIMATE_THRESHOLD_BYTES
+              ? new HalfSplitter(image).findSplitKeys(engine)
               : new SplitEstimate(engine, image, bytes / 2, Long.MAX_VALUE).keys(1, 0);
       return new Result(bytes, keys, middle, List.of());
     }
     if (!sizes(config).isOversized(bytes, rows)) {
       return new Result(bytes, keys, List.of(), buckets(engine, image, bytes, config.buckets()));
     }
-    if (Math.min(bytes, config.regionSplitBytes()) >= ESTIMATED_BYTES) {
+    if (Math.min(bytes, config.regionSplitBytes()) >= ESTIMATE_THRESHOLD_BYTES) {
       // As in a scan, the last two pieces together must exceed the maximum size, allowing for
       // estimation error.
       double minRemainder = 0.9 * config.regionMaxBytes() / config.regionSplitBytes() - 1;
@@ -85,11 +85,12 @@ public final class SplitScan {
         return new Result(bytes, keys, estimated, List.of());
       }
     }
-    Cut cut = new Cut(image, config.regionSplitBytes(), config.regionSplitKeys());
-    cut.limit = config.batchSplitLimit();
-    cut.maxBytes = config.regionMaxBytes();
-    cut.maxKeys = config.regionMaxKeys();
-    return new Result(bytes, keys, cut.of(engine), List.of());
+    SizeSplitter splitter =
+        new SizeSplitter(image, config.regionSplitBytes(), config.regionSplitKeys());
+    splitter.limit = config.batchSplitLimit();
+    splitter.maxBytes = config.regionMaxBytes();
+    splitter.maxKeys = config.regionMaxKeys();
+    return new Result(bytes, keys, splitter.findSplitKeys(engine), List.of());
   }
 
   /**
@@ -100,7 +101,7 @@ public final class SplitScan {
       KvEngine engine, RegionImage image, long bytes, RaftstoreConfig.Buckets config) {
     return !config.enabled() || bytes <= config.bytes()
         ? List.of()
-        : new Cut(image, config.bytes(), Long.MAX_VALUE).of(engine);
+        : new SizeSplitter(image, config.bytes(), Long.MAX_VALUE).findSplitKeys(engine);
   }
 
   /** Visits the entries of a region in key order. */
@@ -120,12 +121,12 @@ public final class SplitScan {
       lock.seekToFirst();
       write.seekToFirst();
       while (true) {
-        EngineIterator least = earlier(earlier(data, lock), write);
-        Cf cf = least == data ? Cf.DEFAULT : least == lock ? Cf.LOCK : Cf.WRITE;
-        if (!least.valid() || !visitor.visit(cf, least.key(), least.value().length)) {
+        EngineIterator smallest = earlier(earlier(data, lock), write);
+        Cf cf = smallest == data ? Cf.DEFAULT : smallest == lock ? Cf.LOCK : Cf.WRITE;
+        if (!smallest.valid() || !visitor.visit(cf, smallest.key(), smallest.value().length)) {
           return;
         }
-        least.next();
+        smallest.next();
       }
     }
   }
@@ -141,7 +142,7 @@ public final class SplitScan {
   }
 
   /** Cuts a region into pieces, ending each as soon as it reaches the target size. */
-  private static final class Cut {
+  private static final class SizeSplitter {
     private final RegionImage image;
     private final long pieceBytes;
     private final long pieceKeys;
@@ -163,14 +164,14 @@ public final class SplitScan {
 
     private long keys;
 
-    Cut(RegionImage image, long pieceBytes, long pieceKeys) {
+    SizeSplitter(RegionImage image, long pieceBytes, long pieceKeys) {
       this.image = image;
       this.first = image.start();
       this.pieceBytes = pieceBytes;
       this.pieceKeys = pieceKeys;
     }
 
-    List<byte[]> of(KvEngine engine) {
+    List<byte[]> findSplitKeys(KvEngine engine) {
       walk(engine, image, this::add);
       if (!found.isEmpty() && !lastIsLarge()) {
         found.removeLast();
@@ -206,26 +207,26 @@ public final class SplitScan {
    * compression and overwritten values. So the scan records evenly spaced candidates, and drops
    * every other one when there are too many.
    */
-  private static final class Middle {
+  private static final class HalfSplitter {
     private static final int MAX_CANDIDATES = 1024;
 
     /**
      * A candidate split key.
      *
-     * @param before the region's bytes before the key
+     * @param bytesBefore the region's bytes before the key
      */
-    private record Candidate(byte[] key, long before) {}
+    private record Candidate(byte[] key, long bytesBefore) {}
 
     private final RegionImage image;
     private final List<Candidate> candidates = new ArrayList<>();
     private long distance = 1;
     private long bytes;
 
-    Middle(RegionImage image) {
+    HalfSplitter(RegionImage image) {
       this.image = image;
     }
 
-    List<byte[]> of(KvEngine engine) {
+    List<byte[]> findSplitKeys(KvEngine engine) {
       walk(engine, image, this::add);
       if (candidates.isEmpty()) {
         return List.of();
@@ -234,7 +235,7 @@ public final class SplitScan {
       byte[] nearest = null;
       for (Candidate candidate : candidates) {
         byte[] key = splitKeyAt(image, candidate.key(), first);
-        if (key != null && (nearest == null || candidate.before() <= bytes / 2)) {
+        if (key != null && (nearest == null || candidate.bytesBefore() <= bytes / 2)) {
           nearest = key;
         }
       }
@@ -242,7 +243,7 @@ public final class SplitScan {
     }
 
     private boolean add(Cf cf, byte[] key, int valueBytes) {
-      if (candidates.isEmpty() || bytes - candidates.getLast().before() >= distance) {
+      if (candidates.isEmpty() || bytes - candidates.getLast().bytesBefore() >= distance) {
         candidates.add(new Candidate(key, bytes));
       }
       bytes += key.length + valueBytes;
@@ -258,17 +259,17 @@ public final class SplitScan {
 
   /** Strips the timestamp, if the rest of the key is a complete memcomparable encoding. */
   public static byte[] userKey(byte[] key) {
-    int length = key.length - TIMESTAMP;
-    if (length <= 0 || length % GROUP != 0) {
+    int length = key.length - TIMESTAMP_BYTES;
+    if (length <= 0 || length % ENCODED_GROUP_BYTES != 0) {
       return key;
     }
-    for (int marker = GROUP - 1; marker < length - 1; marker += GROUP) {
+    for (int marker = ENCODED_GROUP_BYTES - 1; marker < length - 1; marker += ENCODED_GROUP_BYTES) {
       if (key[marker] != (byte) 0xFF) {
         return key;
       }
     }
     int padding = 0xFF - (key[length - 1] & 0xFF);
-    if (padding == 0 || padding > TIMESTAMP) {
+    if (padding == 0 || padding > TIMESTAMP_BYTES) {
       return key;
     }
     for (int i = 0; i < padding; i++) {

@@ -48,12 +48,13 @@ public final class StoreRecords {
   /**
    * Reads the store's identity.
    *
-   * @throws SurgeryException if the store was never bootstrapped
+   * @throws OfflineRepairException if the store was never bootstrapped
    */
   public StoreIdent ident() {
     byte[] stored = engine.get(Cf.RAFT, LocalKeys.storeIdent());
     if (stored == null) {
-      throw new SurgeryException("no store identity found: the data directory is not bootstrapped");
+      throw new OfflineRepairException(
+          "no store identity found: the data directory is not bootstrapped");
     }
     return LocalRecords.parse(StoreIdent.parser(), stored, "the store's identity");
   }
@@ -65,7 +66,7 @@ public final class StoreRecords {
 
   public RegionRecords region(long regionId) {
     RaftLocalState raft =
-        parsed(RaftLocalState.parser(), log.state(regionId), "the Raft state", regionId);
+        parseOrNull(RaftLocalState.parser(), log.state(regionId), "the Raft state", regionId);
     return new RegionRecords(
         regionId,
         LocalRecords.regionState(engine, regionId),
@@ -73,16 +74,16 @@ public final class StoreRecords {
         LocalRecords.applyState(engine, regionId));
   }
 
-  private static <M extends Message> @Nullable M parsed(
-      Parser<M> parser, byte @Nullable [] bytes, String what, long regionId) {
+  private static <M extends Message> @Nullable M parseOrNull(
+      Parser<M> parser, byte @Nullable [] bytes, String description, long regionId) {
     return bytes == null
         ? null
-        : LocalRecords.parse(parser, bytes, what + " of region " + regionId);
+        : LocalRecords.parse(parser, bytes, description + " of region " + regionId);
   }
 
   /** An entry of a region's log, or null if the log does not have it. */
   public @Nullable Entry entry(long regionId, long index) {
-    return parsed(Entry.parser(), log.entry(regionId, index), "entry " + index, regionId);
+    return parseOrNull(Entry.parser(), log.entry(regionId, index), "entry " + index, regionId);
   }
 
   /** The approximate size of a region's data in one CF. */

@@ -99,7 +99,7 @@ public record ElectionConfig(
             max = "1m")
         Duration storeLivenessMaxTimeout) {
   private static final Duration LIVENESS_TIMEOUT = Duration.ofSeconds(1);
-  private static final Duration LIVENESS_TIMEOUT_MIN = Duration.ofMillis(100);
+  private static final Duration MIN_LIVENESS_TIMEOUT = Duration.ofMillis(100);
   private static final Duration DEFAULT_TICK = Duration.ofSeconds(1);
   private static final int DEFAULT_ELECTION_TICKS = 10;
 
@@ -127,7 +127,7 @@ public record ElectionConfig(
     }
     if (storeLivenessTimeout != null
         && !storeLivenessTimeout.isZero()
-        && storeLivenessTimeout.compareTo(LIVENESS_TIMEOUT_MIN) < 0) {
+        && storeLivenessTimeout.compareTo(MIN_LIVENESS_TIMEOUT) < 0) {
       throw new IllegalArgumentException(
           "store-liveness-timeout = \""
               + new ReadableDuration(storeLivenessTimeout)
@@ -148,12 +148,12 @@ public record ElectionConfig(
     if (storeLivenessTimeout != null) {
       return storeLivenessTimeout;
     }
-    boolean untuned =
+    boolean hasDefaultTimers =
         baseTick.equals(DEFAULT_TICK)
             && electionTicks == DEFAULT_ELECTION_TICKS
             && (minElectionTicks == 0 || minElectionTicks == electionTicks)
             && (maxElectionTicks == 0 || maxElectionTicks == 2 * electionTicks);
-    return untuned ? LIVENESS_TIMEOUT : Duration.ZERO;
+    return hasDefaultTimers ? LIVENESS_TIMEOUT : Duration.ZERO;
   }
 
   /** The length of a leader lease: at most the time for which voters withhold their votes. */

@@ -124,7 +124,7 @@ public final class LoopMetrics {
   }
 
   /** Counts the contents of a Ready. */
-  public void handled(Ready ready) {
+  public void recordReady(Ready ready) {
     readies.increment();
     messages.add(ready.messages().size() + ready.persistedMessages().size());
     appends.add(ready.entries().isEmpty() ? 0 : 1);
@@ -133,37 +133,37 @@ public final class LoopMetrics {
   }
 
   /** Counts a received message that was dropped because its peer is not here or a queue is full. */
-  public void dropped(String reason) {
+  public void recordDroppedMessage(String reason) {
     dropped.labels(reason).increment();
   }
 
   /** Records the number of peers processed in one loop iteration. */
-  public void driven(int count) {
+  public void recordPeersProcessed(int count) {
     peers.observe(count);
   }
 
   /** Records the number of entries that a region proposes in one batch. */
-  public void proposedBatch(int entries) {
+  public void recordProposalBatch(int entries) {
     proposalBatchSize.observe(entries);
   }
 
   /** Records the size of a proposed entry. */
-  public void proposed(int bytes) {
+  public void recordProposal(int bytes) {
     proposalBytes.observe(bytes);
   }
 
   /** Counts a {@code conf_change} or {@code transfer_leader} proposal. */
-  public void proposed(String kind) {
+  public void recordProposal(String kind) {
     proposals.labels(kind).increment();
   }
 
   /** Records how long entries waited for the log writer. */
-  public void logWait(long nanos) {
+  public void recordLogWait(long nanos) {
     logWait.observeNanos(nanos);
   }
 
   /** Records how long the log writer took to build a batch. */
-  public void logGathered(long nanos) {
+  public void recordLogBatchBuild(long nanos) {
     logBatchBuild.observeNanos(nanos);
   }
 
@@ -172,7 +172,7 @@ public final class LoopMetrics {
    *
    * @param count how many puts the worker has applied before
    */
-  public void written(long count, int keySize, int valueSize) {
+  public void recordPut(long count, int keySize, int valueSize) {
     if ((count & SIZE_SAMPLE_INTERVAL - 1) == 0) {
       keyBytes.observe(keySize, SIZE_SAMPLE_INTERVAL);
       valueBytes.observe(valueSize, SIZE_SAMPLE_INTERVAL);
@@ -180,17 +180,17 @@ public final class LoopMetrics {
   }
 
   /** Records a split check. */
-  public void splitChecked(long nanos) {
+  public void recordSplitCheck(long nanos) {
     splitCheck.observeNanos(nanos);
     splitChecks.labels("success").increment();
   }
 
-  public void overloaded(LoadEvent event) {
+  public void recordLoadSplitEvent(LoadEvent event) {
     loadSplits.labels(event.label).increment();
   }
 
   /** Counts a log GC that was skipped because too few entries could be compacted. */
-  public void logGcSkipped() {
+  public void recordLogGcSkipped() {
     logGcSkipped.labels("threshold_limit").increment();
   }
 }

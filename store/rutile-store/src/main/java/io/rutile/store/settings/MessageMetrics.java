@@ -60,12 +60,12 @@ public final class MessageMetrics {
             .labels();
   }
 
-  public void storeDown(long storeId) {
+  public void recordStoreDown(long storeId) {
     storesDown.labels(Long.toString(storeId)).increment();
   }
 
   /** Records a batch of messages from one store. */
-  public void received(int count) {
+  public void recordReceived(int count) {
     received.add(count);
     receivedBatchSize.observe(count);
   }
@@ -98,20 +98,20 @@ public final class MessageMetrics {
   /**
    * Counts the messages of one loop iteration for one store.
    *
-   * @param taken how many of them the transport accepted, counted from the first
+   * @param acceptedCount how many of them the transport accepted, counted from the first
    */
-  public void sent(long storeId, List<RaftMessage> messages, int taken) {
-    flushes.add(taken > 0 ? 1 : 0);
+  public void recordSent(long storeId, List<RaftMessage> messages, int acceptedCount) {
+    flushes.add(acceptedCount > 0 ? 1 : 0);
     for (int i = 0; i < messages.size(); i++) {
       int type = messages.get(i).getMessage().getMsgTypeValue();
       CompatCounter.Child count =
-          type < accepted.length ? (i < taken ? accepted : dropped)[type] : null;
+          type < accepted.length ? (i < acceptedCount ? accepted : dropped)[type] : null;
       if (count != null) {
         count.increment();
       }
     }
-    if (taken < messages.size()) {
-      failures.labels("unreachable", Long.toString(storeId)).add(messages.size() - taken);
+    if (acceptedCount < messages.size()) {
+      failures.labels("unreachable", Long.toString(storeId)).add(messages.size() - acceptedCount);
     }
   }
 }

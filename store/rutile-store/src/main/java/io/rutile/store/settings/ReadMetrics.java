@@ -12,9 +12,9 @@ public final class ReadMetrics {
   private final CompatCounter.Child indexes;
   private final CompatCounter.Child staleReceived;
   private final CompatCounter.Child staleExecuted;
-  private final CompatCounter.Child followerAsked;
+  private final CompatCounter.Child followerReceived;
   private final CompatCounter.Child followerExecuted;
-  private final CompatCounter waits;
+  private final CompatCounter rejected;
 
   ReadMetrics(MetricRegistry registry) {
     CompatCounter proposed =
@@ -24,22 +24,22 @@ public final class ReadMetrics {
     registry
         .counter(PREFIX + "executed_requests", "Reads served locally under the leader lease.")
         .share(local);
-    registry.readings(
+    registry.registerReadings(
         sink -> sink.put(PREFIX + "received_requests", Map.of(), local.get() + indexes.get()));
     staleReceived =
         count(registry, "received_stale_read_requests", "Stale read requests received.");
     staleExecuted =
         count(registry, "executed_stale_read_requests", "Stale read requests served locally.");
-    followerAsked =
+    followerReceived =
         count(registry, "received_follower_read_requests", "Follower read requests received.");
     followerExecuted =
         count(registry, "executed_follower_read_requests", "Follower read requests served.");
-    waits =
+    rejected =
         registry.counter(
             PREFIX + "reject_total",
             "Reads that could not be served locally, by reason.",
             "reason");
-    waits.labels("lease_expire");
+    rejected.labels("lease_expire");
   }
 
   private static CompatCounter.Child count(MetricRegistry registry, String name, String help) {
@@ -47,32 +47,32 @@ public final class ReadMetrics {
   }
 
   /** Counts a lease read. */
-  public void local() {
+  public void recordLocalRead() {
     local.increment();
   }
 
   /** Counts a ReadIndex request. */
-  public void readIndex() {
+  public void recordReadIndex() {
     indexes.increment();
   }
 
   /** Counts a stale read, and whether it was served locally. */
-  public void stale(boolean served) {
+  public void recordStaleRead(boolean served) {
     staleReceived.increment();
     staleExecuted.add(served ? 1 : 0);
   }
 
   /** Counts a follower read. */
-  public void followerAsked() {
-    followerAsked.increment();
+  public void recordFollowerReadReceived() {
+    followerReceived.increment();
   }
 
-  public void followerServed() {
+  public void recordFollowerReadServed() {
     followerExecuted.increment();
   }
 
   /** Counts a read that has to go through the store loop. */
-  public void waits(String reason) {
-    waits.labels(reason).increment();
+  public void recordRejected(String reason) {
+    rejected.labels(reason).increment();
   }
 }

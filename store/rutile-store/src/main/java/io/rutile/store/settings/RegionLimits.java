@@ -24,8 +24,9 @@ public final class RegionLimits {
    */
   public static Map<String, String> derived(Split split, Set<String> unset) {
     long byBytes = Math.max(1, (long) (split.regionSplitBytes() * KEYS_PER_BYTE));
-    long fitting = unset.contains(MAX_KEYS) ? byBytes : Math.min(byBytes, split.regionMaxKeys());
-    long splitKeys = unset.contains(SPLIT_KEYS) ? fitting : split.regionSplitKeys();
+    long defaultSplitKeys =
+        unset.contains(MAX_KEYS) ? byBytes : Math.min(byBytes, split.regionMaxKeys());
+    long splitKeys = unset.contains(SPLIT_KEYS) ? defaultSplitKeys : split.regionSplitKeys();
     return Map.of(
         MAX_SIZE, plusHalf(split.regionSplitBytes()) + "",
         SPLIT_KEYS, splitKeys + "",
@@ -36,18 +37,19 @@ public final class RegionLimits {
    * New maxima, by key, for when a change raises the split size above its maximum. Only a maximum
    * of 1.5 times the old split size is adjusted; any other is the operator's choice.
    */
-  public static Map<String, String> grown(Split before, Split after) {
+  public static Map<String, String> adjustedMaxima(Split before, Split after) {
     Map<String, String> maxima = new LinkedHashMap<>();
-    if (follows(before.regionMaxBytes(), before.regionSplitBytes(), after.regionSplitBytes())) {
+    if (shouldAdjust(
+        before.regionMaxBytes(), before.regionSplitBytes(), after.regionSplitBytes())) {
       maxima.put(MAX_SIZE, plusHalf(after.regionSplitBytes()) + "");
     }
-    if (follows(before.regionMaxKeys(), before.regionSplitKeys(), after.regionSplitKeys())) {
+    if (shouldAdjust(before.regionMaxKeys(), before.regionSplitKeys(), after.regionSplitKeys())) {
       maxima.put(MAX_KEYS, plusHalf(after.regionSplitKeys()) + "");
     }
     return maxima;
   }
 
-  private static boolean follows(long maximum, long splitBefore, long splitAfter) {
+  private static boolean shouldAdjust(long maximum, long splitBefore, long splitAfter) {
     return maximum == plusHalf(splitBefore) && splitAfter > maximum;
   }
 
@@ -61,7 +63,7 @@ public final class RegionLimits {
    *
    * @throws ConfigException if a split size exceeds its maximum
    */
-  public static void requirePartsFit(Split split) {
+  public static void checkSplitWithinMax(Split split) {
     if (split.regionMaxBytes() < split.regionSplitBytes()) {
       throw new ConfigException(
           "coprocessor.region-max-size = \""

@@ -16,7 +16,7 @@ public final class SnapshotMetrics {
   private final Histogram.Child sending;
   private final Histogram.Child sizes;
   private final Gauge inFlight;
-  private final Gauge.Child toInstall;
+  private final Gauge.Child pendingApplies;
   private final CompatCounter generated;
   private final CompatCounter.Child sent;
   private final CompatCounter.Child received;
@@ -52,7 +52,7 @@ public final class SnapshotMetrics {
     inFlight =
         registry.gauge(
             "tikv_raftstore_snapshot_traffic_total", "Snapshots being sent or received.", "type");
-    toInstall =
+    pendingApplies =
         registry
             .gauge(
                 "tikv_raftstore_snapshot_pending_applies",
@@ -76,37 +76,37 @@ public final class SnapshotMetrics {
   }
 
   /** Records how long a snapshot request waited for generation to start. */
-  public void generationStarted(long waitedNanos) {
+  public void recordGenerationWait(long waitedNanos) {
     generateWait.observeNanos(waitedNanos);
   }
 
-  public void generated(long nanos, long bytes) {
+  public void recordGenerated(long nanos, long bytes) {
     generateDuration.observeNanos(nanos);
     sizes.observe(bytes);
     generated.labels(GENERATE, "success").increment();
   }
 
-  public void generationFailed() {
+  public void recordGenerationFailure() {
     generated.labels(GENERATE, "fail").increment();
   }
 
-  public void installed(long nanos) {
+  public void recordInstalled(long nanos) {
     applyDuration.observeNanos(nanos);
     generated.labels(APPLY, "success").increment();
     received.increment();
   }
 
   /** Records an attempt to send a snapshot, successful or not. */
-  public void sent(long nanos) {
+  public void recordSent(long nanos) {
     sending.observeNanos(nanos);
     sent.increment();
   }
 
   /** Sets the number of snapshots in each stage. */
-  public void inFlight(int sendingNow, int receivingNow, int applyingNow) {
+  public void setInFlight(int sendingNow, int receivingNow, int applyingNow) {
     inFlight.labels("sending").set(sendingNow);
     inFlight.labels("receiving").set(receivingNow);
     inFlight.labels("applying").set(applyingNow);
-    toInstall.set(applyingNow);
+    pendingApplies.set(applyingNow);
   }
 }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * The store's metrics, with TiKV's names and buckets. Thread-safe.
  *
  * <p>Lease reads are too fast and too frequent to record each latency, so one in {@value
- * #TIMED_READS} is sampled, with that weight.
+ * #READ_SAMPLE_INTERVAL} is sampled, with that weight.
  */
 public final class StoreMetrics {
   private static final double[] LOG_SECONDS = Histogram.exponentialBuckets(0.00001, 2.0, 26);
@@ -27,7 +27,7 @@ public final class StoreMetrics {
   private static final int BYTES_PER_KIB = 1024;
 
   /** Must be a power of two, since bits of the clock select the samples. */
-  private static final int TIMED_READS = 64;
+  private static final int READ_SAMPLE_INTERVAL = 64;
 
   private final Histogram.Child appendLog;
   private final Histogram.Child commitLog;
@@ -196,13 +196,13 @@ public final class StoreMetrics {
         registry
             .gauge("tikv_raftstore_peer_in_flashback_state", "Peers in the flashback state.")
             .labels();
-    Gauge sleep =
+    Gauge hibernationState =
         registry.gauge(
             "tikv_raftstore_hibernated_peer_state",
             "Number of peers in hibernated state.",
             "state");
-    awake = sleep.labels("awaken");
-    hibernated = sleep.labels("hibernated");
+    awake = hibernationState.labels("awaken");
+    hibernated = hibernationState.labels("hibernated");
     slowScore =
         registry
             .gauge(
@@ -222,11 +222,11 @@ public final class StoreMetrics {
             "Read load per second of the regions checked for load-based splitting.",
             Histogram.exponentialBuckets(1.0, 2.0, 20),
             "type");
-    share(registry);
+    registerAliases(registry);
   }
 
   /** Exports some histograms under the additional names that dashboards query. */
-  private void share(MetricRegistry registry) {
+  private void registerAliases(MetricRegistry registry) {
     Histogram polls =
         registry.histogram(
             "tikv_batch_system_fsm_poll_seconds",
@@ -292,67 +292,67 @@ public final class StoreMetrics {
   }
 
   /** Records a Raft log write. */
-  public void appendLog(long nanos, long bytes) {
+  public void recordAppendLog(long nanos, long bytes) {
     appendLog.observeNanos(nanos);
     engineWrite.observeNanos(nanos);
     logBytes.observe(bytes);
   }
 
   /** Records the duration of a store loop iteration that had work. */
-  public void storeIteration(long nanos) {
+  public void recordStoreIteration(long nanos) {
     storeIteration.observeNanos(nanos);
   }
 
   /** Records the time that a store loop spent handling its peers' Readies. */
-  public void processed(long nanos) {
+  public void recordReadyDuration(long nanos) {
     ready.observeNanos(nanos);
   }
 
   /** Records the time that a store loop spent ticking its peers. */
-  public void ticked(long nanos) {
+  public void recordTickDuration(long nanos) {
     tick.observeNanos(nanos);
   }
 
-  public void applyIteration(long nanos) {
+  public void recordApplyIteration(long nanos) {
     applyIteration.observeNanos(nanos);
   }
 
   /** Records the time from a write's arrival to its proposal. */
-  public void requestWait(long nanos) {
+  public void recordRequestWait(long nanos) {
     requestWait.observeNanos(nanos);
   }
 
   /** Records the time from commit to the start of apply. */
-  public void applyWait(long nanos) {
+  public void recordApplyWait(long nanos) {
     applyWait.observeNanos(nanos);
   }
 
   /** Records how many entries a region's slowest follower lags by. */
-  public void logLag(long entries) {
+  public void recordLogLag(long entries) {
     logLag.observe(entries);
   }
 
   /** Records a finished write. */
-  public void written(long nanos, int requests, @Nullable Throwable failure) {
+  public void recordWrite(long nanos, int requests, @Nullable Throwable failure) {
     if (failure == null) {
       asyncWrite.observeNanos(nanos, requests);
       writesDone.add(requests);
     } else {
-      failed("write", failure);
+      recordFailure("write", failure);
     }
   }
 
   /** Records a snapshot request that went through the store loop. */
-  public void confirmedRead(long nanos, @Nullable Throwable failure) {
+  public void recordLoopRead(long nanos, @Nullable Throwable failure) {
     if (failure == null) {
       asyncSnapshot.observeNanos(nanos);
       confirmedSnapshot.observeNanos(nanos);
     } else {
-      failed("snapshot", failure);
+      recordFailure("snapshot", failure);
     }
   }
 
-  private void failed(String type, Throwable failure) {
+  private void recordFailure(String type, Throwable failure) {
     Throwable cause =
         failure instanceof CompletionException && failure.getCause() != null
             ? failure.getCause()
@@ -362,12 +362,12 @@ public final class StoreMetrics {
   }
 
   /** Counts a request that was rejected because a queue was full. */
-  public void channelFull() {
+  public void recordChannelFull() {
     channelFull.increment();
   }
 
   /** Counts a proposed admin command. */
-  public void adminCommand(AdminCmdType type) {
+  public void recordAdminCommand(AdminCmdType type) {
     String name =
         switch (type) {
           case Split, BatchSplit -> "batch-split";
@@ -379,18 +379,18 @@ public final class StoreMetrics {
   }
 
   /** Records a region's read load. */
-  public void regionLoad(double readsPerSecond, double bytesPerSecond) {
+  public void recordRegionLoad(double readsPerSecond, double bytesPerSecond) {
     regionLoad.labels("qps").observe(readsPerSecond);
     regionLoad.labels("bytes_kib").observe(bytesPerSecond / BYTES_PER_KIB);
   }
 
   /** Sets the slow score that is reported to PD. */
-  public void slowScore(long score) {
+  public void setSlowScore(long score) {
     slowScore.set(score);
   }
 
   /** Sets the number of regions without a known leader. */
-  public void leaderless(int count) {
+  public void setLeaderlessCount(int count) {
     leaderless.set(count);
   }
 
@@ -399,41 +399,41 @@ public final class StoreMetrics {
    *
    * @param durable whether the entry was already durable in the local log
    */
-  public void commitLog(long nanos, boolean durable) {
+  public void recordCommitLog(long nanos, boolean durable) {
     commitLog.observeNanos(nanos);
     (durable ? commitDurable : commitAhead).observeNanos(nanos);
   }
 
   /** Records an apply worker's engine write. */
-  public void applyLog(long nanos) {
+  public void recordApplyLog(long nanos) {
     applyLog.observeNanos(nanos);
   }
 
-  public void proposed() {
+  public void recordProposal() {
     proposals.increment();
   }
 
   /** Records a lease read. */
-  public void localRead(long beganNanos, long endedNanos) {
-    reads.local();
-    if ((beganNanos >>> 4 & TIMED_READS - 1) == 0) {
-      asyncSnapshot.observeNanos(endedNanos - beganNanos, TIMED_READS);
-      localSnapshot.observeNanos(endedNanos - beganNanos, TIMED_READS);
+  public void recordLocalRead(long beganNanos, long endedNanos) {
+    reads.recordLocalRead();
+    if ((beganNanos >>> 4 & READ_SAMPLE_INTERVAL - 1) == 0) {
+      asyncSnapshot.observeNanos(endedNanos - beganNanos, READ_SAMPLE_INTERVAL);
+      localSnapshot.observeNanos(endedNanos - beganNanos, READ_SAMPLE_INTERVAL);
     }
   }
 
-  public void hibernated(int awakePeers, int sleepingPeers) {
+  public void setHibernationCounts(int awakePeers, int sleepingPeers) {
     awake.set(awakePeers);
     hibernated.set(sleepingPeers);
   }
 
   /** Sets the total number of buckets, and the number of regions in flashback. */
-  public void details(int bucketCount, int flashbackCount) {
+  public void setBucketAndFlashbackCounts(int bucketCount, int flashbackCount) {
     buckets.set(bucketCount);
     flashbacks.set(flashbackCount);
   }
 
-  public void counts(int regionCount, int leaderCount) {
+  public void setRegionCounts(int regionCount, int leaderCount) {
     regions.set(regionCount);
     leaders.set(leaderCount);
     regionTicks.set(regionCount);

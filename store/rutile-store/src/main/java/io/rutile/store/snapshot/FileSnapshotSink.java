@@ -19,41 +19,41 @@ public final class FileSnapshotSink implements SnapshotSink {
   private final DataFiles storage;
   private final Path directory;
   private final String key;
-  private final List<SnapshotFiles.Part> files;
-  private final Runnable received;
-  private int at = -1;
-  private long left;
+  private final List<SnapshotFiles.CfFile> files;
+  private final Runnable onComplete;
+  private int fileIndex = -1;
+  private long remainingBytes;
   private @Nullable OutputStream out;
 
   /**
    * Creates a sink.
    *
    * @param storage the file access used for writing
-   * @param received runs when all files are complete, verified and on disk
+   * @param onComplete runs when all files are complete, verified and on disk
    */
   public FileSnapshotSink(
       DataFiles storage,
       Path directory,
       String key,
       List<SnapshotCFFile> files,
-      Runnable received) {
+      Runnable onComplete) {
     this.storage = storage;
     this.directory = directory;
     this.key = key;
-    this.files = SnapshotFiles.parts(directory, SnapshotFiles.Kind.INCOMING, key, files);
-    this.received = received;
+    this.files = SnapshotFiles.cfFiles(directory, SnapshotFiles.Kind.INCOMING, key, files);
+    this.onComplete = onComplete;
   }
 
   @Override
   public void write(byte[] chunk) {
-    int done = 0;
+    int offset = 0;
     try {
-      while (done < chunk.length) {
+      while (offset < chunk.length) {
         OutputStream current = current();
-        int take = (int) Math.min(left, chunk.length - done);
-        current.write(chunk, done, take);
-        done += take;
-        left -= take;
+        int length = (int) Math.min(remainingBytes, chunk.length - offset);
+        current.write(chunk, offset, length);
+        offset += length;
+        remainingBytes -= length;
       }
     } catch (IOException e) {
       throw new SnapshotFiles.SnapshotException("cannot write snapshot " + key, e);
@@ -61,30 +61,31 @@ public final class FileSnapshotSink implements SnapshotSink {
   }
 
   private OutputStream current() throws IOException {
-    OutputStream open = out;
-    while (open == null || left == 0) {
+    OutputStream stream = out;
+    while (stream == null || remainingBytes == 0) {
       finishFile();
-      at++;
-      if (at >= files.size()) {
+      fileIndex++;
+      if (fileIndex >= files.size()) {
         throw new SnapshotFiles.SnapshotException(
             "snapshot " + key + " is larger than its declared size");
       }
-      left = files.get(at).described().getSize();
+      remainingBytes = files.get(fileIndex).meta().getSize();
       // A leftover file may be a hard link to a live SST, which must not be truncated.
-      Files.deleteIfExists(files.get(at).path());
-      open = storage.write(files.get(at).path());
-      out = open;
+      Files.deleteIfExists(files.get(fileIndex).path());
+      stream = storage.write(files.get(fileIndex).path());
+      out = stream;
     }
-    return open;
+    return stream;
   }
 
   private void finishFile() throws IOException {
-    OutputStream open = out;
-    if (open != null) {
-      open.close();
+    OutputStream stream = out;
+    if (stream != null) {
+      stream.close();
       out = null;
-      try (FileChannel written = FileChannel.open(files.get(at).path(), StandardOpenOption.WRITE)) {
-        written.force(true);
+      try (FileChannel channel =
+          FileChannel.open(files.get(fileIndex).path(), StandardOpenOption.WRITE)) {
+        channel.force(true);
       }
     }
   }
@@ -93,17 +94,17 @@ public final class FileSnapshotSink implements SnapshotSink {
   public void complete() {
     try {
       finishFile();
-      if (left != 0 || at < files.size() - 1) {
+      if (remainingBytes != 0 || fileIndex < files.size() - 1) {
         throw new SnapshotFiles.SnapshotException("snapshot " + key + " is truncated");
       }
-      for (SnapshotFiles.Part file : files) {
-        SnapshotFiles.verify(storage, file.path(), file.described());
+      for (SnapshotFiles.CfFile file : files) {
+        SnapshotFiles.verify(storage, file.path(), file.meta());
       }
       SnapshotFiles.seal(directory, key, files);
     } catch (IOException e) {
       throw new SnapshotFiles.SnapshotException("cannot write snapshot " + key, e);
     }
-    received.run();
+    onComplete.run();
   }
 
   @Override

@@ -24,7 +24,7 @@ public final class FileSnapshotSource implements SnapshotSource {
   private final LongConsumer onRead;
   private final ArrayDeque<Path> files = new ArrayDeque<>();
   private RaftSnapshotData data;
-  private @Nullable InputStream open;
+  private @Nullable InputStream current;
 
   /**
    * Creates a source.
@@ -39,13 +39,13 @@ public final class FileSnapshotSource implements SnapshotSource {
     this.directory = directory;
     this.key = key;
     this.data = data;
-    for (SnapshotFiles.Part part : parts()) {
-      files.add(part.path());
+    for (SnapshotFiles.CfFile cfFile : cfFiles()) {
+      files.add(cfFile.path());
     }
   }
 
-  private Iterable<SnapshotFiles.Part> parts() {
-    return SnapshotFiles.parts(
+  private Iterable<SnapshotFiles.CfFile> cfFiles() {
+    return SnapshotFiles.cfFiles(
         directory, SnapshotFiles.Kind.OUTGOING, key, data.getMeta().getCfFilesList());
   }
 
@@ -63,17 +63,17 @@ public final class FileSnapshotSource implements SnapshotSource {
     SnapshotMeta.Builder meta = data.getMeta().toBuilder().clearCfFiles();
     files.clear();
     long total = 0;
-    for (SnapshotFiles.Part part : parts()) {
-      Path file = part.path();
-      SnapshotCFFile described = part.described();
-      if (PlainFile.is(engine.files(), file)) {
-        Cf cf = SnapshotFiles.cfOf(described);
+    for (SnapshotFiles.CfFile cfFile : cfFiles()) {
+      Path file = cfFile.path();
+      SnapshotCFFile fileMeta = cfFile.meta();
+      if (PlainFile.isPlain(engine.files(), file)) {
+        Cf cf = SnapshotFiles.cfOf(fileMeta);
         file = toSst(cf, file);
-        described = SnapshotFiles.describe(engine.files(), file, cf);
+        fileMeta = SnapshotFiles.describe(engine.files(), file, cf);
       }
       files.add(file);
-      meta.addCfFiles(described);
-      total += described.getSize();
+      meta.addCfFiles(fileMeta);
+      total += fileMeta.getSize();
     }
     data = data.toBuilder().setMeta(meta).setFileSize(total).build();
     return data;
@@ -92,14 +92,14 @@ public final class FileSnapshotSource implements SnapshotSource {
   public byte[] read(int maxBytes) {
     try {
       while (true) {
-        InputStream in = open;
+        InputStream in = current;
         if (in == null) {
           Path next = files.poll();
           if (next == null) {
             return new byte[0];
           }
           in = engine.files().read(next);
-          open = in;
+          current = in;
         }
         byte[] chunk = in.readNBytes(maxBytes);
         if (chunk.length > 0) {
@@ -107,7 +107,7 @@ public final class FileSnapshotSource implements SnapshotSource {
           return chunk;
         }
         in.close();
-        open = null;
+        current = null;
       }
     } catch (IOException e) {
       throw new SnapshotFiles.SnapshotException("cannot read snapshot " + key, e);
@@ -117,7 +117,7 @@ public final class FileSnapshotSource implements SnapshotSource {
   @Override
   public void close() {
     try {
-      InputStream in = open;
+      InputStream in = current;
       if (in != null) {
         in.close();
       }

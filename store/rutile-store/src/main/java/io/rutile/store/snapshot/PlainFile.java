@@ -21,7 +21,7 @@ import java.util.function.BiConsumer;
  */
 final class PlainFile {
   private static final int END = 0;
-  private static final int VARINT_BITS_MAX = 35;
+  private static final int MAX_VARINT_BITS = 35;
 
   private PlainFile() {}
 
@@ -43,8 +43,8 @@ final class PlainFile {
         }
         out.write(END);
       }
-      try (FileChannel written = FileChannel.open(file, StandardOpenOption.WRITE)) {
-        written.force(true);
+      try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+        channel.force(true);
       }
       return true;
     } catch (IOException e) {
@@ -55,7 +55,7 @@ final class PlainFile {
   /**
    * Whether a file has this format rather than being an SST, judging by its first and last bytes.
    */
-  static boolean is(DataFiles files, Path file) {
+  static boolean isPlain(DataFiles files, Path file) {
     try (InputStream end = files.read(file);
         InputStream in = files.read(file)) {
       end.skipNBytes(files.size(file) - 1);
@@ -77,13 +77,13 @@ final class PlainFile {
    *
    * @throws SnapshotFiles.SnapshotException if the file is truncated or malformed
    */
-  static void read(DataFiles files, Path file, BiConsumer<byte[], byte[]> each) {
+  static void read(DataFiles files, Path file, BiConsumer<byte[], byte[]> consumer) {
     try (InputStream in = new BufferedInputStream(files.read(file))) {
       for (byte[] key = next(in); key.length > 0; key = next(in)) {
         if (key[0] != DataKeys.PREFIX) {
           throw new IOException("snapshot file contains a key that is not a data key");
         }
-        each.accept(key, next(in));
+        consumer.accept(key, next(in));
       }
     } catch (IOException e) {
       throw new SnapshotFiles.SnapshotException("cannot read " + file, e);
@@ -93,15 +93,15 @@ final class PlainFile {
   private static byte[] next(InputStream in) throws IOException {
     long zigzag = 0;
     int bits = 0;
-    int part;
+    int nextByte;
     do {
-      part = in.read();
-      if (part < 0 || bits >= VARINT_BITS_MAX) {
+      nextByte = in.read();
+      if (nextByte < 0 || bits >= MAX_VARINT_BITS) {
         throw new EOFException("snapshot file is truncated in the middle of a record");
       }
-      zigzag |= (part & 0x7FL) << bits;
+      zigzag |= (nextByte & 0x7FL) << bits;
       bits += 7;
-    } while (part > Byte.MAX_VALUE);
+    } while (nextByte > Byte.MAX_VALUE);
     long length = (zigzag >>> 1) ^ -(zigzag & 1);
     byte[] bytes = length < 0 || length > Integer.MAX_VALUE ? null : in.readNBytes((int) length);
     if (bytes == null || bytes.length < length) {

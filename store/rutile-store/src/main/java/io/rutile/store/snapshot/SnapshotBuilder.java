@@ -61,15 +61,15 @@ public final class SnapshotBuilder {
       Function<Region, ConfState> confState) {
     FlightEvents.Snapshot event = new FlightEvents.Snapshot();
     event.begin();
-    try (EngineSnapshot frozen = engine.snapshot()) {
-      RegionLocalState state = LocalRecords.regionState(frozen, regionId);
-      RaftApplyState applied = LocalRecords.applyState(frozen, regionId);
+    try (EngineSnapshot snapshot = engine.snapshot()) {
+      RegionLocalState state = LocalRecords.regionState(snapshot, regionId);
+      RaftApplyState applied = LocalRecords.applyState(snapshot, regionId);
       if (state == null || applied == null || state.getState() != PeerState.Normal) {
         return null;
       }
       Region region = state.getRegion();
       String key = SnapshotFiles.key(regionId, applied.getCommitTerm(), applied.getAppliedIndex());
-      SnapshotMeta meta = writeAll(engine, new Source(frozen, throttle), directory, key, region);
+      SnapshotMeta meta = writeAll(engine, new Source(snapshot, throttle), directory, key, region);
       if (meta == null) {
         return null;
       }
@@ -124,16 +124,16 @@ public final class SnapshotBuilder {
     Path file = SnapshotFiles.file(directory, SnapshotFiles.Kind.OUTGOING, key, cf);
     byte[] start = DataKeys.of(region.getStartKey().toByteArray());
     byte[] end = DataKeys.endOf(region.getEndKey().toByteArray());
-    boolean filled;
+    boolean hasData;
     try (EngineIterator it =
         source.data().iterator(cf, start, end, ReadOptions.DEFAULT.withFillCache(false))) {
       it.seekToFirst();
-      filled =
+      hasData =
           cf == Cf.LOCK
               ? PlainFile.write(engine.files(), file, it)
               : writeSst(engine, cf, file, it, source.throttle());
     }
-    return filled
+    return hasData
         ? SnapshotFiles.describe(engine.files(), file, cf)
         : SnapshotCFFile.newBuilder().setCf(cf.wireName()).build();
   }
@@ -144,15 +144,15 @@ public final class SnapshotBuilder {
       return false;
     }
     try (SstWriter writer = engine.newSstWriter(cf, file)) {
-      long unpaidBytes = 0;
+      long unthrottledBytes = 0;
       for (; it.valid(); it.next()) {
         byte[] key = it.key();
         byte[] value = it.value();
         writer.put(key, value);
-        unpaidBytes += key.length + value.length;
-        if (unpaidBytes >= THROTTLE_BYTES) {
-          throttle.accept(unpaidBytes);
-          unpaidBytes = 0;
+        unthrottledBytes += key.length + value.length;
+        if (unthrottledBytes >= THROTTLE_BYTES) {
+          throttle.accept(unthrottledBytes);
+          unthrottledBytes = 0;
         }
       }
       writer.finish();

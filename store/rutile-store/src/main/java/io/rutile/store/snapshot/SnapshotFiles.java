@@ -66,7 +66,7 @@ public final class SnapshotFiles {
   }
 
   /** One file of a snapshot, with its metadata. */
-  record Part(Path path, SnapshotCFFile described) {}
+  record CfFile(Path path, SnapshotCFFile meta) {}
 
   private SnapshotFiles() {}
 
@@ -75,29 +75,29 @@ public final class SnapshotFiles {
     return file(directory, kind, key, cf, "");
   }
 
-  private static Path file(Path directory, Kind kind, String key, Cf cf, String part) {
-    return directory.resolve(kind.prefix + "_" + key + "_" + cf.wireName() + part + ".sst");
+  private static Path file(Path directory, Kind kind, String key, Cf cf, String suffix) {
+    return directory.resolve(kind.prefix + "_" + key + "_" + cf.wireName() + suffix + ".sst");
   }
 
   /** The non-empty files that the metadata lists. */
-  static List<Part> parts(Path directory, Kind kind, String key, List<SnapshotCFFile> described) {
+  static List<CfFile> cfFiles(Path directory, Kind kind, String key, List<SnapshotCFFile> meta) {
     Map<Cf, Integer> total = new EnumMap<>(Cf.class);
-    List<SnapshotCFFile> filled = described.stream().filter(file -> file.getSize() > 0).toList();
-    filled.forEach(file -> total.merge(cfOf(file), 1, Integer::sum));
+    List<SnapshotCFFile> nonEmpty = meta.stream().filter(file -> file.getSize() > 0).toList();
+    nonEmpty.forEach(file -> total.merge(cfOf(file), 1, Integer::sum));
     Map<Cf, Integer> count = new EnumMap<>(Cf.class);
-    List<Part> parts = new ArrayList<>();
-    for (SnapshotCFFile file : filled) {
+    List<CfFile> parts = new ArrayList<>();
+    for (SnapshotCFFile file : nonEmpty) {
       Cf cf = cfOf(file);
-      int of = total.getOrDefault(cf, 1);
+      int fileCount = total.getOrDefault(cf, 1);
       int number = count.merge(cf, 1, Integer::sum);
-      String part = of == 1 ? "" : partName(number, of);
-      parts.add(new Part(file(directory, kind, key, cf, part), file));
+      String suffix = fileCount == 1 ? "" : numberSuffix(number, fileCount);
+      parts.add(new CfFile(file(directory, kind, key, cf, suffix), file));
     }
     return parts;
   }
 
-  private static String partName(int number, int of) {
-    return "_" + number + "of" + of;
+  private static String numberSuffix(int number, int fileCount) {
+    return "_" + number + "of" + fileCount;
   }
 
   /** The common part of the file names of one snapshot. */
@@ -134,9 +134,9 @@ public final class SnapshotFiles {
   }
 
   /** Checks a file's size and checksum against the sender's metadata. */
-  static void verify(DataFiles files, Path file, SnapshotCFFile wanted) {
-    SnapshotCFFile found = describe(files, file, cfOf(wanted));
-    if (found.getSize() != wanted.getSize() || found.getChecksum() != wanted.getChecksum()) {
+  static void verify(DataFiles files, Path file, SnapshotCFFile expected) {
+    SnapshotCFFile found = describe(files, file, cfOf(expected));
+    if (found.getSize() != expected.getSize() || found.getChecksum() != expected.getChecksum()) {
       throw new SnapshotException(
           file
               + " has "
@@ -144,9 +144,9 @@ public final class SnapshotFiles {
               + " bytes and checksum "
               + Integer.toUnsignedString(found.getChecksum())
               + ", but the snapshot metadata declares "
-              + wanted.getSize()
+              + expected.getSize()
               + " and "
-              + Integer.toUnsignedString(wanted.getChecksum()));
+              + Integer.toUnsignedString(expected.getChecksum()));
     }
   }
 
@@ -157,10 +157,10 @@ public final class SnapshotFiles {
    * @throws CorruptionException when a file is missing or has changed
    */
   static void requireIntact(DataFiles files, Path directory, String key, RaftSnapshotData data) {
-    received(directory, key);
+    receivedFiles(directory, key);
     try {
-      for (Part part : parts(directory, Kind.INCOMING, key, data.getMeta().getCfFilesList())) {
-        verify(files, part.path(), part.described());
+      for (CfFile part : cfFiles(directory, Kind.INCOMING, key, data.getMeta().getCfFilesList())) {
+        verify(files, part.path(), part.meta());
       }
     } catch (SnapshotException e) {
       throw new CorruptionException(
@@ -206,9 +206,9 @@ public final class SnapshotFiles {
   }
 
   /** Creates empty files for a received snapshot's empty CFs, and syncs the directory. */
-  static void seal(Path directory, String key, List<Part> parts) throws IOException {
+  static void seal(Path directory, String key, List<CfFile> parts) throws IOException {
     Set<Cf> empty = EnumSet.copyOf(List.of(Cf.data()));
-    parts.forEach(part -> empty.remove(cfOf(part.described())));
+    parts.forEach(part -> empty.remove(cfOf(part.meta())));
     for (Cf cf : empty) {
       Files.write(file(directory, Kind.INCOMING, key, cf), new byte[0]);
     }
@@ -220,10 +220,10 @@ public final class SnapshotFiles {
    *
    * @throws CorruptionException if a file is missing
    */
-  static Map<Cf, List<Path>> received(Path directory, String key) {
+  static Map<Cf, List<Path>> receivedFiles(Path directory, String key) {
     Map<Cf, List<Path>> found = new EnumMap<>(Cf.class);
     for (Cf cf : Cf.data()) {
-      List<Path> files = receivedOf(directory, key, cf);
+      List<Path> files = receivedFilesOfCf(directory, key, cf);
       if (!files.isEmpty()) {
         found.put(cf, files);
       }
@@ -231,19 +231,19 @@ public final class SnapshotFiles {
     return found;
   }
 
-  private static List<Path> receivedOf(Path directory, String key, Cf cf) {
-    Path only = file(directory, Kind.INCOMING, key, cf);
-    int parts = partsOf(directory, key, cf);
+  private static List<Path> receivedFilesOfCf(Path directory, String key, Cf cf) {
+    Path singleFile = file(directory, Kind.INCOMING, key, cf);
+    int parts = numberedFileCount(directory, key, cf);
     List<Path> files = new ArrayList<>();
     for (int number = 1; number <= parts; number++) {
-      files.add(file(directory, Kind.INCOMING, key, cf, partName(number, parts)));
+      files.add(file(directory, Kind.INCOMING, key, cf, numberSuffix(number, parts)));
     }
     if (parts == 0) {
-      files.add(only);
+      files.add(singleFile);
     }
     try {
       for (Path file : files) {
-        if (Files.size(file) == 0 && file.equals(only)) {
+        if (Files.size(file) == 0 && file.equals(singleFile)) {
           return List.of();
         }
       }
@@ -260,7 +260,7 @@ public final class SnapshotFiles {
    * Hard links to received files, for the engine to move in without copying. The files themselves
    * stay, so that an interrupted install can be repeated. Null if the file system has no links.
    */
-  static @Nullable List<Path> links(Path directory, String key, List<Path> files) {
+  static @Nullable List<Path> createLinks(Path directory, String key, List<Path> files) {
     List<Path> links = new ArrayList<>();
     try {
       for (Path file : files) {
@@ -276,12 +276,12 @@ public final class SnapshotFiles {
   }
 
   /** The number of numbered files that a CF has; 0 if it has a single file. */
-  private static int partsOf(Path directory, String key, Cf cf) {
+  private static int numberedFileCount(Path directory, String key, Cf cf) {
     String start = Kind.INCOMING.prefix + "_" + key + "_" + cf.wireName() + "_";
     for (Path file : list(directory, start)) {
       String name = file.getFileName().toString();
-      int of = name.indexOf("of", start.length());
-      return Integer.parseInt(name.substring(of + 2, name.length() - ".sst".length()));
+      int separator = name.indexOf("of", start.length());
+      return Integer.parseInt(name.substring(separator + 2, name.length() - ".sst".length()));
     }
     return 0;
   }

@@ -31,8 +31,8 @@ import java.util.Map;
  * snapshot leaves without an owner become {@link Remnants}.
  */
 public final class SnapshotInstaller {
-  private static final int COPIED_KEYS = 1024;
-  private static final int COPIED_BYTES = 1 << 20;
+  private static final int MAX_BATCH_KEYS = 1024;
+  private static final int MAX_BATCH_BYTES = 1 << 20;
 
   private SnapshotInstaller() {}
 
@@ -63,16 +63,16 @@ public final class SnapshotInstaller {
         SnapshotFiles.key(region.getId(), term, index),
         SnapshotFiles.dataOf(snapshot));
     try (WriteBatch batch = engine.newWriteBatch()) {
-      Remnants.cutOut(engine, batch, region);
+      Remnants.removeOverlap(engine, batch, region);
       RegionLocalState before = LocalRecords.regionState(engine, region.getId());
       if (before != null && before.getState() != PeerState.Tombstone) {
-        Remnants.keepOutside(batch, Remnants.of(engine, before.getRegion()), region);
+        Remnants.putOutside(batch, Remnants.of(engine, before.getRegion()), region);
       }
       putState(batch, region, PeerState.Applying);
       batch.put(
           Cf.RAFT, LocalKeys.applyState(region.getId()), applyState(index, term).toByteArray());
       for (RegionLocalState merged : mergedRegions) {
-        Remnants.keepOutside(batch, Remnants.of(engine, merged.getRegion()), region);
+        Remnants.putOutside(batch, Remnants.of(engine, merged.getRegion()), region);
         putMerged(batch, merged.getRegion(), region);
       }
       engine.write(batch, true);
@@ -85,18 +85,18 @@ public final class SnapshotInstaller {
     FlightEvents.Snapshot event = new FlightEvents.Snapshot();
     event.begin();
     String key = SnapshotFiles.key(region.getId(), term, index);
-    Map<Cf, List<Path>> files = SnapshotFiles.received(directory, key);
+    Map<Cf, List<Path>> files = SnapshotFiles.receivedFiles(directory, key);
     KeyRange range =
         new KeyRange(
             DataKeys.of(region.getStartKey().toByteArray()),
             DataKeys.endOf(region.getEndKey().toByteArray()));
     clear(engine, range.start(), range.end());
-    files.forEach((cf, parts) -> {
-      if (parts.stream().allMatch(part -> PlainFile.is(engine.files(), part))) {
-        parts.forEach(part -> copy(engine, cf, part));
+    files.forEach((cf, cfFiles) -> {
+      if (cfFiles.stream().allMatch(file -> PlainFile.isPlain(engine.files(), file))) {
+        cfFiles.forEach(file -> copy(engine, cf, file));
       } else {
-        List<Path> links = SnapshotFiles.links(directory, key, parts);
-        engine.ingest(cf, range, links == null ? parts : links, links != null);
+        List<Path> links = SnapshotFiles.createLinks(directory, key, cfFiles);
+        engine.ingest(cf, range, links == null ? cfFiles : links, links != null);
       }
     });
     try (WriteBatch batch = engine.newWriteBatch()) {
@@ -122,7 +122,7 @@ public final class SnapshotInstaller {
           file,
           (key, value) -> {
             batch.put(cf, key, value);
-            if (batch.count() >= COPIED_KEYS || batch.sizeBytes() >= COPIED_BYTES) {
+            if (batch.count() >= MAX_BATCH_KEYS || batch.sizeBytes() >= MAX_BATCH_BYTES) {
               engine.write(batch, false);
               batch.clear();
             }
@@ -138,7 +138,7 @@ public final class SnapshotInstaller {
   private static void clear(KvEngine engine, byte[] start, byte[] end) {
     try (WriteBatch batch = engine.newWriteBatch()) {
       for (Cf cf : Cf.data()) {
-        if (holdsAny(engine, cf, start, end)) {
+        if (hasData(engine, cf, start, end)) {
           batch.deleteRange(cf, start, end);
         }
       }
@@ -149,7 +149,7 @@ public final class SnapshotInstaller {
     }
   }
 
-  private static boolean holdsAny(KvEngine engine, Cf cf, byte[] start, byte[] end) {
+  private static boolean hasData(KvEngine engine, Cf cf, byte[] start, byte[] end) {
     try (EngineIterator it = engine.iterator(cf, start, end, ReadOptions.DEFAULT)) {
       it.seekToFirst();
       return it.valid();
@@ -161,14 +161,14 @@ public final class SnapshotInstaller {
     }
   }
 
-  private static void putMerged(WriteBatch batch, Region merged, Region into) {
+  private static void putMerged(WriteBatch batch, Region merged, Region target) {
     batch.put(
         Cf.RAFT,
         LocalKeys.regionState(merged.getId()),
         RegionLocalState.newBuilder()
             .setState(PeerState.Tombstone)
             .setRegion(merged)
-            .setMergeState(MergeState.newBuilder().setTarget(into))
+            .setMergeState(MergeState.newBuilder().setTarget(target))
             .build()
             .toByteArray());
     batch.delete(Cf.RAFT, LocalKeys.applyState(merged.getId()));

@@ -27,7 +27,7 @@ public final class SnapshotRegistry {
   private volatile int maxSend;
   private final Clock clock;
   private final DataFiles files;
-  private final SnapshotPace pace;
+  private final SnapshotThrottle throttle;
   private final Set<String> incoming = new HashSet<>();
   private final Set<String> complete = new HashSet<>();
   private final Map<Long, Long> reservedUntil = new HashMap<>();
@@ -37,7 +37,7 @@ public final class SnapshotRegistry {
       DataFiles files, Path directory, int maxReceive, int maxSend, Clock clock) {
     this.files = files;
     this.clock = clock;
-    this.pace = new SnapshotPace(clock);
+    this.throttle = new SnapshotThrottle(clock);
     this.directory = directory;
     this.maxReceive = maxReceive;
     this.maxSend = maxSend;
@@ -49,8 +49,8 @@ public final class SnapshotRegistry {
     maxSend = send;
   }
 
-  public SnapshotPace pace() {
-    return pace;
+  public SnapshotThrottle throttle() {
+    return throttle;
   }
 
   public Path directory() {
@@ -85,7 +85,7 @@ public final class SnapshotRegistry {
    */
   public SnapshotSink receive(RaftMessage head, Consumer<RaftMessage> deliver) {
     Snapshot snapshot = head.getMessage().getSnapshot();
-    List<SnapshotCFFile> described = SnapshotFiles.filesOf(SnapshotFiles.dataOf(snapshot));
+    List<SnapshotCFFile> cfFiles = SnapshotFiles.filesOf(SnapshotFiles.dataOf(snapshot));
     String key = keyOf(head.getRegionId(), snapshot);
     synchronized (this) {
       reservedUntil.remove(head.getRegionId());
@@ -101,7 +101,7 @@ public final class SnapshotRegistry {
             files,
             directory,
             key,
-            described,
+            cfFiles,
             () -> {
               onComplete(key);
               deliver.accept(head);
@@ -122,7 +122,7 @@ public final class SnapshotRegistry {
         try {
           sink.abort();
         } finally {
-          forget(key);
+          unregister(key);
         }
       }
     };
@@ -131,14 +131,14 @@ public final class SnapshotRegistry {
   /** Deletes the files of a snapshot that was installed or rejected. */
   public void discard(String key) {
     SnapshotFiles.delete(directory, SnapshotFiles.Kind.INCOMING, key);
-    forget(key);
+    unregister(key);
   }
 
   private synchronized void onComplete(String key) {
     complete.add(key);
   }
 
-  private synchronized void forget(String key) {
+  private synchronized void unregister(String key) {
     incoming.remove(key);
     complete.remove(key);
   }

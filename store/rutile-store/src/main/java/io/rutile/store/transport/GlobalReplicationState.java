@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class GlobalReplicationState {
   private final PdGateway pd;
   private volatile ReplicationView view = ReplicationView.MAJORITY;
-  private volatile ReplicationView taken = ReplicationView.MAJORITY;
+  private volatile ReplicationView appliedView = ReplicationView.MAJORITY;
 
   public GlobalReplicationState(PdGateway pd) {
     this.pd = pd;
@@ -33,16 +33,16 @@ public final class GlobalReplicationState {
   /**
    * Applies a status from PD.
    *
-   * @param changed runs after each change of the view, on any thread
+   * @param onChange runs after each change of the view, on any thread
    */
-  public void onStatus(ReplicationStatus status, Runnable changed) {
-    update(known -> known.with(status), changed);
+  public void onStatus(ReplicationStatus status, Runnable onChange) {
+    update(current -> current.with(status), onChange);
     if (status.getMode() == ReplicationMode.DR_AUTO_SYNC) {
-      Async.thenAccept(pd.allStores(), stores -> update(known -> known.with(stores), changed));
+      Async.thenAccept(pd.allStores(), stores -> update(current -> current.with(stores), onChange));
     }
   }
 
-  private void update(UnaryOperator<ReplicationView> change, Runnable changed) {
+  private void update(UnaryOperator<ReplicationView> change, Runnable onChange) {
     synchronized (this) {
       ReplicationView next = change.apply(view);
       if (next.equals(view)) {
@@ -50,22 +50,22 @@ public final class GlobalReplicationState {
       }
       view = next;
     }
-    changed.run();
+    onChange.run();
   }
 
   /** Records that all peers of the store have adopted this view or a newer one. */
-  public void onTaken(ReplicationView followed) {
-    taken = followed;
+  public void onApplied(ReplicationView applied) {
+    appliedView = applied;
   }
 
   /** The status to report to PD; null in majority mode. */
-  public @Nullable StoreDRAutoSyncStatus taken() {
-    ReplicationView followed = taken;
-    return followed.stateId() == 0
+  public @Nullable StoreDRAutoSyncStatus appliedStatus() {
+    ReplicationView applied = appliedView;
+    return applied.stateId() == 0
         ? null
         : StoreDRAutoSyncStatus.newBuilder()
-            .setState(followed.state())
-            .setStateId(followed.stateId())
+            .setState(applied.state())
+            .setStateId(applied.stateId())
             .build();
   }
 }

@@ -47,8 +47,8 @@ public final class GrpcRaftTransport implements RaftTransport {
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("snap-send-", 0).factory());
   private final RateLimiter snapshotRate;
   private volatile long snapshotBytesPerSecond;
-  private volatile long snapshotPace;
-  private volatile int frameMessagesMax = 256;
+  private volatile long snapshotBudget;
+  private volatile int maxFrameMessages = 256;
   private volatile int connections = 1;
 
   /**
@@ -71,17 +71,17 @@ public final class GrpcRaftTransport implements RaftTransport {
   }
 
   /** Changes the combined limit for outgoing snapshots; 0 for none. */
-  public void setSnapshotBytesPerSecond(long changed) {
-    snapshotBytesPerSecond = changed;
+  public void setSnapshotBytesPerSecond(long limit) {
+    snapshotBytesPerSecond = limit;
   }
 
   /** Temporarily throttles snapshots below their limit; 0 for no extra throttling. */
-  public void paceSnapshots(long bytesPerSecond) {
-    snapshotPace = bytesPerSecond;
+  public void setSnapshotBudget(long bytesPerSecond) {
+    snapshotBudget = bytesPerSecond;
   }
 
   private long snapshotLimit() {
-    return RateLimiter.stricter(snapshotBytesPerSecond, snapshotPace);
+    return RateLimiter.stricter(snapshotBytesPerSecond, snapshotBudget);
   }
 
   /** Sets the number of Raft connections to each store, before the first message is sent. */
@@ -90,8 +90,8 @@ public final class GrpcRaftTransport implements RaftTransport {
   }
 
   /** Changes the maximum number of messages per frame. */
-  public void setFrameMessagesMax(int changed) {
-    frameMessagesMax = changed;
+  public void setMaxFrameMessages(int limit) {
+    maxFrameMessages = limit;
   }
 
   @Override
@@ -120,25 +120,25 @@ public final class GrpcRaftTransport implements RaftTransport {
 
   @Override
   public void onHeardFrom(long storeId) {
-    Links known = links.get(storeId);
-    if (known != null) {
-      known.raft().forEach(StoreLink::onHeard);
-      known.heartbeats().onHeard();
+    Links existing = links.get(storeId);
+    if (existing != null) {
+      existing.raft().forEach(StoreLink::onStoreAlive);
+      existing.heartbeats().onStoreAlive();
     }
   }
 
   @Override
   public void close() {
     senders.shutdownNow();
-    for (Links open : links.values()) {
-      open.raft().forEach(StoreLink::close);
-      open.heartbeats().close();
+    for (Links storeLinks : links.values()) {
+      storeLinks.raft().forEach(StoreLink::close);
+      storeLinks.heartbeats().close();
     }
   }
 
   private Links links(long storeId) {
-    Links known = links.get(storeId);
-    return known != null ? known : links.computeIfAbsent(storeId, this::newLinks);
+    Links existing = links.get(storeId);
+    return existing != null ? existing : links.computeIfAbsent(storeId, this::newLinks);
   }
 
   private Links newLinks(long storeId) {
@@ -146,7 +146,7 @@ public final class GrpcRaftTransport implements RaftTransport {
         IntStream.range(0, connections)
             .mapToObj(i ->
                 new StoreLink(
-                    storeId, i, dialer, queues, () -> frameMessagesMax, listener::onUnreachable))
+                    storeId, i, dialer, queues, () -> maxFrameMessages, listener::onUnreachable))
             .toList(),
         new HeartbeatLink(storeId, dialer, listener::onHeartbeatsUnsupported));
   }

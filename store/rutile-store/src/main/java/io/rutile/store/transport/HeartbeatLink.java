@@ -12,17 +12,17 @@ import org.jspecify.annotations.Nullable;
  * one.
  */
 final class HeartbeatLink extends StoreStream<Heartbeat, Closed> {
-  private final LongConsumer unsupported;
+  private final LongConsumer onUnsupported;
   private @Nullable Heartbeat unsent;
 
   /**
    * Creates the link.
    *
-   * @param unsupported receives the store's ID whenever it rejects the stream as unimplemented
+   * @param onUnsupported receives the store's ID whenever it rejects the stream as unimplemented
    */
-  HeartbeatLink(long storeId, Dialer dialer, LongConsumer unsupported) {
+  HeartbeatLink(long storeId, Dialer dialer, LongConsumer onUnsupported) {
     super(storeId, 0, dialer, LivenessGrpc.getHeartbeatsMethod());
-    this.unsupported = unsupported;
+    this.onUnsupported = onUnsupported;
   }
 
   void send(Heartbeat heartbeat) {
@@ -47,7 +47,7 @@ final class HeartbeatLink extends StoreStream<Heartbeat, Closed> {
   @Override
   void onFailed(Status status, boolean first) {
     if (status.getCode() == Status.Code.UNIMPLEMENTED) {
-      unsupported.accept(storeId);
+      onUnsupported.accept(storeId);
     }
   }
 }

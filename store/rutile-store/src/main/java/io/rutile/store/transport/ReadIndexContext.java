@@ -39,13 +39,13 @@ import org.jspecify.annotations.Nullable;
  * reads is sent to TiKV as {@link #forTikv one request per read}, numbered in the ID. TiKV treats
  * an unknown format as a request without reads, and would skip the lock check.
  *
- * @param name the ID; from Rutile stores, the peer ID and a sequence number, 8 bytes each
+ * @param idBytes the ID; from Rutile stores, the peer ID and a sequence number, 8 bytes each
  * @param tikvFormat whether it is in TiKV's format
  * @param reads the reads of a request
  * @param locks the lock that blocks each read, or null; empty in a request
  */
 public record ReadIndexContext(
-    ByteString name,
+    ByteString idBytes,
     boolean tikvFormat,
     List<ReadIndexRequest> reads,
     List<@Nullable LockInfo> locks) {
@@ -56,51 +56,50 @@ public record ReadIndexContext(
   private static final byte TIKV_LOCK = 'l';
 
   /** In an ID, the read's number is stored in the bits above the peer ID. */
-  private static final int PART_SHIFT = 48;
+  private static final int READ_NUMBER_SHIFT = 48;
 
   /** Returns null if the context is malformed. */
   public static @Nullable ReadIndexContext parse(ByteString bytes) {
     if (bytes.size() < ID_BYTES) {
       return null;
     }
-    ByteString name = bytes.substring(0, ID_BYTES);
+    ByteString idBytes = bytes.substring(0, ID_BYTES);
     try {
       if (bytes.size() == ID_BYTES
           || (bytes.byteAt(ID_BYTES) != REQUEST && bytes.byteAt(ID_BYTES) != RESPONSE)) {
-        return ofTikv(name, bytes.substring(ID_BYTES).newCodedInput());
+        return ofTikv(idBytes, bytes.substring(ID_BYTES).newCodedInput());
       }
       ByteString body = bytes.substring(ID_BYTES + 1);
       if (bytes.byteAt(ID_BYTES) == RESPONSE) {
         List<@Nullable LockInfo> locks = locks(RaftCmdResponse.parseFrom(body));
-        return new ReadIndexContext(name, false, List.of(), locks);
+        return new ReadIndexContext(idBytes, false, List.of(), locks);
       }
       List<ReadIndexRequest> reads =
           RaftCmdRequest.parseFrom(body).getRequestsList().stream()
               .map(Request::getReadIndex)
               .toList();
-      return new ReadIndexContext(name, false, reads, List.of());
+      return new ReadIndexContext(idBytes, false, reads, List.of());
     } catch (IOException e) {
       return null;
     }
   }
 
-  private static ReadIndexContext ofTikv(ByteString name, CodedInputStream parts)
+  private static ReadIndexContext ofTikv(ByteString idBytes, CodedInputStream in)
       throws IOException {
     List<ReadIndexRequest> reads = new ArrayList<>();
     List<@Nullable LockInfo> locks = new ArrayList<>();
-    while (!parts.isAtEnd()) {
-      switch (parts.readRawByte()) {
+    while (!in.isAtEnd()) {
+      switch (in.readRawByte()) {
         case TIKV_READ ->
-            reads.add(ReadIndexRequest.parseFrom(parts.readRawBytes(parts.readRawVarint32())));
-        case TIKV_LOCK ->
-            locks.add(LockInfo.parseFrom(parts.readRawBytes(parts.readRawVarint32())));
+            reads.add(ReadIndexRequest.parseFrom(in.readRawBytes(in.readRawVarint32())));
+        case TIKV_LOCK -> locks.add(LockInfo.parseFrom(in.readRawBytes(in.readRawVarint32())));
         default -> {
           // TiKV also stops at an unknown field.
-          return new ReadIndexContext(name, true, reads, locks);
+          return new ReadIndexContext(idBytes, true, reads, locks);
         }
       }
     }
-    return new ReadIndexContext(name, true, reads, locks);
+    return new ReadIndexContext(idBytes, true, reads, locks);
   }
 
   private static List<@Nullable LockInfo> locks(RaftCmdResponse result) {
@@ -113,17 +112,17 @@ public record ReadIndexContext(
 
   /** The requesting peer, if it is on a Rutile store. */
   public long peerId() {
-    return name.asReadOnlyByteBuffer().getLong() & ((1L << PART_SHIFT) - 1);
+    return idBytes.asReadOnlyByteBuffer().getLong() & ((1L << READ_NUMBER_SHIFT) - 1);
   }
 
   /** The request's sequence number. */
   public long id() {
-    return name.asReadOnlyByteBuffer().getLong(Long.BYTES);
+    return idBytes.asReadOnlyByteBuffer().getLong(Long.BYTES);
   }
 
   /** The 1-based number of the read if it was sent alone; 0 if all were sent together. */
-  public int part() {
-    return (int) (name.asReadOnlyByteBuffer().getLong() >>> PART_SHIFT);
+  public int readNumber() {
+    return (int) (idBytes.asReadOnlyByteBuffer().getLong() >>> READ_NUMBER_SHIFT);
   }
 
   /**
@@ -143,7 +142,7 @@ public record ReadIndexContext(
       }
       body.addRequests(Request.newBuilder().setReadIndex(request));
     }
-    return encode(name(peerId, id), REQUEST, body.build());
+    return encode(idBytes(peerId, id), REQUEST, body.build());
   }
 
   /** Converts a message for a TiKV store. A ReadIndex request becomes one request per read. */
@@ -158,9 +157,10 @@ public record ReadIndexContext(
     }
     List<RaftMessage> requests = new ArrayList<>(context.reads.size());
     for (ReadIndexRequest read : context.reads) {
-      long part = requests.size() + 1L;
-      ByteString name = name(part << PART_SHIFT | context.peerId(), context.id());
-      Entry entry = Entry.newBuilder().setData(encodeForTikv(name, TIKV_READ, read)).build();
+      long readNumber = requests.size() + 1L;
+      ByteString idBytes =
+          idBytes(readNumber << READ_NUMBER_SHIFT | context.peerId(), context.id());
+      Entry entry = Entry.newBuilder().setData(encodeForTikv(idBytes, TIKV_READ, read)).build();
       requests.add(message.toBuilder().setMessage(inner.toBuilder().setEntries(0, entry)).build());
     }
     return requests;
@@ -188,8 +188,8 @@ public record ReadIndexContext(
       return null;
     }
     return tikvFormat
-        ? encodeForTikv(name, TIKV_LOCK, first)
-        : encode(name, RESPONSE, body.build());
+        ? encodeForTikv(idBytes, TIKV_LOCK, first)
+        : encode(idBytes, RESPONSE, body.build());
   }
 
   public static List<KeyRange> ranges(ReadIndexRequest read) {
@@ -199,25 +199,25 @@ public record ReadIndexContext(
         .toList();
   }
 
-  private static ByteString name(long peer, long id) {
+  private static ByteString idBytes(long peer, long id) {
     return UnsafeByteOperations.unsafeWrap(
         ByteBuffer.allocate(ID_BYTES).putLong(peer).putLong(id).array());
   }
 
-  private static ByteString encode(ByteString name, byte kind, MessageLite body) {
+  private static ByteString encode(ByteString idBytes, byte kind, MessageLite body) {
     byte[] bytes = new byte[ID_BYTES + 1 + body.getSerializedSize()];
-    name.copyTo(bytes, 0);
+    idBytes.copyTo(bytes, 0);
     bytes[ID_BYTES] = kind;
     body.toByteString().copyTo(bytes, ID_BYTES + 1);
     return UnsafeByteOperations.unsafeWrap(bytes);
   }
 
-  private static ByteString encodeForTikv(ByteString name, byte letter, MessageLite part) {
+  private static ByteString encodeForTikv(ByteString idBytes, byte letter, MessageLite message) {
     ByteString.Output bytes = ByteString.newOutput();
     try {
-      name.writeTo(bytes);
+      idBytes.writeTo(bytes);
       bytes.write(letter);
-      part.writeDelimitedTo(bytes);
+      message.writeDelimitedTo(bytes);
     } catch (IOException e) {
       throw new UncheckedIOException(e); // Cannot happen with an in-memory stream.
     }

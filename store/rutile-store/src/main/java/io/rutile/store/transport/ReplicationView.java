@@ -85,9 +85,9 @@ public record ReplicationView(ReplicationStatus status, Map<Long, Long> groupOfS
         }
       }
     }
-    List<String> known = new ArrayList<>(new TreeSet<>(values.values()));
+    List<String> sortedValues = new ArrayList<>(new TreeSet<>(values.values()));
     Map<Long, Long> groups = new HashMap<>();
-    values.forEach((store, value) -> groups.put(store, known.indexOf(value) + 1L));
+    values.forEach((store, value) -> groups.put(store, sortedValues.indexOf(value) + 1L));
     return new ReplicationView(status, Map.copyOf(groups));
   }
 }

@@ -10,17 +10,17 @@ import java.util.function.Consumer;
  * A transport that drops messages to stores that the replication mode excludes, as if the link were
  * down. See {@link ReplicationView#reaches}.
  */
-public record SiteTransport(RaftTransport all, GlobalReplicationState replication)
+public record SiteTransport(RaftTransport delegate, GlobalReplicationState replication)
     implements RaftTransport {
   @Override
   public int send(int loop, long storeId, List<RaftMessage> messages) {
-    return replication.view().reaches(storeId) ? all.send(loop, storeId, messages) : 0;
+    return replication.view().reaches(storeId) ? delegate.send(loop, storeId, messages) : 0;
   }
 
   @Override
   public void sendSnapshot(RaftMessage head, SnapshotSource source, Consumer<Boolean> done) {
     if (replication.view().reaches(head.getToPeer().getStoreId())) {
-      all.sendSnapshot(head, source, done);
+      delegate.sendSnapshot(head, source, done);
     } else {
       source.close();
       done.accept(false);
@@ -30,17 +30,17 @@ public record SiteTransport(RaftTransport all, GlobalReplicationState replicatio
   @Override
   public void sendHeartbeat(Heartbeat heartbeat) {
     if (replication.view().reaches(heartbeat.getToStoreId())) {
-      all.sendHeartbeat(heartbeat);
+      delegate.sendHeartbeat(heartbeat);
     }
   }
 
   @Override
   public void onHeardFrom(long storeId) {
-    all.onHeardFrom(storeId);
+    delegate.onHeardFrom(storeId);
   }
 
   @Override
   public void close() {
-    all.close();
+    delegate.close();
   }
 }

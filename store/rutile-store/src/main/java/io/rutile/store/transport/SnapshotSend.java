@@ -77,7 +77,7 @@ final class SnapshotSend {
           chunk = source.read(CHUNK_BYTES)) {
         stream.send(
             SnapshotChunk.newBuilder().setData(UnsafeByteOperations.unsafeWrap(chunk)).build());
-        pace(chunk.length);
+        throttle(chunk.length);
       }
       stream.finish(CONFIRM_TIMEOUT);
     }
@@ -96,12 +96,12 @@ final class SnapshotSend {
   }
 
   /** Waits as long as the rate limit requires for a chunk of this size. */
-  private void pace(int bytes) throws InterruptedException, ExecutionException {
+  private void throttle(int bytes) throws InterruptedException, ExecutionException {
     long nanos = rate.reserve(bytes);
     if (nanos > 0) {
-      CompletableFuture<Void> over = new CompletableFuture<>();
-      timers.after(nanos, () -> over.complete(null));
-      over.get();
+      CompletableFuture<Void> elapsed = new CompletableFuture<>();
+      timers.after(nanos, () -> elapsed.complete(null));
+      elapsed.get();
     }
   }
 }

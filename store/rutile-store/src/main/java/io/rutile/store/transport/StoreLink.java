@@ -21,16 +21,16 @@ final class StoreLink extends StoreStream<BatchRaftMessage, Done> {
   private static final Logger LOG = LoggerFactory.getLogger(StoreLink.class);
 
   /** The queue limit: about what one loop iteration produces for thousands of regions. */
-  private static final int QUEUE_MAX = 16_384;
+  private static final int MAX_QUEUED_MESSAGES = 16_384;
 
   /** The bytes that a link may always queue, so that stalled links do not hold up the others. */
   private static final long RESERVED_BYTES = 256 << 10;
 
-  private static final int FRAME_BYTES_MAX = 8 << 20;
+  private static final int MAX_FRAME_BYTES = 8 << 20;
 
   private final MemoryQuota quota;
-  private final IntSupplier frameMessagesMax;
-  private final LongConsumer unreachable;
+  private final IntSupplier maxFrameMessages;
+  private final LongConsumer onUnreachable;
   private final ArrayDeque<RaftMessage> queue = new ArrayDeque<>();
   private long queuedBytes;
 
@@ -42,45 +42,45 @@ final class StoreLink extends StoreStream<BatchRaftMessage, Done> {
    *
    * @param quota the memory quota shared by the queues of all links; a queue may grow until it is
    *     as large as the unused quota
-   * @param frameMessagesMax the maximum number of messages per frame
-   * @param unreachable receives the store's ID once per outage
+   * @param maxFrameMessages the maximum number of messages per frame
+   * @param onUnreachable receives the store's ID once per outage
    */
   StoreLink(
       long storeId,
       int number,
       Dialer dialer,
       MemoryQuota quota,
-      IntSupplier frameMessagesMax,
-      LongConsumer unreachable) {
+      IntSupplier maxFrameMessages,
+      LongConsumer onUnreachable) {
     super(storeId, number, dialer, TikvGrpc.getBatchRaftMethod());
     this.quota = quota;
-    this.frameMessagesMax = frameMessagesMax;
-    this.unreachable = unreachable;
+    this.maxFrameMessages = maxFrameMessages;
+    this.onUnreachable = onUnreachable;
   }
 
   /** Sends or queues messages, and returns how many were accepted. */
   int send(List<RaftMessage> messages) {
-    int taken = enqueue(messages);
+    int accepted = enqueue(messages);
     flush();
-    return taken;
+    return accepted;
   }
 
   private synchronized int enqueue(List<RaftMessage> messages) {
     if (!isUsable()) {
       return 0;
     }
-    int taken = 0;
-    while (taken < messages.size() && hasRoom()) {
-      RaftMessage message = messages.get(taken++);
+    int accepted = 0;
+    while (accepted < messages.size() && hasRoom()) {
+      RaftMessage message = messages.get(accepted++);
       queue.add(message);
       queuedBytes += message.getSerializedSize();
       quota.charge(message.getSerializedSize());
     }
-    return taken;
+    return accepted;
   }
 
   private boolean hasRoom() {
-    return queue.size() < QUEUE_MAX
+    return queue.size() < MAX_QUEUED_MESSAGES
         && (queuedBytes < RESERVED_BYTES || queuedBytes < quota.limitBytes() - quota.usedBytes());
   }
 
@@ -97,8 +97,8 @@ final class StoreLink extends StoreStream<BatchRaftMessage, Done> {
     BatchRaftMessage.Builder frame = BatchRaftMessage.newBuilder();
     int bytes = 0;
     while (!queue.isEmpty()
-        && frame.getMsgsCount() < frameMessagesMax.getAsInt()
-        && bytes < FRAME_BYTES_MAX) {
+        && frame.getMsgsCount() < maxFrameMessages.getAsInt()
+        && bytes < MAX_FRAME_BYTES) {
       RaftMessage message = queue.remove();
       bytes += message.getSerializedSize();
       if (toTikv) {
@@ -126,7 +126,7 @@ final class StoreLink extends StoreStream<BatchRaftMessage, Done> {
           .addKeyValue("store_id", storeId)
           .addKeyValue("reason", status.getDescription())
           .log("Raft connection to store lost");
-      unreachable.accept(storeId);
+      onUnreachable.accept(storeId);
     }
   }
 

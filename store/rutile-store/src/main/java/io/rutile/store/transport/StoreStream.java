@@ -37,7 +37,7 @@ abstract class StoreStream<F extends MessageLite, R> {
   private static final long STEP_NANOS = 200_000_000L;
 
   /** Kept low, because finding a store at a new IP address takes two attempts. */
-  private static final int BACKOFF_STEPS_MAX = 5;
+  private static final int MAX_BACKOFF_STEPS = 5;
 
   /** The dependencies for opening streams, all owned by the caller. */
   record Dialer(ChannelPool channels, PdGateway pd, Timers timers) {}
@@ -141,7 +141,7 @@ abstract class StoreStream<F extends MessageLite, R> {
   /** Sends frames through gRPC until one can be sent directly, and returns that one. */
   private synchronized @Nullable F nextDirect(Call open, DirectSender direct) {
     F frame = next(open);
-    for (; frame != null && !direct.reserve(frame.getSerializedSize()); frame = next(open)) {
+    for (; frame != null && !direct.tryReserve(frame.getSerializedSize()); frame = next(open)) {
       open.requests().onNext(frame);
       direct.onSentThroughGrpc();
     }
@@ -150,7 +150,7 @@ abstract class StoreStream<F extends MessageLite, R> {
   }
 
   /** Called when the store is known to be alive. Ends any backoff after its current step. */
-  final void onHeard() {
+  final void onStoreAlive() {
     if (stepsLeft > 1) {
       synchronized (this) {
         stepsLeft = Math.min(stepsLeft, 1);
@@ -197,8 +197,8 @@ abstract class StoreStream<F extends MessageLite, R> {
 
   private void open(Store store) {
     String address = PdGateway.peerAddress(store);
-    Channel own = dialer.channels().channel(target(address), connection);
-    Call opened = new Call(address, own.newCall(method, CallOptions.DEFAULT));
+    Channel channel = dialer.channels().channel(target(address), connection);
+    Call opened = new Call(address, channel.newCall(method, CallOptions.DEFAULT));
     ClientCalls.asyncClientStreamingCall(opened.grpc, opened);
     synchronized (this) {
       if (opened.ended || state != State.CONNECTING) {
@@ -225,8 +225,8 @@ abstract class StoreStream<F extends MessageLite, R> {
    * Ends the outage if the call is still open. A store that is starting accepts a stream and then
    * fails it, so an outage ends only once a stream has stayed open for a while.
    */
-  private synchronized void endOutage(Call lasting) {
-    if (backoffSteps > 0 && call == lasting) {
+  private synchronized void endOutage(Call candidate) {
+    if (backoffSteps > 0 && call == candidate) {
       backoffSteps = 0;
       onRestored();
     }
@@ -242,7 +242,7 @@ abstract class StoreStream<F extends MessageLite, R> {
       discard();
       state = State.BACKING_OFF;
       first = backoffSteps == 0;
-      backoffSteps = Math.clamp(2L * backoffSteps, 1, BACKOFF_STEPS_MAX);
+      backoffSteps = Math.clamp(2L * backoffSteps, 1, MAX_BACKOFF_STEPS);
       stepsLeft = backoffSteps;
     }
     onFailed(status, first);

@@ -25,12 +25,12 @@ class AgentPoolTest {
 
   private final Clock clock = Clock.system();
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
-  private final List<Runner> agents = IntStream.range(0, 3).mapToObj(Runner::new).toList();
+  private final List<TestAgent> agents = IntStream.range(0, 3).mapToObj(TestAgent::new).toList();
   private final AgentPool pool = new AgentPool(agents, clock, failures::add);
   private final Semaphore disk = new Semaphore(0);
 
   /** An agent that runs its queued tasks, and detects two threads running it at once. */
-  private final class Runner implements Agent {
+  private final class TestAgent implements Agent {
     private final Worker worker;
     private final AtomicBoolean running = new AtomicBoolean();
     private final AtomicInteger iterations = new AtomicInteger();
@@ -38,7 +38,7 @@ class AgentPoolTest {
     private boolean ticks;
     private volatile boolean lingers;
 
-    Runner(int number) {
+    TestAgent(int number) {
       worker = new Worker("agent-" + number);
     }
 
@@ -53,21 +53,21 @@ class AgentPoolTest {
     }
 
     @Override
-    public boolean lingers() {
+    public boolean shouldLinger() {
       return lingers;
     }
 
     @Override
-    public boolean turn() {
+    public boolean runOnce() {
       assertThat(running.getAndSet(true)).as("already running").isFalse();
-      boolean worked = worker.turn();
+      boolean worked = worker.runOnce();
       iterations.incrementAndGet();
       running.set(false);
       return worked;
     }
 
     @Override
-    public long nextTurnNanos() {
+    public long nextRunNanos() {
       return ticks ? clock.monotonicNanos() + TimeUnit.MILLISECONDS.toNanos(2) : Long.MAX_VALUE;
     }
 
@@ -95,60 +95,64 @@ class AgentPoolTest {
   void noWakeupIsLostAndNoAgentRunsOnTwoThreads() throws InterruptedException {
     Semaphore arrived = new Semaphore(0);
     for (int round = 0; round < ROUNDS; round++) {
-      int atOnce = 1 + round % 4;
-      for (int i = 0; i < atOnce; i++) {
+      int concurrency = 1 + round % 4;
+      for (int i = 0; i < concurrency; i++) {
         int first = round + i;
         agent(first).mailbox().offer(() -> relay(first, STEPS, arrived));
       }
-      assertThat(arrived.tryAcquire(atOnce, TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+      assertThat(arrived.tryAcquire(concurrency, TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
     }
   }
 
-  private void relay(int at, int steps, Semaphore arrived) {
+  private void relay(int agentIndex, int steps, Semaphore arrived) {
     if (steps == 0) {
       arrived.release();
     } else {
-      agent(at + steps).mailbox().passOn(() -> relay(at + steps, steps - 1, arrived));
+      agent(agentIndex + steps)
+          .mailbox()
+          .offerWithoutWakeup(() -> relay(agentIndex + steps, steps - 1, arrived));
     }
   }
 
   @Test
   void workPassedToAnotherAgentRunsOnTheSameThread() {
-    await().atMost(TIMEOUT).until(this::isPassedOnWithinOneThread);
+    await().atMost(TIMEOUT).until(this::handoffStaysOnOneThread);
   }
 
-  private boolean isPassedOnWithinOneThread() {
-    CompletableFuture<Boolean> same = new CompletableFuture<>();
+  private boolean handoffStaysOnOneThread() {
+    CompletableFuture<Boolean> sameThread = new CompletableFuture<>();
     agent(0)
         .mailbox()
         .offer(() -> {
           Thread first = Thread.currentThread();
-          agent(1).mailbox().passOn(() -> same.complete(Thread.currentThread().equals(first)));
+          agent(1)
+              .mailbox()
+              .offerWithoutWakeup(() -> sameThread.complete(Thread.currentThread().equals(first)));
         });
-    return same.join();
+    return sameThread.join();
   }
 
   @Test
   void anAgentKeepsRunningWhileItsThreadIsBlockedInAnother() {
-    Runner loop = agent(0);
+    TestAgent loop = agent(0);
     loop.mailbox()
         .offer(() -> {
           loop.ticks = true;
-          agent(1).mailbox().passOn(disk::acquireUninterruptibly);
-          agent(2).mailbox().passOn(disk::acquireUninterruptibly);
+          agent(1).mailbox().offerWithoutWakeup(disk::acquireUninterruptibly);
+          agent(2).mailbox().offerWithoutWakeup(disk::acquireUninterruptibly);
         });
     await().atMost(TIMEOUT).until(() -> disk.getQueueLength() == 2);
 
     int before = loop.iterations.get();
     await().atMost(TIMEOUT).until(() -> loop.iterations.get() > before + 3);
-    assertAnswers(loop);
+    assertResponsive(loop);
   }
 
   @Test
   void anAgentLingersUntilTheAwaitedIterationEnds() {
     for (int round = 0; round < ROUNDS; round++) {
       startLingering(false, () -> agent(0).lingers = false);
-      assertAnswers(agent(0));
+      assertResponsive(agent(0));
     }
   }
 
@@ -156,7 +160,7 @@ class AgentPoolTest {
   void anAgentLingersOnlyUntilItsDeadlineIfThatIterationHangs() {
     startLingering(true, disk::acquireUninterruptibly);
     await().atMost(TIMEOUT).until(disk::hasQueuedThreads);
-    assertAnswers(agent(0));
+    assertResponsive(agent(0));
   }
 
   @Test
@@ -175,7 +179,7 @@ class AgentPoolTest {
           agent(0).ticks = hasDeadline;
           agent(1)
               .mailbox()
-              .passOn(() -> {
+              .offerWithoutWakeup(() -> {
                 started.complete(true);
                 awaitedTask.run();
               });
@@ -185,18 +189,18 @@ class AgentPoolTest {
 
   @Test
   void anAgentThatThrowsIsReportedAndClosedWhileTheOthersContinue() {
-    IllegalStateException broken = new IllegalStateException("an invariant");
-    Runnable breaks =
+    IllegalStateException failure = new IllegalStateException("an invariant");
+    Runnable failingTask =
         () -> {
-          throw broken;
+          throw failure;
         };
-    agent(0).mailbox().offer(() -> agent(1).mailbox().passOn(breaks));
+    agent(0).mailbox().offer(() -> agent(1).mailbox().offerWithoutWakeup(failingTask));
     await().atMost(TIMEOUT).until(() -> agent(1).closes.get() == 1);
 
-    assertThat(failures.poll()).isSameAs(broken);
-    agent(1).mailbox().offer(breaks);
-    assertAnswers(agent(0));
-    assertAnswers(agent(2));
+    assertThat(failures.poll()).isSameAs(failure);
+    agent(1).mailbox().offer(failingTask);
+    assertResponsive(agent(0));
+    assertResponsive(agent(2));
   }
 
   @Test
@@ -210,13 +214,13 @@ class AgentPoolTest {
     assertThat(agent(1).closes).hasValue(0);
   }
 
-  private static void assertAnswers(Runner agent) {
-    CompletableFuture<Boolean> answer = new CompletableFuture<>();
-    agent.mailbox().offer(() -> answer.complete(true));
-    assertThat(answer).succeedsWithin(TIMEOUT);
+  private static void assertResponsive(TestAgent agent) {
+    CompletableFuture<Boolean> response = new CompletableFuture<>();
+    agent.mailbox().offer(() -> response.complete(true));
+    assertThat(response).succeedsWithin(TIMEOUT);
   }
 
-  private Runner agent(int number) {
+  private TestAgent agent(int number) {
     return agents.get(number % agents.size());
   }
 }

@@ -7,7 +7,7 @@ public final class IdleAgents {
   private long untilNanos = Long.MIN_VALUE;
 
   public void watch(Agent agent) {
-    agent.mailbox().onMail(() -> untilNanos = Long.MIN_VALUE);
+    agent.mailbox().setWakeupListener(() -> untilNanos = Long.MIN_VALUE);
   }
 
   /** Call before running the agents, so that any command they send cancels the idle period. */

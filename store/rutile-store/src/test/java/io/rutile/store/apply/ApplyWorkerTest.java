@@ -70,7 +70,7 @@ class ApplyWorkerTest {
             .addPeers(Peer.newBuilder().setId(regionId * 10).setStoreId(1))
             .build();
     RegionHandle handle = new RegionHandle(regionId, regionId * 10, 0);
-    handle.follow(true);
+    handle.setSubscribed(true);
     return new ApplyCommand.Register(
         handle,
         new RegionImage(region, region.getPeers(0)),
@@ -92,13 +92,13 @@ class ApplyWorkerTest {
   /** The region ID may have been reused, in which case no snapshot would restore the data. */
   @Test
   void aSplitKeepsTheDataOfANewRegionWhoseIdIsInUse() {
-    try (WriteBatch before = engine.newWriteBatch()) {
-      before.put(Cf.RAFT, LocalKeys.regionState(3), new byte[] {1}); // the new ID's tombstone
-      before.put(Cf.DEFAULT, key("za"), new byte[] {1});
-      before.put(Cf.DEFAULT, key("zx"), new byte[] {2});
-      engine.write(before, true);
+    try (WriteBatch batch = engine.newWriteBatch()) {
+      batch.put(Cf.RAFT, LocalKeys.regionState(3), new byte[] {1}); // the new ID's tombstone
+      batch.put(Cf.DEFAULT, key("za"), new byte[] {1});
+      batch.put(Cf.DEFAULT, key("zx"), new byte[] {2});
+      engine.write(batch, true);
     }
-    BatchSplitRequest parts =
+    BatchSplitRequest splitRequest =
         BatchSplitRequest.newBuilder()
             .addRequests(
                 SplitRequest.newBuilder()
@@ -110,7 +110,9 @@ class ApplyWorkerTest {
         RaftCmdRequest.newBuilder()
             .setHeader(RaftRequestHeader.newBuilder().setRegionEpoch(RegionEpoch.newBuilder()))
             .setAdminRequest(
-                AdminRequest.newBuilder().setCmdType(AdminCmdType.BatchSplit).setSplits(parts))
+                AdminRequest.newBuilder()
+                    .setCmdType(AdminCmdType.BatchSplit)
+                    .setSplits(splitRequest))
             .build()
             .toByteString();
     worker.mailbox().offer(register(OTHER, 5));
@@ -123,7 +125,7 @@ class ApplyWorkerTest {
                 List.of(),
                 0,
                 6));
-    worker.turn();
+    worker.runOnce();
     assertThat(events).containsExactly("region 2 applied 6");
     assertThat(engine.get(Cf.DEFAULT, key("za"))).containsExactly(1);
     assertThat(engine.get(Cf.DEFAULT, key("zx"))).containsExactly(2);
@@ -143,7 +145,7 @@ class ApplyWorkerTest {
       Entry entry =
           Entry.newBuilder().setIndex(index).setTerm(1).setData(put.build().toByteString()).build();
       worker.mailbox().offer(new ApplyCommand.Commit(OTHER, List.of(entry), List.of(), 0, index));
-      worker.turn();
+      worker.runOnce();
     }
     assertThat(new String(metrics.scrape(), StandardCharsets.UTF_8))
         .contains("tikv_raftstore_apply_key_size_count 128\n");
@@ -164,11 +166,11 @@ class ApplyWorkerTest {
     worker
         .mailbox()
         .offer(new ApplyCommand.Remove(INSTALLING, INSTALLING * 10, () -> events.add("removed")));
-    worker.turn();
+    worker.runOnce();
     assertThat(events).containsExactly("region 2 applied 6");
 
     installs.remove().run();
-    worker.turn();
+    worker.runOnce();
     assertThat(events)
         .containsExactly("region 2 applied 6", "installed", "region 1 applied 21", "removed");
   }
@@ -185,6 +187,6 @@ class ApplyWorkerTest {
     public void dataMissing(long regionId) {}
 
     @Override
-    public void thaw(long sourceId) {}
+    public void unfreeze(long sourceId) {}
   }
 }

@@ -70,7 +70,7 @@ class ConsistencyHashTest {
   }
 
   /** Runs GC on some rows, each at its own safe point. */
-  private static void collectSome(MemoryKvEngine engine, Random random, long maxSafePoint) {
+  private static void gcRandomRows(MemoryKvEngine engine, Random random, long maxSafePoint) {
     for (int i = 0; i < ROWS; i++) {
       if (random.nextBoolean()) {
         continue;
@@ -97,13 +97,13 @@ class ConsistencyHashTest {
   @MethodSource("seeds")
   void gcBelowTheSafePointDoesNotChangeTheHash(long seed) {
     Random random = new Random(seed);
-    try (MemoryKvEngine one = replica(seed);
-        MemoryKvEngine other = replica(seed)) {
-      assertThat(hash(one, 0)).isEqualTo(hash(other, 0));
+    try (MemoryKvEngine first = replica(seed);
+        MemoryKvEngine second = replica(seed)) {
+      assertThat(hash(first, 0)).isEqualTo(hash(second, 0));
       long safePoint = 1 + random.nextLong(END_TS);
-      collectSome(one, random, safePoint);
-      collectSome(other, random, safePoint);
-      assertThat(hash(one, safePoint)).isEqualTo(hash(other, safePoint));
+      gcRandomRows(first, random, safePoint);
+      gcRandomRows(second, random, safePoint);
+      assertThat(hash(first, safePoint)).isEqualTo(hash(second, safePoint));
     }
   }
 
@@ -122,12 +122,12 @@ class ConsistencyHashTest {
         engine.write(batch, false);
       }
       assertThat(hash(engine, safePoint)).as("above").isNotEqualTo(before);
-      byte[] then = hash(engine, ts);
+      byte[] hashWithVersion = hash(engine, ts);
       try (WriteBatch batch = engine.newWriteBatch()) {
         batch.delete(Cf.WRITE, KeyCodec.appendTimestamp(row, ts));
         engine.write(batch, false);
       }
-      assertThat(hash(engine, ts)).as("the newest at the safe point").isNotEqualTo(then);
+      assertThat(hash(engine, ts)).as("the newest at the safe point").isNotEqualTo(hashWithVersion);
     }
   }
 
@@ -152,13 +152,13 @@ class ConsistencyHashTest {
   @Test
   void theLiveRawVersionBelowTheSafePointIsHashedButGarbageIsNot() {
     byte[] live = {1, 0};
-    byte[] other = {2, 0};
+    byte[] second = {2, 0};
     byte[] deleted = {2};
     byte[] expiring = {1, 0, 0, 0, 0, 0, 0, 0, 9, 1};
     assertThat(rawHash(live).hash())
-        .isNotEqualTo(rawHash(other).hash())
+        .isNotEqualTo(rawHash(second).hash())
         .isNotEqualTo(rawHash().hash())
-        .isEqualTo(rawHash(live, other).hash());
+        .isEqualTo(rawHash(live, second).hash());
     assertThat(rawHash().hash())
         .isEqualTo(rawHash(deleted, live).hash())
         .isEqualTo(rawHash(expiring, live).hash());
@@ -186,10 +186,10 @@ class ConsistencyHashTest {
 
   @Test
   void theHashIsInvalidIfTheGcSafePointIsHigherOrUnknown() {
-    assertThat(ConsistencyHash.holds(10, OptionalLong.of(10))).isTrue();
-    assertThat(ConsistencyHash.holds(10, OptionalLong.of(11))).isFalse();
-    assertThat(ConsistencyHash.holds(10, OptionalLong.empty())).isFalse();
-    assertThat(ConsistencyHash.holds(0, OptionalLong.of(0))).isTrue();
+    assertThat(ConsistencyHash.isComparable(10, OptionalLong.of(10))).isTrue();
+    assertThat(ConsistencyHash.isComparable(10, OptionalLong.of(11))).isFalse();
+    assertThat(ConsistencyHash.isComparable(10, OptionalLong.empty())).isFalse();
+    assertThat(ConsistencyHash.isComparable(0, OptionalLong.of(0))).isTrue();
     assertThat(ConsistencyHash.safePoint(ConsistencyHash.context(77))).isEqualTo(77);
     assertThat(ConsistencyHash.safePoint(ConsistencyHash.context(0))).isZero();
     assertThat(ConsistencyHash.safePoint(ByteString.copyFromUtf8("other"))).isZero();

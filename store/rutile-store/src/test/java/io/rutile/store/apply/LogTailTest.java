@@ -46,7 +46,7 @@ class LogTailTest {
 
     Remnant remnant = replay();
 
-    assertThat(present("a", "b", "c", "d", "z")).containsExactly("a", "b", "d");
+    assertThat(existingKeys("a", "b", "c", "d", "z")).containsExactly("a", "b", "d");
     assertThat(remnant).isEqualTo(Remnants.of(REGION, 6, 7));
   }
 
@@ -56,11 +56,11 @@ class LogTailTest {
     put("a", 3);
 
     assertThat(replay().getRegion().getIsInFlashback()).isTrue();
-    assertThat(present("a")).isEmpty();
+    assertThat(existingKeys("a")).isEmpty();
   }
 
   @Test
-  void theRowsCountAsCompleteOnlyUpToASkippedIngest() {
+  void dataIsCompleteOnlyUpToASkippedIngest() {
     put("a", 3);
     RaftCmdRequest.Builder ingest = RaftCmdRequest.newBuilder();
     ingest.addRequestsBuilder().setCmdType(CmdType.IngestSST).getIngestSstBuilder().getSstBuilder();
@@ -69,7 +69,7 @@ class LogTailTest {
 
     assertThat(replay())
         .isEqualTo(Remnants.of(REGION, 6, 1).toBuilder().setPartialIndex(3).build());
-    assertThat(present("a", "b")).hasSize(2);
+    assertThat(existingKeys("a", "b")).hasSize(2);
   }
 
   private Remnant replay() {
@@ -84,7 +84,7 @@ class LogTailTest {
     }
   }
 
-  private Stream<String> present(String... keys) {
+  private Stream<String> existingKeys(String... keys) {
     return Stream.of(keys)
         .filter(key -> engine.get(Cf.DEFAULT, DataKeys.of(key.getBytes(UTF_8))) != null);
   }

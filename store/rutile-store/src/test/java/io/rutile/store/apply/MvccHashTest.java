@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 /** Checks that a region's records are hashed in the same order as in TiKV. */
 class MvccHashTest {
   private static final Region REGION = Region.newBuilder().setId(1).build();
-  private static final long SAFE = TimeStamp.compose(1_700_000_120_000L, 0);
+  private static final long SAFE_POINT = TimeStamp.compose(1_700_000_120_000L, 0);
 
   private final MemoryKvEngine engine = new MemoryKvEngine();
   private final CRC32 expected = new CRC32();
@@ -56,12 +56,16 @@ class MvccHashTest {
     put(
         hashed,
         Cf.WRITE,
-        KeyCodec.appendTimestamp(row(row), SAFE + commitTs),
-        new Write(WriteType.PUT, SAFE + startTs, null).encode());
+        KeyCodec.appendTimestamp(row(row), SAFE_POINT + commitTs),
+        new Write(WriteType.PUT, SAFE_POINT + startTs, null).encode());
   }
 
   private void value(boolean hashed, String row, long startTs) {
-    put(hashed, Cf.DEFAULT, KeyCodec.appendTimestamp(row(row), SAFE + startTs), new byte[] {7});
+    put(
+        hashed,
+        Cf.DEFAULT,
+        KeyCodec.appendTimestamp(row(row), SAFE_POINT + startTs),
+        new byte[] {7});
   }
 
   private void lock(boolean hashed, String row, long startTs) {
@@ -70,7 +74,7 @@ class MvccHashTest {
         hashed,
         Cf.LOCK,
         row(row),
-        Lock.builder(LockType.PUT, primary, SAFE + startTs).build().encode());
+        Lock.builder(LockType.PUT, primary, SAFE_POINT + startTs).build().encode());
   }
 
   private byte[] expected() {
@@ -89,8 +93,8 @@ class MvccHashTest {
         .isEqualTo("010000005307000000");
     ByteString context = MvccHash.context(TimeStamp.compose(1_700_000_000_000L, 5));
     assertThat(MvccHash.isSelectedBy(context)).isTrue();
-    assertThat(MvccHash.safePoint(context)).isEqualTo(SAFE);
-    assertThat(MvccHash.isSelectedBy(ConsistencyHash.context(SAFE))).isFalse();
+    assertThat(MvccHash.safePoint(context)).isEqualTo(SAFE_POINT);
+    assertThat(MvccHash.isSelectedBy(ConsistencyHash.context(SAFE_POINT))).isFalse();
     assertThat(RawHash.isSelectedBy(ByteString.copyFrom(new byte[] {0}))).isTrue();
     assertThat(RawHash.isSelectedBy(ByteString.EMPTY)).isFalse();
   }
@@ -98,9 +102,10 @@ class MvccHashTest {
   /** TiKV exits if it is asked for a hash method other than the configured one. */
   @Test
   void theContextMatchesTikvsConfiguredMethod() {
-    assertThat(HashMethod.context(SAFE, true, "mvcc").byteAt(0)).isEqualTo((byte) 1);
-    assertThat(HashMethod.context(SAFE, true, "raw").toByteArray()).containsExactly(0);
-    assertThat(HashMethod.context(SAFE, false, "raw")).isEqualTo(ConsistencyHash.context(SAFE));
+    assertThat(HashMethod.context(SAFE_POINT, true, "mvcc").byteAt(0)).isEqualTo((byte) 1);
+    assertThat(HashMethod.context(SAFE_POINT, true, "raw").toByteArray()).containsExactly(0);
+    assertThat(HashMethod.context(SAFE_POINT, false, "raw"))
+        .isEqualTo(ConsistencyHash.context(SAFE_POINT));
   }
 
   @Test
@@ -117,12 +122,12 @@ class MvccHashTest {
     value(true, "c", 8);
     write(true, "d", 9, 8);
 
-    RegionHash hash = MvccHash.of(engine, REGION, SAFE, new StoredRecords());
+    RegionHash hash = MvccHash.of(engine, REGION, SAFE_POINT, new StoredRecords());
     assertThat(hash).isNotNull();
     byte[] expected = expected();
-    hash = MvccHash.of(engine, REGION, SAFE, new StoredRecords());
+    hash = MvccHash.of(engine, REGION, SAFE_POINT, new StoredRecords());
     assertThat(hash.hash()).isEqualTo(expected);
-    assertThat(hash.isCertain()).isTrue();
+    assertThat(hash.isSameInAllReleases()).isTrue();
   }
 
   @Test
@@ -133,7 +138,8 @@ class MvccHashTest {
     write(true, "c", 3, 2);
     value(false, "c", 2);
     byte[] expected = expected();
-    assertThat(MvccHash.of(engine, REGION, SAFE, new StoredRecords()).hash()).isEqualTo(expected);
+    assertThat(MvccHash.of(engine, REGION, SAFE_POINT, new StoredRecords()).hash())
+        .isEqualTo(expected);
   }
 
   /** Only the first row's start_ts list is sorted, so the search may miss in later rows. */
@@ -145,10 +151,10 @@ class MvccHashTest {
       write(false, "b", ts + 1, ts);
       value(false, "b", ts);
     }
-    RegionHash hash = MvccHash.of(engine, REGION, SAFE, new StoredRecords());
-    assertThat(hash.isCertain()).isFalse();
+    RegionHash hash = MvccHash.of(engine, REGION, SAFE_POINT, new StoredRecords());
+    assertThat(hash.isSameInAllReleases()).isFalse();
     assertThat(hash.matches(hash.hash())).isTrue();
-    assertThat(hash.matches(hash.ofOlderRelease())).isTrue();
+    assertThat(hash.matches(hash.legacyHash())).isTrue();
     assertThat(hash.matches(new byte[4])).isFalse();
   }
 
@@ -156,11 +162,14 @@ class MvccHashTest {
   void noHashIsComputedBeyondOrWithoutASafePoint() {
     write(true, "a", 3, 2);
     ByteString context = MvccHash.context(TimeStamp.compose(1_700_000_000_000L, 0));
-    Supplier<OptionalLong> less = () -> OptionalLong.of(SAFE);
-    Supplier<OptionalLong> more = () -> OptionalLong.of(SAFE + 1);
-    assertThat(HashMethod.hash(engine, REGION, context, new StoredRecords(), less)).isNotNull();
-    assertThat(HashMethod.hash(engine, REGION, context, new StoredRecords(), more)).isNull();
-    assertThat(HashMethod.hash(engine, REGION, MvccHash.context(0), new StoredRecords(), less))
+    Supplier<OptionalLong> atSafePoint = () -> OptionalLong.of(SAFE_POINT);
+    Supplier<OptionalLong> pastSafePoint = () -> OptionalLong.of(SAFE_POINT + 1);
+    assertThat(HashMethod.hash(engine, REGION, context, new StoredRecords(), atSafePoint))
+        .isNotNull();
+    assertThat(HashMethod.hash(engine, REGION, context, new StoredRecords(), pastSafePoint))
+        .isNull();
+    assertThat(
+            HashMethod.hash(engine, REGION, MvccHash.context(0), new StoredRecords(), atSafePoint))
         .as("TiKV compares nothing before it has a safe point")
         .isNull();
   }

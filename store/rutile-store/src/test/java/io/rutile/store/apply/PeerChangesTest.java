@@ -40,13 +40,13 @@ class PeerChangesTest {
 
   @Test
   void aPeerIsRemovedOnlyInTheRoleThatItHas() {
-    Peer wrong = peer(2, PeerRole.Voter);
-    assertThatThrownBy(() -> PeerChanges.apply(REGION, v1(ConfChangeType.RemoveNode, wrong)))
+    Peer wrongRole = peer(2, PeerRole.Voter);
+    assertThatThrownBy(() -> PeerChanges.apply(REGION, v1(ConfChangeType.RemoveNode, wrongRole)))
         .isInstanceOf(RegionErrorException.class);
-    assertThatThrownBy(() -> PeerChanges.apply(REGION, v2(ConfChangeType.RemoveNode, wrong)))
+    assertThatThrownBy(() -> PeerChanges.apply(REGION, v2(ConfChangeType.RemoveNode, wrongRole)))
         .isInstanceOf(RegionErrorException.class);
-    Peer right = peer(2, PeerRole.Learner);
-    assertThat(PeerChanges.apply(REGION, v1(ConfChangeType.RemoveNode, right)).getPeersList())
+    Peer rightRole = peer(2, PeerRole.Learner);
+    assertThat(PeerChanges.apply(REGION, v1(ConfChangeType.RemoveNode, rightRole)).getPeersList())
         .containsExactly(peer(1, PeerRole.Voter));
   }
 

@@ -56,7 +56,7 @@ import org.junit.jupiter.api.io.TempDir;
  * anything.
  */
 class TikvLogTest {
-  private static final long TABLE = 4;
+  private static final long TABLE_REGION_ID = 4;
 
   @TempDir Path directory;
 
@@ -112,7 +112,7 @@ class TikvLogTest {
     long term = snapshot.getMetadata().getTerm();
     Region region = SnapshotFiles.dataOf(snapshot).getRegion();
     RegionHandle handle = new RegionHandle(regionId, sent.head().getToPeer().getId(), 0);
-    handle.follow(true);
+    handle.setSubscribed(true);
     worker
         .mailbox()
         .offer(
@@ -130,7 +130,7 @@ class TikvLogTest {
     worker
         .mailbox()
         .offer(new ApplyCommand.Commit(regionId, entries, List.of(), 0, Long.MAX_VALUE));
-    worker.turn();
+    worker.runOnce();
   }
 
   private Map<Cf, TreeMap<String, String>> contents() {
@@ -149,17 +149,17 @@ class TikvLogTest {
   }
 
   /** Applies a request to the model. */
-  private static void perform(Request request, Map<Cf, TreeMap<String, String>> rows) {
+  private static void applyToModel(Request request, Map<Cf, TreeMap<String, String>> rows) {
     switch (request.getCmdType()) {
       case Put ->
-          of(rows, request.getPut().getCf())
+          cfRows(rows, request.getPut().getCf())
               .put(
                   hex(request.getPut().getKey()),
                   Bytes.hex(request.getPut().getValue().toByteArray()));
       case Delete ->
-          of(rows, request.getDelete().getCf()).remove(hex(request.getDelete().getKey()));
+          cfRows(rows, request.getDelete().getCf()).remove(hex(request.getDelete().getKey()));
       case DeleteRange ->
-          of(rows, request.getDeleteRange().getCf())
+          cfRows(rows, request.getDeleteRange().getCf())
               .subMap(
                   hex(request.getDeleteRange().getStartKey()),
                   hex(request.getDeleteRange().getEndKey()))
@@ -172,24 +172,24 @@ class TikvLogTest {
     return Bytes.hex(new byte[] {'z'}) + Bytes.hex(key.toByteArray());
   }
 
-  private static TreeMap<String, String> of(Map<Cf, TreeMap<String, String>> rows, String cf) {
+  private static TreeMap<String, String> cfRows(Map<Cf, TreeMap<String, String>> rows, String cf) {
     return rows.get(Cf.ofWireName(cf).orElseThrow());
   }
 
   @Test
   void theRecordedLogProducesTheExpectedRows() throws Exception {
-    long index = restore(TABLE);
+    long index = restore(TABLE_REGION_ID);
     Map<Cf, TreeMap<String, String>> expected = contents();
-    List<Entry> log = recording.entriesAfter(TABLE, index);
+    List<Entry> log = recording.entriesAfter(TABLE_REGION_ID, index);
     for (Entry entry : log) {
       if (entry.getEntryType() == EntryType.EntryNormal) {
         RaftCmdRequest.parseFrom(entry.getData())
             .getRequestsList()
-            .forEach(request -> perform(request, expected));
+            .forEach(request -> applyToModel(request, expected));
       }
     }
 
-    apply(TABLE, log);
+    apply(TABLE_REGION_ID, log);
 
     assertThat(events).contains("applied 145");
     assertThat(outcomes)
@@ -200,7 +200,7 @@ class TikvLogTest {
     assertThat(expected.get(Cf.WRITE)).hasSizeGreaterThan(230);
     assertThat(contents()).isEqualTo(expected);
     RegionLocalState state =
-        RegionLocalState.parseFrom(engine.get(Cf.RAFT, LocalKeys.regionState(TABLE)));
+        RegionLocalState.parseFrom(engine.get(Cf.RAFT, LocalKeys.regionState(TABLE_REGION_ID)));
     assertThat(state.getRegion().getRegionEpoch()).hasToString("conf_ver: 3\nversion: 4\n");
   }
 
@@ -214,10 +214,11 @@ class TikvLogTest {
    */
   @Test
   void hashesMatchTikvs() throws Exception {
-    apply(TABLE, recording.entriesAfter(TABLE, restore(TABLE)));
+    apply(TABLE_REGION_ID, recording.entriesAfter(TABLE_REGION_ID, restore(TABLE_REGION_ID)));
     Region region =
-        RegionLocalState.parseFrom(engine.get(Cf.RAFT, LocalKeys.regionState(TABLE))).getRegion();
-    Region whole = region.toBuilder().clearStartKey().clearEndKey().build();
+        RegionLocalState.parseFrom(engine.get(Cf.RAFT, LocalKeys.regionState(TABLE_REGION_ID)))
+            .getRegion();
+    Region unbounded = region.toBuilder().clearStartKey().clearEndKey().build();
     Map<Long, List<String>> hashes =
         Map.of(
             471288374851010000L, List.of("132A55F4", "5BC02550"),
@@ -226,10 +227,11 @@ class TikvLogTest {
     hashes.forEach((safePoint, expected) -> {
       RecordReader records = new StoredRecords();
       assertThat(hex(MvccHash.of(engine, region, safePoint, records))).isEqualTo(expected.get(0));
-      assertThat(hex(MvccHash.of(engine, whole, safePoint, records))).isEqualTo(expected.get(1));
+      assertThat(hex(MvccHash.of(engine, unbounded, safePoint, records)))
+          .isEqualTo(expected.get(1));
     });
     assertThat(hex(RawHash.of(engine, region))).isEqualTo("A386E4CF");
-    assertThat(hex(RawHash.of(engine, whole))).isEqualTo("6F3FCDCD");
+    assertThat(hex(RawHash.of(engine, unbounded))).isEqualTo("6F3FCDCD");
   }
 
   private static Entry entry(long index, RaftCmdRequest command) {
@@ -271,11 +273,13 @@ class TikvLogTest {
     witness.setAdminRequest(AdminRequest.newBuilder().setCmdType(AdminCmdType.BatchSwitchWitness));
     for (RaftCmdRequest.Builder command :
         List.of(futureField, futureFlag, futurePut, futureRequest, futureAdmin, witness)) {
-      long index = restore(TABLE);
+      long index = restore(TABLE_REGION_ID);
       Map<Cf, TreeMap<String, String>> before = contents();
       events.clear();
 
-      apply(TABLE, List.of(entry(index + 1, command.build()), entry(index + 2, write().build())));
+      apply(
+          TABLE_REGION_ID,
+          List.of(entry(index + 1, command.build()), entry(index + 2, write().build())));
 
       assertThat(events).containsExactly("region 4 needs a snapshot", "applied " + index);
       assertThat(contents()).isEqualTo(before);
@@ -284,12 +288,12 @@ class TikvLogTest {
 
   @Test
   void readRequestsInTheLogAreIgnored() throws Exception {
-    long index = restore(TABLE);
+    long index = restore(TABLE_REGION_ID);
     RaftCmdRequest.Builder command = write();
     command.addRequestsBuilder().setCmdType(CmdType.Get).getGetBuilder();
     command.addRequestsBuilder().setCmdType(CmdType.Snap);
 
-    apply(TABLE, List.of(entry(index + 1, command.build())));
+    apply(TABLE_REGION_ID, List.of(entry(index + 1, command.build())));
 
     assertThat(events).containsExactly("applied " + (index + 1));
     assertThat(engine.get(Cf.DEFAULT, new byte[] {'z', 'w'})).containsExactly('v');
@@ -299,7 +303,7 @@ class TikvLogTest {
   @Test
   void aRegionInFlashbackAcceptsOnlyFlashbackWrites() throws Exception {
     for (long flags : new long[] {0, 1, 4, 8, 12}) {
-      long index = restore(TABLE);
+      long index = restore(TABLE_REGION_ID);
       RaftCmdRequest.Builder prepare = write().clearRequests();
       prepare
           .getAdminRequestBuilder()
@@ -310,7 +314,9 @@ class TikvLogTest {
       RaftRequestHeader.Builder header = write.getHeaderBuilder();
       header.setFlags(flags);
 
-      apply(TABLE, List.of(entry(index + 1, prepare.build()), entry(index + 2, write.build())));
+      apply(
+          TABLE_REGION_ID,
+          List.of(entry(index + 1, prepare.build()), entry(index + 2, write.build())));
 
       boolean written = engine.get(Cf.DEFAULT, new byte[] {'z', 'w'}) != null;
       assertThat(written).as("flags " + flags).isEqualTo(flags >= 4);
@@ -320,11 +326,11 @@ class TikvLogTest {
   /** TiKV's leader proposes such a write, and leaves it to apply to reject. */
   @Test
   void tikvsFlashbackWriteIsRejectedOutsideAFlashback() throws Exception {
-    long index = restore(TABLE);
+    long index = restore(TABLE_REGION_ID);
     RaftCmdRequest.Builder write = write();
     write.getHeaderBuilder().setFlags(WriteFlags.FLASHBACK);
 
-    apply(TABLE, List.of(entry(index + 1, write.build())));
+    apply(TABLE_REGION_ID, List.of(entry(index + 1, write.build())));
 
     assertThat(engine.get(Cf.DEFAULT, new byte[] {'z', 'w'})).isNull();
   }
@@ -333,9 +339,10 @@ class TikvLogTest {
   @Test
   void aRegionInFlashbackRejectsTikvsCommitMergeButNotRutiles() throws Exception {
     for (long term : new long[] {0, 6}) {
-      long index = restore(TABLE);
+      long index = restore(TABLE_REGION_ID);
       Region target =
-          SnapshotFiles.dataOf(recording.snapshot(TABLE).head().getMessage().getSnapshot())
+          SnapshotFiles.dataOf(
+                  recording.snapshot(TABLE_REGION_ID).head().getMessage().getSnapshot())
               .getRegion();
       RaftCmdRequest.Builder prepare = write().clearRequests();
       prepare.getAdminRequestBuilder().setCmdType(AdminCmdType.PrepareFlashback);
@@ -349,7 +356,9 @@ class TikvLogTest {
           .setId(99)
           .setStartKey(target.getEndKey());
 
-      apply(TABLE, List.of(entry(index + 1, prepare.build()), entry(index + 2, merge.build())));
+      apply(
+          TABLE_REGION_ID,
+          List.of(entry(index + 1, prepare.build()), entry(index + 2, merge.build())));
 
       assertThat(events.contains("merging region 99")).as("term " + term).isEqualTo(term != 0);
     }
@@ -372,6 +381,6 @@ class TikvLogTest {
     }
 
     @Override
-    public void thaw(long sourceId) {}
+    public void unfreeze(long sourceId) {}
   }
 }

@@ -9,9 +9,9 @@ class SlowScoreTest {
   private static final long SECOND = 1_000 * MILLI;
   private final SlowScore score = new SlowScore(100 * MILLI, 0);
   private long now;
-  private long pending;
+  private long pendingNanos;
 
-  private void writes(int count, long nanos) {
+  private void recordWrites(int count, long nanos) {
     for (int i = 0; i < count; i++) {
       score.onWrite(now, nanos);
     }
@@ -19,7 +19,7 @@ class SlowScoreTest {
 
   private long scoreAfter(long nanos) {
     now += nanos;
-    return score.value(now, pending);
+    return score.value(now, pendingNanos);
   }
 
   @Test
@@ -27,8 +27,8 @@ class SlowScoreTest {
     assertThat(scoreAfter(15 * SECOND)).isEqualTo(1);
     long last = 1;
     for (int update = 0; update < 7; update++) {
-      writes(90, MILLI);
-      writes(10, 100 * MILLI);
+      recordWrites(90, MILLI);
+      recordWrites(10, 100 * MILLI);
       long next = scoreAfter(15 * SECOND);
       assertThat(next).isEqualTo(Math.min(100, last * 2));
       last = next;
@@ -38,13 +38,13 @@ class SlowScoreTest {
 
   @Test
   void onlyRecurringSlowWritesIndicateASlowDisk() {
-    writes(1, 1_900 * MILLI);
+    recordWrites(1, 1_900 * MILLI);
     assertThat(score.hasRecurringSlowWrites(now)).isFalse();
     now += 4 * SECOND;
-    writes(1_000, 99 * MILLI);
-    writes(3, 450 * MILLI);
+    recordWrites(1_000, 99 * MILLI);
+    recordWrites(3, 450 * MILLI);
     assertThat(score.hasRecurringSlowWrites(now)).isFalse();
-    writes(1, 450 * MILLI);
+    recordWrites(1, 450 * MILLI);
     assertThat(score.hasRecurringSlowWrites(now)).isTrue();
     assertThat(score.hasRecurringSlowWrites(now + 4 * SECOND)).isFalse();
     assertThat(score.slowWriteNanos()).isEqualTo(3_700 * MILLI);
@@ -52,38 +52,38 @@ class SlowScoreTest {
 
   @Test
   void fewSlowWritesCountLess() {
-    writes(95, MILLI);
-    writes(5, 200 * MILLI);
-    writes(0, 0);
+    recordWrites(95, MILLI);
+    recordWrites(5, 200 * MILLI);
+    recordWrites(0, 0);
     assertThat(scoreAfter(15 * SECOND)).isEqualTo(1);
-    writes(95, MILLI);
-    writes(5, 200 * MILLI);
+    recordWrites(95, MILLI);
+    recordWrites(5, 200 * MILLI);
     assertThat(scoreAfter(15 * SECOND)).as("1.5 * 1.5").isEqualTo(2);
   }
 
   @Test
   void aWriteThatDoesNotEndCountsAsSlow() {
-    pending = SECOND;
+    pendingNanos = SECOND;
     for (int update = 0; update < 7; update++) {
       scoreAfter(15 * SECOND);
     }
-    assertThat(score.value(now, pending)).isEqualTo(100);
+    assertThat(score.value(now, pendingNanos)).isEqualTo(100);
   }
 
   @Test
   void theScoreRecoversWithinFiveMinutes() {
-    pending = SECOND;
+    pendingNanos = SECOND;
     for (int update = 0; update < 7; update++) {
       scoreAfter(15 * SECOND);
     }
-    pending = 0;
+    pendingNanos = 0;
     score.onWrite(now, now);
     scoreAfter(15 * SECOND);
     for (int update = 0; update < 10; update++) {
       scoreAfter(15 * SECOND);
     }
-    assertThat(score.value(now, pending)).isBetween(45, 55);
+    assertThat(score.value(now, pendingNanos)).isBetween(45, 55);
     scoreAfter(150 * SECOND);
-    assertThat(score.value(now, pending)).isEqualTo(1);
+    assertThat(score.value(now, pendingNanos)).isEqualTo(1);
   }
 }

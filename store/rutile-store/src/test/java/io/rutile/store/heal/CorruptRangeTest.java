@@ -38,7 +38,7 @@ class CorruptRangeTest {
       CorruptFile file = new CorruptFile("7.sst", Cf.WRITE, range, "checksum mismatch");
 
       try (WriteBatch batch = engine.newWriteBatch()) {
-        ((Corruption.OfFile) Corruption.of(file, Optional::empty)).deleteKeys(batch);
+        ((Corruption.DataSst) Corruption.of(file, Optional::empty)).deleteKeys(batch);
         engine.write(batch, false);
       }
 

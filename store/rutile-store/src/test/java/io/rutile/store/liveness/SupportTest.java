@@ -23,10 +23,10 @@ class SupportTest {
   @Test
   void supportLastsTheFullTimeoutEvenIfATickFollowsImmediately() {
     clock.advanceTo(time.nextTickNanos());
-    long requested = clock.monotonicNanos();
+    long requestNanos = clock.monotonicNanos();
     request(REQUESTER);
     tickUntilWithdrawn();
-    assertThat(clock.monotonicNanos() - requested).isEqualTo(TIMEOUT);
+    assertThat(clock.monotonicNanos() - requestNanos).isEqualTo(TIMEOUT);
   }
 
   @Test
@@ -40,12 +40,12 @@ class SupportTest {
 
   @Test
   void supportCountsFromTheRequestAndAllowsForDrift() {
-    long requested = clock.monotonicNanos();
+    long requestNanos = clock.monotonicNanos();
     SupportGrant grant = request(REQUESTER);
-    clock.advanceTo(requested + 5 * TIMEOUT);
+    clock.advanceTo(requestNanos + 5 * TIMEOUT);
     held.onGrant(grant, clock.monotonicNanos(), TIMEOUT);
-    assertThat(held.bound().validAt(requested + 900 * MILLI - 1)).isTrue();
-    assertThat(held.bound().validAt(requested + 900 * MILLI)).isFalse();
+    assertThat(held.bound().validAt(requestNanos + 900 * MILLI - 1)).isTrue();
+    assertThat(held.bound().validAt(requestNanos + 900 * MILLI)).isFalse();
   }
 
   @Test

@@ -12,11 +12,11 @@ class GroupCommitDelayTest {
   @Test
   void waitsForEveryLoopButNotForLaterCommands() {
     List<Mailbox<String>> loops = List.of(new Mailbox<>(), new Mailbox<>());
-    loops.forEach(loop -> loop.passOn("persisted"));
+    loops.forEach(loop -> loop.offerWithoutWakeup("persisted"));
     GroupCommitDelay delay = GroupCommitDelay.after(0, MS, loops);
     for (Mailbox<String> loop : loops) {
       assertThat(delay.loopsCaughtUp()).isFalse();
-      loop.passOn("later");
+      loop.offerWithoutWakeup("later");
       loop.poll();
     }
     assertThat(delay.loopsCaughtUp()).isTrue();

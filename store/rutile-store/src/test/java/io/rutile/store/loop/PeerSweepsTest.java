@@ -21,7 +21,7 @@ class PeerSweepsTest {
     sweeps.start("news", 100, visited::add);
     assertThat(sweeps.run(clock.monotonicNanos())).isTrue();
     assertThat(sweeps.run(clock.monotonicNanos() + 99)).isFalse();
-    assertThat(visited).hasSize(PeerSweeps.BATCH);
+    assertThat(visited).hasSize(PeerSweeps.BATCH_SIZE);
     assertThat(sweeps.nextNanos()).isEqualTo(clock.monotonicNanos() + 100);
   }
 

@@ -27,7 +27,7 @@ import io.rutile.store.apply.ApplyCommand;
 import io.rutile.store.apply.ApplyResult;
 import io.rutile.store.apply.SplitPlan;
 import io.rutile.store.disk.DiskActivity;
-import io.rutile.store.disk.Standstill;
+import io.rutile.store.disk.RegionChangeGate;
 import io.rutile.store.disk.StoreDisk;
 import io.rutile.store.disk.StoreHealth;
 import io.rutile.store.heal.Quarantine;
@@ -95,7 +95,7 @@ class StoreLoopTest {
         pd,
         new GlobalReplicationState(pd),
         new StoreDisk(new SimDisk()),
-        new Standstill(clock),
+        new RegionChangeGate(clock),
         new StoreLiveness(
             new StoreLiveness.Identity(1, STORE, 1, Duration.ZERO, Duration.ZERO, Duration.ZERO),
             clock),
@@ -130,9 +130,9 @@ class StoreLoopTest {
     return loop;
   }
 
-  private static void turn(StoreLoop loop, StoreCommand command) {
+  private static void handle(StoreLoop loop, StoreCommand command) {
     loop.mailbox().offer(command);
-    loop.turn();
+    loop.runOnce();
   }
 
   /**
@@ -155,14 +155,14 @@ class StoreLoopTest {
                     .setTo(SELF.getId())
                     .setTerm(6))
             .build();
-    turn(loop, new StoreCommand.Messages(List.of(heartbeat)));
-    StoreCommand early = written();
+    handle(loop, new StoreCommand.Messages(List.of(heartbeat)));
+    StoreCommand stalePersisted = takePersisted();
     RecoveredRegions.writeEmpty(engine, REGION);
-    turn(loop, new StoreCommand.CreatePeer(REGION, true));
-    StoreCommand vote = written();
-    turn(loop, early);
+    handle(loop, new StoreCommand.CreatePeer(REGION, true));
+    StoreCommand vote = takePersisted();
+    handle(loop, stalePersisted);
     assertThat(view().leader()).as("its vote for itself is not durable").isFalse();
-    turn(loop, vote);
+    handle(loop, vote);
     assertThat(view().leader()).isTrue();
   }
 
@@ -192,10 +192,10 @@ class StoreLoopTest {
                     .setLogTerm(5)
                     .setIndex(5))
             .build();
-    turn(loop, new StoreCommand.Messages(List.of(vote)));
+    handle(loop, new StoreCommand.Messages(List.of(vote)));
     assertThat(logWriter.poll()).as("written before there is a peer").isNull();
-    turn(loop, new StoreCommand.CreatePeer(region, false));
-    assertThat(written()).isNotNull();
+    handle(loop, new StoreCommand.CreatePeer(region, false));
+    assertThat(takePersisted()).isNotNull();
   }
 
   /**
@@ -205,8 +205,8 @@ class StoreLoopTest {
   @Test
   void splitRegionOutlivesItsRemovedParent() {
     StoreLoop loop = loop();
-    Region whole = REGION.toBuilder().setId(8).build();
-    RegionImage before = new RegionImage(whole, SELF);
+    Region parent = REGION.toBuilder().setId(8).build();
+    RegionImage before = new RegionImage(parent, SELF);
     SplitPlan plan =
         SplitPlan.of(
             before,
@@ -220,46 +220,47 @@ class StoreLoopTest {
                 .build());
     Region splitRegion = plan.regions().getFirst();
     plan.regions().forEach(region -> RecoveredRegions.writeEmpty(engine, region));
-    byte[] kept = DataKeys.of("a".getBytes(StandardCharsets.UTF_8));
-    byte[] gone = DataKeys.of("z".getBytes(StandardCharsets.UTF_8));
+    byte[] splitRegionKey = DataKeys.of("a".getBytes(StandardCharsets.UTF_8));
+    byte[] parentKey = DataKeys.of("z".getBytes(StandardCharsets.UTF_8));
     try (WriteBatch batch = engine.newWriteBatch()) {
-      batch.put(Cf.DEFAULT, kept, new byte[1]);
-      batch.put(Cf.DEFAULT, gone, new byte[1]);
+      batch.put(Cf.DEFAULT, splitRegionKey, new byte[1]);
+      batch.put(Cf.DEFAULT, parentKey, new byte[1]);
       engine.write(batch, false);
     }
 
-    PeerRemoval.prepare(store(), before, PeerRemoval.Rows.DELETE).run();
-    assertThat(engine.get(Cf.DEFAULT, kept)).isNotNull();
-    assertThat(engine.get(Cf.DEFAULT, gone)).isNull();
+    PeerRemoval.prepare(store(), before, PeerRemoval.DataPolicy.DELETE).run();
+    assertThat(engine.get(Cf.DEFAULT, splitRegionKey)).isNotNull();
+    assertThat(engine.get(Cf.DEFAULT, parentKey)).isNull();
 
     AdminOutcome split =
         new AdminOutcome.Split(
             7, 6, plan, new RegionImage(plan.derived(), SELF), List.of(splitRegion));
-    ApplyResult result = new ApplyResult(whole.getId(), SELF.getId(), 7, 6, true, List.of(split));
-    turn(loop, new StoreCommand.Applied(List.of(result)));
-    workers.all().forEach(Worker::turn);
-    loop.turn();
+    ApplyResult result = new ApplyResult(parent.getId(), SELF.getId(), 7, 6, true, List.of(split));
+    handle(loop, new StoreCommand.Applied(List.of(result)));
+    workers.all().forEach(Worker::runOnce);
+    loop.runOnce();
     assertThat(regions.handle(splitRegion.getId())).isNotNull();
   }
 
   @ParameterizedTest
   @CsvSource({"100, false", "1000000, true"})
-  void onlyASmallBatchWaitsForTheLoopsOfTheLastWrite(long bytes, boolean atOnce) {
+  void onlyASmallBatchWaitsForTheLoopsOfTheLastWrite(long bytes, boolean writesImmediately) {
     LogWriter writer = new LogWriter(store());
     StoreLoop first = loop();
-    writer.mailbox().passOn(append(first, LogWriteBatch.BATCH_HEAP_BYTES));
-    writer.mailbox().passOn(append(loop(), bytes));
-    writer.turn();
-    assertThat(writer.lingers()).isEqualTo(!atOnce);
-    assertThat(writer.nextTurnNanos()).isEqualTo(atOnce ? Long.MAX_VALUE : clock.monotonicNanos());
+    writer.mailbox().offerWithoutWakeup(append(first, LogWriteBatch.BATCH_HEAP_BYTES));
+    writer.mailbox().offerWithoutWakeup(append(loop(), bytes));
+    writer.runOnce();
+    assertThat(writer.shouldLinger()).isEqualTo(!writesImmediately);
+    assertThat(writer.nextRunNanos())
+        .isEqualTo(writesImmediately ? Long.MAX_VALUE : clock.monotonicNanos());
 
-    first.turn();
-    assertThat(writer.lingers()).isFalse();
-    writer.turn();
-    assertThat(writer.nextTurnNanos()).isEqualTo(Long.MAX_VALUE);
+    first.runOnce();
+    assertThat(writer.shouldLinger()).isFalse();
+    writer.runOnce();
+    assertThat(writer.nextRunNanos()).isEqualTo(Long.MAX_VALUE);
 
-    writer.mailbox().passOn(append(first, 100));
-    assertThat(writer.lingers()).as("an idle writer starts at once").isFalse();
+    writer.mailbox().offerWithoutWakeup(append(first, 100));
+    assertThat(writer.shouldLinger()).as("an idle writer starts at once").isFalse();
   }
 
   private LogCommand append(StoreLoop loop, long bytes) {
@@ -270,7 +271,7 @@ class StoreLoopTest {
    * Takes the next append that the loop sent to the log writer, and returns the writer's completion
    * for it.
    */
-  private StoreCommand written() {
+  private StoreCommand takePersisted() {
     if (logWriter.poll() instanceof LogCommand.Append append) {
       return new StoreCommand.Persisted(append.encoded().appends());
     }
@@ -294,7 +295,7 @@ class StoreLoopTest {
     RegionImage incoming =
         new RegionImage(REGION.toBuilder().setId(REGION.getId() + 1).build(), SELF);
 
-    Runnable removal = PeerRemoval.prepare(store, removed, PeerRemoval.Rows.KEEP);
+    Runnable removal = PeerRemoval.prepare(store, removed, PeerRemoval.DataPolicy.KEEP);
     assertThat(regions.claimRange(incoming, List.of())).isFalse();
 
     removal.run();

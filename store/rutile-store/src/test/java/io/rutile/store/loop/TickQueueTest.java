@@ -14,7 +14,7 @@ class TickQueueTest {
   private static final long INTERVAL = 1_000_000;
 
   @Seeds(10)
-  void aTickIsNeverEarlyAndComesInABoundedBatch(long seed) {
+  void ticksAreNeverEarlyAndBatchesAreBounded(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     ManualTimers clock = new ManualTimers(0);
     TickQueue<Long> queue = new TickQueue<>(clock, Duration.ofNanos(INTERVAL));
@@ -28,8 +28,9 @@ class TickQueueTest {
       for (List<Long> due = queue.takeDue(now); !due.isEmpty(); due = queue.takeDue(now)) {
         outstanding -= due.size();
         assertThat(due)
-            .hasSizeLessThanOrEqualTo(TickQueue.BATCH_MAX)
-            .allMatch(asked -> now - asked >= INTERVAL && now - asked < INTERVAL * 1.12);
+            .hasSizeLessThanOrEqualTo(TickQueue.MAX_BATCH_SIZE)
+            .allMatch(scheduledNanos ->
+                now - scheduledNanos >= INTERVAL && now - scheduledNanos < INTERVAL * 1.12);
       }
     }
     assertThat(queue.waiting()).hasSize(outstanding);

@@ -17,7 +17,7 @@ class BlockingPdCallsTest {
 
   @Test
   void anUnavailablePdIsRetried() {
-    Refusal unavailable = new Refusal(ErrorCodes.PD_IO, ErrorCategory.RETRY_LATER);
+    FakePdException unavailable = new FakePdException(ErrorCodes.PD_IO, ErrorCategory.RETRY_LATER);
     assertThat(
             pd.<Integer>await(() ->
                 calls.incrementAndGet() == 1
@@ -29,18 +29,19 @@ class BlockingPdCallsTest {
 
   @Test
   void aRejectionIsNotRetried() {
-    Refusal refusal = new Refusal(ErrorCodes.PD_STORE_TOMBSTONE, ErrorCategory.CALLER);
+    FakePdException rejection =
+        new FakePdException(ErrorCodes.PD_STORE_TOMBSTONE, ErrorCategory.CALLER);
     assertThatThrownBy(() ->
             pd.await(() -> {
               calls.incrementAndGet();
-              return CompletableFuture.failedFuture(refusal);
+              return CompletableFuture.failedFuture(rejection);
             }))
-        .isSameAs(refusal);
+        .isSameAs(rejection);
     assertThat(calls).hasValue(1);
   }
 
-  private static final class Refusal extends RutileException {
-    Refusal(String code, ErrorCategory category) {
+  private static final class FakePdException extends RutileException {
+    FakePdException(String code, ErrorCategory category) {
       super(code, category, "no");
     }
   }

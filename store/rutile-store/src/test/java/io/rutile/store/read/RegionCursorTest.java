@@ -49,16 +49,16 @@ class RegionCursorTest {
                   this::count,
                   null)) {
         cursor.hold();
-        int at = 0;
+        int position = 0;
         for (boolean valid = cursor.seekToFirst(); valid; valid = cursor.next()) {
-          assertThat(cursor.key()).isEqualTo(key(at));
-          assertThat(cursor.value()).containsExactly((byte) at);
-          int steps = skip(cursor, at, random);
-          at += steps + 1;
+          assertThat(cursor.key()).isEqualTo(key(position));
+          assertThat(cursor.value()).containsExactly((byte) position);
+          int steps = skip(cursor, position, random);
+          position += steps + 1;
           skipped += steps;
         }
         cursor.release();
-        assertThat(at).isEqualTo(ENTRIES);
+        assertThat(position).isEqualTo(ENTRIES);
       }
       assertThat(skipped).isGreaterThan(ENTRIES / 10);
       assertThat(entries).isEqualTo(ENTRIES);
@@ -66,7 +66,7 @@ class RegionCursorTest {
     }
   }
 
-  private static int skip(RegionCursor cursor, int at, SplittableRandom random) {
+  private static int skip(RegionCursor cursor, int position, SplittableRandom random) {
     LookAheadBatch ahead = random.nextInt(4) == 0 ? cursor.lookAhead(random.nextInt(1, 300)) : null;
     if (ahead == null) {
       return 0;
@@ -74,19 +74,19 @@ class RegionCursorTest {
     int steps = random.nextInt(ahead.size() + 1);
     for (int i = 0; i < steps; i++) {
       assertThat(OffHeap.toArray(ahead.keys()[i], ahead.keyLengths()[i]))
-          .isEqualTo(key(at + i + 1));
+          .isEqualTo(key(position + i + 1));
     }
     if (steps > 0) {
       cursor.skip(steps);
-      assertThat(cursor.key()).isEqualTo(key(at + steps));
-      assertThat(cursor.value()).containsExactly((byte) (at + steps));
+      assertThat(cursor.key()).isEqualTo(key(position + steps));
+      assertThat(cursor.value()).containsExactly((byte) (position + steps));
     }
     return steps;
   }
 
-  private void count(long moreEntries, long moreBytes) {
-    entries += moreEntries;
-    bytes += moreBytes;
+  private void count(long entryCount, long byteCount) {
+    entries += entryCount;
+    bytes += byteCount;
   }
 
   private static byte[] key(int i) {

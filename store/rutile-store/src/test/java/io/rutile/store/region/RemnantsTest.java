@@ -20,7 +20,7 @@ class RemnantsTest {
   void regionCreatedOverARemnantByAnEarlierReleaseKeepsItsRows() {
     Remnant whole = remnant("", "");
     write(batch -> {
-      Remnants.keep(batch, whole);
+      Remnants.put(batch, whole);
       batch.put(Cf.DEFAULT, key("a"), key("a"));
       batch.put(Cf.DEFAULT, key("h"), key("h"));
       batch.put(
@@ -39,7 +39,7 @@ class RemnantsTest {
     write(batch -> Remnants.delete(engine, batch, remnant("", "g")));
     assertThat(engine.get(Cf.DEFAULT, key("a"))).isNull();
     assertThat(engine.get(Cf.DEFAULT, key("h"))).isNotNull();
-    assertThat(Remnants.from(engine, Bytes.EMPTY, 1 << 10)).containsExactly(remnant("m", ""));
+    assertThat(Remnants.scanFrom(engine, Bytes.EMPTY, 1 << 10)).containsExactly(remnant("m", ""));
   }
 
   private void write(Consumer<WriteBatch> changes) {

@@ -16,7 +16,7 @@ class SplitKeyChoiceTest {
     return "%04d".formatted(number).getBytes(StandardCharsets.UTF_8);
   }
 
-  private static int chosen(List<ReadRange> reads) {
+  private static int chooseSplitKey(List<ReadRange> reads) {
     byte[] key = SplitKeyChoice.choose(reads, CONFIG);
     return key == null ? -1 : Integer.parseInt(new String(key, StandardCharsets.UTF_8));
   }
@@ -32,7 +32,7 @@ class SplitKeyChoiceTest {
     for (int i = 0; i < 200; i++) {
       reads.add(get(random.nextInt(1_000)));
     }
-    assertThat(chosen(reads)).isBetween(400, 600);
+    assertThat(chooseSplitKey(reads)).isBetween(400, 600);
   }
 
   @Test
@@ -42,7 +42,7 @@ class SplitKeyChoiceTest {
     for (int i = 0; i < 200; i++) {
       reads.add(get(i % 10 == 0 ? random.nextInt(9_000) : 9_000 + random.nextInt(1_000)));
     }
-    assertThat(chosen(reads)).isBetween(9_300, 9_700);
+    assertThat(chooseSplitKey(reads)).isBetween(9_300, 9_700);
   }
 
   @Test
@@ -51,7 +51,7 @@ class SplitKeyChoiceTest {
     for (int i = 0; i < 200; i++) {
       reads.add(get(5));
     }
-    assertThat(chosen(reads)).isEqualTo(-1);
+    assertThat(chooseSplitKey(reads)).isEqualTo(-1);
   }
 
   @Test
@@ -60,7 +60,7 @@ class SplitKeyChoiceTest {
     for (int i = 0; i < 200; i++) {
       reads.add(new ReadRange(key(i % 5), key(50), key(99), 100));
     }
-    assertThat(chosen(reads)).isEqualTo(-1);
+    assertThat(chooseSplitKey(reads)).isEqualTo(-1);
   }
 
   @Test
@@ -70,7 +70,7 @@ class SplitKeyChoiceTest {
       int from = i % 10 * 100;
       reads.add(new ReadRange(key(from), key(from + 50), key(from + 99), 100));
     }
-    assertThat(chosen(reads)).isEqualTo(500);
+    assertThat(chooseSplitKey(reads)).isEqualTo(500);
   }
 
   @Test
@@ -79,8 +79,8 @@ class SplitKeyChoiceTest {
     for (int i = 0; i < CONFIG.sampleThreshold() - 1; i++) {
       reads.add(get(i));
     }
-    assertThat(chosen(reads)).isEqualTo(-1);
+    assertThat(chooseSplitKey(reads)).isEqualTo(-1);
     reads.add(get(99));
-    assertThat(chosen(reads)).isPositive();
+    assertThat(chooseSplitKey(reads)).isPositive();
   }
 }

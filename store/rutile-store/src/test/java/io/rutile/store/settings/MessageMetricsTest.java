@@ -15,7 +15,7 @@ class MessageMetricsTest {
   void messagesThatALinkRejectsCountAsDroppedAndUnreachable() {
     MetricRegistry registry = new MetricRegistry();
     MessageMetrics metrics = new MessageMetrics(registry);
-    metrics.sent(
+    metrics.recordSent(
         4,
         List.of(
             message(MessageType.MsgAppend),

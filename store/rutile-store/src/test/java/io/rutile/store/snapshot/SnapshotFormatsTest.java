@@ -42,13 +42,13 @@ class SnapshotFormatsTest {
 
   private final KvEngine sender = new MemoryKvEngine();
   private final KvEngine receiver = new MemoryKvEngine();
-  private Path sent;
-  private Path received;
+  private Path senderDir;
+  private Path receiverDir;
 
   @BeforeEach
   void directories() throws IOException {
-    sent = Files.createDirectory(directory.resolve("sent"));
-    received = Files.createDirectory(directory.resolve("received"));
+    senderDir = Files.createDirectory(directory.resolve("sent"));
+    receiverDir = Files.createDirectory(directory.resolve("received"));
   }
 
   /** Builds a snapshot with keys in the default and lock CFs, and none in the write CF. */
@@ -64,12 +64,16 @@ class SnapshotFormatsTest {
     }
     return Objects.requireNonNull(
         SnapshotBuilder.build(
-            sender, bytes -> {}, sent, 5, region -> ConfState.getDefaultInstance()));
+            sender, bytes -> {}, senderDir, 5, region -> ConfState.getDefaultInstance()));
   }
 
   private FileSnapshotSource source(Snapshot snapshot) {
     return new FileSnapshotSource(
-        sender, sent, SnapshotRegistry.keyOf(5, snapshot), SnapshotFiles.dataOf(snapshot), _ -> {});
+        sender,
+        senderDir,
+        SnapshotRegistry.keyOf(5, snapshot),
+        SnapshotFiles.dataOf(snapshot),
+        _ -> {});
   }
 
   private void receive(Snapshot snapshot, SnapshotSource source) {
@@ -80,7 +84,7 @@ class SnapshotFormatsTest {
     List<SnapshotCFFile> files = SnapshotFiles.filesOf(SnapshotFiles.dataOf(snapshot));
     FileSnapshotSink sink =
         new FileSnapshotSink(
-            DataFiles.PLAIN, received, SnapshotRegistry.keyOf(5, snapshot), files, () -> {});
+            DataFiles.PLAIN, receiverDir, SnapshotRegistry.keyOf(5, snapshot), files, () -> {});
     for (byte[] chunk = source.read(chunkBytes);
         chunk.length > 0;
         chunk = source.read(chunkBytes)) {
@@ -120,14 +124,14 @@ class SnapshotFormatsTest {
     assertThat(data.getMeta().getCfFilesList())
         .extracting(SnapshotCFFile::getCf)
         .containsExactly("default", "lock", "write");
-    SnapshotCFFile none = data.getMeta().getCfFiles(2);
-    assertThat(none).isEqualTo(SnapshotCFFile.newBuilder().setCf("write").build());
-    assertThat(files(sent)).hasSize(2);
+    SnapshotCFFile emptyCf = data.getMeta().getCfFiles(2);
+    assertThat(emptyCf).isEqualTo(SnapshotCFFile.newBuilder().setCf("write").build());
+    assertThat(files(senderDir)).hasSize(2);
     receive(snapshot, source(snapshot));
-    SnapshotInstaller.install(receiver, received, snapshot, List.of());
+    SnapshotInstaller.install(receiver, receiverDir, snapshot, List.of());
     assertThat(contents(receiver)).hasSize(600).isEqualTo(contents(sender));
-    assertThat(files(sent)).isEmpty();
-    assertThat(files(received)).isEmpty();
+    assertThat(files(senderDir)).isEmpty();
+    assertThat(files(receiverDir)).isEmpty();
   }
 
   /** Rutile's first release expects an SST for each listed CF, and fails on an empty one. */
@@ -141,61 +145,64 @@ class SnapshotFormatsTest {
     assertThat(data.getMeta().getCfFilesList())
         .extracting(SnapshotCFFile::getCf)
         .containsExactly("default", "lock");
-    Snapshot first = snapshot.toBuilder().setData(data.toByteString()).build();
-    receive(first, source);
+    Snapshot legacySnapshot = snapshot.toBuilder().setData(data.toByteString()).build();
+    receive(legacySnapshot, source);
     for (Cf cf : List.of(Cf.DEFAULT, Cf.LOCK)) {
       Path file =
           SnapshotFiles.file(
-              received, SnapshotFiles.Kind.INCOMING, SnapshotRegistry.keyOf(5, first), cf);
+              receiverDir,
+              SnapshotFiles.Kind.INCOMING,
+              SnapshotRegistry.keyOf(5, legacySnapshot),
+              cf);
       try (SstReader reader = receiver.openSst(file)) {
         assertThat(reader.entryCount()).isEqualTo(300);
       }
     }
-    SnapshotInstaller.install(receiver, received, first, List.of());
+    SnapshotInstaller.install(receiver, receiverDir, legacySnapshot, List.of());
     assertThat(contents(receiver)).isEqualTo(contents(sender));
-    assertThat(files(sent)).isEmpty();
+    assertThat(files(senderDir)).isEmpty();
   }
 
   @Test
   void aLargeCfMayHaveSeveralFiles() throws Exception {
     RaftSnapshotData.Builder data = RaftSnapshotData.newBuilder().setRegion(REGION);
-    List<byte[]> parts = new ArrayList<>();
+    List<byte[]> fileContents = new ArrayList<>();
     for (byte i = 0; i < 3; i++) {
-      Path part = sent.resolve("part" + i);
-      try (SstWriter writer = sender.newSstWriter(Cf.WRITE, part)) {
+      Path sstFile = senderDir.resolve("part" + i);
+      try (SstWriter writer = sender.newSstWriter(Cf.WRITE, sstFile)) {
         writer.put(new byte[] {'z', i, 0}, new byte[i]);
         writer.finish();
       }
-      data.getMetaBuilder().addCfFiles(SnapshotFiles.describe(DataFiles.PLAIN, part, Cf.WRITE));
-      parts.add(Files.readAllBytes(part));
+      data.getMetaBuilder().addCfFiles(SnapshotFiles.describe(DataFiles.PLAIN, sstFile, Cf.WRITE));
+      fileContents.add(Files.readAllBytes(sstFile));
     }
     Snapshot.Builder snapshot = Snapshot.newBuilder().setData(data.build().toByteString());
     snapshot.getMetadataBuilder().setIndex(9).setTerm(6);
     String key = SnapshotRegistry.keyOf(5, snapshot.build());
-    for (boolean lost : new boolean[] {true, false}) {
+    for (boolean deleteOneFile : new boolean[] {true, false}) {
       FileSnapshotSink sink =
           new FileSnapshotSink(
-              DataFiles.PLAIN, received, key, data.getMeta().getCfFilesList(), () -> {});
-      parts.forEach(sink::write);
+              DataFiles.PLAIN, receiverDir, key, data.getMeta().getCfFilesList(), () -> {});
+      fileContents.forEach(sink::write);
       sink.complete();
-      if (lost) {
-        Files.delete(received.resolve("rev_" + key + "_write_3of3.sst"));
+      if (deleteOneFile) {
+        Files.delete(receiverDir.resolve("rev_" + key + "_write_3of3.sst"));
         assertThatThrownBy(
-                () -> SnapshotInstaller.install(receiver, received, snapshot.build(), List.of()))
+                () -> SnapshotInstaller.install(receiver, receiverDir, snapshot.build(), List.of()))
             .isInstanceOf(CorruptionException.class);
         assertThat(contents(receiver)).isEmpty();
       }
     }
-    SnapshotInstaller.install(receiver, received, snapshot.build(), List.of());
+    SnapshotInstaller.install(receiver, receiverDir, snapshot.build(), List.of());
     assertThat(contents(receiver)).hasSize(3);
-    assertThat(files(received)).isEmpty();
+    assertThat(files(receiverDir)).isEmpty();
   }
 
   @Test
   void aTruncatedPlainFileIsRejected() throws Exception {
-    Path file = received.resolve("plain");
+    Path file = receiverDir.resolve("plain");
     Files.write(file, new byte[] {4, 'z', 1, 8, 1, 2, 0});
-    assertThat(PlainFile.is(DataFiles.PLAIN, file)).isTrue();
+    assertThat(PlainFile.isPlain(DataFiles.PLAIN, file)).isTrue();
     assertThatThrownBy(() -> PlainFile.read(DataFiles.PLAIN, file, (key, value) -> {}))
         .isInstanceOf(SnapshotFiles.SnapshotException.class);
   }
@@ -208,14 +215,14 @@ class SnapshotFormatsTest {
     FileSnapshotSink sink =
         new FileSnapshotSink(
             DataFiles.PLAIN,
-            received,
+            receiverDir,
             key,
             SnapshotFiles.filesOf(SnapshotFiles.dataOf(snapshot)),
             () -> {});
     tikv.chunks().forEach(sink::write);
     sink.complete();
     try (KvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
-      SnapshotInstaller.install(engine, received, snapshot, List.of());
+      SnapshotInstaller.install(engine, receiverDir, snapshot, List.of());
       TreeMap<Cf, Integer> keys = new TreeMap<>();
       contents(engine).forEach(row -> keys.merge(Cf.valueOf(row.split("\\[")[0]), 1, Integer::sum));
       assertThat(keys).containsOnlyKeys(Cf.WRITE);

@@ -42,17 +42,17 @@ class SnapshotInstallerTest {
 
   /** Receives a snapshot with one key in the write CF and none in the others. */
   private Snapshot receive() throws IOException {
-    Path built = directory.resolve("built");
-    try (SstWriter writer = engine.newSstWriter(Cf.WRITE, built)) {
+    Path sstFile = directory.resolve("built");
+    try (SstWriter writer = engine.newSstWriter(Cf.WRITE, sstFile)) {
       writer.put(new byte[] {'z', 'b'}, new byte[] {2});
       writer.finish();
     }
-    SnapshotCFFile file = SnapshotFiles.describe(DataFiles.PLAIN, built, Cf.WRITE);
+    SnapshotCFFile file = SnapshotFiles.describe(DataFiles.PLAIN, sstFile, Cf.WRITE);
     boolean[] received = new boolean[1];
     FileSnapshotSink sink =
         new FileSnapshotSink(
             DataFiles.PLAIN, directory, KEY, List.of(file), () -> received[0] = true);
-    sink.write(Files.readAllBytes(built));
+    sink.write(Files.readAllBytes(sstFile));
     sink.complete();
     assertThat(received[0]).isTrue();
     return Snapshot.newBuilder()
@@ -124,7 +124,7 @@ class SnapshotInstallerTest {
   @Test
   void aCachedRowThatACompactionDroppedDoesNotHideTheSnapshotsRow() throws Exception {
     byte[] key = {'b'};
-    try (KvEngine cached = IndexedEngine.over(engine, IndexOptions.defaults(1 << 20))) {
+    try (KvEngine cached = IndexedEngine.wrap(engine, IndexOptions.defaults(1 << 20))) {
       try (EngineSnapshot before = cached.snapshot()) {
         before.offerToRowCache(Cf.WRITE, key, new CachedRow(0, new byte[] {1}));
       }
@@ -138,10 +138,10 @@ class SnapshotInstallerTest {
 
   @Test
   void aMissingFileIsNotMistakenForAnEmptyCf() throws Exception {
-    for (Cf lost : Cf.data()) {
+    for (Cf missingCf : Cf.data()) {
       putOldData();
       Snapshot snapshot = receive();
-      Path file = SnapshotFiles.file(directory, SnapshotFiles.Kind.INCOMING, KEY, lost);
+      Path file = SnapshotFiles.file(directory, SnapshotFiles.Kind.INCOMING, KEY, missingCf);
       Files.delete(file);
       assertThatThrownBy(() -> SnapshotInstaller.install(engine, directory, snapshot, List.of()))
           .isInstanceOf(CorruptionException.class)

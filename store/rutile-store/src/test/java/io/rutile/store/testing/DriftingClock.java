@@ -4,21 +4,21 @@ import io.rutile.base.clock.Clock;
 
 /** A store's clock, which runs slightly faster or slower than true time. */
 final class DriftingClock implements Clock {
-  private final SimClock truth;
-  private final double pace;
+  private final SimClock trueClock;
+  private final double rate;
   private long offsetMillis;
 
   /**
-   * @param pace the clock's speed relative to true time: 1 is exact, and higher is faster
+   * @param rate the clock's speed relative to true time: 1 is exact, and higher is faster
    */
-  DriftingClock(SimClock truth, double pace) {
-    this.truth = truth;
-    this.pace = pace;
+  DriftingClock(SimClock trueClock, double rate) {
+    this.trueClock = trueClock;
+    this.rate = rate;
   }
 
   @Override
   public long wallMillis() {
-    return truth.wallMillis() + offsetMillis;
+    return trueClock.wallMillis() + offsetMillis;
   }
 
   void setOffset(long millis) {
@@ -27,14 +27,14 @@ final class DriftingClock implements Clock {
 
   @Override
   public long monotonicNanos() {
-    return (long) (truth.monotonicNanos() * pace);
+    return (long) (trueClock.monotonicNanos() * rate);
   }
 
   /** Returns the earliest true time at which this clock shows at least {@code nanos}. */
   long toTrueNanos(long nanos) {
-    if (nanos == Long.MAX_VALUE || pace == 1) {
+    if (nanos == Long.MAX_VALUE || rate == 1) {
       return nanos;
     }
-    return (long) Math.ceil(nanos / pace) + 1;
+    return (long) Math.ceil(nanos / rate) + 1;
   }
 }

@@ -31,19 +31,19 @@ final class ReportedRegions {
 
   /** Returns the heartbeat of the region that contains {@code key}, or null. */
   synchronized @Nullable RegionHeartbeatRequest locate(byte[] key) {
-    Map.Entry<byte[], RegionHeartbeatRequest> before = byStartKey.floorEntry(key);
-    if (before == null) {
+    Map.Entry<byte[], RegionHeartbeatRequest> floor = byStartKey.floorEntry(key);
+    if (floor == null) {
       return null;
     }
-    byte[] end = before.getValue().getRegion().getEndKey().toByteArray();
-    return Bytes.inRange(key, before.getKey(), end) ? before.getValue() : null;
+    byte[] end = floor.getValue().getRegion().getEndKey().toByteArray();
+    return Bytes.inRange(key, floor.getKey(), end) ? floor.getValue() : null;
   }
 
   /**
    * Records a heartbeat unless a newer one is known for this region or an overlapping one. A new
    * leader may not have applied the region's latest change yet.
    */
-  synchronized void take(RegionHeartbeatRequest report) {
+  synchronized void record(RegionHeartbeatRequest report) {
     Region region = report.getRegion();
     RegionHeartbeatRequest known = byId.get(region.getId());
     if (known != null
@@ -55,9 +55,9 @@ final class ReportedRegions {
     if (replaced.stream().anyMatch(other -> version(other) > version(report))) {
       return;
     }
-    replaced.forEach(this::forget);
+    replaced.forEach(this::remove);
     if (known != null) {
-      forget(known);
+      remove(known);
     }
     byId.put(region.getId(), report);
     byStartKey.put(region.getStartKey().toByteArray(), report);
@@ -67,17 +67,17 @@ final class ReportedRegions {
   private List<RegionHeartbeatRequest> overlapping(Region region) {
     byte[] start = region.getStartKey().toByteArray();
     byte[] end = region.getEndKey().toByteArray();
-    List<RegionHeartbeatRequest> found = new ArrayList<>();
+    List<RegionHeartbeatRequest> overlaps = new ArrayList<>();
     RegionHeartbeatRequest first = locate(start);
     if (first != null) {
-      found.add(first);
+      overlaps.add(first);
     }
     NavigableMap<byte[], RegionHeartbeatRequest> later = byStartKey.tailMap(start, false);
-    found.addAll((end.length == 0 ? later : later.headMap(end, false)).values());
-    return found;
+    overlaps.addAll((end.length == 0 ? later : later.headMap(end, false)).values());
+    return overlaps;
   }
 
-  private void forget(RegionHeartbeatRequest report) {
+  private void remove(RegionHeartbeatRequest report) {
     byId.remove(report.getRegion().getId());
     byStartKey.remove(report.getRegion().getStartKey().toByteArray());
   }

@@ -19,9 +19,9 @@ public final class SimClock implements Clock {
     return nanos;
   }
 
-  public void advanceTo(long to) {
-    if (to > nanos) {
-      nanos = to;
+  public void advanceTo(long targetNanos) {
+    if (targetNanos > nanos) {
+      nanos = targetNanos;
     }
   }
 }

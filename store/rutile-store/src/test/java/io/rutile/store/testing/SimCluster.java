@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * stores are the production classes on crashable engines, and a seed determines the whole run.
  */
 public final class SimCluster implements AutoCloseable {
-  private static final int SNAPSHOT_CHUNK = 64 * 1024;
+  private static final int SNAPSHOT_CHUNK_BYTES = 64 * 1024;
 
   /** The version that the stores report. */
   private static final String VERSION = "8.5.0";
@@ -50,9 +50,9 @@ public final class SimCluster implements AutoCloseable {
    * The layer above one store, such as the transaction layer. A new instance is created each time
    * the store starts.
    */
-  public interface Upper {
+  public interface UpperLayer {
     /** No upper layer. */
-    Upper NONE = new Upper() {};
+    UpperLayer NONE = new UpperLayer() {};
 
     default APIVersion api() {
       return APIVersion.V1;
@@ -71,12 +71,12 @@ public final class SimCluster implements AutoCloseable {
     }
 
     /** Wraps the store's simulated engine. */
-    default KvEngine around(KvEngine engine) {
+    default KvEngine wrap(KvEngine engine) {
       return engine;
     }
 
     /** Wraps the store's simulated Raft log. */
-    default RaftLog around(RaftLog log) {
+    default RaftLog wrap(RaftLog log) {
       return log;
     }
 
@@ -84,19 +84,19 @@ public final class SimCluster implements AutoCloseable {
     default void onOpened(Store store, KvEngine engine) {}
 
     /** Runs due work, and returns whether there was any. */
-    default boolean turn() {
+    default boolean runOnce() {
       return false;
     }
 
     /** Returns when work is next due, on the store's clock. */
-    default long nextTurnNanos() {
+    default long nextRunNanos() {
       return Long.MAX_VALUE;
     }
   }
 
   /** Creates a store's upper layer each time it starts. */
-  public interface Uppers {
-    Upper create(int index, Clock clock);
+  public interface UpperLayerFactory {
+    UpperLayer create(int index, Clock clock);
   }
 
   /** One store and its disks, which survive restarts. */
@@ -106,9 +106,9 @@ public final class SimCluster implements AutoCloseable {
     final List<Long> formerIds = new ArrayList<>();
     RaftstoreConfig config;
     MemoryKvEngine data = new MemoryKvEngine();
-    KvEngine engine = IndexedEngine.over(data, IndexOptions.SMALL);
+    KvEngine engine = IndexedEngine.wrap(data, IndexOptions.SMALL);
     MemoryRaftLog log = new MemoryRaftLog();
-    Upper upper = Upper.NONE;
+    UpperLayer upperLayer = UpperLayer.NONE;
     @Nullable StoreAssembly running;
     long storeId;
     int starts;
@@ -123,44 +123,44 @@ public final class SimCluster implements AutoCloseable {
     }
 
     /** Reopens the engine on the data that the previous process left, with empty indexes. */
-    void reopen(MemoryKvEngine survivor) {
-      data = survivor;
-      engine = IndexedEngine.over(survivor, IndexOptions.SMALL);
+    void reopen(MemoryKvEngine recovered) {
+      data = recovered;
+      engine = IndexedEngine.wrap(recovered, IndexOptions.SMALL);
     }
 
-    boolean turn() {
+    boolean runOnce() {
       StoreAssembly assembly = running;
       if (assembly == null || paused) {
         return false;
       }
-      return (!isIdle() && turnAgents(assembly.agents())) | upper.turn();
+      return (!isIdle() && runAgents(assembly.agents())) | upperLayer.runOnce();
     }
 
     private boolean isIdle() {
       return idle != null && clock.monotonicNanos() < idle.untilNanos();
     }
 
-    private boolean turnAgents(StoreAgents agents) {
+    private boolean runAgents(StoreAgents agents) {
       if (idle == null) {
-        return agents.turnAll(latency::admit);
+        return agents.runAllOnce(latency::admit);
       }
       idle.expectIdle();
-      boolean worked = agents.turnAll(latency::admit);
+      boolean worked = agents.runAllOnce(latency::admit);
       idle.wakeAt(
-          !worked && latency.delaysNothing() ? agents.nextTurnNanos(_ -> true) : Long.MIN_VALUE);
+          !worked && latency.hasNoDelays() ? agents.nextRunNanos(_ -> true) : Long.MIN_VALUE);
       return worked;
     }
 
-    void watchMail(StoreAgents agents) {
+    void watchMailboxes(StoreAgents agents) {
       idle = new IdleAgents();
-      agents.turnAll(agent -> {
+      agents.runAllOnce(agent -> {
         idle.watch(agent);
         return false;
       });
     }
 
     /** Returns when this store next has work, in true time. */
-    long nextTurnNanos() {
+    long nextRunNanos() {
       StoreAssembly assembly = running;
       if (assembly == null || paused) {
         return Long.MAX_VALUE;
@@ -169,8 +169,8 @@ public final class SimCluster implements AutoCloseable {
           isIdle()
               ? idle.untilNanos()
               : Math.min(
-                  assembly.agents().nextTurnNanos(latency::isRunning), latency.nextEndNanos());
-      return clock.toTrueNanos(Math.min(agents, upper.nextTurnNanos()));
+                  assembly.agents().nextRunNanos(latency::isRunning), latency.nextEndNanos());
+      return clock.toTrueNanos(Math.min(agents, upperLayer.nextRunNanos()));
     }
   }
 
@@ -179,34 +179,34 @@ public final class SimCluster implements AutoCloseable {
   private final SimDriver driver;
   private final SimNetwork network;
   private final Path directory;
-  private final Uppers uppers;
+  private final UpperLayerFactory upperLayerFactory;
   private final List<Node> nodes = new ArrayList<>();
   private boolean replicasMayDiffer;
 
   public SimCluster(long seed, int stores, RaftstoreConfig config, Path directory) {
-    this(seed, stores, 0, config, directory, (index, clock) -> Upper.NONE, SimPd::new);
+    this(seed, stores, 0, config, directory, (index, clock) -> UpperLayer.NONE, SimPd::new);
   }
 
   /**
-   * @param driftMax the maximum relative drift of a store's clock from true time
+   * @param maxDrift the maximum relative drift of a store's clock from true time
    * @param driver creates PD, given the true clock
    */
   public SimCluster(
       long seed,
       int stores,
-      double driftMax,
+      double maxDrift,
       RaftstoreConfig config,
       Path directory,
-      Uppers uppers,
+      UpperLayerFactory upperLayerFactory,
       Function<Clock, SimDriver> driver) {
     this.driver = driver.apply(clock);
     this.random = new SplittableRandom(seed);
     this.network = new SimNetwork(clock, random.split());
     this.directory = directory;
-    this.uppers = uppers;
+    this.upperLayerFactory = upperLayerFactory;
     for (int i = 0; i < stores; i++) {
-      double pace = 1 + driftMax * (2 * random.nextDouble() - 1);
-      nodes.add(new Node(new DriftingClock(clock, driftMax == 0 ? 1 : pace), config));
+      double rate = 1 + maxDrift * (2 * random.nextDouble() - 1);
+      nodes.add(new Node(new DriftingClock(clock, maxDrift == 0 ? 1 : rate), config));
       start(i);
     }
   }
@@ -247,7 +247,7 @@ public final class SimCluster implements AutoCloseable {
    * Returns how many times the store has been started. A change means that it has lost its
    * in-memory state.
    */
-  public int starts(int index) {
+  public int startCount(int index) {
     return nodes.get(index).starts;
   }
 
@@ -258,9 +258,9 @@ public final class SimCluster implements AutoCloseable {
   }
 
   /** Whether the store's peer of the region holds a valid lease. */
-  public boolean leased(int index, long regionId) {
+  public boolean hasLease(int index, long regionId) {
     ReadView view = readView(index, regionId);
-    return view != null && view.leasedAt(nodes.get(index).clock.monotonicNanos());
+    return view != null && view.hasLeaseAt(nodes.get(index).clock.monotonicNanos());
   }
 
   /** The term in which the store's peer of the region acts as leader, 0 if it does not. */
@@ -292,7 +292,7 @@ public final class SimCluster implements AutoCloseable {
   public void reconnectToPd(int index) {
     Node node = nodes.get(index);
     if (node.cutFromPd && node.running != null) {
-      node.running.agents().reportAgain();
+      node.running.agents().resendRegionHeartbeats();
     }
     node.cutFromPd = false;
   }
@@ -363,42 +363,42 @@ public final class SimCluster implements AutoCloseable {
   public void start(int index) {
     Node node = nodes.get(index);
     node.cutFromPd = false;
-    Upper upper = uppers.create(index, node.clock);
+    UpperLayer upperLayer = upperLayerFactory.create(index, node.clock);
     StoreOptions options =
         new StoreOptions(
             node.config,
-            upper.around(node.engine),
-            upper.around(node.log),
-            SimPdLink.over(driver.gateway(), () -> node.cutFromPd),
+            upperLayer.wrap(node.engine),
+            upperLayer.wrap(node.log),
+            SimPdLink.wrap(driver.gateway(), () -> node.cutFromPd),
             network.transport(this),
             node.clock,
             io.rutile.proto.metapb.Store.newBuilder()
                 .setAddress("sim-" + index)
                 .setVersion(VERSION)
                 .build(),
-            upper.api(),
+            upperLayer.api(),
             directory.resolve("snap-" + index),
             random.nextLong(),
             node.disk,
-            upper.hooks(),
-            upper.observers(),
+            upperLayer.hooks(),
+            upperLayer.observers(),
             new MetricRegistry(),
             (reason, cause) -> {
               throw new IllegalStateException(reason, cause);
             },
-            upper.imports(),
+            upperLayer.imports(),
             Optional::empty);
     StoreAssembly assembly = StoreAssembly.of(options);
     node.running = assembly;
     if (node.idle != null) {
-      node.watchMail(assembly.agents());
+      node.watchMailboxes(assembly.agents());
     }
     node.latency =
         new SimLatency(node.clock, assembly.health().disk(), node.config.pools().logWriters() == 0);
     node.storeId = assembly.store().storeId();
-    node.upper = upper;
+    node.upperLayer = upperLayer;
     node.starts++;
-    upper.onOpened(assembly.store(), node.engine);
+    upperLayer.onOpened(assembly.store(), node.engine);
   }
 
   /** Simulates a power failure: the store stops, and unsynced writes may be lost. */
@@ -412,7 +412,7 @@ public final class SimCluster implements AutoCloseable {
   public void crash(int index, RandomGenerator engineWrites, RandomGenerator logWrites) {
     Node node = nodes.get(index);
     node.running = null;
-    node.upper = Upper.NONE;
+    node.upperLayer = UpperLayer.NONE;
     node.paused = false;
     node.reopen(node.data.crash(engineWrites));
     node.log = node.log.crash(logWrites);
@@ -423,7 +423,7 @@ public final class SimCluster implements AutoCloseable {
   public record Image(MemoryKvEngine data, MemoryRaftLog log) {}
 
   public Image image(int index) {
-    return new Image(nodes.get(index).data.image(), nodes.get(index).log.image());
+    return new Image(nodes.get(index).data.copy(), nodes.get(index).log.copy());
   }
 
   /** Restores the disks of a store that is down. */
@@ -449,7 +449,7 @@ public final class SimCluster implements AutoCloseable {
     if (node.running != null) {
       node.running.store().close();
       node.running = null;
-      node.upper = Upper.NONE;
+      node.upperLayer = UpperLayer.NONE;
       node.paused = false;
       node.engine.sync();
       node.reopen(node.data.restart());
@@ -464,17 +464,17 @@ public final class SimCluster implements AutoCloseable {
 
   /** Like {@link #step()}, but advances time no further than {@code latestNanos}. */
   public void step(long latestNanos) {
-    boolean worked = network.deliver() | driver.turn();
+    boolean worked = network.deliver() | driver.runOnce();
     for (Node node : nodes) {
-      worked |= node.turn();
+      worked |= node.runOnce();
       requireEqualReplicas(node);
     }
     if (worked) {
       return;
     }
-    long next = Math.min(network.nextArrivalNanos(), driver.nextTurnNanos());
+    long next = Math.min(network.nextArrivalNanos(), driver.nextRunNanos());
     for (Node node : nodes) {
-      next = Math.min(next, node.nextTurnNanos());
+      next = Math.min(next, node.nextRunNanos());
     }
     clock.advanceTo(Math.min(next, latestNanos));
   }
@@ -484,7 +484,7 @@ public final class SimCluster implements AutoCloseable {
    * All stores must be up.
    */
   public void skipIdleStores() {
-    nodes.forEach(node -> node.watchMail(node.running.agents()));
+    nodes.forEach(node -> node.watchMailboxes(node.running.agents()));
   }
 
   /** Disables the check for diverged replicas, for tests that make replicas differ on purpose. */
@@ -498,7 +498,7 @@ public final class SimCluster implements AutoCloseable {
    */
   private void requireEqualReplicas(Node node) {
     StoreAssembly running = node.running;
-    if (!replicasMayDiffer && running != null && running.store().quarantine().differences() > 0) {
+    if (!replicasMayDiffer && running != null && running.store().quarantine().mismatches() > 0) {
       throw new CorruptionException(
           "KV:Raftstore:Inconsistent",
           "consistency check failed, replicas differ: see the log of store " + node.storeId);
@@ -546,10 +546,10 @@ public final class SimCluster implements AutoCloseable {
     try {
       SnapshotSink sink = running.store().receiveSnapshot(head);
       try {
-        byte[] chunk = source.read(SNAPSHOT_CHUNK);
+        byte[] chunk = source.read(SNAPSHOT_CHUNK_BYTES);
         while (chunk.length > 0) {
-          sink.write(network.carried(chunk));
-          chunk = source.read(SNAPSHOT_CHUNK);
+          sink.write(network.maybeCorrupt(chunk));
+          chunk = source.read(SNAPSHOT_CHUNK_BYTES);
         }
         sink.complete();
       } catch (RutileException e) {

@@ -14,8 +14,8 @@ public final class SimDisk implements DiskSpace {
     availableBytes = bytes;
   }
 
-  public void fill(Usage changed) {
-    usage = changed;
+  public void setUsage(Usage newUsage) {
+    usage = newUsage;
   }
 
   @Override

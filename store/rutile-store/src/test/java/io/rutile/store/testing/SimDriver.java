@@ -8,12 +8,12 @@ public interface SimDriver {
   PdGateway gateway();
 
   /** Runs due work, and returns whether there was any. */
-  default boolean turn() {
+  default boolean runOnce() {
     return false;
   }
 
   /** Returns when work is next due, in true time. */
-  default long nextTurnNanos() {
+  default long nextRunNanos() {
     return Long.MAX_VALUE;
   }
 }

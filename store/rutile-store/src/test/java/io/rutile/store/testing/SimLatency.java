@@ -23,13 +23,13 @@ public final class SimLatency {
   /** The latency of a disk that hangs. */
   public static final long HUNG = Long.MAX_VALUE / 4;
 
-  private record Waiting(Io io, long beganNanos) {}
+  private record PendingIo(Io io, long startNanos) {}
 
   private final Clock clock;
   private final DiskActivity activity;
   private final boolean loopsWriteLog;
   private final Map<Io, Long> latencies = new EnumMap<>(Io.class);
-  private final Map<Agent, Waiting> waiting = new LinkedHashMap<>();
+  private final Map<Agent, PendingIo> waiting = new LinkedHashMap<>();
   private final List<String> stalled = new ArrayList<>();
   private boolean logReadsCached;
 
@@ -99,9 +99,9 @@ public final class SimLatency {
     }
     Io io = latencies.isEmpty() && waiting.isEmpty() ? null : ioOf(agent);
     if (io != null && latency(io) > 0 && agent.mailbox().size() > 0) {
-      waiting.computeIfAbsent(agent, _ -> new Waiting(io, activity.begin(io)));
+      waiting.computeIfAbsent(agent, _ -> new PendingIo(io, activity.begin(io)));
     }
-    Waiting operation = waiting.get(agent);
+    PendingIo operation = waiting.get(agent);
     if (operation == null) {
       return true;
     }
@@ -109,11 +109,11 @@ public final class SimLatency {
       return false;
     }
     waiting.remove(agent);
-    activity.end(operation.io(), operation.beganNanos());
+    activity.end(operation.io(), operation.startNanos());
     return true;
   }
 
-  boolean delaysNothing() {
+  boolean hasNoDelays() {
     return latencies.isEmpty() && waiting.isEmpty() && stalled.isEmpty();
   }
 
@@ -124,14 +124,14 @@ public final class SimLatency {
   /** Returns when the next I/O completes, on the store's clock. */
   long nextEndNanos() {
     long next = Long.MAX_VALUE;
-    for (Waiting operation : waiting.values()) {
+    for (PendingIo operation : waiting.values()) {
       next = latency(operation.io()) == HUNG ? next : Math.min(next, endOf(operation));
     }
     return next;
   }
 
-  private long endOf(Waiting operation) {
-    return operation.beganNanos() + latency(operation.io());
+  private long endOf(PendingIo operation) {
+    return operation.startNanos() + latency(operation.io());
   }
 
   private long latency(Io io) {

@@ -24,27 +24,28 @@ public final class SimNetwork {
   /**
    * A message in flight.
    *
-   * @param loss runs instead of the delivery if the link is cut on arrival
+   * @param onLoss runs instead of the delivery if the link is cut on arrival
    */
-  record Flight(
-      long arrivesNanos, long number, long from, long to, Runnable delivery, Runnable loss) {}
+  record InFlightMessage(
+      long arrivalNanos, long number, long from, long to, Runnable delivery, Runnable onLoss) {}
 
   private record Link(long from, long to) {}
 
   private final SimClock clock;
   private final RandomGenerator random;
-  private final PriorityQueue<Flight> flights =
+  private final PriorityQueue<InFlightMessage> inFlight =
       new PriorityQueue<>(
-          Comparator.comparingLong(Flight::arrivesNanos).thenComparingLong(Flight::number));
+          Comparator.comparingLong(InFlightMessage::arrivalNanos)
+              .thenComparingLong(InFlightMessage::number));
   private final Set<Link> cut = new HashSet<>();
   private final Set<Link> heartbeatsCut = new HashSet<>();
   private final Set<Link> raftCut = new HashSet<>();
   private final TikvBehavior tikv = new TikvBehavior();
   private double dropRate;
   private double duplicateRate;
-  private double lateRate;
-  private long lateNanosMax;
-  private long snapshotNanosMax;
+  private double delayRate;
+  private long maxExtraDelayNanos;
+  private long maxSnapshotDelayNanos;
   private long sent;
   private long heartbeats;
   private long traceHash;
@@ -61,20 +62,20 @@ public final class SimNetwork {
   }
 
   /** Sets the fractions of messages that are dropped and duplicated. */
-  public void disturb(double drops, double duplicates) {
+  public void setDropAndDuplicateRates(double drops, double duplicates) {
     dropRate = drops;
     duplicateRate = duplicates;
   }
 
-  /** Delays a fraction of the messages by up to {@code nanosMax}. */
-  public void delay(double share, long nanosMax) {
-    lateRate = share;
-    lateNanosMax = nanosMax;
+  /** Delays a fraction of the messages by up to {@code maxNanos}. */
+  public void delay(double fraction, long maxNanos) {
+    delayRate = fraction;
+    maxExtraDelayNanos = maxNanos;
   }
 
-  /** Delays each snapshot by up to {@code nanosMax}. */
-  public void delaySnapshots(long nanosMax) {
-    snapshotNanosMax = nanosMax;
+  /** Delays each snapshot by up to {@code maxNanos}. */
+  public void delaySnapshots(long maxNanos) {
+    maxSnapshotDelayNanos = maxNanos;
   }
 
   public void cut(long from, long to) {
@@ -97,11 +98,11 @@ public final class SimNetwork {
   }
 
   /** Sets whether a bit of each snapshot chunk is flipped in transit. */
-  public void corruptSnapshots(boolean damage) {
-    corrupting = damage;
+  public void corruptSnapshots(boolean enabled) {
+    corrupting = enabled;
   }
 
-  byte[] carried(byte[] chunk) {
+  byte[] maybeCorrupt(byte[] chunk) {
     if (corrupting) {
       chunk[random.nextInt(chunk.length)] ^= 1;
     }
@@ -110,7 +111,7 @@ public final class SimNetwork {
 
   /** Makes the store behave like TiKV toward other stores. */
   void behaveAsTikv(long storeId) {
-    tikv.adopt(storeId);
+    tikv.addStore(storeId);
   }
 
   /** Restores every link, and stops dropping, duplicating and delaying messages. */
@@ -120,8 +121,8 @@ public final class SimNetwork {
     raftCut.clear();
     dropRate = 0;
     duplicateRate = 0;
-    lateRate = 0;
-    snapshotNanosMax = 0;
+    delayRate = 0;
+    maxSnapshotDelayNanos = 0;
   }
 
   /** Returns a hash of all deliveries so far and their times. Identical runs have equal hashes. */
@@ -130,24 +131,24 @@ public final class SimNetwork {
   }
 
   long nextArrivalNanos() {
-    Flight next = flights.peek();
-    return next == null ? Long.MAX_VALUE : next.arrivesNanos();
+    InFlightMessage next = inFlight.peek();
+    return next == null ? Long.MAX_VALUE : next.arrivalNanos();
   }
 
   /** Delivers all messages that are due, and returns whether any were delivered. */
   boolean deliver() {
     boolean delivered = false;
-    Flight next = flights.peek();
-    while (next != null && next.arrivesNanos() <= clock.monotonicNanos()) {
-      flights.poll();
+    InFlightMessage next = inFlight.peek();
+    while (next != null && next.arrivalNanos() <= clock.monotonicNanos()) {
+      inFlight.poll();
       if (!cut.contains(new Link(next.from(), next.to()))) {
-        traceHash = 31 * (31 * (31 * traceHash + next.arrivesNanos()) + next.from()) + next.to();
+        traceHash = 31 * (31 * (31 * traceHash + next.arrivalNanos()) + next.from()) + next.to();
         next.delivery().run();
         delivered = true;
       } else {
-        next.loss().run();
+        next.onLoss().run();
       }
-      next = flights.peek();
+      next = inFlight.peek();
     }
     return delivered;
   }
@@ -156,16 +157,17 @@ public final class SimNetwork {
    * Schedules an arbitrary delivery over a link. It runs after a delay, unless the link is cut by
    * then.
    */
-  public void fly(long from, long to, Runnable delivery, Runnable loss) {
-    fly(from, to, 0, delivery, loss);
+  public void schedule(long from, long to, Runnable delivery, Runnable onLoss) {
+    schedule(from, to, 0, delivery, onLoss);
   }
 
-  private void fly(long from, long to, long extraNanos, Runnable delivery, Runnable loss) {
+  private void schedule(long from, long to, long extraNanos, Runnable delivery, Runnable onLoss) {
     long delay = extraNanos + MIN_DELAY_NANOS + random.nextLong(MAX_DELAY_NANOS - MIN_DELAY_NANOS);
-    if (lateRate > 0 && random.nextDouble() < lateRate) {
-      delay += random.nextLong(lateNanosMax);
+    if (delayRate > 0 && random.nextDouble() < delayRate) {
+      delay += random.nextLong(maxExtraDelayNanos);
     }
-    flights.add(new Flight(clock.monotonicNanos() + delay, sent++, from, to, delivery, loss));
+    inFlight.add(
+        new InFlightMessage(clock.monotonicNanos() + delay, sent++, from, to, delivery, onLoss));
   }
 
   /** Creates the transport of one store. */
@@ -185,7 +187,7 @@ public final class SimNetwork {
       for (RaftMessage message : tikv.onSend(messages)) {
         long from = message.getFromPeer().getStoreId();
         if (!raftCut.contains(new Link(from, to))) {
-          flyUnreliably(from, to, () -> arrive(to, message));
+          sendUnreliably(from, to, () -> onArrival(to, message));
         }
       }
       return messages.size();
@@ -195,34 +197,34 @@ public final class SimNetwork {
     public void sendHeartbeat(Heartbeat heartbeat) {
       long from = heartbeat.getFromStoreId();
       long to = heartbeat.getToStoreId();
-      if (!tikv.has(from) && !heartbeatsCut.contains(new Link(from, to))) {
-        heartbeats += flyUnreliably(from, to, () -> arrive(heartbeat));
+      if (!tikv.isTikv(from) && !heartbeatsCut.contains(new Link(from, to))) {
+        heartbeats += sendUnreliably(from, to, () -> onArrival(heartbeat));
       }
     }
 
     /** Sends a message that may be dropped or duplicated, and returns the number of copies sent. */
-    private int flyUnreliably(long from, long to, Runnable delivery) {
+    private int sendUnreliably(long from, long to, Runnable delivery) {
       if (cut.contains(new Link(from, to)) || random.nextDouble() < dropRate) {
         return 0;
       }
       int copies = random.nextDouble() < duplicateRate ? 2 : 1;
       for (int i = 0; i < copies; i++) {
-        fly(from, to, delivery, () -> {});
+        schedule(from, to, delivery, () -> {});
       }
       return copies;
     }
 
-    private void arrive(Heartbeat heartbeat) {
+    private void onArrival(Heartbeat heartbeat) {
       long from = heartbeat.getFromStoreId();
       long to = heartbeat.getToStoreId();
       cluster.ifUp(
           to,
           store -> {
-            if (store.liveness().isEnabled() && !tikv.has(to)) {
+            if (store.liveness().isEnabled() && !tikv.isTikv(to)) {
               store.onHeartbeat(heartbeat);
             } else {
               heartbeats +=
-                  flyUnreliably(
+                  sendUnreliably(
                       to,
                       from,
                       () -> cluster.ifUp(from, sender -> sender.liveness().onUnsupported(to)));
@@ -230,13 +232,13 @@ public final class SimNetwork {
           });
     }
 
-    private void arrive(long to, RaftMessage message) {
-      RaftMessage answer = tikv.onArrival(message);
-      if (answer == null) {
+    private void onArrival(long to, RaftMessage message) {
+      RaftMessage reply = tikv.onArrival(message);
+      if (reply == null) {
         cluster.deliver(to, message);
       } else {
-        long back = answer.getToPeer().getStoreId();
-        fly(to, back, () -> cluster.deliver(back, answer), () -> {});
+        long senderId = reply.getToPeer().getStoreId();
+        schedule(to, senderId, () -> cluster.deliver(senderId, reply), () -> {});
       }
     }
 
@@ -244,17 +246,19 @@ public final class SimNetwork {
     public void sendSnapshot(RaftMessage head, SnapshotSource source, Consumer<Boolean> done) {
       long from = head.getFromPeer().getStoreId();
       long to = head.getToPeer().getStoreId();
-      @Nullable RuntimeException lost =
+      @Nullable RuntimeException dropError =
           random.nextDouble() < dropRate ? new IllegalStateException("lost") : null;
-      fly(
+      schedule(
           from,
           to,
-          snapshotNanosMax == 0 ? 0 : random.nextLong(snapshotNanosMax),
+          maxSnapshotDelayNanos == 0 ? 0 : random.nextLong(maxSnapshotDelayNanos),
           () -> {
             boolean delivered = false;
             try (source) {
               delivered =
-                  lost == null && tikv.admits(head) && cluster.deliverSnapshot(to, head, source);
+                  dropError == null
+                      && tikv.acceptsSnapshot(head)
+                      && cluster.deliverSnapshot(to, head, source);
             } finally {
               done.accept(delivered); // also if the receiver crashes
             }

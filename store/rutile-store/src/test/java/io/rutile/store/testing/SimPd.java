@@ -53,7 +53,7 @@ public final class SimPd implements SimDriver {
   private final Map<Long, StoreDRAutoSyncStatus> replicationStates = new ConcurrentSkipListMap<>();
   private volatile ReplicationStatus replication = ReplicationStatus.getDefaultInstance();
   private volatile boolean keepsRemnants;
-  private volatile long missedRegionId;
+  private volatile long hiddenRegionId;
   private long nextId = 1;
   private long lastTs;
   private @Nullable Region firstRegion;
@@ -110,8 +110,8 @@ public final class SimPd implements SimDriver {
    * Makes lookups by this region ID fail, as they do between the first heartbeats of a split's
    * child and its parent.
    */
-  public void missById(long regionId) {
-    missedRegionId = regionId;
+  public void hideRegionById(long regionId) {
+    hiddenRegionId = regionId;
   }
 
   /** Returns the region's latest heartbeat, or null. */
@@ -140,7 +140,7 @@ public final class SimPd implements SimDriver {
   }
 
   /** Sends the store this recovery plan until it has reported the step. */
-  public void plan(long storeId, RecoveryPlan plan) {
+  public void setRecoveryPlan(long storeId, RecoveryPlan plan) {
     plans.put(storeId, plan);
   }
 
@@ -158,7 +158,7 @@ public final class SimPd implements SimDriver {
   }
 
   /** Sends an operator to the region's leader, with the epoch that it last reported. */
-  public void order(long regionId, RegionHeartbeatResponse.Builder order) {
+  public void sendOperator(long regionId, RegionHeartbeatResponse.Builder operator) {
     RegionHeartbeatRequest report = reports.get(regionId);
     if (report == null) {
       return;
@@ -167,7 +167,7 @@ public final class SimPd implements SimDriver {
     Consumer<RegionHeartbeatResponse> listener = listeners.get(leader.getStoreId());
     if (listener != null) {
       listener.accept(
-          order
+          operator
               .setRegionId(regionId)
               .setRegionEpoch(report.getRegion().getRegionEpoch())
               .setTargetPeer(leader)
@@ -176,7 +176,7 @@ public final class SimPd implements SimDriver {
   }
 
   private final class Gateway implements PdGateway {
-    private @Nullable Consumer<RegionHeartbeatResponse> orders;
+    private @Nullable Consumer<RegionHeartbeatResponse> operatorListener;
 
     @Override
     public long clusterId() {
@@ -205,7 +205,7 @@ public final class SimPd implements SimDriver {
     @Override
     public CompletionStage<ReplicationStatus> putStore(Store store) {
       stores.put(store.getId(), store);
-      Consumer<RegionHeartbeatResponse> listener = orders;
+      Consumer<RegionHeartbeatResponse> listener = operatorListener;
       if (listener != null) {
         listeners.put(store.getId(), listener);
       }
@@ -256,8 +256,8 @@ public final class SimPd implements SimDriver {
 
     @Override
     public void regionHeartbeat(RegionHeartbeatRequest report) {
-      reports.take(report);
-      Consumer<RegionHeartbeatResponse> listener = orders;
+      reports.record(report);
+      Consumer<RegionHeartbeatResponse> listener = operatorListener;
       if (listener != null) {
         listeners.put(report.getLeader().getStoreId(), listener);
       }
@@ -275,8 +275,8 @@ public final class SimPd implements SimDriver {
     public void onReconnected(Runnable listener) {}
 
     @Override
-    public void onRegionOrders(Consumer<RegionHeartbeatResponse> listener) {
-      orders = listener;
+    public void setOperatorListener(Consumer<RegionHeartbeatResponse> listener) {
+      operatorListener = listener;
     }
 
     @Override
@@ -300,7 +300,7 @@ public final class SimPd implements SimDriver {
 
     @Override
     public CompletionStage<Optional<Region>> regionById(long regionId) {
-      RegionHeartbeatRequest report = regionId == missedRegionId ? null : reports.get(regionId);
+      RegionHeartbeatRequest report = regionId == hiddenRegionId ? null : reports.get(regionId);
       Optional<Region> unreported =
           Optional.ofNullable(firstRegion)
               .filter(first -> first.getId() == regionId && reports.all().isEmpty());

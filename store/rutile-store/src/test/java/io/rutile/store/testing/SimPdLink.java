@@ -11,7 +11,7 @@ import java.util.function.BooleanSupplier;
 final class SimPdLink {
   private SimPdLink() {}
 
-  static PdGateway over(PdGateway pd, BooleanSupplier isCut) {
+  static PdGateway wrap(PdGateway pd, BooleanSupplier isCut) {
     return (PdGateway)
         Proxy.newProxyInstance(
             PdGateway.class.getClassLoader(),

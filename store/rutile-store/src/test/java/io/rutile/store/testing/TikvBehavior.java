@@ -27,14 +27,14 @@ final class TikvBehavior {
   private record PeerKey(long regionId, long peerId) {}
 
   private final Set<Long> stores = new HashSet<>();
-  private final Map<PeerKey, RaftMessage> handOvers = new HashMap<>();
+  private final Map<PeerKey, RaftMessage> pendingTransfers = new HashMap<>();
   private final Set<PeerKey> prechecked = new HashSet<>();
 
-  void adopt(long storeId) {
+  void addStore(long storeId) {
     stores.add(storeId);
   }
 
-  boolean has(long storeId) {
+  boolean isTikv(long storeId) {
     return stores.contains(storeId);
   }
 
@@ -42,8 +42,8 @@ final class TikvBehavior {
   List<RaftMessage> onSend(List<RaftMessage> messages) {
     List<RaftMessage> sent = new ArrayList<>(messages.size());
     for (RaftMessage message : messages) {
-      if (has(message.getFromPeer().getStoreId()) || has(message.getToPeer().getStoreId())) {
-        sent.addAll(ReadIndexContext.forTikv(handOver(message)));
+      if (isTikv(message.getFromPeer().getStoreId()) || isTikv(message.getToPeer().getStoreId())) {
+        sent.addAll(ReadIndexContext.forTikv(interceptTransfer(message)));
       } else {
         sent.add(message);
       }
@@ -51,13 +51,13 @@ final class TikvBehavior {
     return sent;
   }
 
-  private RaftMessage handOver(RaftMessage message) {
+  private RaftMessage interceptTransfer(RaftMessage message) {
     Message inner = message.getMessage();
-    if (!has(message.getFromPeer().getStoreId())
+    if (!isTikv(message.getFromPeer().getStoreId())
         || inner.getMsgType() != MessageType.MsgTimeoutNow) {
       return message;
     }
-    handOvers.put(new PeerKey(message.getRegionId(), inner.getTo()), message);
+    pendingTransfers.put(new PeerKey(message.getRegionId(), inner.getTo()), message);
     return message.toBuilder()
         .setMessage(
             Message.newBuilder()
@@ -71,7 +71,7 @@ final class TikvBehavior {
 
   /** Intercepts a message before Raft sees it. Returns a reply, or null to deliver it. */
   @Nullable RaftMessage onArrival(RaftMessage message) {
-    if (!has(message.getToPeer().getStoreId())) {
+    if (!isTikv(message.getToPeer().getStoreId())) {
       return null;
     }
     if (message.hasExtraMsg()
@@ -83,27 +83,30 @@ final class TikvBehavior {
     if (inner.getMsgType() != MessageType.MsgTransferLeader || inner.getIndex() == 0) {
       return null;
     }
-    RaftMessage order = handOvers.remove(new PeerKey(message.getRegionId(), inner.getFrom()));
-    if (order == null || order.getMessage().getTerm() != inner.getLogTerm()) {
+    RaftMessage timeoutNow =
+        pendingTransfers.remove(new PeerKey(message.getRegionId(), inner.getFrom()));
+    if (timeoutNow == null || timeoutNow.getMessage().getTerm() != inner.getLogTerm()) {
       return null;
     }
     // TiKV's MsgTimeoutNow has no log index.
-    return order.toBuilder().setMessage(order.getMessage().toBuilder().clearIndex()).build();
+    return timeoutNow.toBuilder()
+        .setMessage(timeoutNow.getMessage().toBuilder().clearIndex())
+        .build();
   }
 
   /**
    * Whether the sender would send this snapshot and the receiver would accept it, if either is
    * TiKV.
    */
-  boolean admits(RaftMessage head) {
+  boolean acceptsSnapshot(RaftMessage head) {
     PeerKey receiver = new PeerKey(head.getRegionId(), head.getToPeer().getId());
-    boolean mayLeave = !has(head.getFromPeer().getStoreId()) || prechecked.remove(receiver);
+    boolean senderAllows = !isTikv(head.getFromPeer().getStoreId()) || prechecked.remove(receiver);
     boolean isComplete =
         SnapshotFiles.dataOf(head.getMessage().getSnapshot()).getMeta().getCfFilesList().stream()
             .map(SnapshotCFFile::getCf)
             .distinct()
             .toList()
             .equals(CFS);
-    return mayLeave && (isComplete || !has(head.getToPeer().getStoreId()));
+    return senderAllows && (isComplete || !isTikv(head.getToPeer().getStoreId()));
   }
 }

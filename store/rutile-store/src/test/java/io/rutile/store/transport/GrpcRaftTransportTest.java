@@ -55,7 +55,7 @@ class GrpcRaftTransportTest {
   private final ManualTimers timers = new ManualTimers(0);
 
   @Test
-  void connectionsKeepEachRegionsOrderAndOutlastABrokenOne() throws Exception {
+  void preservesPerRegionOrderAndSurvivesABrokenConnection() throws Exception {
     Receiver receiver = new Receiver();
     try (OnePortServer server =
             OnePortServer.builder().interceptor(receiver).service(receiver).start();
@@ -112,8 +112,8 @@ class GrpcRaftTransportTest {
 
   private long[] indexesOf(long region) {
     return received.stream()
-        .filter(each -> each.getRegionId() == region)
-        .mapToLong(each -> each.getMessage().getIndex())
+        .filter(message -> message.getRegionId() == region)
+        .mapToLong(message -> message.getMessage().getIndex())
         .toArray();
   }
 
@@ -139,7 +139,7 @@ class GrpcRaftTransportTest {
       return new StreamObserver<>() {
         @Override
         public void onNext(BatchRaftMessage frame) {
-          frame.getMsgsList().forEach(each -> streamByRegion.put(each.getRegionId(), stream));
+          frame.getMsgsList().forEach(message -> streamByRegion.put(message.getRegionId(), stream));
           received.addAll(frame.getMsgsList());
         }
 

@@ -45,25 +45,25 @@ class RaftFramesTest {
     for (int round = 0; round < 300; round++) {
       BatchRaftMessage.Builder frame = BatchRaftMessage.newBuilder();
       for (int i = random.nextInt(6); i > 0; i--) {
-        frame.addMsgs((RaftMessage) filled(RaftMessage.newBuilder(), 0));
+        frame.addMsgs((RaftMessage) randomMessage(RaftMessage.newBuilder(), 0));
       }
       if (random.nextBoolean()) {
         frame.setLastObservedTime(random.nextLong());
       }
       BatchRaftMessage sent = frame.build();
       assertThat(RaftFrames.MARSHALLER.parse(RaftFrames.MARSHALLER.stream(sent))).isEqualTo(sent);
-      InputStream ofUnknownLength = new ByteArrayInputStream(sent.toByteArray());
-      assertThat(RaftFrames.MARSHALLER.parse(ofUnknownLength)).isEqualTo(sent);
+      InputStream unknownLengthStream = new ByteArrayInputStream(sent.toByteArray());
+      assertThat(RaftFrames.MARSHALLER.parse(unknownLengthStream)).isEqualTo(sent);
     }
   }
 
   @Test
   void rejectsTruncatedFrames() {
-    RaftMessage message = (RaftMessage) filled(RaftMessage.newBuilder(), 0);
-    byte[] whole = BatchRaftMessage.newBuilder().addMsgs(message).build().toByteArray();
-    for (int length = 1; length < whole.length; length++) {
-      InputStream part = new ByteArrayInputStream(whole, 0, length);
-      assertThatThrownBy(() -> RaftFrames.MARSHALLER.parse(part))
+    RaftMessage message = (RaftMessage) randomMessage(RaftMessage.newBuilder(), 0);
+    byte[] encoded = BatchRaftMessage.newBuilder().addMsgs(message).build().toByteArray();
+    for (int length = 1; length < encoded.length; length++) {
+      InputStream truncated = new ByteArrayInputStream(encoded, 0, length);
+      assertThatThrownBy(() -> RaftFrames.MARSHALLER.parse(truncated))
           .isInstanceOfSatisfying(
               StatusRuntimeException.class,
               e -> assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.INTERNAL));
@@ -71,7 +71,7 @@ class RaftFramesTest {
   }
 
   /** Fills a random subset of a message's fields with random values. */
-  private Message filled(Message.Builder builder, int depth) {
+  private Message randomMessage(Message.Builder builder, int depth) {
     for (FieldDescriptor field : builder.getDescriptorForType().getFields()) {
       boolean nested = field.getJavaType() == FieldDescriptor.JavaType.MESSAGE;
       if (random.nextInt(4) == 0 || (nested && depth > 3)) {
@@ -106,7 +106,7 @@ class RaftFramesTest {
               .getEnumType()
               .getValues()
               .get(random.nextInt(field.getEnumType().getValues().size()));
-      case MESSAGE -> filled(builder.newBuilderForField(field), depth + 1);
+      case MESSAGE -> randomMessage(builder.newBuilderForField(field), depth + 1);
     };
   }
 

@@ -76,14 +76,15 @@ class ReadIndexContextTest {
     assertThat(requests)
         .extracting(request -> request.reads().getFirst().getStartTs())
         .containsExactly(300L, 400L);
-    assertThat(requests).extracting(ReadIndexContext::part).containsExactly(1, 2);
+    assertThat(requests).extracting(ReadIndexContext::readNumber).containsExactly(1, 2);
     assertThat(requests).allMatch(request -> request.peerId() == 5 && request.id() == 9);
 
     // Fields after a lock are ignored, such as this timestamp up to which the region has no locks.
-    String name = "00020000000000050000000000000009";
-    ReadIndexContext answer = parse(hex(name + "6c" + "02" + "1007" + "6d" + "0000000000000008"));
-    assertThat(answer.part()).isEqualTo(2);
-    assertThat(answer.locks()).extracting(LockInfo::getLockVersion).containsExactly(7L);
+    String requestId = "00020000000000050000000000000009";
+    ReadIndexContext response =
+        parse(hex(requestId + "6c" + "02" + "1007" + "6d" + "0000000000000008"));
+    assertThat(response.readNumber()).isEqualTo(2);
+    assertThat(response.locks()).extracting(LockInfo::getLockVersion).containsExactly(7L);
   }
 
   @Test
@@ -97,7 +98,7 @@ class ReadIndexContextTest {
       RaftMessage message = RaftMessage.newBuilder().setMessage(inner).build();
       assertThat(ReadIndexContext.forTikv(message)).containsExactly(message);
     }
-    assertThat(parse(encoded).part()).isZero();
+    assertThat(parse(encoded).readNumber()).isZero();
     assertThat(ReadIndexContext.parse(hex("00"))).isNull();
   }
 }

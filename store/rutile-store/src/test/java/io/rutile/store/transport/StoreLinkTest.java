@@ -43,9 +43,9 @@ class StoreLinkTest {
 
   @Test
   void stalledLinksShareOneQuotaAndLeaveRoomForOthers() {
-    PdGateway silent = pd(new CompletableFuture<>());
+    PdGateway unresponsivePd = pd(new CompletableFuture<>());
     try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
-      var dialer = new StoreStream.Dialer(channels, silent, new ManualTimers(0));
+      var dialer = new StoreStream.Dialer(channels, unresponsivePd, new ManualTimers(0));
       List<StoreLink> links = new ArrayList<>();
       List<Integer> queued = new ArrayList<>();
       for (int store = 1; store <= 9; store++) {
@@ -75,13 +75,13 @@ class StoreLinkTest {
               quota,
               () -> 256,
               id -> {});
-      int taken = link.send(List.of(large));
+      int accepted = link.send(List.of(large));
       ServerCallStreamObserver<Done> stream = reader.stream.take();
       for (int i = 0; i < 10; i++) {
-        taken += link.send(Collections.nCopies(100, large));
+        accepted += link.send(Collections.nCopies(100, large));
       }
-      assertThat(taken).as("queued and in flight").isBetween(32, 80);
-      for (int read = 0; read < taken; read += reader.frames.take()) {
+      assertThat(accepted).as("queued and in flight").isBetween(32, 80);
+      for (int read = 0; read < accepted; read += reader.frames.take()) {
         stream.request(1);
       }
       assertThat(reader.frames).isEmpty();
@@ -91,7 +91,7 @@ class StoreLinkTest {
   }
 
   @Test
-  void aDeadStoreIsReportedOnceAndRetriedLessOftenUntilItIsHeardFrom() {
+  void deadStoreIsReportedOnceAndRetriedWithBackoff() {
     ManualTimers timers = new ManualTimers(0);
     List<Long> reported = new ArrayList<>();
     PdGateway failing = pd(CompletableFuture.failedFuture(new IllegalStateException("no store")));
@@ -109,7 +109,7 @@ class StoreLinkTest {
         backoffs.add(millisUntilAttempt(link, timers));
       }
       assertThat(backoffs).containsExactly(0, 200, 400, 800, 1_000, 1_000, 1_000);
-      link.onHeard();
+      link.onStoreAlive();
       assertThat(millisUntilAttempt(link, timers)).isEqualTo(200);
       assertThat(reported).containsExactly(1L);
     }
@@ -151,12 +151,12 @@ class StoreLinkTest {
     }
   }
 
-  static PdGateway pd(CompletableFuture<?> answer) {
+  static PdGateway pd(CompletableFuture<?> response) {
     return (PdGateway)
         Proxy.newProxyInstance(
             PdGateway.class.getClassLoader(),
             new Class<?>[] {PdGateway.class},
-            (self, method, args) -> method.getName().equals("clusterId") ? (Object) 1L : answer);
+            (self, method, args) -> method.getName().equals("clusterId") ? (Object) 1L : response);
   }
 
   /** A store that reads a frame only when the test requests one. */

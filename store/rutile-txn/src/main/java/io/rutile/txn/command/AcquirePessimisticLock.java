@@ -15,9 +15,9 @@ import io.rutile.proto.kvrpcpb.PessimisticLockWakeUpMode;
 import io.rutile.txn.command.WriteResult.LockWait;
 import io.rutile.txn.command.action.PessimisticLockAction;
 import io.rutile.txn.command.action.PessimisticLockAction.Acquired;
-import io.rutile.txn.command.action.PessimisticLockAction.Closing;
 import io.rutile.txn.command.action.PessimisticLockAction.Held;
 import io.rutile.txn.command.action.PessimisticLockAction.Key;
+import io.rutile.txn.command.action.PessimisticLockAction.Shrinking;
 import io.rutile.txn.command.action.Requests;
 import io.rutile.txn.command.action.TxnChanges;
 import io.rutile.txn.error.KeyErrors;
@@ -57,7 +57,7 @@ public final class AcquirePessimisticLock extends Command<PessimisticLockRespons
   }
 
   @Override
-  public long batchOf() {
+  public long batchStartTs() {
     return request.getStartVersion();
   }
 
@@ -75,7 +75,7 @@ public final class AcquirePessimisticLock extends Command<PessimisticLockRespons
       PessimisticLockAction action = new PessimisticLockAction(spec(), reader, env.concurrency());
       for (Key key : keys) {
         switch (action.acquire(key)) {
-          case Acquired one -> acquired.add(one);
+          case Acquired lock -> acquired.add(lock);
           case Held held -> {
             LockWait wait =
                 new LockWait(key.encodedKey(), LockInfos.of(key.rawKey(), held.record()), true);
@@ -83,8 +83,8 @@ public final class AcquirePessimisticLock extends Command<PessimisticLockRespons
                 .lockWait(wait)
                 .build(PessimisticLockResponse.getDefaultInstance());
           }
-          case Closing closing -> {
-            return closing(key, closing);
+          case Shrinking shrinking -> {
+            return markShrinkOnly(key, shrinking);
           }
         }
       }
@@ -104,12 +104,12 @@ public final class AcquirePessimisticLock extends Command<PessimisticLockRespons
   }
 
   /** Marks the shared lock shrink-only. This request fails now, and waits when it is retried. */
-  private WriteResult<PessimisticLockResponse> closing(Key key, Closing closing) {
+  private WriteResult<PessimisticLockResponse> markShrinkOnly(Key key, Shrinking shrinking) {
     TxnChanges changes = new TxnChanges();
-    changes.putLock(key.encodedKey(), closing.closed());
+    changes.putLock(key.encodedKey(), shrinking.shrinkOnlyLock());
     return WriteResult.<PessimisticLockResponse>builder()
         .changes(changes)
-        .build(failure(PessimisticLockAction.heldError(key, closing.closed())));
+        .build(failure(PessimisticLockAction.lockedError(key, shrinking.shrinkOnlyLock())));
   }
 
   private PessimisticLockAction.Spec spec() {
@@ -129,17 +129,17 @@ public final class AcquirePessimisticLock extends Command<PessimisticLockRespons
     Requests.checkStartTs(request.getStartVersion());
     Requests.checkNotEmpty(request.getMutationsList(), "mutations");
     if (request.getForUpdateTs() == 0) {
-      throw Requests.bad("for_update_ts must not be 0");
+      throw Requests.badRequest("for_update_ts must not be 0");
     }
     if (isForceLock() && latchKeys().size() > 1) {
-      throw Requests.bad("lock with conflict is only allowed for a single key");
+      throw Requests.badRequest("lock with conflict is only allowed for a single key");
     }
     List<Key> keys = new ArrayList<>(latchKeys().size());
     for (int i = 0; i < latchKeys().size(); i++) {
       Mutation mutation = request.getMutations(i);
       Op op = mutation.getOp();
       if (op != Op.PessimisticLock && op != Op.SharedPessimisticLock) {
-        throw Requests.bad("mutation op " + op + " is not a pessimistic lock");
+        throw Requests.badRequest("mutation op " + op + " is not a pessimistic lock");
       }
       keys.add(
           new Key(
@@ -153,11 +153,11 @@ public final class AcquirePessimisticLock extends Command<PessimisticLockRespons
 
   private PessimisticLockResponse response(List<Acquired> acquired) {
     PessimisticLockResponse.Builder response = PessimisticLockResponse.newBuilder();
-    for (Acquired one : acquired) {
-      boolean exists = one.value() != null;
-      ByteString value = one.value() == null ? ByteString.EMPTY : unsafeWrap(one.value());
+    for (Acquired lock : acquired) {
+      boolean exists = lock.value() != null;
+      ByteString value = lock.value() == null ? ByteString.EMPTY : unsafeWrap(lock.value());
       if (isForceLock()) {
-        response.addResults(forceLockResult(one, value, exists));
+        response.addResults(forceLockResult(lock, value, exists));
       } else if (request.getReturnValues()) {
         response.addValues(value).addNotFounds(!exists);
       } else if (request.getCheckExistence()) {
@@ -167,14 +167,15 @@ public final class AcquirePessimisticLock extends Command<PessimisticLockRespons
     return response.build();
   }
 
-  private PessimisticLockKeyResult forceLockResult(Acquired one, ByteString value, boolean exists) {
+  private PessimisticLockKeyResult forceLockResult(
+      Acquired lock, ByteString value, boolean exists) {
     PessimisticLockKeyResult.Builder result = PessimisticLockKeyResult.newBuilder();
-    if (one.conflictTs() != 0) {
+    if (lock.conflictTs() != 0) {
       return result
           .setType(PessimisticLockKeyResultType.LockResultLockedWithConflict)
           .setValue(value)
           .setExistence(exists)
-          .setLockedWithConflictTs(one.conflictTs())
+          .setLockedWithConflictTs(lock.conflictTs())
           .build();
     }
     return result
@@ -190,12 +191,12 @@ public final class AcquirePessimisticLock extends Command<PessimisticLockRespons
   }
 
   @Override
-  public PessimisticLockResponse notGranted(TxnException exception) {
-    return withResult(failure(exception));
+  public PessimisticLockResponse lockFailure(TxnException exception) {
+    return withFailedResult(failure(exception));
   }
 
   /** In ForceLock mode, adds a failed result for the key alongside the error. */
-  public PessimisticLockResponse withResult(PessimisticLockResponse failed) {
+  public PessimisticLockResponse withFailedResult(PessimisticLockResponse failed) {
     if (!isForceLock() || failed.getResultsCount() > 0) {
       return failed;
     }

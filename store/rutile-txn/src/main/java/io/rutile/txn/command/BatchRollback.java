@@ -26,7 +26,7 @@ public final class BatchRollback extends Command<BatchRollbackResponse> {
   }
 
   @Override
-  public long batchOf() {
+  public long batchStartTs() {
     return request.getStartVersion();
   }
 

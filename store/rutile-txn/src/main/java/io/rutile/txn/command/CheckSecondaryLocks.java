@@ -38,21 +38,22 @@ public final class CheckSecondaryLocks extends Command<CheckSecondaryLocksRespon
   public WriteResult<CheckSecondaryLocksResponse> process(CommandEnv env) {
     long startTs = request.getStartVersion();
     Requests.checkStartTs(startTs);
-    env.concurrency().updateMaxTs(startTs, Requests.isExactOrigin(context()));
+    env.concurrency().updateMaxTs(startTs, Requests.needsExactTsCheck(context()));
     TxnChanges changes = new TxnChanges();
     CheckSecondaryLocksResponse.Builder response = CheckSecondaryLocksResponse.newBuilder();
     WriteResult.Builder<CheckSecondaryLocksResponse> result = WriteResult.builder();
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
       for (byte[] key : latchKeys()) {
         LockRecord record = reader.loadLock(key);
-        Lock own = Locks.own(record, startTs);
-        if (own != null && !own.isPessimistic()) {
-          response.addLocks(LockInfos.of(KeyCodec.decode(key), own));
+        Lock ownLock = Locks.ownedBy(record, startTs);
+        if (ownLock != null && !ownLock.isPessimistic()) {
+          response.addLocks(LockInfos.of(KeyCodec.decode(key), ownLock));
           continue;
         }
-        CommitRecord found = RollbackAction.forbidPrewrite(changes, reader, key, startTs, record);
-        response.clearLocks().setCommitTs(found.committedTs());
-        result.status(startTs, found.committedTs());
+        CommitRecord commitRecord =
+            RollbackAction.forbidPrewrite(changes, reader, key, startTs, record);
+        response.clearLocks().setCommitTs(commitRecord.committedTs());
+        result.status(startTs, commitRecord.committedTs());
         break;
       }
     }

@@ -67,20 +67,20 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
         throw new TxnError.PrimaryMismatch(LockInfos.of(rawKey, shared)).exception();
       }
       if (record instanceof Lock lock && lock.startTs() == request.getLockTs()) {
-        return lockExists(changes, reader, lock);
+        return statusWithLock(changes, reader, lock);
       }
       return statusWithoutLock(changes, reader, record);
     }
   }
 
   private void raiseMaxTs(ConcurrencyView concurrency) {
-    boolean exact = Requests.isExactOrigin(context());
+    boolean exact = Requests.needsExactTsCheck(context());
     concurrency.updateMaxTs(request.getLockTs(), exact);
     concurrency.updateMaxTs(request.getCurrentTs(), exact);
     concurrency.updateMaxTs(request.getCallerStartTs(), exact);
   }
 
-  private WriteResult<CheckTxnStatusResponse> lockExists(
+  private WriteResult<CheckTxnStatusResponse> statusWithLock(
       TxnChanges changes, MvccReader reader, Lock lock) {
     if (request.getVerifyIsPrimary() && !lock.isPrimary(rawKey)) {
       if (request.getResolvingPessimisticLock() || !lock.isPessimistic()) {
@@ -93,23 +93,23 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
       return status;
     }
     if (lock.useAsyncCommit() && !request.getForceSyncCommit()) {
-      return uncommitted(changes, lock, Action.NoAction);
+      return uncommittedResult(changes, lock, Action.NoAction);
     }
     if (lock.isPessimistic() && lock.lockedWithConflict()) {
       // Such a lock may have been acquired after its transaction ended.
-      CommitRecord found = reader.commitRecord(encodedKey, lock.startTs());
-      if (found.committedTs() != 0 || found.isRolledBack()) {
+      CommitRecord commitRecord = reader.commitRecord(encodedKey, lock.startTs());
+      if (commitRecord.committedTs() != 0 || commitRecord.isRolledBack()) {
         changes.unlock(encodedKey, lock, lock, 0);
-        return determined(changes, found.committedTs());
+        return finishedResult(changes, commitRecord.committedTs());
       }
     }
     if (CleanupAction.isExpired(lock, request.getCurrentTs())) {
-      return expired(changes, reader, lock);
+      return rollBackExpired(changes, reader, lock);
     }
-    return push(changes, lock);
+    return pushMinCommitTs(changes, lock);
   }
 
-  private WriteResult<CheckTxnStatusResponse> expired(
+  private WriteResult<CheckTxnStatusResponse> rollBackExpired(
       TxnChanges changes, MvccReader reader, Lock lock) {
     if (lock.isPessimistic() && request.getResolvingPessimisticLock()) {
       changes.unlock(encodedKey, lock, lock, 0);
@@ -120,28 +120,32 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
   }
 
   /** Pushes min_commit_ts above the caller, if the lock's client supports that. */
-  private WriteResult<CheckTxnStatusResponse> push(TxnChanges changes, Lock lock) {
-    long caller = request.getCallerStartTs();
+  private WriteResult<CheckTxnStatusResponse> pushMinCommitTs(TxnChanges changes, Lock lock) {
+    long callerStartTs = request.getCallerStartTs();
     Lock pushed = lock;
     if (lock.minCommitTs() != 0
-        && !TimeStamp.isMax(caller)
-        && Long.compareUnsigned(caller, lock.minCommitTs()) >= 0) {
-      long current = request.getCurrentTs();
-      long minCommitTs = Long.compareUnsigned(current, caller + 1) > 0 ? current : caller + 1;
+        && !TimeStamp.isMax(callerStartTs)
+        && Long.compareUnsigned(callerStartTs, lock.minCommitTs()) >= 0) {
+      long currentTs = request.getCurrentTs();
+      long minCommitTs =
+          Long.compareUnsigned(currentTs, callerStartTs + 1) > 0 ? currentTs : callerStartTs + 1;
       pushed = lock.toBuilder().minCommitTs(minCommitTs).build();
       changes.putLock(encodedKey, pushed);
     }
-    boolean above = caller != 0 && Long.compareUnsigned(pushed.minCommitTs(), caller) > 0;
-    return uncommitted(
+    boolean isAboveCaller =
+        callerStartTs != 0 && Long.compareUnsigned(pushed.minCommitTs(), callerStartTs) > 0;
+    return uncommittedResult(
         changes,
         pushed,
-        above || TimeStamp.isMax(caller) ? Action.MinCommitTSPushed : Action.NoAction);
+        isAboveCaller || TimeStamp.isMax(callerStartTs)
+            ? Action.MinCommitTSPushed
+            : Action.NoAction);
   }
 
   private WriteResult<CheckTxnStatusResponse> statusWithoutLock(
       TxnChanges changes, MvccReader reader, @Nullable LockRecord mismatch) {
     IfMissing ifMissing =
-        request.getRollbackIfNotExist() ? IfMissing.ROLL_BACK_PROTECTED : IfMissing.REFUSE;
+        request.getRollbackIfNotExist() ? IfMissing.ROLL_BACK_PROTECTED : IfMissing.FAIL;
     TxnStatusResult status =
         RollbackAction.statusWithoutLock(
             changes,
@@ -152,21 +156,21 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
             ifMissing,
             request.getResolvingPessimisticLock());
     return switch (status) {
-      case TxnStatusResult.Committed committed -> determined(changes, committed.commitTs());
-      case TxnStatusResult.RolledBack _ -> determined(changes, 0);
+      case TxnStatusResult.Committed committed -> finishedResult(changes, committed.commitTs());
+      case TxnStatusResult.RolledBack _ -> finishedResult(changes, 0);
       case TxnStatusResult.RolledBackNow _ -> result(changes, Action.LockNotExistRollback);
-      case TxnStatusResult.LeftAlone _ -> result(changes, Action.LockNotExistDoNothing);
+      case TxnStatusResult.NotFound _ -> result(changes, Action.LockNotExistDoNothing);
     };
   }
 
-  private WriteResult<CheckTxnStatusResponse> determined(TxnChanges changes, long commitTs) {
+  private WriteResult<CheckTxnStatusResponse> finishedResult(TxnChanges changes, long commitTs) {
     return WriteResult.<CheckTxnStatusResponse>builder()
         .changes(changes)
         .status(request.getLockTs(), commitTs)
         .build(CheckTxnStatusResponse.newBuilder().setCommitVersion(commitTs).build());
   }
 
-  private WriteResult<CheckTxnStatusResponse> uncommitted(
+  private WriteResult<CheckTxnStatusResponse> uncommittedResult(
       TxnChanges changes, Lock lock, Action action) {
     return WriteResult.<CheckTxnStatusResponse>builder()
         .changes(changes)

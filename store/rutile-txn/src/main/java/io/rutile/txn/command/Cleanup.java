@@ -37,7 +37,7 @@ public final class Cleanup extends Command<CleanupResponse> {
     long startTs = request.getStartVersion();
     Requests.checkStartTs(startTs);
     // Prevents a later commit at or below start_ts.
-    env.concurrency().updateMaxTs(startTs, Requests.isExactOrigin(context()));
+    env.concurrency().updateMaxTs(startTs, Requests.needsExactTsCheck(context()));
     TxnChanges changes = new TxnChanges();
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
       CleanupAction.cleanUp(
@@ -48,13 +48,13 @@ public final class Cleanup extends Command<CleanupResponse> {
           startTs,
           request.getCurrentTs(),
           true);
-    } catch (TxnException refused) {
-      if (refused.error() instanceof TxnError.Committed committed) {
+    } catch (TxnException e) {
+      if (e.error() instanceof TxnError.Committed committed) {
         return WriteResult.<CleanupResponse>builder()
             .status(startTs, committed.commitTs())
             .build(CleanupResponse.newBuilder().setCommitVersion(committed.commitTs()).build());
       }
-      throw refused;
+      throw e;
     }
     return WriteResult.<CleanupResponse>builder()
         .changes(changes)

@@ -81,7 +81,7 @@ public abstract sealed class Command<R extends Message>
    * Returns the transaction's start_ts if it sends commands of this kind in parallel batches,
    * otherwise 0.
    */
-  public long batchOf() {
+  public long batchStartTs() {
     return 0;
   }
 
@@ -125,7 +125,7 @@ public abstract sealed class Command<R extends Message>
   public abstract R failure(TxnException exception);
 
   /** The response to a request that found a key locked and failed to acquire it. */
-  public R notGranted(TxnException exception) {
+  public R lockFailure(TxnException exception) {
     return failure(exception);
   }
 

@@ -11,7 +11,7 @@ import io.rutile.txn.mvcc.ReadStatistics;
  * @param snapshot the region snapshot, taken after the latches were acquired
  * @param concurrency max_ts and the memory lock table
  * @param txnStatus recently finished transactions
- * @param noteBefore whether to record the old values of changed keys
+ * @param recordOldValues whether to record the old values of changed keys
  * @param statistics read statistics, which the command adds to
  * @param memory the memory account for changes that can be much larger than the request
  */
@@ -19,6 +19,6 @@ public record CommandEnv(
     RegionSnapshot snapshot,
     ConcurrencyView concurrency,
     TxnStatusView txnStatus,
-    boolean noteBefore,
+    boolean recordOldValues,
     ReadStatistics statistics,
     MemoryAccount memory) {}

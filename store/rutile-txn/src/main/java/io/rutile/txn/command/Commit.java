@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * cannot be committed fails the whole request. Keys that are already committed succeed.
  */
 public final class Commit extends Command<CommitResponse> {
-  private static final int DEBUG_INFO_BYTES = 1 << 20;
+  private static final int MAX_DEBUG_INFO_BYTES = 1 << 20;
 
   private final CommitRequest request;
 
@@ -37,7 +37,7 @@ public final class Commit extends Command<CommitResponse> {
   }
 
   @Override
-  public long batchOf() {
+  public long batchStartTs() {
     return request.getStartVersion();
   }
 
@@ -57,8 +57,8 @@ public final class Commit extends Command<CommitResponse> {
       for (byte[] key : latchKeys()) {
         try {
           CommitAction.commit(changes, reader, key, reader.loadLock(key), startTs, commitTs);
-        } catch (TxnException refused) {
-          throw withDebugInfo(refused, env, key);
+        } catch (TxnException e) {
+          throw withDebugInfo(e, env, key);
         }
       }
     }
@@ -69,22 +69,22 @@ public final class Commit extends Command<CommitResponse> {
   }
 
   /** A secondary's lock should never be missing, so attach the key's MVCC records for debugging. */
-  private TxnException withDebugInfo(TxnException refused, CommandEnv env, byte[] key) {
+  private TxnException withDebugInfo(TxnException e, CommandEnv env, byte[] key) {
     boolean secondary = request.getCommitRole() == CommitRole.Secondary;
-    if (secondary && refused.error() instanceof TxnError.TxnLockNotFound lost) {
+    if (secondary && e.error() instanceof TxnError.TxnLockNotFound notFound) {
       return new TxnError.TxnLockNotFound(
-              lost.startTs(), lost.commitTs(), lost.key(), debugInfo(env, key))
+              notFound.startTs(), notFound.commitTs(), notFound.key(), debugInfo(env, key))
           .exception();
     }
-    return refused;
+    return e;
   }
 
   /** Returns the key's MVCC records, or null if they are too large to attach to an error. */
   private static @Nullable MvccInfo debugInfo(CommandEnv env, byte[] key) {
-    RequestMemory memory = new RequestMemory(new MemoryQuota(DEBUG_INFO_BYTES));
+    RequestMemory memory = new RequestMemory(new MemoryQuota(MAX_DEBUG_INFO_BYTES));
     try {
       return MvccInfos.of(env.snapshot(), key, env.statistics(), memory);
-    } catch (TxnException tooLarge) {
+    } catch (TxnException e) {
       return null;
     }
   }

@@ -14,13 +14,13 @@ import java.util.List;
 /** Finishes a flashback by committing its locks in the range. */
 public final class FlashbackCommit extends Command<FlashbackToVersionResponse> {
   private final FlashbackToVersionRequest request;
-  private final byte[] first;
+  private final byte[] firstKey;
   private final byte[] end;
 
-  FlashbackCommit(FlashbackToVersionRequest request, byte[] first) {
+  FlashbackCommit(FlashbackToVersionRequest request, byte[] firstKey) {
     super("flashback_to_version_commit", request.getContext(), List.of());
     this.request = request;
-    this.first = first;
+    this.firstKey = firstKey;
     this.end = KeyCodec.encodeBound(request.getEndKey().toByteArray());
   }
 
@@ -34,11 +34,13 @@ public final class FlashbackCommit extends Command<FlashbackToVersionResponse> {
     TxnChanges changes = new TxnChanges();
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
       long startTs = request.getStartTs();
-      byte[] key = first;
+      byte[] key = firstKey;
       while (key != null) {
         CommitAction.commit(
             changes, reader, key, reader.loadLock(key), startTs, request.getCommitTs());
-        key = FlashbackAction.lockedKey(env.snapshot(), FlashbackAction.after(key), end, startTs);
+        key =
+            FlashbackAction.lockedKey(
+                env.snapshot(), FlashbackAction.keyAfterVersions(key), end, startTs);
       }
     }
     return WriteResult.<FlashbackToVersionResponse>builder()

@@ -34,18 +34,18 @@ public final class FlashbackRewrite extends Command<FlashbackToVersionResponse> 
   private final FlashbackToVersionRequest request;
   private final byte[] start;
   private final byte[] end;
-  private final byte @Nullable [] from;
+  private final byte @Nullable [] resumeKey;
 
   public FlashbackRewrite(FlashbackToVersionRequest request) {
     this(request, null);
   }
 
-  private FlashbackRewrite(FlashbackToVersionRequest request, byte @Nullable [] from) {
+  private FlashbackRewrite(FlashbackToVersionRequest request, byte @Nullable [] resumeKey) {
     super("flashback_to_version", request.getContext(), List.of());
     this.request = request;
     this.start = KeyCodec.encodeBound(request.getStartKey().toByteArray());
     this.end = KeyCodec.encodeBound(request.getEndKey().toByteArray());
-    this.from = from;
+    this.resumeKey = resumeKey;
   }
 
   @Override
@@ -58,8 +58,8 @@ public final class FlashbackRewrite extends Command<FlashbackToVersionResponse> 
     Requests.checkStartTs(request.getStartTs());
     Requests.checkCommitTs(request.getStartTs(), request.getCommitTs());
     byte[] locked = FlashbackAction.lockedKey(env.snapshot(), start, end, request.getStartTs());
-    long running = env.snapshot().flashbackStartTs();
-    if (locked == null && running != 0 && running != request.getStartTs()) {
+    long runningStartTs = env.snapshot().flashbackStartTs();
+    if (locked == null && runningStartTs != 0 && runningStartTs != request.getStartTs()) {
       // Success would end the region's flashback state, which belongs to another flashback.
       throw RegionErrors.flashbackNotPrepared(env.snapshot().regionId());
     }
@@ -81,17 +81,17 @@ public final class FlashbackRewrite extends Command<FlashbackToVersionResponse> 
   }
 
   private WriteResult<FlashbackToVersionResponse> rewrite(
-      CommandEnv env, MvccReader reader, byte[] first) {
+      CommandEnv env, MvccReader reader, byte[] firstKey) {
     TxnChanges changes = new TxnChanges();
-    byte[] at = from == null ? FlashbackAction.after(first) : from;
-    byte[] key = FlashbackAction.nextKey(env.snapshot(), at, end);
+    byte[] nextKey = resumeKey == null ? FlashbackAction.keyAfterVersions(firstKey) : resumeKey;
+    byte[] key = FlashbackAction.nextKey(env.snapshot(), nextKey, end);
     for (int read = 0;
         key != null
             && read < BATCH_READ_KEYS
             && changes.modifies().size() < BATCH_KEYS
             && changes.sizeBytes() < BATCH_BYTES;
         read++) {
-      boolean locked = Locks.own(reader.loadLock(key), request.getStartTs()) != null;
+      boolean locked = Locks.ownedBy(reader.loadLock(key), request.getStartTs()) != null;
       if (!locked
           && !FlashbackAction.rewrite(
               changes,
@@ -102,13 +102,16 @@ public final class FlashbackRewrite extends Command<FlashbackToVersionResponse> 
               request.getVersion())) {
         break;
       }
-      at = FlashbackAction.after(key);
-      key = FlashbackAction.nextKey(env.snapshot(), at, end);
+      nextKey = FlashbackAction.keyAfterVersions(key);
+      key = FlashbackAction.nextKey(env.snapshot(), nextKey, end);
     }
     return WriteResult.<FlashbackToVersionResponse>builder()
         .changes(changes)
         .flags(FLAGS)
-        .next(key == null ? new FlashbackCommit(request, first) : new FlashbackRewrite(request, at))
+        .next(
+            key == null
+                ? new FlashbackCommit(request, firstKey)
+                : new FlashbackRewrite(request, nextKey))
         .build(FlashbackToVersionResponse.getDefaultInstance());
   }
 

@@ -49,7 +49,7 @@ public final class FlashbackRollbackLocks extends Command<PrepareFlashbackToVers
   public void check() {
     Requests.checkStartTs(request.getStartTs());
     if (Long.compareUnsigned(request.getVersion(), request.getStartTs()) >= 0) {
-      throw Requests.bad("flashback version must be less than start_ts");
+      throw Requests.badRequest("flashback version must be less than start_ts");
     }
   }
 
@@ -85,15 +85,16 @@ public final class FlashbackRollbackLocks extends Command<PrepareFlashbackToVers
     return !(record instanceof Lock lock && lock.startTs() == request.getStartTs());
   }
 
-  private static void rollBack(TxnChanges changes, MvccReader reader, KeyLock found) {
-    switch (found.lock()) {
+  private static void rollBack(TxnChanges changes, MvccReader reader, KeyLock keyLock) {
+    switch (keyLock.lock()) {
       case Lock lock ->
-          RollbackAction.rollBackLock(changes, reader, found.encodedKey(), lock, lock, false);
+          RollbackAction.rollBackLock(changes, reader, keyLock.encodedKey(), lock, lock, false);
       case SharedLocks shared -> {
-        SharedLocks rest = shared;
+        SharedLocks remaining = shared;
         for (Lock member : shared.members()) {
-          RollbackAction.rollBackLock(changes, reader, found.encodedKey(), rest, member, false);
-          rest = rest.without(member.startTs());
+          RollbackAction.rollBackLock(
+              changes, reader, keyLock.encodedKey(), remaining, member, false);
+          remaining = remaining.without(member.startTs());
         }
       }
     }

@@ -32,7 +32,7 @@ public final class Flush extends Command<FlushResponse> {
    * The txn_size of a pipelined transaction: the unsigned maximum, which keeps clients from
    * resolving its locks key by key.
    */
-  private static final long HUGE_TXN = -1L;
+  private static final long MAX_TXN_SIZE = -1L;
 
   private final FlushRequest request;
 
@@ -46,7 +46,7 @@ public final class Flush extends Command<FlushResponse> {
   }
 
   @Override
-  public long batchOf() {
+  public long batchStartTs() {
     return request.getStartTs();
   }
 
@@ -54,7 +54,7 @@ public final class Flush extends Command<FlushResponse> {
   public WriteResult<FlushResponse> process(CommandEnv env) {
     List<PrewriteMutation> mutations = mutations();
     PrewriteTxn txn = txn();
-    TxnChanges changes = new TxnChanges(env.noteBefore(), env.memory());
+    TxnChanges changes = new TxnChanges(env.recordOldValues(), env.memory());
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics(), latchKeys().size())) {
       PrewriteLockWriter writer =
           new PrewriteLockWriter(txn, changes, env.concurrency(), CommitKind.TWO_PHASES);
@@ -79,7 +79,7 @@ public final class Flush extends Command<FlushResponse> {
         0,
         false,
         request.getLockTtl(),
-        HUGE_TXN,
+        MAX_TXN_SIZE,
         minCommitTs,
         List.of(),
         0,
@@ -101,7 +101,7 @@ public final class Flush extends Command<FlushResponse> {
       Mutation mutation = request.getMutations(i);
       Op op = mutation.getOp();
       if (op == Op.SharedLock) {
-        throw Requests.bad("SharedLock cannot be flushed");
+        throw Requests.badRequest("SharedLock cannot be flushed");
       }
       mutations.add(
           new PrewriteMutation(

@@ -69,7 +69,7 @@ public final class KvBatchGet implements ReadCommand<BatchGetResponse> {
 
   @Override
   public void beforeSnapshot(ConcurrencyView concurrency) {
-    ReadPreparation.keys(concurrency, context(), spec, encodedKeys);
+    ReadPreparation.prepareKeys(concurrency, context(), spec, encodedKeys);
   }
 
   @Override
@@ -96,8 +96,8 @@ public final class KvBatchGet implements ReadCommand<BatchGetResponse> {
     KvRow row;
     try {
       row = getter.get(encodedKeys.get(index));
-    } catch (TxnException refused) {
-      KeyError error = KeyErrors.of(refused);
+    } catch (TxnException e) {
+      KeyError error = KeyErrors.of(e);
       memory.reserveRow(error.getSerializedSize());
       return KvPair.newBuilder().setError(error).build();
     }

@@ -67,7 +67,7 @@ public final class KvGet implements ReadCommand<GetResponse> {
 
   @Override
   public void beforeSnapshot(ConcurrencyView concurrency) {
-    ReadPreparation.key(concurrency, context(), spec, encodedKey);
+    ReadPreparation.prepareKey(concurrency, context(), spec, encodedKey);
   }
 
   /**
@@ -92,7 +92,7 @@ public final class KvGet implements ReadCommand<GetResponse> {
       return null;
     }
     ReadStatistics statistics = new ReadStatistics();
-    statistics.foundRow(encodedKey.length + row.value().length);
+    statistics.recordRowFound(encodedKey.length + row.value().length);
     GetResponse.Builder response = GetResponse.newBuilder().setValue(unsafeWrap(row.value()));
     if (request.getNeedCommitTs()) {
       response.setCommitTs(row.version());
@@ -110,8 +110,8 @@ public final class KvGet implements ReadCommand<GetResponse> {
       } else {
         env.memory().reserveRow(row.value().length);
         response.setValue(unsafeWrap(row.value()));
-        if (getter.gotNewest() && spec.fillCache()) {
-          env.snapshot().keep(Cf.WRITE, encodedKey, new CachedRow(row.commitTs(), row.value()));
+        if (getter.isLastRowCacheable() && spec.fillCache()) {
+          env.snapshot().cacheRow(Cf.WRITE, encodedKey, new CachedRow(row.commitTs(), row.value()));
         }
         if (request.getNeedCommitTs()) {
           response.setCommitTs(row.commitTs());

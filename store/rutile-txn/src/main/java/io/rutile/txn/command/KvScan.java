@@ -72,7 +72,7 @@ public final class KvScan implements ReadCommand<Encoded<ScanResponse>> {
 
   @Override
   public void beforeSnapshot(ConcurrencyView concurrency) {
-    ReadPreparation.range(concurrency, context(), spec, lower, upper);
+    ReadPreparation.prepareRange(concurrency, context(), spec, lower, upper);
   }
 
   @Override
@@ -92,11 +92,11 @@ public final class KvScan implements ReadCommand<Encoded<ScanResponse>> {
             byte[] key = KeyCodec.decode(rows.keyAddress(), rows.keyLength());
             pairs.add(key, rows.valueAddress(), rows.valueLength());
           }
-        } catch (TxnException refused) {
-          if (!(refused.error() instanceof TxnError.KeyIsLocked)) {
-            throw refused;
+        } catch (TxnException e) {
+          if (!(e.error() instanceof TxnError.KeyIsLocked)) {
+            throw e;
           }
-          pairs.add(KvPair.newBuilder().setError(KeyErrors.of(refused)).build());
+          pairs.add(KvPair.newBuilder().setError(KeyErrors.of(e)).build());
         }
       }
     }

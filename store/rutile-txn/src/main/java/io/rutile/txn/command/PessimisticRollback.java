@@ -20,15 +20,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PessimisticRollback extends Command<PessimisticRollbackResponse> {
   private final PessimisticRollbackRequest request;
-  private final @Nullable PessimisticRollbackScan rest;
+  private final @Nullable PessimisticRollbackScan nextScan;
 
   PessimisticRollback(
       PessimisticRollbackRequest request,
       List<byte[]> encodedKeys,
-      @Nullable PessimisticRollbackScan rest) {
+      @Nullable PessimisticRollbackScan nextScan) {
     super("pessimistic_rollback", request.getContext(), encodedKeys);
     this.request = request;
-    this.rest = rest;
+    this.nextScan = nextScan;
   }
 
   /**
@@ -65,15 +65,15 @@ public final class PessimisticRollback extends Command<PessimisticRollbackRespon
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
       for (byte[] key : latchKeys()) {
         LockRecord record = reader.loadLock(key);
-        Lock own = Locks.own(record, request.getStartVersion());
-        if (record != null && own != null && matches(request, own)) {
-          changes.unlock(key, record, own, 0);
+        Lock ownLock = Locks.ownedBy(record, request.getStartVersion());
+        if (record != null && ownLock != null && matches(request, ownLock)) {
+          changes.unlock(key, record, ownLock, 0);
         }
       }
     }
     WriteResult.Builder<PessimisticRollbackResponse> result = WriteResult.builder();
-    if (rest != null) {
-      result.next(rest);
+    if (nextScan != null) {
+      result.next(nextScan);
     }
     return result.changes(changes).build(PessimisticRollbackResponse.getDefaultInstance());
   }

@@ -41,9 +41,9 @@ public final class PessimisticRollbackScan extends Command<PessimisticRollbackRe
     WriteResult.Builder<PessimisticRollbackResponse> result = WriteResult.builder();
     if (!batch.locks().isEmpty()) {
       List<byte[]> keys = batch.locks().stream().map(KeyLock::encodedKey).toList();
-      PessimisticRollbackScan rest =
+      PessimisticRollbackScan nextScan =
           batch.isFull() ? new PessimisticRollbackScan(request, Bytes.next(keys.getLast())) : null;
-      result.next(new PessimisticRollback(request, keys, rest));
+      result.next(new PessimisticRollback(request, keys, nextScan));
     }
     return result.build(PessimisticRollbackResponse.getDefaultInstance());
   }

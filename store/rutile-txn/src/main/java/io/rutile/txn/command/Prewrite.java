@@ -57,7 +57,7 @@ public final class Prewrite extends Command<PrewriteResponse> {
   }
 
   @Override
-  public long batchOf() {
+  public long batchStartTs() {
     return request.getStartVersion();
   }
 
@@ -69,7 +69,7 @@ public final class Prewrite extends Command<PrewriteResponse> {
   @Override
   public WriteResult<PrewriteResponse> process(CommandEnv env) {
     List<PrewriteMutation> mutations = mutations();
-    TxnChanges changes = new TxnChanges(env.noteBefore(), env.memory());
+    TxnChanges changes = new TxnChanges(env.recordOldValues(), env.memory());
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics(), latchKeys().size())) {
       PrewriteTxn txn = txn(env, skipsConstraintCheck(reader, mutations));
       CommitKind kind = commitKind();
@@ -81,9 +81,9 @@ public final class Prewrite extends Command<PrewriteResponse> {
       PrewriteBatch.Outcome outcome =
           new PrewriteBatch(txn, reader, changes, action, writer).run(mutations);
       return result(changes, writer, outcome);
-    } catch (RuntimeException refused) {
+    } catch (RuntimeException e) {
       changes.dropGuards();
-      throw refused;
+      throw e;
     }
   }
 
@@ -180,7 +180,7 @@ public final class Prewrite extends Command<PrewriteResponse> {
     boolean pessimistic = request.getForUpdateTs() != 0;
     // The Rust client sends each region only its own mutations, but the actions for all mutations.
     if (pessimistic && request.getPessimisticActionsCount() < request.getMutationsCount()) {
-      throw Requests.bad("fewer pessimistic_actions than mutations");
+      throw Requests.badRequest("fewer pessimistic_actions than mutations");
     }
     @Nullable Long[] expected = expectedForUpdateTs();
     List<PrewriteMutation> mutations = new ArrayList<>(latchKeys().size());
@@ -197,7 +197,7 @@ public final class Prewrite extends Command<PrewriteResponse> {
     for (ForUpdateTSConstraint constraint : request.getForUpdateTsConstraintsList()) {
       int index = constraint.getIndex();
       if (index < 0 || index >= expected.length) {
-        throw Requests.bad(
+        throw Requests.badRequest(
             "for_update_ts constraint refers to a mutation index that is out of range");
       }
       expected[index] = constraint.getExpectedForUpdateTs();
@@ -210,13 +210,14 @@ public final class Prewrite extends Command<PrewriteResponse> {
     Op op = mutation.getOp();
     boolean pessimistic = request.getForUpdateTs() != 0;
     if (op == Op.CheckNotExists && pessimistic) {
-      throw Requests.bad("CheckNotExists is not allowed in a pessimistic transaction");
+      throw Requests.badRequest("CheckNotExists is not allowed in a pessimistic transaction");
     }
     if (op == Op.SharedLock && (!pessimistic || commitKind() != CommitKind.TWO_PHASES)) {
-      throw Requests.bad("SharedLock requires a pessimistic transaction with two-phase commit");
+      throw Requests.badRequest(
+          "SharedLock requires a pessimistic transaction with two-phase commit");
     }
     if (action == PessimisticAction.UNRECOGNIZED) {
-      throw Requests.bad("unknown pessimistic action");
+      throw Requests.badRequest("unknown pessimistic action");
     }
     return new PrewriteMutation(
         lockType(op),
@@ -238,7 +239,7 @@ public final class Prewrite extends Command<PrewriteResponse> {
       case Lock, SharedLock -> LockType.LOCK;
       case CheckNotExists -> null;
       case Rollback, PessimisticLock, SharedPessimisticLock, UNRECOGNIZED ->
-          throw Requests.bad("mutation op " + op + " cannot be prewritten");
+          throw Requests.badRequest("mutation op " + op + " cannot be prewritten");
     };
   }
 

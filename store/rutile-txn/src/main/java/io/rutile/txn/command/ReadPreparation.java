@@ -14,30 +14,31 @@ import io.rutile.txn.mvcc.ReadSpec;
 public final class ReadPreparation {
   private ReadPreparation() {}
 
-  static void key(ConcurrencyView concurrency, Context context, ReadSpec spec, byte[] encodedKey) {
+  static void prepareKey(
+      ConcurrencyView concurrency, Context context, ReadSpec spec, byte[] encodedKey) {
     if (raiseMaxTs(concurrency, context, spec)) {
-      concurrency.checkKey(encodedKey, visitor(spec));
+      concurrency.checkKey(encodedKey, lockChecker(spec));
     }
   }
 
-  static void keys(
+  static void prepareKeys(
       ConcurrencyView concurrency, Context context, ReadSpec spec, Iterable<byte[]> encodedKeys) {
     if (raiseMaxTs(concurrency, context, spec)) {
-      ConcurrencyView.LockVisitor visitor = visitor(spec);
+      ConcurrencyView.LockVisitor visitor = lockChecker(spec);
       for (byte[] encodedKey : encodedKeys) {
         concurrency.checkKey(encodedKey, visitor);
       }
     }
   }
 
-  static void range(
+  static void prepareRange(
       ConcurrencyView concurrency,
       Context context,
       ReadSpec spec,
       byte[] encodedStart,
       byte[] encodedEnd) {
     if (raiseMaxTs(concurrency, context, spec)) {
-      concurrency.checkRange(encodedStart, encodedEnd, visitor(spec));
+      concurrency.checkRange(encodedStart, encodedEnd, lockChecker(spec));
     }
   }
 
@@ -46,13 +47,13 @@ public final class ReadPreparation {
    *
    * @throws io.rutile.txn.error.TxnException if a memory lock blocks it
    */
-  public static void ranges(
+  public static void prepareRanges(
       ConcurrencyView concurrency,
       Context context,
       ReadSpec spec,
       Iterable<KeyRange> encodedRanges) {
     if (raiseMaxTs(concurrency, context, spec)) {
-      ConcurrencyView.LockVisitor visitor = visitor(spec);
+      ConcurrencyView.LockVisitor visitor = lockChecker(spec);
       for (KeyRange range : encodedRanges) {
         concurrency.checkRange(range.start(), range.end(), visitor);
       }
@@ -63,7 +64,7 @@ public final class ReadPreparation {
    * Throws if the lock blocks the read. A memory lock is never read through, since its value may
    * not be in the snapshot yet.
    */
-  private static ConcurrencyView.LockVisitor visitor(ReadSpec spec) {
+  private static ConcurrencyView.LockVisitor lockChecker(ReadSpec spec) {
     ReadSpec strict = spec.withoutReadThrough();
     return (encodedKey, lock) -> LockCheck.check(encodedKey, lock, strict);
   }
@@ -71,7 +72,7 @@ public final class ReadPreparation {
   private static boolean raiseMaxTs(ConcurrencyView concurrency, Context context, ReadSpec spec) {
     if (context.getStaleRead()) {
       if (spec.readTs() == 0) {
-        throw Requests.bad("a stale read needs a timestamp");
+        throw Requests.badRequest("a stale read needs a timestamp");
       }
       return false;
     }

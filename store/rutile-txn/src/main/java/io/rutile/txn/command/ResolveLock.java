@@ -60,10 +60,10 @@ public final class ResolveLock extends Command<ResolveLockResponse> {
         }
       }
     }
-    byte[] rest = Bytes.next(last);
+    byte[] resumeKey = Bytes.next(last);
     return result
         .changes(changes)
-        .next(new ResolveLockScan(request, commitTsByStartTs, rest))
+        .next(new ResolveLockScan(request, commitTsByStartTs, resumeKey))
         .build(ResolveLockResponse.getDefaultInstance());
   }
 
@@ -81,10 +81,10 @@ public final class ResolveLock extends Command<ResolveLockResponse> {
         }
       }
       case SharedLocks shared -> {
-        SharedLocks rest = shared;
+        SharedLocks remaining = shared;
         for (Lock member : shared.members()) {
-          if (resolve(changes, reader, key, rest, member)) {
-            rest = rest.without(member.startTs());
+          if (resolve(changes, reader, key, remaining, member)) {
+            remaining = remaining.without(member.startTs());
             recordStatus(result, member);
           }
         }
@@ -98,15 +98,15 @@ public final class ResolveLock extends Command<ResolveLockResponse> {
   }
 
   private boolean resolve(
-      TxnChanges changes, MvccReader reader, byte[] key, LockRecord record, Lock own) {
-    Long commitTs = commitTsByStartTs.get(own.startTs());
+      TxnChanges changes, MvccReader reader, byte[] key, LockRecord record, Lock ownLock) {
+    Long commitTs = commitTsByStartTs.get(ownLock.startTs());
     if (commitTs == null) {
       return false;
     }
     if (commitTs != 0) {
-      CommitAction.commit(changes, reader, key, record, own.startTs(), commitTs);
+      CommitAction.commit(changes, reader, key, record, ownLock.startTs(), commitTs);
     } else {
-      CleanupAction.cleanUp(changes, reader, key, record, own.startTs(), TimeStamp.ZERO, false);
+      CleanupAction.cleanUp(changes, reader, key, record, ownLock.startTs(), TimeStamp.ZERO, false);
     }
     return true;
   }

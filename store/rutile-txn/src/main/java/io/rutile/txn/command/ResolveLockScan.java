@@ -65,22 +65,23 @@ public final class ResolveLockScan extends Command<ResolveLockResponse> {
       }
     });
     LockScanner.Batch batch =
-        ScopedLocks.of(request.hasScope(), request.getScope()).next(env, fromKey, this::isKnown);
+        ScopedLocks.of(request.hasScope(), request.getScope())
+            .next(env, fromKey, this::isRequested);
     List<KeyLock> locks = batch.locks();
-    ResolveLockResponse done = ResolveLockResponse.getDefaultInstance();
+    ResolveLockResponse response = ResolveLockResponse.getDefaultInstance();
     if (locks.isEmpty()) {
-      return WriteResult.of(done);
+      return WriteResult.of(response);
     }
     List<byte[]> keys = locks.stream().map(KeyLock::encodedKey).toList();
     return WriteResult.<ResolveLockResponse>builder()
         .next(new ResolveLock(request, commitTsByStartTs, keys))
-        .build(done);
+        .build(response);
   }
 
-  private boolean isKnown(LockRecord record) {
+  private boolean isRequested(LockRecord record) {
     return switch (record) {
       case Lock lock -> commitTsByStartTs.containsKey(lock.startTs());
-      case SharedLocks shared -> shared.members().stream().anyMatch(this::isKnown);
+      case SharedLocks shared -> shared.members().stream().anyMatch(this::isRequested);
     };
   }
 

@@ -69,25 +69,25 @@ public final class ScanLock implements ReadCommand<ScanLockResponse> {
 
   @Override
   public void beforeSnapshot(ConcurrencyView concurrency) {
-    concurrency.updateMaxTs(request.getMaxVersion(), Requests.isExactOrigin(context()));
+    concurrency.updateMaxTs(request.getMaxVersion(), Requests.needsExactTsCheck(context()));
     concurrency.checkRange(
         start,
         end,
         (key, lock) -> {
-          if (isOld(lock)) {
+          if (isAtOrBelowMaxVersion(lock)) {
             throw new TxnError.KeyIsLocked(LockInfos.of(KeyCodec.decode(key), lock)).exception();
           }
         });
   }
 
-  private boolean isOld(Lock lock) {
+  private boolean isAtOrBelowMaxVersion(Lock lock) {
     return Long.compareUnsigned(lock.startTs(), request.getMaxVersion()) <= 0;
   }
 
-  private boolean hasOld(LockRecord record) {
+  private boolean matches(LockRecord record) {
     return switch (record) {
-      case Lock lock -> isOld(lock);
-      case SharedLocks shared -> shared.members().stream().anyMatch(this::isOld);
+      case Lock lock -> isAtOrBelowMaxVersion(lock);
+      case SharedLocks shared -> shared.members().stream().anyMatch(this::isAtOrBelowMaxVersion);
     };
   }
 
@@ -95,31 +95,31 @@ public final class ScanLock implements ReadCommand<ScanLockResponse> {
   public ScanLockResponse read(ReadEnv env) {
     int limit = request.getLimit() <= 0 ? Integer.MAX_VALUE : request.getLimit();
     ScanLockResponse.Builder response = ScanLockResponse.newBuilder();
-    int[] left = {limit};
+    int[] remaining = {limit};
     LockScanner.Visitor collect =
         (keyLock, bytes) -> {
-          LockRecord shown = limited(keyLock.lock(), left[0]);
-          int locks = shown instanceof SharedLocks shared ? shared.members().size() : 1;
+          LockRecord reported = truncate(keyLock.lock(), remaining[0]);
+          int locks = reported instanceof SharedLocks shared ? shared.members().size() : 1;
           env.memory().reserve(bytes + (long) locks * LOCK_INFO_BYTES);
-          response.addLocks(info(keyLock, shown));
-          left[0] -= locks;
-          return left[0] > 0;
+          response.addLocks(info(keyLock, reported));
+          remaining[0] -= locks;
+          return remaining[0] > 0;
         };
-    LockScanner.scan(env.snapshot(), start, end, this::hasOld, collect, env.statistics());
+    LockScanner.scan(env.snapshot(), start, end, this::matches, collect, env.statistics());
     return response.setExecDetailsV2(env.execDetails()).build();
   }
 
-  private static LockInfo info(KeyLock keyLock, LockRecord shown) {
-    return LockInfos.of(KeyCodec.decode(keyLock.encodedKey()), shown);
+  private static LockInfo info(KeyLock keyLock, LockRecord reported) {
+    return LockInfos.of(KeyCodec.decode(keyLock.encodedKey()), reported);
   }
 
-  private LockRecord limited(LockRecord record, int limit) {
+  private LockRecord truncate(LockRecord record, int limit) {
     return switch (record) {
       case Lock lock -> lock;
       case SharedLocks shared ->
           new SharedLocks(
               shared.shrinkOnly(),
-              shared.members().stream().filter(this::isOld).limit(limit).toList());
+              shared.members().stream().filter(this::isAtOrBelowMaxVersion).limit(limit).toList());
     };
   }
 

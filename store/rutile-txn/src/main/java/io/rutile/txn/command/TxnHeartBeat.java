@@ -55,7 +55,7 @@ public final class TxnHeartBeat extends Command<TxnHeartBeatResponse> {
       throw new TxnError.TxnNotFound(request.getStartVersion(), rawKey).exception();
     }
     TxnChanges changes = new TxnChanges();
-    Lock extended = extended(lock);
+    Lock extended = extend(lock);
     if (!extended.equals(lock)) {
       changes.putLock(encodedKey, extended);
     }
@@ -64,7 +64,7 @@ public final class TxnHeartBeat extends Command<TxnHeartBeatResponse> {
         .build(TxnHeartBeatResponse.newBuilder().setLockTtl(extended.ttl()).build());
   }
 
-  private Lock extended(Lock lock) {
+  private Lock extend(Lock lock) {
     Lock.Builder changed = lock.toBuilder();
     if (Long.compareUnsigned(request.getAdviseLockTtl(), lock.ttl()) > 0) {
       changed.ttl(request.getAdviseLockTtl());

@@ -3,7 +3,7 @@ package io.rutile.txn.command;
 import com.google.protobuf.Message;
 import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.region.Modify;
-import io.rutile.region.ValueBefore;
+import io.rutile.region.OldValue;
 import io.rutile.region.WriteBatchData;
 import io.rutile.txn.command.action.AcquiredLock;
 import io.rutile.txn.command.action.ReleasedLock;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param response the response once the write is applied; the default message if {@code next} or
  *     {@code lockWait} is set
  * @param modifies the changes in order; empty if there is nothing to write
- * @param before the old values of prewritten keys
+ * @param oldValues the old values of prewritten keys
  * @param flags properties of the entry
  * @param released locks that this write releases
  * @param acquired locks that this write acquires or refreshes
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public record WriteResult<R extends Message>(
     R response,
     List<Modify> modifies,
-    List<ValueBefore> before,
+    List<OldValue> oldValues,
     WriteBatchData.Flags flags,
     List<ReleasedLock> released,
     List<AcquiredLock> acquired,
@@ -72,7 +72,7 @@ public record WriteResult<R extends Message>(
   /** Collects a result. Owned by one command while it is processed. */
   public static final class Builder<R extends Message> {
     private List<Modify> modifies = List.of();
-    private List<ValueBefore> before = List.of();
+    private List<OldValue> oldValues = List.of();
     private WriteBatchData.Flags flags = WriteBatchData.Flags.NONE;
     private List<ReleasedLock> released = List.of();
     private List<AcquiredLock> acquired = List.of();
@@ -85,8 +85,8 @@ public record WriteResult<R extends Message>(
     private Builder() {}
 
     /** Sets changes that acquire and release no locks. */
-    public Builder<R> modifies(List<Modify> plain) {
-      modifies = plain;
+    public Builder<R> modifies(List<Modify> changes) {
+      modifies = changes;
       return this;
     }
 
@@ -96,15 +96,15 @@ public record WriteResult<R extends Message>(
      */
     public Builder<R> changes(TxnChanges changes) {
       modifies = changes.modifies();
-      before = changes.before();
+      oldValues = changes.oldValues();
       released = changes.released();
       acquired = changes.acquired();
       guards = changes.guards();
       return this;
     }
 
-    public Builder<R> flags(WriteBatchData.Flags properties) {
-      flags = properties;
+    public Builder<R> flags(WriteBatchData.Flags entryFlags) {
+      flags = entryFlags;
       return this;
     }
 
@@ -130,8 +130,8 @@ public record WriteResult<R extends Message>(
 
     public WriteResult<R> build(R response) {
       return new WriteResult<>(
-          response, modifies, before, flags, released, acquired, guards, statuses, lockWait, next,
-          amendable);
+          response, modifies, oldValues, flags, released, acquired, guards, statuses, lockWait,
+          next, amendable);
     }
   }
 }

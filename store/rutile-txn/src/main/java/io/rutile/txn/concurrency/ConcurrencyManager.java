@@ -95,14 +95,14 @@ public final class ConcurrencyManager implements ConcurrencyView {
 
   /** Sets the callback that queries the TSO when a request's timestamp is above the limit. */
   public void onTimestampAboveLimit(Runnable callback) {
-    limit.onDoubt(callback);
+    limit.onLimitExceeded(callback);
   }
 
   @Override
   public Guard lockKey(byte[] encodedKey) {
     while (true) {
       Slot slot = table.computeIfAbsent(encodedKey, Slot::new);
-      if (slot.enter()) {
+      if (slot.tryRetain()) {
         VarHandle.fullFence();
         return new Handle(slot);
       }
@@ -111,25 +111,25 @@ public final class ConcurrencyManager implements ConcurrencyView {
   }
 
   @Override
-  public void checkKey(byte[] encodedKey, LockVisitor check) {
+  public void checkKey(byte[] encodedKey, LockVisitor visitor) {
     VarHandle.fullFence();
     if (table.isEmpty()) {
       return;
     }
     Slot slot = table.get(encodedKey);
     if (slot != null) {
-      slot.visit(check);
+      slot.visit(visitor);
     }
   }
 
   @Override
-  public void checkRange(byte[] encodedStart, byte[] encodedEnd, LockVisitor check) {
+  public void checkRange(byte[] encodedStart, byte[] encodedEnd, LockVisitor visitor) {
     VarHandle.fullFence();
     if (table.isEmpty()) {
       return;
     }
     for (Slot slot : range(encodedStart, encodedEnd).values()) {
-      slot.visit(check);
+      slot.visit(visitor);
     }
   }
 
@@ -170,7 +170,7 @@ public final class ConcurrencyManager implements ConcurrencyView {
       this.key = key;
     }
 
-    synchronized boolean enter() {
+    synchronized boolean tryRetain() {
       if (removed) {
         return false;
       }
@@ -178,7 +178,7 @@ public final class ConcurrencyManager implements ConcurrencyView {
       return true;
     }
 
-    synchronized void leave() {
+    synchronized void release() {
       if (--handles == 0) {
         removed = true;
         lock = null;
@@ -186,20 +186,20 @@ public final class ConcurrencyManager implements ConcurrencyView {
       }
     }
 
-    synchronized @Nullable Lock publish(LongFunction<@Nullable Lock> maker) {
-      Lock made = maker.apply(maxTs.get());
-      lock = made;
-      return made;
+    synchronized @Nullable Lock publish(LongFunction<@Nullable Lock> lockFactory) {
+      Lock created = lockFactory.apply(maxTs.get());
+      lock = created;
+      return created;
     }
 
     private synchronized @Nullable Lock published() {
       return lock;
     }
 
-    void visit(LockVisitor check) {
+    void visit(LockVisitor visitor) {
       Lock published = published();
       if (published != null) {
-        check.visit(key, published);
+        visitor.visit(key, published);
       }
     }
   }
@@ -219,15 +219,15 @@ public final class ConcurrencyManager implements ConcurrencyView {
     }
 
     @Override
-    public @Nullable Lock publish(LongFunction<@Nullable Lock> maker) {
-      return slot.publish(maker);
+    public @Nullable Lock publish(LongFunction<@Nullable Lock> lockFactory) {
+      return slot.publish(lockFactory);
     }
 
     @Override
     public void close() {
       if (!closed) {
         closed = true;
-        slot.leave();
+        slot.release();
       }
     }
   }

@@ -38,11 +38,11 @@ public interface ConcurrencyView {
    */
   Guard lockKey(byte[] encodedKey);
 
-  /** Passes the lock published for an encoded key, if any, to {@code check}. */
-  void checkKey(byte[] encodedKey, LockVisitor check);
+  /** Passes the lock published for an encoded key, if any, to {@code visitor}. */
+  void checkKey(byte[] encodedKey, LockVisitor visitor);
 
   /** Visits every published lock in [start, end) in key order. An empty end is unbounded. */
-  void checkRange(byte[] encodedStart, byte[] encodedEnd, LockVisitor check);
+  void checkRange(byte[] encodedStart, byte[] encodedEnd, LockVisitor visitor);
 
   /** Checks a memory lock, and fails the request by throwing. */
   @FunctionalInterface
@@ -60,11 +60,11 @@ public interface ConcurrencyView {
      * atomic for a reader of the key: it either sees the lock, or raised max_ts before it was read
      * here.
      *
-     * @param maker builds the lock, with a min_commit_ts above the given max_ts; null publishes
-     *     nothing
-     * @return the lock that {@code maker} built
+     * @param lockFactory builds the lock, with a min_commit_ts above the given max_ts; null
+     *     publishes nothing
+     * @return the lock that {@code lockFactory} built
      */
-    @Nullable Lock publish(LongFunction<@Nullable Lock> maker);
+    @Nullable Lock publish(LongFunction<@Nullable Lock> lockFactory);
 
     /** Removes the lock and releases the handle. Idempotent. */
     @Override

@@ -30,9 +30,9 @@ final class MaxTsLimit {
    * A TSO sample.
    *
    * @param atNanos the time at which it was requested
-   * @param disproved the lowest timestamp that it showed to be invalid, or MAX for none
+   * @param lowestInvalidTs the lowest timestamp that it showed to be invalid, or MAX for none
    */
-  private record Sample(long physicalMillis, long atNanos, long disproved) {}
+  private record Sample(long physicalMillis, long atNanos, long lowestInvalidTs) {}
 
   private final Clock clock;
   private final long maxDriftMillis;
@@ -40,7 +40,7 @@ final class MaxTsLimit {
   private volatile Runnable requestSample = () -> {};
 
   /** The lowest timestamp that exceeded the limit and awaits the next sample, or MAX for none. */
-  private final AtomicLong doubted = new AtomicLong(TimeStamp.MAX);
+  private final AtomicLong lowestUnverifiedTs = new AtomicLong(TimeStamp.MAX);
 
   MaxTsLimit(Clock clock, Duration maxDrift) {
     this.clock = clock;
@@ -48,7 +48,7 @@ final class MaxTsLimit {
   }
 
   /** Sets the callback that requests a new sample. */
-  void onDoubt(Runnable callback) {
+  void onLimitExceeded(Runnable callback) {
     requestSample = callback;
   }
 
@@ -59,15 +59,15 @@ final class MaxTsLimit {
    * sample started.
    */
   LongConsumer beginSample() {
-    long askedNanos = clock.monotonicNanos();
-    long suspect = doubted.getAndSet(TimeStamp.MAX);
+    long requestNanos = clock.monotonicNanos();
+    long unverifiedTs = lowestUnverifiedTs.getAndSet(TimeStamp.MAX);
     return timestamp -> {
       long physical = TimeStamp.physicalMillis(timestamp);
-      Sample before = sample;
-      if (before == null || physical >= before.physicalMillis()) {
+      Sample previous = sample;
+      if (previous == null || physical >= previous.physicalMillis()) {
         boolean possible =
-            TimeStamp.physicalMillis(suspect) <= physical + EXACT_TOLERANCE.toMillis();
-        sample = new Sample(physical, askedNanos, possible ? TimeStamp.MAX : suspect);
+            TimeStamp.physicalMillis(unverifiedTs) <= physical + EXACT_TOLERANCE.toMillis();
+        sample = new Sample(physical, requestNanos, possible ? TimeStamp.MAX : unverifiedTs);
       }
     };
   }
@@ -86,16 +86,17 @@ final class MaxTsLimit {
     if (last == null) {
       return;
     }
-    long passed = TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos() - last.atNanos());
+    long elapsedMillis = TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos() - last.atNanos());
     long allowance = exact ? EXACT_TOLERANCE.toMillis() : maxDriftMillis;
-    long limitMillis = last.physicalMillis() + passed + allowance;
+    long limitMillis = last.physicalMillis() + elapsedMillis + allowance;
     if (TimeStamp.physicalMillis(timestamp) <= limitMillis) {
       return;
     }
-    if (Long.compareUnsigned(timestamp, last.disproved()) >= 0) {
+    if (Long.compareUnsigned(timestamp, last.lowestInvalidTs()) >= 0) {
       throw invalid(timestamp, TimeStamp.compose(limitMillis, 0));
     }
-    doubted.accumulateAndGet(timestamp, (a, b) -> Long.compareUnsigned(a, b) <= 0 ? a : b);
+    lowestUnverifiedTs.accumulateAndGet(
+        timestamp, (a, b) -> Long.compareUnsigned(a, b) <= 0 ? a : b);
     requestSample.run();
     throw RegionErrors.serverIsBusy("checking the request's timestamp against PD's TSO");
   }

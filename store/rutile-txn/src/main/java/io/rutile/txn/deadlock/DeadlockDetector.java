@@ -65,7 +65,7 @@ public final class DeadlockDetector {
             "tikv_lock_manager_detector_leader_heartbeat",
             "1 if this store is the deadlock detector leader")
         .labels()
-        .callback(() -> isLeader() ? 1 : 0);
+        .setSource(() -> isLeader() ? 1 : 0);
     this.graph = new WaitForGraph(clock, ttl);
   }
 
@@ -146,7 +146,7 @@ public final class DeadlockDetector {
 
               @Override
               public void onClosed() {
-                forget(number);
+                clearSession(number);
               }
             });
     synchronized (this) {
@@ -157,7 +157,7 @@ public final class DeadlockDetector {
     return opened;
   }
 
-  private synchronized void forget(long number) {
+  private synchronized void clearSession(long number) {
     if (sessionNumber == number) {
       sessionNumber++;
       session = null;
@@ -188,8 +188,8 @@ public final class DeadlockDetector {
 
   private Optional<DeadlockResponse> detectNow(WaitForEntry entry) {
     detections.increment();
-    long began = clock.monotonicNanos();
-    Optional<DeadlockResponse> found =
+    long startNanos = clock.monotonicNanos();
+    Optional<DeadlockResponse> result =
         graph
             .detect(entry)
             .map(cycle ->
@@ -198,8 +198,8 @@ public final class DeadlockDetector {
                     .setDeadlockKeyHash(cycle.keyHash())
                     .addAllWaitChain(cycle.chain())
                     .build());
-    durations.observeNanos(clock.monotonicNanos() - began);
-    found.ifPresent(deadlock -> deadlocks.increment());
-    return found;
+    durations.observeNanos(clock.monotonicNanos() - startNanos);
+    result.ifPresent(deadlock -> deadlocks.increment());
+    return result;
   }
 }

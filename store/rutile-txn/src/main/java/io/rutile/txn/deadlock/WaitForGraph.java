@@ -34,16 +34,16 @@ final class WaitForGraph {
 
   /** One transaction's waits for another: the latest report for each key hash. */
   private static final class Edge {
-    private final Map<Long, WaitForEntry> reasons = new LinkedHashMap<>();
+    private final Map<Long, WaitForEntry> waitsByKeyHash = new LinkedHashMap<>();
     private long reportedNanos;
 
     WaitForEntry first() {
-      return reasons.values().iterator().next();
+      return waitsByKeyHash.values().iterator().next();
     }
   }
 
   /** A step of the search, linked back to its start. */
-  private record Step(long txn, @Nullable Step previous, @Nullable Edge by) {}
+  private record Step(long txn, @Nullable Step previous, @Nullable Edge via) {}
 
   /**
    * A sweep runs after this many bytes of reports, and clears the graph if it is still larger than
@@ -73,8 +73,8 @@ final class WaitForGraph {
     if (reportedBytes > SWEEP_BYTES) {
       sweep();
     }
-    Edge known = edges.getOrDefault(wait.getTxn(), Map.of()).get(wait.getWaitForTxn());
-    if (known == null || expired(known)) {
+    Edge existing = edges.getOrDefault(wait.getTxn(), Map.of()).get(wait.getWaitForTxn());
+    if (existing == null || isExpired(existing)) {
       Optional<Cycle> cycle = search(wait.getTxn(), wait.getWaitForTxn());
       if (cycle.isPresent()) {
         return cycle;
@@ -84,14 +84,14 @@ final class WaitForGraph {
         edges
             .computeIfAbsent(wait.getTxn(), txn -> new HashMap<>())
             .computeIfAbsent(wait.getWaitForTxn(), txn -> new Edge());
-    edge.reasons.put(wait.getKeyHash(), wait);
+    edge.waitsByKeyHash.put(wait.getKeyHash(), wait);
     edge.reportedNanos = clock.monotonicNanos();
     return Optional.empty();
   }
 
   private void sweep() {
     reportedBytes = 0;
-    edges.values().forEach(out -> out.values().removeIf(this::expired));
+    edges.values().forEach(out -> out.values().removeIf(this::isExpired));
     edges.values().removeIf(Map::isEmpty);
     if (bytes() > SWEEP_BYTES) {
       clear();
@@ -101,7 +101,7 @@ final class WaitForGraph {
   long bytes() {
     return edges.values().stream()
         .flatMap(out -> out.values().stream())
-        .flatMap(edge -> edge.reasons.values().stream())
+        .flatMap(edge -> edge.waitsByKeyHash.values().stream())
         .mapToLong(WaitForGraph::sizeOf)
         .sum();
   }
@@ -112,18 +112,18 @@ final class WaitForGraph {
 
   /** Searches for a path from {@code holder} to {@code waiter}, dropping expired edges. */
   private Optional<Cycle> search(long waiter, long holder) {
-    Deque<Step> open = new ArrayDeque<>();
+    Deque<Step> queue = new ArrayDeque<>();
     Map<Long, Step> seen = new HashMap<>();
     Step start = new Step(holder, null, null);
-    open.add(start);
+    queue.add(start);
     seen.put(holder, start);
-    while (!open.isEmpty()) {
-      Step step = open.remove();
+    while (!queue.isEmpty()) {
+      Step step = queue.remove();
       Map<Long, Edge> out = edges.getOrDefault(step.txn(), new HashMap<>());
       for (Iterator<Map.Entry<Long, Edge>> i = out.entrySet().iterator(); i.hasNext(); ) {
         Map.Entry<Long, Edge> entry = i.next();
         Edge edge = entry.getValue();
-        if (expired(edge)) {
+        if (isExpired(edge)) {
           i.remove();
           continue;
         }
@@ -132,7 +132,7 @@ final class WaitForGraph {
           return Optional.of(new Cycle(edge.first().getKeyHash(), chain(next)));
         }
         if (seen.putIfAbsent(entry.getKey(), next) == null) {
-          open.add(next);
+          queue.add(next);
         }
       }
       if (out.isEmpty()) {
@@ -145,15 +145,15 @@ final class WaitForGraph {
   private static List<WaitForEntry> chain(Step last) {
     List<WaitForEntry> chain = new ArrayList<>();
     Step step = last;
-    while (step != null && step.by() != null) {
-      chain.add(step.by().first());
+    while (step != null && step.via() != null) {
+      chain.add(step.via().first());
       step = step.previous();
     }
     Collections.reverse(chain);
     return chain;
   }
 
-  private boolean expired(Edge edge) {
+  private boolean isExpired(Edge edge) {
     return clock.monotonicNanos() - edge.reportedNanos > ttlNanos;
   }
 
@@ -164,8 +164,8 @@ final class WaitForGraph {
     if (out == null || edge == null) {
       return;
     }
-    edge.reasons.remove(keyHash);
-    if (edge.reasons.isEmpty()) {
+    edge.waitsByKeyHash.remove(keyHash);
+    if (edge.waitsByKeyHash.isEmpty()) {
       out.remove(waitForTxn);
     }
     if (out.isEmpty()) {

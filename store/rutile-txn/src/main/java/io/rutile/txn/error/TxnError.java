@@ -239,7 +239,7 @@ public sealed interface TxnError {
   sealed interface Abort extends TxnError {}
 
   /** The reason for a {@link PessimisticLockNotFound}. */
-  enum LockLoss {
+  enum LockNotFoundReason {
     LOCK_TS_MISMATCH("LockTsMismatch"),
     LOCK_MISSING_AMEND_FAIL("LockMissingAmendFail"),
     LOCK_FOR_UPDATE_TS_MISMATCH("LockForUpdateTsMismatch"),
@@ -248,12 +248,13 @@ public sealed interface TxnError {
 
     private final String wireName;
 
-    LockLoss(String wireName) {
+    LockNotFoundReason(String wireName) {
       this.wireName = wireName;
     }
   }
 
-  record PessimisticLockNotFound(long startTs, byte[] key, LockLoss reason) implements Abort {
+  record PessimisticLockNotFound(long startTs, byte[] key, LockNotFoundReason reason)
+      implements Abort {
     @Override
     public String code() {
       return ErrorCodes.STORAGE_PESSIMISTIC_LOCK_NOT_FOUND;

@@ -21,7 +21,7 @@ final class CompactionPlan {
   static final long MAX_JOINED_BYTES = 256L << 20;
 
   private final KvEngine engine;
-  private final List<Compaction> wanted = new ArrayList<>();
+  private final List<Compaction> compactions = new ArrayList<>();
 
   CompactionPlan(KvEngine engine) {
     this.engine = engine;
@@ -29,21 +29,21 @@ final class CompactionPlan {
 
   /** Adds a compaction, whose range must not overlap another one in the same CF. */
   void add(Compaction compaction) {
-    wanted.add(compaction);
+    compactions.add(compaction);
   }
 
   /** The compactions to run, in key order within each column family. */
   List<Compaction> joined(long maxJoinedBytes) {
-    wanted.sort(
+    compactions.sort(
         Comparator.comparing((Compaction compaction) -> compaction.cf() != Cf.WRITE)
             .thenComparing(compaction -> compaction.range().start(), Bytes.ORDER));
     List<Compaction> joined = new ArrayList<>();
-    for (Compaction next : wanted) {
-      Compaction both = joined.isEmpty() ? null : join(joined.getLast(), next, maxJoinedBytes);
-      if (both != null) {
+    for (Compaction next : compactions) {
+      Compaction merged = joined.isEmpty() ? null : join(joined.getLast(), next, maxJoinedBytes);
+      if (merged != null) {
         joined.removeLast();
       }
-      joined.add(both != null ? both : next);
+      joined.add(merged != null ? merged : next);
     }
     return joined;
   }
@@ -59,7 +59,7 @@ final class CompactionPlan {
     }
     double share = (garbageBytes(first) + garbageBytes(second)) / Math.max(1, bytes);
     return new Compaction(
-        first.cf(), range, share, first.filters(), first.overdue() || second.overdue());
+        first.cf(), range, share, first.usesFilter(), first.overdue() || second.overdue());
   }
 
   private double garbageBytes(Compaction compaction) {

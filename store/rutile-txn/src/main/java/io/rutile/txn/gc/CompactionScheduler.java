@@ -59,7 +59,7 @@ public final class CompactionScheduler {
     /** The compaction would free too little space. */
     DECLINED,
     /** The compaction failed or was cancelled. */
-    ABANDONED
+    ABORTED
   }
 
   /**
@@ -67,7 +67,7 @@ public final class CompactionScheduler {
    *
    * @param regions the local regions, which determine this store's time slots
    */
-  public record Parts(
+  public record Dependencies(
       KvEngine engine,
       LocalRegions regions,
       GcThreads threads,
@@ -80,25 +80,24 @@ public final class CompactionScheduler {
       double freedBytes,
       double rewrittenBytes,
       LocalRegions.TimeSlot slot,
-      long sinceNanos,
-      BooleanSupplier abandoned,
+      long enqueuedNanos,
+      BooleanSupplier cancelled,
       Consumer<Outcome> done) {
-    double gain() {
+    double freedPerRewrittenByte() {
       return freedBytes / Math.max(1, rewrittenBytes);
     }
   }
 
-  private final Parts parts;
+  private final Dependencies deps;
   private final Histogram.Child seconds;
   private final CompatCounter estimatedBytes;
   private final List<Queued> queue = new ArrayList<>();
-  private boolean stepping;
+  private boolean scheduled;
 
-  public CompactionScheduler(Parts parts) {
-    this.parts = parts;
+  public CompactionScheduler(Dependencies deps) {
+    this.deps = deps;
     seconds =
-        parts
-            .metrics()
+        deps.metrics()
             .histogram(
                 "tikv_auto_compaction_duration_seconds",
                 "Time to compact a range because of its garbage",
@@ -106,8 +105,7 @@ public final class CompactionScheduler {
                 "type")
             .labels("compact");
     estimatedBytes =
-        parts
-            .metrics()
+        deps.metrics()
             .counter(
                 "rutile_space_compaction_bytes_total",
                 "Estimated bytes that compactions for space have freed and rewritten.",
@@ -117,13 +115,12 @@ public final class CompactionScheduler {
   /**
    * Queues a compaction.
    *
-   * @param abandoned tells whether the compaction has been cancelled
+   * @param cancelled tells whether the compaction has been cancelled
    * @param done called once with the outcome, in a later task of the worker
    */
-  public void submit(Compaction compaction, BooleanSupplier abandoned, Consumer<Outcome> done) {
+  public void submit(Compaction compaction, BooleanSupplier cancelled, Consumer<Outcome> done) {
     KeyRange range = compaction.range();
-    CompactionCost cost =
-        parts.engine().compactionCost(compaction.cf(), range.start(), range.end());
+    CompactionCost cost = deps.engine().compactionCost(compaction.cf(), range.start(), range.end());
     double freed = Math.clamp(compaction.garbageShare(), 0, 1) * cost.rangeBytes();
     double rewritten = Math.max(0, cost.fileBytes() - freed);
     boolean small = rewritten < SMALL_BYTES;
@@ -132,11 +129,11 @@ public final class CompactionScheduler {
       return;
     }
     LocalRegions.TimeSlot slot = small ? LocalRegions.TimeSlot.ALWAYS : slotAt(range.start());
-    long now = parts.clock().monotonicNanos();
-    queue.add(new Queued(compaction, freed, rewritten, slot, now, abandoned, done));
-    if (!stepping) {
-      stepping = true;
-      onWorker(this::step);
+    long now = deps.clock().monotonicNanos();
+    queue.add(new Queued(compaction, freed, rewritten, slot, now, cancelled, done));
+    if (!scheduled) {
+      scheduled = true;
+      onWorker(this::runNext);
     }
   }
 
@@ -145,7 +142,7 @@ public final class CompactionScheduler {
    * replica, such as that of a removed region, need not wait for a slot.
    */
   private LocalRegions.TimeSlot slotAt(byte[] dataKey) {
-    for (LocalRegion region : parts.regions().all()) {
+    for (LocalRegion region : deps.regions().all()) {
       if (Bytes.inRange(
           dataKey, KeyCodec.dataKey(region.start()), KeyCodec.dataEndKey(region.end()))) {
         return region.slot();
@@ -154,67 +151,65 @@ public final class CompactionScheduler {
     return LocalRegions.TimeSlot.ALWAYS;
   }
 
-  private void step() {
+  private void runNext() {
     Queued next =
         queue.stream()
             .filter(this::isDue)
-            .max(Comparator.comparingDouble(Queued::gain))
+            .max(Comparator.comparingDouble(Queued::freedPerRewrittenByte))
             .orElse(null);
     if (next == null) {
-      stepping = !queue.isEmpty();
-      if (stepping) {
-        parts.timers().after(POLL_NANOS, () -> onWorker(this::step));
+      scheduled = !queue.isEmpty();
+      if (scheduled) {
+        deps.timers().after(POLL_NANOS, () -> onWorker(this::runNext));
       }
       return;
     }
     queue.remove(next);
-    parts
-        .threads()
+    deps.threads()
         .pool()
         .resume(
             Priority.LOW,
             () -> {
-              Outcome outcome = next.abandoned.getAsBoolean() ? Outcome.ABANDONED : run(next);
+              Outcome outcome = next.cancelled.getAsBoolean() ? Outcome.ABORTED : run(next);
               onWorker(() -> next.done.accept(outcome));
-              onWorker(this::step);
+              onWorker(this::runNext);
             });
   }
 
   private boolean isDue(Queued queued) {
     long waitedMillis =
-        TimeUnit.NANOSECONDS.toMillis(parts.clock().monotonicNanos() - queued.sinceNanos);
+        TimeUnit.NANOSECONDS.toMillis(deps.clock().monotonicNanos() - queued.enqueuedNanos);
     LocalRegions.TimeSlot slot = queued.slot;
-    long intoSlot =
+    long offsetInSlotMillis =
         Math.floorMod(
-            parts.clock().wallMillis() - slot.index() * SLOT_MILLIS, slot.count() * SLOT_MILLIS);
+            deps.clock().wallMillis() - slot.index() * SLOT_MILLIS, slot.count() * SLOT_MILLIS);
     return slot.count() == 1
-        || intoSlot < SLOT_MILLIS - GUARD_MILLIS
+        || offsetInSlotMillis < SLOT_MILLIS - GUARD_MILLIS
         || waitedMillis >= MAX_WAIT_MILLIS
-        || queued.abandoned.getAsBoolean();
+        || queued.cancelled.getAsBoolean();
   }
 
   private Outcome run(Queued queued) {
     Compaction compaction = queued.compaction;
     KeyRange range = compaction.range();
-    long began = parts.clock().monotonicNanos();
+    long startNanos = deps.clock().monotonicNanos();
     try {
-      parts
-          .engine()
-          .compactRange(compaction.cf(), range.start(), range.end(), compaction.filters());
+      deps.engine()
+          .compactRange(compaction.cf(), range.start(), range.end(), compaction.usesFilter());
     } catch (RuntimeException e) {
       LOG.atWarn()
           .addKeyValue("cf", compaction.cf().wireName())
           .setCause(e)
           .log("compaction failed, will retry");
-      return Outcome.ABANDONED;
+      return Outcome.ABORTED;
     }
-    seconds.observeNanos(parts.clock().monotonicNanos() - began);
+    seconds.observeNanos(deps.clock().monotonicNanos() - startNanos);
     estimatedBytes.labels("freed").add((long) queued.freedBytes);
     estimatedBytes.labels("rewritten").add((long) queued.rewrittenBytes);
     return Outcome.DONE;
   }
 
   private void onWorker(Runnable task) {
-    parts.threads().onWorker(task);
+    deps.threads().onWorker(task);
   }
 }

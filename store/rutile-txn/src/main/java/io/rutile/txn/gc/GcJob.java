@@ -9,5 +9,5 @@ public interface GcJob {
    * Runs the job's part of a round, on the GC thread. The next round waits until {@code done} has
    * run, on that thread.
    */
-  void round(SafePoints safePoints, Runnable done);
+  void runRound(SafePoints safePoints, Runnable done);
 }

@@ -76,32 +76,32 @@ public final class GcMetrics {
             "tikv_gcworker_gc_task_duration_vec", "Duration of GC for one region", SECONDS, "task");
     regionSeconds = secondsByKind.labels(GC_TASK);
     filterRuns =
-        ofMode(
+        txnCounter(
             registry,
             "tikv_gc_compaction_filter_perform",
             "Compactions that ran the GC compaction filter");
     filtered =
-        ofMode(
+        txnCounter(
             registry,
             "tikv_gc_compaction_filtered",
             "Versions dropped by the GC compaction filter");
     filteredLocks =
-        ofMode(
+        txnCounter(
             registry,
             "tikv_gc_compaction_mvcc_rollback",
             "Lock and Rollback records dropped by the GC compaction filter");
     reportedRows =
-        ofMode(
+        txnCounter(
             registry,
             "tikv_gc_compaction_filter_mvcc_deletion_met",
             "Keys that the compaction filter handed to the GC worker");
     reportedRowsHandled =
-        ofMode(
+        txnCounter(
             registry,
             "tikv_gc_compaction_filter_mvcc_deletion_handled",
             "Keys from the compaction filter that were collected");
     reportedRowsWasted =
-        ofMode(
+        txnCounter(
             registry,
             "tikv_gc_compaction_filter_mvcc_deletion_wasted",
             "Keys from the compaction filter that had no garbage or were deferred to a scan");
@@ -120,7 +120,7 @@ public final class GcMetrics {
         tasksByKind.labels(kind), failuresByKind.labels(kind), secondsByKind.labels(kind));
   }
 
-  private static CompatCounter.Child ofMode(MetricRegistry registry, String name, String help) {
+  private static CompatCounter.Child txnCounter(MetricRegistry registry, String name, String help) {
     return registry.counter(name, help, "key_mode").labels(MODE);
   }
 }

@@ -59,7 +59,7 @@ public record GcSettings(
             byDefault = "false",
             online = true)
         boolean assumeNoRawData,
-    CompactAt compactAt,
+    CompactionThresholds compactAt,
     @Setting(
             about = "How often the safe point is fetched from PD.",
             byDefault = "10s",
@@ -68,7 +68,7 @@ public record GcSettings(
 
   /** A region is compacted when its garbage reaches any of these thresholds. */
   @Section("gc.auto-compaction")
-  public record CompactAt(
+  public record CompactionThresholds(
       @Setting(
               key = "redundant-rows-threshold",
               about = "Number of obsolete MVCC versions at which a region is compacted.",
@@ -102,10 +102,10 @@ public record GcSettings(
 
     /** Whether {@code garbage} out of {@code total} entries is worth a compaction. */
     boolean isReached(long garbage, long total, long garbageBytes) {
-      boolean matters = garbage >= rows / MIN_FRACTION || garbageBytes >= bytes / MIN_FRACTION;
+      boolean significant = garbage >= rows / MIN_FRACTION || garbageBytes >= bytes / MIN_FRACTION;
       return garbage > 0
           && (garbage >= rows
-              || (matters && garbage * 100.0 >= (double) total * percent)
+              || (significant && garbage * 100.0 >= (double) total * percent)
               || garbageBytes >= bytes);
     }
 

@@ -27,24 +27,24 @@ public record GcThreads(TaskPool pool, Executor paced, TaskPool worker) {
   /**
    * Runs a step, unless GC has stopped by then, and continues on the worker.
    *
-   * @param log receives the step's failure
-   * @param giveUp runs instead of {@code then} if the step was skipped or failed
+   * @param onError receives the step's failure
+   * @param onAbort runs instead of {@code onSuccess} if the step was skipped or failed
    */
   <R> void run(
       BooleanSupplier stopped,
       Supplier<R> step,
-      Consumer<R> then,
-      Consumer<RuntimeException> log,
-      Runnable giveUp) {
+      Consumer<R> onSuccess,
+      Consumer<RuntimeException> onError,
+      Runnable onAbort) {
     paced.execute(() -> {
-      Runnable next = giveUp;
+      Runnable next = onAbort;
       try {
         if (!stopped.getAsBoolean()) {
           R result = step.get();
-          next = () -> then.accept(result);
+          next = () -> onSuccess.accept(result);
         }
       } catch (RuntimeException e) {
-        log.accept(e);
+        onError.accept(e);
       }
       onWorker(next);
     });

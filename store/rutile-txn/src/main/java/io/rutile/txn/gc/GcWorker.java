@@ -18,13 +18,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Polls the safe point, hands it to the {@link VersionFilter}, and runs one round after another:
- * first {@link LocalCollection}, then a {@link GcJob}. Polling continues during a round, which can
- * take hours.
+ * first {@link LocalGc}, then a {@link GcJob}. Polling continues during a round, which can take
+ * hours.
  *
  * <p>Threads: each step is a task of the given worker and queues the next, so the state has one
  * owner at a time.
  */
-public final class GcWorker implements CollectionLimit, AutoCloseable {
+public final class GcWorker implements GcProgress, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GcWorker.class);
 
   /**
@@ -34,7 +34,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
    * @param local the regions that have a peer on this store
    * @param filter drops versions in {@code engine}'s compactions
    */
-  public record Parts(
+  public record Dependencies(
       SafePoints.Source safePoints,
       LocalRegions local,
       KvEngine engine,
@@ -48,19 +48,19 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
   /**
    * The highest safe point at which versions may have been removed.
    *
-   * @param foreignData the number of Raft snapshots that had arrived when the safe point was
+   * @param snapshotCount the number of Raft snapshots that had arrived when the safe point was
    *     requested
    */
-  private record Collected(long upTo, int foreignData) {}
+  private record AppliedSafePoint(long safePoint, int snapshotCount) {}
 
-  private final Parts parts;
+  private final Dependencies deps;
   private final BooleanSupplier restoring;
   private final GcMetrics metrics;
   private final LocalRemover remover;
   private final CompactionScheduler compactions;
-  private final LocalCollection local;
-  private final AtomicInteger foreignData = new AtomicInteger();
-  private volatile @Nullable Collected collected;
+  private final LocalGc local;
+  private final AtomicInteger snapshotCount = new AtomicInteger();
+  private volatile @Nullable AppliedSafePoint applied;
   private volatile GcSettings settings;
   private volatile GcJob job = GcJob.NONE;
   private volatile @Nullable RetentionGuard guard;
@@ -73,27 +73,27 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
    *     out of order, so a Delete that currently hides no version may still have to hide one, and a
    *     value's write record may not have arrived yet
    */
-  public GcWorker(Parts parts, GcSettings settings, BooleanSupplier restoring) {
+  public GcWorker(Dependencies deps, GcSettings settings, BooleanSupplier restoring) {
     this.restoring = restoring;
-    this.parts = parts;
+    this.deps = deps;
     this.settings = settings;
     RateLimiter limiter =
-        new RateLimiter(() -> this.settings.maxWriteBytesPerSecond(), parts.clock());
-    this.metrics = new GcMetrics(parts.metrics());
-    this.remover = new LocalRemover(parts.engine(), parts.scans(), limiter, parts.timers());
+        new RateLimiter(() -> this.settings.maxWriteBytesPerSecond(), deps.clock());
+    this.metrics = new GcMetrics(deps.metrics());
+    this.remover = new LocalRemover(deps.engine(), deps.scans(), limiter, deps.timers());
     this.compactions =
         new CompactionScheduler(
-            new CompactionScheduler.Parts(
-                parts.engine(),
-                parts.local(),
-                parts.threads(),
-                parts.clock(),
-                parts.timers(),
-                parts.metrics()));
-    this.local = new LocalCollection(runtime(), parts.threads());
-    parts.threads().resize(settings.threads());
-    parts.filter().bind(parts.engine(), local.reportedRows(), metrics);
-    parts.filter().setOn(settings.compactionFilter() && !settings.isPaused());
+            new CompactionScheduler.Dependencies(
+                deps.engine(),
+                deps.local(),
+                deps.threads(),
+                deps.clock(),
+                deps.timers(),
+                deps.metrics()));
+    this.local = new LocalGc(runtime(), deps.threads());
+    deps.threads().resize(settings.threads());
+    deps.filter().bind(deps.engine(), local.reportedRows(), metrics);
+    deps.filter().setEnabled(settings.compactionFilter() && !settings.isPaused());
   }
 
   private boolean isStopped() {
@@ -101,19 +101,19 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
   }
 
   /** Sets the guard to notify. It must be watching this worker's safe point source. */
-  public void protectWith(RetentionGuard newGuard) {
+  public void setRetentionGuard(RetentionGuard newGuard) {
     guard = newGuard;
   }
 
   /** Returns the dependencies for other jobs on the GC thread. */
   public GcRuntime runtime() {
     return new GcRuntime(
-        parts.engine(),
-        parts.safePoints(),
+        deps.engine(),
+        deps.safePoints(),
         remover,
         compactions,
         metrics,
-        parts.clock(),
+        deps.clock(),
         () -> settings,
         this::isStopped,
         () -> closed);
@@ -127,23 +127,24 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
 
   /** Appends a job to every later round. Call after {@link #start}, on the same thread. */
   public void addJob(GcJob next) {
-    GcJob before = job;
-    job = (safePoints, done) -> before.round(safePoints, () -> next.round(safePoints, done));
+    GcJob previous = job;
+    job =
+        (safePoints, done) -> previous.runRound(safePoints, () -> next.runRound(safePoints, done));
   }
 
   /** Applies changed settings online. */
   public void setSettings(GcSettings changed) {
     settings = changed;
-    parts.threads().resize(changed.threads());
-    parts.filter().setOn(changed.compactionFilter() && !changed.isPaused());
+    deps.threads().resize(changed.threads());
+    deps.filter().setEnabled(changed.compactionFilter() && !changed.isPaused());
   }
 
   @Override
-  public OptionalLong collectedUpTo() {
-    Collected known = collected;
-    return known == null || known.foreignData() != foreignData.get()
+  public OptionalLong gcSafePoint() {
+    AppliedSafePoint current = applied;
+    return current == null || current.snapshotCount() != snapshotCount.get()
         ? OptionalLong.empty()
-        : OptionalLong.of(known.upTo());
+        : OptionalLong.of(current.safePoint());
   }
 
   /**
@@ -151,26 +152,25 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
    * collected by now.
    */
   @Override
-  public void onForeignData() {
-    foreignData.incrementAndGet();
+  public void beforeApplySnapshot() {
+    snapshotCount.incrementAndGet();
     RetentionGuard current = guard;
     if (current != null) {
-      current.onForeignData();
+      current.beforeApplySnapshot();
     }
   }
 
   private void poll() {
-    int before = foreignData.get();
+    int snapshotsBefore = snapshotCount.get();
     Async.whenComplete(
-        parts.safePoints().newest(),
+        deps.safePoints().newest(),
         (safePoints, failure) -> {
           if (safePoints == null) {
             LOG.debug("failed to get the GC safe point from PD", failure);
             pollLater();
-          } else if (!parts
-              .threads()
+          } else if (!deps.threads()
               .worker()
-              .offer(Priority.LOW, () -> onSafePoints(safePoints, before))) {
+              .offer(Priority.LOW, () -> onSafePoints(safePoints, snapshotsBefore))) {
             pollLater();
           }
         });
@@ -178,25 +178,25 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
 
   private void pollLater() {
     if (!closed) {
-      nextPoll = parts.timers().after(settings.pollInterval().toNanos(), this::poll);
+      nextPoll = deps.timers().after(settings.pollInterval().toNanos(), this::poll);
     }
   }
 
-  private void onSafePoints(SafePoints safePoints, int foreignBefore) {
+  private void onSafePoints(SafePoints safePoints, int snapshotsBefore) {
     pollLater();
     if (!saveRetention(safePoints)) {
       return;
     }
-    Collected last = collected;
+    AppliedSafePoint last = applied;
     long newest = safePoints.newest();
-    if (last != null && Long.compareUnsigned(newest, last.upTo()) < 0) {
-      newest = last.upTo();
+    if (last != null && Long.compareUnsigned(newest, last.safePoint()) < 0) {
+      newest = last.safePoint();
     }
-    collected =
-        new Collected(
+    applied =
+        new AppliedSafePoint(
             newest,
-            foreignBefore); // Must be published before anything is removed at this safe point.
-    parts.filter().setSafePoints(safePoints);
+            snapshotsBefore); // Must be published before anything is removed at this safe point.
+    deps.filter().setSafePoints(safePoints);
     if (!inRound) {
       beginRound(safePoints);
     }
@@ -206,7 +206,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
     inRound = true;
     metrics.working.set(1);
     metrics.safePoint.set(safePoints.cluster());
-    local.round(parts.local().all(), safePoints, () -> job.round(safePoints, this::endRound));
+    local.runRound(deps.local().all(), safePoints, () -> job.runRound(safePoints, this::endRound));
   }
 
   private boolean saveRetention(SafePoints safePoints) {

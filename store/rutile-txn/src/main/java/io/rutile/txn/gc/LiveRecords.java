@@ -43,8 +43,10 @@ final class LiveRecords implements AutoCloseable {
       return false;
     }
     try {
-      EngineIterator at = advanceTo(key);
-      return at.valid() && Arrays.equals(at.key(), key) && Arrays.equals(at.value(), value);
+      EngineIterator iterator = advanceTo(key);
+      return iterator.valid()
+          && Arrays.equals(iterator.key(), key)
+          && Arrays.equals(iterator.value(), value);
     } catch (EngineException e) {
       failed = true;
       if (e.kind() != EngineException.Kind.CLOSED) {
@@ -55,29 +57,29 @@ final class LiveRecords implements AutoCloseable {
   }
 
   private EngineIterator advanceTo(byte[] key) {
-    EngineIterator at = cursor;
-    if (at == null) {
-      at = engine.iterator(Cf.WRITE, key, Bytes.EMPTY, NO_FILL_CACHE);
-      cursor = at;
-      at.seekToFirst();
+    EngineIterator iterator = cursor;
+    if (iterator == null) {
+      iterator = engine.iterator(Cf.WRITE, key, Bytes.EMPTY, NO_FILL_CACHE);
+      cursor = iterator;
+      iterator.seekToFirst();
     }
-    for (int steps = 0; at.valid() && Bytes.compare(at.key(), key) < 0; steps++) {
+    for (int steps = 0; iterator.valid() && Bytes.compare(iterator.key(), key) < 0; steps++) {
       if (steps < SEEK_BOUND) {
-        at.next();
+        iterator.next();
       } else {
-        at.seek(key);
+        iterator.seek(key);
       }
     }
-    return at;
+    return iterator;
   }
 
   /** Releases the memtables and files that the cursor pins; the next lookup opens another. */
   @Override
   public void close() {
-    EngineIterator open = cursor;
+    EngineIterator current = cursor;
     cursor = null;
-    if (open != null) {
-      open.close();
+    if (current != null) {
+      current.close();
     }
   }
 }

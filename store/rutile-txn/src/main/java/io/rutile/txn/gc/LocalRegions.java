@@ -23,16 +23,16 @@ public interface LocalRegions {
     }
 
     public static LocalRegion of(Region region, long storeId, long dataIndex) {
-      int before = 0;
+      int slotIndex = 0;
       for (Peer peer : region.getPeersList()) {
-        before += peer.getStoreId() < storeId ? 1 : 0;
+        slotIndex += peer.getStoreId() < storeId ? 1 : 0;
       }
       return new LocalRegion(
           region.getId(),
           region.getStartKey().toByteArray(),
           region.getEndKey().toByteArray(),
           dataIndex,
-          new TimeSlot(before, region.getPeersCount()));
+          new TimeSlot(slotIndex, region.getPeersCount()));
     }
   }
 

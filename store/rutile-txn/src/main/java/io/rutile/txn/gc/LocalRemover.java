@@ -52,18 +52,19 @@ public final class LocalRemover {
   }
 
   /**
-   * Runs {@code decision} on a snapshot, and deletes the keys that it returns. Blocks on the disk.
+   * Runs {@code findGarbage} on a snapshot, and deletes the keys that it returns. Blocks on the
+   * disk.
    */
-  public <R extends Removal> R remove(Function<EngineSnapshot, R> decision) {
-    AtomicReference<R> decided = new AtomicReference<>();
+  public <R extends Removal> R remove(Function<EngineSnapshot, R> findGarbage) {
+    AtomicReference<R> result = new AtomicReference<>();
     engine.runWithIngestBlocked(() -> {
       try (EngineSnapshot snapshot = engine.snapshot()) {
-        R removal = decision.apply(snapshot);
+        R removal = findGarbage.apply(snapshot);
         delete(removal.modifies());
-        decided.set(removal);
+        result.set(removal);
       }
     });
-    return Objects.requireNonNull(decided.get());
+    return Objects.requireNonNull(result.get());
   }
 
   private void delete(List<Modify> modifies) {

@@ -39,7 +39,7 @@ public final class RangeDestroyer {
    */
   public CompletionStage<Void> destroy(byte[] start, byte[] end) {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    boolean taken =
+    boolean accepted =
         worker.offer(
             Priority.NORMAL,
             () -> {
@@ -51,7 +51,7 @@ public final class RangeDestroyer {
                 done.completeExceptionally(e);
               }
             });
-    if (!taken) {
+    if (!accepted) {
       done.completeExceptionally(RegionErrors.serverIsBusy("gc worker is busy"));
     }
     return done;

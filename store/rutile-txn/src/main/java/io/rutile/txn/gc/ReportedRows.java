@@ -27,12 +27,12 @@ import org.slf4j.LoggerFactory;
  * <p>A report is only a hint: the garbage is still on disk, complete with its write records, so
  * losing a report in a crash or shutdown does not leak space. The queue is bounded by bytes. Rows
  * that do not fit, or whose removal fails, are folded into one key range per region, which {@link
- * LocalCollection} sweeps in its next round.
+ * LocalGc} sweeps in its next round.
  *
  * <p>Threads: compaction threads report and never wait for the worker; the {@link GcThreads} remove
  * the garbage. The queue is guarded by this.
  */
-final class ReportedRows implements VersionFilter.Leftovers {
+final class ReportedRows implements VersionFilter.RemainingGarbageListener {
   private static final Logger LOG = LoggerFactory.getLogger(ReportedRows.class);
 
   static final long MAX_QUEUED_BYTES = 16 << 20;
@@ -86,9 +86,9 @@ final class ReportedRows implements VersionFilter.Leftovers {
   }
 
   @Override
-  public void report(List<byte[]> rows, SafePoints inForce) {
+  public void report(List<byte[]> rows, SafePoints safePoints) {
     metrics.reportedRows.add(rows.size());
-    if (enqueue(new Report(rows, inForce))) {
+    if (enqueue(new Report(rows, safePoints))) {
       remover.after(0, this::collectNext);
     }
   }
@@ -97,14 +97,14 @@ final class ReportedRows implements VersionFilter.Leftovers {
   private synchronized boolean enqueue(Report report) {
     long bytes = report.bytes();
     if (queuedBytes + bytes > maxQueuedBytes) {
-      miss(report.rows());
+      recordMissed(report.rows());
       return false;
     }
     queue.add(report);
     queuedBytes += bytes;
-    boolean starts = collectors < runner.concurrency().getAsInt();
-    collectors += starts ? 1 : 0;
-    return starts;
+    boolean startCollector = collectors < runner.concurrency().getAsInt();
+    collectors += startCollector ? 1 : 0;
+    return startCollector;
   }
 
   private synchronized @Nullable Report dequeue() {
@@ -117,18 +117,18 @@ final class ReportedRows implements VersionFilter.Leftovers {
     return report;
   }
 
-  private synchronized void miss(List<byte[]> rows) {
+  private synchronized void recordMissed(List<byte[]> rows) {
     metrics.reportedRowsWasted.add(rows.size());
     for (byte[] row : rows) {
       byte[] region = Objects.requireNonNullElse(regionStarts.floor(row), Bytes.EMPTY);
-      missed.merge(region, new KeyRange(row, Bytes.next(row)), ReportedRows::spanning);
+      missed.merge(region, new KeyRange(row, Bytes.next(row)), ReportedRows::union);
     }
   }
 
-  private static KeyRange spanning(KeyRange one, KeyRange other) {
+  private static KeyRange union(KeyRange a, KeyRange b) {
     return new KeyRange(
-        Bytes.compare(one.start(), other.start()) < 0 ? one.start() : other.start(),
-        Bytes.compare(one.end(), other.end()) > 0 ? one.end() : other.end());
+        Bytes.compare(a.start(), b.start()) < 0 ? a.start() : b.start(),
+        Bytes.compare(a.end(), b.end()) > 0 ? a.end() : b.end());
   }
 
   /**
@@ -148,7 +148,7 @@ final class ReportedRows implements VersionFilter.Leftovers {
   private void collectNext() {
     Report report = dequeue();
     for (; report != null && stopped.getAsBoolean(); report = dequeue()) {
-      miss(report.rows());
+      recordMissed(report.rows());
     }
     if (report != null) {
       collect(report);
@@ -160,7 +160,7 @@ final class ReportedRows implements VersionFilter.Leftovers {
         .threads()
         .run(
             stopped,
-            () -> remover.remove(snapshot -> decide(snapshot, report)),
+            () -> remover.remove(snapshot -> findGarbage(snapshot, report)),
             batch -> onCollected(report, batch),
             e ->
                 LOG.atWarn()
@@ -171,35 +171,37 @@ final class ReportedRows implements VersionFilter.Leftovers {
   }
 
   private void skip(Report report) {
-    miss(report.rows());
+    recordMissed(report.rows());
     remover.after(0, this::collectNext);
   }
 
   private void onCollected(Report report, GarbageSweep.Batch batch) {
     onRemoved.accept(batch);
     byte[] next = batch.next();
-    List<byte[]> rest =
+    List<byte[]> remaining =
         report.rows().stream()
             .filter(row -> next != null && Bytes.compare(row, next) >= 0)
             .toList();
     (batch.removed() > 0 ? metrics.reportedRowsHandled : metrics.reportedRowsWasted)
-        .add(report.rows().size() - rest.size());
+        .add(report.rows().size() - remaining.size());
     remover.afterWriting(
         batch.bytes(),
-        rest.isEmpty() ? this::collectNext : () -> collect(new Report(rest, report.safePoints())));
+        remaining.isEmpty()
+            ? this::collectNext
+            : () -> collect(new Report(remaining, report.safePoints())));
   }
 
   /**
    * Computes the deletions for a report. Stops at the row that fills the batch, since a row may
    * have any number of versions.
    */
-  private static GarbageSweep.Batch decide(EngineReader snapshot, Report report) {
+  private static GarbageSweep.Batch findGarbage(EngineReader snapshot, Report report) {
     TxnChanges changes = new TxnChanges();
     long scanned = 0;
     long removed = 0;
     byte[] next = null;
     for (byte[] row : report.rows()) {
-      long safePoint = report.safePoints().withinRow(row);
+      long safePoint = report.safePoints().forRow(row);
       GcAction.Progress progress =
           GcAction.collect(changes, snapshot, row, safePoint, GarbageSweep.MAX_BATCH_BYTES);
       scanned += progress.scanned();

@@ -37,14 +37,14 @@ public final class RetentionGuard {
    *
    * @param snapshots the number of Raft snapshots that had arrived when they were requested
    */
-  private record Known(SafePoints safePoints, int snapshots) {}
+  private record CachedSafePoints(SafePoints safePoints, int snapshots) {}
 
   private final KvEngine engine;
   private final Clock clock;
   private final AtomicInteger snapshots = new AtomicInteger();
   private final AtomicBoolean refreshing = new AtomicBoolean();
   private volatile SafePoints.@Nullable Source source;
-  private volatile Known known;
+  private volatile CachedSafePoints cached;
   private Duration saved;
 
   public RetentionGuard(KvEngine engine, Clock clock) {
@@ -55,25 +55,25 @@ public final class RetentionGuard {
     this.saved =
         Duration.ofMillis(
             stored != null && stored.length == Long.BYTES ? Numbers.getLong(stored, 0) : 0);
-    this.known = new Known(SafePoints.ofCluster(0).withRetention(saved), -1);
+    this.cached = new CachedSafePoints(SafePoints.ofCluster(0).withRetention(saved), -1);
   }
 
   /** Wraps a source so that this guard records each response before the caller sees it. */
-  public SafePoints.Source watching(SafePoints.Source pd) {
+  public SafePoints.Source wrap(SafePoints.Source pd) {
     SafePoints.Source watched =
         () -> {
           int before = snapshots.get();
-          return pd.newest().thenApply(safePoints -> learn(safePoints, before));
+          return pd.newest().thenApply(safePoints -> update(safePoints, before));
         };
     source = watched;
     return watched;
   }
 
-  private synchronized SafePoints learn(SafePoints safePoints, int snapshotsBefore) {
+  private synchronized SafePoints update(SafePoints safePoints, int snapshotsBefore) {
     // Responses may arrive out of order, and safe points only grow.
-    known =
-        new Known(
-            safePoints.atLeast(known.safePoints()), Math.max(snapshotsBefore, known.snapshots()));
+    cached =
+        new CachedSafePoints(
+            safePoints.atLeast(cached.safePoints()), Math.max(snapshotsBefore, cached.snapshots()));
     return safePoints;
   }
 
@@ -88,34 +88,34 @@ public final class RetentionGuard {
     }
   }
 
-  void onForeignData() {
+  void beforeApplySnapshot() {
     snapshots.incrementAndGet();
   }
 
   /** Whether retention is enabled; otherwise {@link #check} rejects nothing. */
-  public boolean isOn() {
-    return !known.safePoints().retention().isZero();
+  public boolean isEnabled() {
+    return !cached.safePoints().retention().isZero();
   }
 
   /** Whether the timestamp is below the safe point of any key. */
-  public boolean mayRefuse(long timestamp) {
-    return isOn() && Long.compareUnsigned(timestamp, known.safePoints().newest()) < 0;
+  public boolean mayReject(long timestamp) {
+    return isEnabled() && Long.compareUnsigned(timestamp, cached.safePoints().newest()) < 0;
   }
 
   /**
    * The error for a write by a transaction that started at or below the safe point, or null. GC
    * removes rollback records up to and including the safe point, so a writer must start after it.
    */
-  public @Nullable TxnError writeRefusal(long startTs, byte[] key) {
-    long collected = known.safePoints().within(key, key);
-    return isOn() && collected != 0 && Long.compareUnsigned(startTs, collected) <= 0
-        ? new TxnError.BelowSafePoint(startTs, collected + 1)
+  public @Nullable TxnError writeError(long startTs, byte[] key) {
+    long safePoint = cached.safePoints().forRange(key, key);
+    return isEnabled() && safePoint != 0 && Long.compareUnsigned(startTs, safePoint) <= 0
+        ? new TxnError.BelowSafePoint(startTs, safePoint + 1)
         : null;
   }
 
-  private @Nullable TxnError readRefusal(long timestamp, byte[] start, byte[] end) {
-    long safePoint = known.safePoints().within(start, end);
-    return isOn() && Long.compareUnsigned(timestamp, safePoint) < 0
+  private @Nullable TxnError readError(long timestamp, byte[] start, byte[] end) {
+    long safePoint = cached.safePoints().forRange(start, end);
+    return isEnabled() && Long.compareUnsigned(timestamp, safePoint) < 0
         ? new TxnError.BelowSafePoint(timestamp, safePoint)
         : null;
   }
@@ -127,16 +127,17 @@ public final class RetentionGuard {
    * @throws io.rutile.region.RegionErrorException if that is not known yet
    */
   public void check(long timestamp, byte[] start, byte[] end) {
-    if (!isOn()) {
+    if (!isEnabled()) {
       return;
     }
-    Known now = known;
-    TxnError refusal = readRefusal(timestamp, start, end);
-    if (refusal != null) {
-      throw refusal.exception();
+    CachedSafePoints current = cached;
+    TxnError error = readError(timestamp, start, end);
+    if (error != null) {
+      throw error.exception();
     }
-    long oldestMillis = clock.wallMillis() - now.safePoints().retention().toMillis();
-    if (now.snapshots() != snapshots.get() && TimeStamp.physicalMillis(timestamp) <= oldestMillis) {
+    long oldestMillis = clock.wallMillis() - current.safePoints().retention().toMillis();
+    if (current.snapshots() != snapshots.get()
+        && TimeStamp.physicalMillis(timestamp) <= oldestMillis) {
       refresh();
       throw RegionErrors.serverIsBusy("the GC safe point is not known yet");
     }

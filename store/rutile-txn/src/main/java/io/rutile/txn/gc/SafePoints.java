@@ -44,18 +44,18 @@ public record SafePoints(long cluster, Map<Integer, Long> keyspaces, Duration re
   /** A copy with each safe point lowered by one, so that all versions at a safe point are kept. */
   public SafePoints exclusive() {
     Map<Integer, Long> lowered = new HashMap<>(keyspaces);
-    lowered.replaceAll((id, own) -> before(own));
-    return new SafePoints(before(cluster), lowered, retention);
+    lowered.replaceAll((id, safePoint) -> decrement(safePoint));
+    return new SafePoints(decrement(cluster), lowered, retention);
   }
 
-  private static long before(long safePoint) {
+  private static long decrement(long safePoint) {
     return safePoint == 0 ? 0 : safePoint - 1;
   }
 
   /** A copy with each safe point raised to at least the other's. */
   SafePoints atLeast(SafePoints other) {
     Map<Integer, Long> raised = new HashMap<>(keyspaces);
-    raised.replaceAll((id, own) -> Math.max(own, other.keyspaces.getOrDefault(id, 0L)));
+    raised.replaceAll((id, safePoint) -> Math.max(safePoint, other.keyspaces.getOrDefault(id, 0L)));
     return new SafePoints(Math.max(cluster, other.cluster), raised, retention);
   }
 
@@ -74,16 +74,16 @@ public record SafePoints(long cluster, Map<Integer, Long> keyspaces, Duration re
   }
 
   /** The safe point for one data key. */
-  public long withinRow(byte[] row) {
+  public long forRow(byte[] row) {
     if (keyspaces.isEmpty()) {
       return cluster;
     }
     byte[] key = KeyCodec.originKey(row);
-    return within(key, key);
+    return forRange(key, key);
   }
 
   /** The safe point that holds for every key of an encoded range. */
-  public long within(byte[] start, byte[] end) {
+  public long forRange(byte[] start, byte[] end) {
     if (keyspaces.isEmpty()) {
       return cluster;
     }

@@ -7,7 +7,7 @@ import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.WriteBatch;
-import io.rutile.txn.gc.SurveySchedule.Mark;
+import io.rutile.txn.gc.SurveySchedule.ScanResult;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -35,30 +35,31 @@ final class SavedSurveys {
   }
 
   /** Loads the saved results, keyed by region ID. */
-  Map<Long, Mark> load() {
-    Map<Long, Mark> marks = new HashMap<>();
+  Map<Long, ScanResult> load() {
+    Map<Long, ScanResult> results = new HashMap<>();
     try (EngineIterator saved =
         engine.iterator(Cf.RAFT, PREFIX, Bytes.prefixEnd(PREFIX), ReadOptions.DEFAULT)) {
       for (boolean valid = saved.seekToFirst(); valid; valid = saved.next()) {
         ByteBuffer in = ByteBuffer.wrap(saved.value());
         if (in.remaining() == VALUE_BYTES) {
-          marks.put(
+          results.put(
               Numbers.getLong(saved.key(), PREFIX.length),
-              new Mark(true, in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.getLong()));
+              new ScanResult(
+                  true, in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.getLong()));
         }
       }
     }
-    return marks;
+    return results;
   }
 
-  void save(long regionId, Mark mark) {
+  void save(long regionId, ScanResult result) {
     ByteBuffer out = ByteBuffer.allocate(VALUE_BYTES);
-    out.putLong(mark.safePoint()).putLong(mark.index()).putLong(mark.records());
-    out.putLong(mark.dueAt()).putLong(mark.estimate());
+    out.putLong(result.safePoint()).putLong(result.index()).putLong(result.records());
+    out.putLong(result.dueAt()).putLong(result.estimate());
     write(batch -> batch.put(Cf.RAFT, key(regionId), out.array()));
   }
 
-  void forget(long regionId) {
+  void delete(long regionId) {
     write(batch -> batch.delete(Cf.RAFT, key(regionId)));
   }
 

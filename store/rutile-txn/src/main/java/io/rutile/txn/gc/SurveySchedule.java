@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which regions {@link LocalCollection} scans in a round.
+ * Decides which regions {@link LocalGc} scans in a round.
  *
  * <p>A region is skipped while there is certainly nothing to do: nothing was written to it since
  * its last scan, and the safe point has not reached the timestamp that this scan predicted.
@@ -54,20 +54,20 @@ final class SurveySchedule {
    * @param dueAt the lowest safe point at which there may be work without further writes
    * @param estimate the engine's estimate of the region's write records at that time
    */
-  record Mark(
+  record ScanResult(
       boolean surveyed, long safePoint, long index, long records, long dueAt, long estimate) {}
 
   record Declined(long firstNanos, long lastNanos) {}
 
   /** The GC state of one region. */
-  static final class History {
+  static final class RegionState {
     private LocalRegion region;
 
     /**
      * The result of the last scan, or null if the region must be scanned regardless of the safe
      * point.
      */
-    @Nullable Mark mark;
+    @Nullable ScanResult lastScan;
 
     /** Whether rows that a compaction reported here are still uncollected. */
     boolean missedRows;
@@ -86,7 +86,7 @@ final class SurveySchedule {
 
     long meanValueBytes;
 
-    private History(LocalRegion region) {
+    private RegionState(LocalRegion region) {
       this.region = region;
     }
 
@@ -99,25 +99,25 @@ final class SurveySchedule {
      * applied entry.
      */
     long expectedGarbage() {
-      long entries = region.dataIndex() - (mark == null ? 0 : mark.index());
+      long entries = region.dataIndex() - (lastScan == null ? 0 : lastScan.index());
       return deletedValues * meanValueBytes + entries * Math.max(meanValueBytes, VERSION_BYTES);
     }
 
     /** Whether enough values were deleted to compact the default CF. */
-    boolean hasSpaceToReclaim(GcSettings.CompactAt thresholds) {
+    boolean hasSpaceToReclaim(GcSettings.CompactionThresholds thresholds) {
       return thresholds.isReached(
           deletedValues, deletedValues + liveValues, deletedValues * meanValueBytes);
     }
   }
 
-  private Map<Long, History> byId = new HashMap<>();
-  private TreeMap<byte[], History> byStart = new TreeMap<>(Bytes.ORDER);
-  private long credit;
+  private Map<Long, RegionState> byId = new HashMap<>();
+  private TreeMap<byte[], RegionState> byStart = new TreeMap<>(Bytes.ORDER);
+  private long recordBudget;
   private final KvEngine engine;
   private final SavedSurveys saved;
 
   /** Saved results whose regions have not been seen since the start; null until they are loaded. */
-  private @Nullable Map<Long, Mark> restored;
+  private @Nullable Map<Long, ScanResult> restored;
 
   SurveySchedule(KvEngine engine) {
     this.engine = engine;
@@ -131,11 +131,11 @@ final class SurveySchedule {
   }
 
   /** Records the result of a finished scan. */
-  void onScanned(History history, Mark mark) {
-    history.mark = mark;
-    history.missedRows = false;
-    if (mark.surveyed()) {
-      saved.save(history.region.id(), mark);
+  void onScanned(RegionState state, ScanResult lastScan) {
+    state.lastScan = lastScan;
+    state.missedRows = false;
+    if (lastScan.surveyed()) {
+      saved.save(state.region.id(), lastScan);
     }
   }
 
@@ -153,45 +153,45 @@ final class SurveySchedule {
    */
   private boolean tryRefresh(List<LocalRegion> regions) {
     for (LocalRegion region : regions) {
-      History history = byId.get(region.id());
-      if (history == null
-          || !Arrays.equals(history.region.start(), region.start())
-          || !Arrays.equals(history.region.end(), region.end())) {
+      RegionState state = byId.get(region.id());
+      if (state == null
+          || !Arrays.equals(state.region.start(), region.start())
+          || !Arrays.equals(state.region.end(), region.end())) {
         return false;
       }
-      if (history.region.dataIndex() != region.dataIndex()) {
-        history.region = region;
+      if (state.region.dataIndex() != region.dataIndex()) {
+        state.region = region;
       }
     }
     return regions.size() == byId.size();
   }
 
   private void rebuild(List<LocalRegion> regions) {
-    Map<Long, Mark> unseen = restored == null ? saved.load() : restored;
+    Map<Long, ScanResult> unseen = restored == null ? saved.load() : restored;
     restored = unseen;
-    Map<Long, History> known = byId;
+    Map<Long, RegionState> previous = byId;
     byId = new HashMap<>();
     byStart = new TreeMap<>(Bytes.ORDER);
     for (LocalRegion region : regions) {
-      History history = known.remove(region.id());
-      if (history == null) {
-        history = new History(region);
-        Mark before = unseen.remove(region.id());
-        history.mark = before == null ? null : afterRestart(region, before);
+      RegionState state = previous.remove(region.id());
+      if (state == null) {
+        state = new RegionState(region);
+        ScanResult savedResult = unseen.remove(region.id());
+        state.lastScan = savedResult == null ? null : afterRestart(region, savedResult);
       }
-      history.region = region;
-      byId.put(region.id(), history);
-      byStart.put(KeyCodec.dataKey(region.start()), history);
+      state.region = region;
+      byId.put(region.id(), state);
+      byStart.put(KeyCodec.dataKey(region.start()), state);
     }
-    known.keySet().forEach(saved::forget);
+    previous.keySet().forEach(saved::delete);
   }
 
   private void onMissed(KeyRange rows) {
     byte[] first = Objects.requireNonNullElse(byStart.floorKey(rows.start()), rows.start());
-    for (History history : byStart.subMap(first, rows.end()).values()) {
-      if (Bytes.compare(rows.start(), KeyCodec.dataEndKey(history.region.end())) < 0) {
-        history.missedRows = true;
-        history.mark = null;
+    for (RegionState state : byStart.subMap(first, rows.end()).values()) {
+      if (Bytes.compare(rows.start(), KeyCodec.dataEndKey(state.region.end())) < 0) {
+        state.missedRows = true;
+        state.lastScan = null;
       }
     }
   }
@@ -206,68 +206,69 @@ final class SurveySchedule {
    * space.
    */
   void onValueDeleted(byte[] key) {
-    Map.Entry<byte[], History> region = byStart.floorEntry(key);
+    Map.Entry<byte[], RegionState> region = byStart.floorEntry(key);
     if (region != null) {
       region.getValue().deletedValues++;
     }
   }
 
   /** The regions to scan in this round. */
-  List<History> due(SafePoints safePoints, GcSettings settings) {
+  List<RegionState> due(SafePoints safePoints, GcSettings settings) {
     boolean survey = settings.compactionFilter();
-    List<History> due = new ArrayList<>();
-    List<Map.Entry<Mark, History>> changed = new ArrayList<>();
-    for (History history : byStart.values()) {
-      LocalRegion region = history.region;
-      long safePoint = safePoints.within(region.start(), region.end());
-      Mark mark = history.mark;
+    List<RegionState> due = new ArrayList<>();
+    List<Map.Entry<ScanResult, RegionState>> changed = new ArrayList<>();
+    for (RegionState state : byStart.values()) {
+      LocalRegion region = state.region;
+      long safePoint = safePoints.forRange(region.start(), region.end());
+      ScanResult lastScan = state.lastScan;
       if (safePoint == TimeStamp.ZERO) {
         continue;
       }
-      if (mark == null
-          || mark.surveyed() != survey
-          || (survey && history.hasSpaceToReclaim(settings.compactAt()))) {
-        due.add(history);
-      } else if (Long.compareUnsigned(safePoint, mark.safePoint()) > 0) {
-        long entries = region.dataIndex() - mark.index();
-        if (Long.compareUnsigned(safePoint, mark.dueAt()) >= 0
-            || (entries != 0 && (!survey || entries * RECORDS_PER_ENTRY >= mark.records()))) {
-          due.add(history);
+      if (lastScan == null
+          || lastScan.surveyed() != survey
+          || (survey && state.hasSpaceToReclaim(settings.compactAt()))) {
+        due.add(state);
+      } else if (Long.compareUnsigned(safePoint, lastScan.safePoint()) > 0) {
+        long entries = region.dataIndex() - lastScan.index();
+        if (Long.compareUnsigned(safePoint, lastScan.dueAt()) >= 0
+            || (entries != 0 && (!survey || entries * RECORDS_PER_ENTRY >= lastScan.records()))) {
+          due.add(state);
         } else if (entries != 0) {
-          changed.add(Map.entry(mark, history));
+          changed.add(Map.entry(lastScan, state));
         }
       }
     }
-    due.sort(Comparator.comparingLong(History::expectedGarbage).reversed());
+    due.sort(Comparator.comparingLong(RegionState::expectedGarbage).reversed());
     addWithinBudget(changed, due);
     return due;
   }
 
-  private Mark afterRestart(LocalRegion region, Mark mark) {
-    long entries = region.dataIndex() - mark.index();
+  private ScanResult afterRestart(LocalRegion region, ScanResult lastScan) {
+    long entries = region.dataIndex() - lastScan.index();
     boolean unchanged =
         entries > 0
             && entries <= IDLE_ENTRIES
-            && Math.abs(estimate(region) - mark.estimate()) < mark.estimate() / 100;
+            && Math.abs(estimate(region) - lastScan.estimate()) < lastScan.estimate() / 100;
     return unchanged
-        ? new Mark(
-            mark.surveyed(),
-            mark.safePoint(),
+        ? new ScanResult(
+            lastScan.surveyed(),
+            lastScan.safePoint(),
             region.dataIndex(),
-            mark.records(),
-            mark.dueAt(),
-            mark.estimate())
-        : mark;
+            lastScan.records(),
+            lastScan.dueAt(),
+            lastScan.estimate())
+        : lastScan;
   }
 
-  private void addWithinBudget(List<Map.Entry<Mark, History>> changed, List<History> due) {
-    credit = Math.min(credit + RECORDS_PER_ROUND, RECORDS_PER_ROUND);
+  private void addWithinBudget(
+      List<Map.Entry<ScanResult, RegionState>> changed, List<RegionState> due) {
+    recordBudget = Math.min(recordBudget + RECORDS_PER_ROUND, RECORDS_PER_ROUND);
     changed.sort(Comparator.comparingLong(entry -> entry.getKey().safePoint()));
-    for (Map.Entry<Mark, History> entry : changed) {
-      if (credit <= 0) {
+    for (Map.Entry<ScanResult, RegionState> entry : changed) {
+      if (recordBudget <= 0) {
         return;
       }
-      credit -= entry.getKey().records() + SURVEY_OVERHEAD;
+      recordBudget -= entry.getKey().records() + SURVEY_OVERHEAD;
       due.add(entry.getValue());
     }
   }

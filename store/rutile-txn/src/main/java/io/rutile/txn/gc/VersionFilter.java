@@ -39,39 +39,39 @@ import org.jspecify.annotations.Nullable;
  */
 public final class VersionFilter implements CompactionFilter {
   /** The number of records after which a compaction closes its iterator, which pins memtables. */
-  private static final int VIEW_RECORDS = Threshold.of(1 << 18);
+  private static final int RECORDS_PER_ITERATOR = Threshold.of(1 << 18);
 
   /** The maximum number of rows per report. */
-  private static final int REPORT_MAX = Threshold.of(512);
+  private static final int MAX_ROWS_PER_REPORT = Threshold.of(512);
 
   /**
    * The length of a memcomparable group: eight bytes and a marker. After the data prefix, an
    * encoded key consists of such groups.
    */
-  private static final int GROUP = 9;
+  private static final int GROUP_BYTES = 9;
 
   /** Receives the rows whose garbage a compaction cannot drop completely. Must not block. */
   @FunctionalInterface
-  interface Leftovers {
+  interface RemainingGarbageListener {
     /**
      * @param rows one or more on-disk keys without timestamps, in ascending order
      */
-    void report(List<byte[]> rows, SafePoints inForce);
+    void report(List<byte[]> rows, SafePoints activeSafePoints);
   }
 
-  private volatile boolean on;
+  private volatile boolean active;
   private volatile @Nullable EngineReader engine;
   private volatile @Nullable SafePoints safePoints;
-  private volatile Leftovers leftovers = (rows, inForce) -> {};
+  private volatile RemainingGarbageListener listener = (rows, activeSafePoints) -> {};
   private volatile @Nullable GcMetrics metrics;
 
   /**
    * Enables the filter. Rows whose garbage a compaction cannot drop completely go to {@code sink}.
    */
-  void bind(EngineReader compacted, Leftovers sink, GcMetrics counts) {
-    engine = compacted;
-    leftovers = sink;
-    metrics = counts;
+  void bind(EngineReader reader, RemainingGarbageListener sink, GcMetrics gcMetrics) {
+    engine = reader;
+    listener = sink;
+    metrics = gcMetrics;
   }
 
   /** Sets the safe points for compactions that start from now on. */
@@ -79,25 +79,31 @@ public final class VersionFilter implements CompactionFilter {
     safePoints = newest;
   }
 
-  void setOn(boolean enabled) {
-    on = enabled;
+  void setEnabled(boolean enabled) {
+    active = enabled;
   }
 
   @Override
   public @Nullable Run begin() {
-    SafePoints inForce = safePoints;
-    GcMetrics counts = metrics;
-    EngineReader compacted = engine;
-    if (!on || compacted == null || counts == null || inForce == null || inForce.isNone()) {
+    SafePoints activeSafePoints = safePoints;
+    GcMetrics gcMetrics = metrics;
+    EngineReader reader = engine;
+    if (!active
+        || reader == null
+        || gcMetrics == null
+        || activeSafePoints == null
+        || activeSafePoints.isNone()) {
       return null;
     }
-    counts.filterRuns.increment();
-    return new Pass(inForce, counts, new LiveRecords(compacted));
+    gcMetrics.filterRuns.increment();
+    return new FilterRun(activeSafePoints, gcMetrics, new LiveRecords(reader));
   }
 
   /** Whether a write CF key has the form of an MVCC version. Raw keys there do not. */
   public static boolean isVersion(byte[] key, int rowLength) {
-    return rowLength > GROUP && (rowLength - 1) % GROUP == 0 && key[0] == KeyCodec.DATA_PREFIX;
+    return rowLength > GROUP_BYTES
+        && (rowLength - 1) % GROUP_BYTES == 0
+        && key[0] == KeyCodec.DATA_PREFIX;
   }
 
   /**
@@ -114,16 +120,16 @@ public final class VersionFilter implements CompactionFilter {
     return write.type() == WriteType.PUT && !write.hasShortValue();
   }
 
-  private final class Pass implements Run {
-    private final SafePoints inForce;
-    private final GcMetrics counts;
+  private final class FilterRun implements Run {
+    private final SafePoints activeSafePoints;
+    private final GcMetrics gcMetrics;
     private final WriteRef write = new WriteRef();
     private byte @Nullable [] row;
     private long safePoint;
     private long lastTimestamp;
     private final LiveRecords live;
     private long seen;
-    private byte[] current = Bytes.EMPTY;
+    private byte[] currentKey = Bytes.EMPTY;
 
     /**
      * The row's newest Put or Delete at or below the safe point, unless that record is known to be
@@ -141,28 +147,29 @@ public final class VersionFilter implements CompactionFilter {
     private boolean reported;
     private List<byte[]> rows = new ArrayList<>();
 
-    Pass(SafePoints inForce, GcMetrics counts, LiveRecords live) {
+    FilterRun(SafePoints activeSafePoints, GcMetrics gcMetrics, LiveRecords live) {
       this.live = live;
-      this.inForce = inForce;
-      this.counts = counts;
+      this.activeSafePoints = activeSafePoints;
+      this.gcMetrics = gcMetrics;
     }
 
     @Override
     public boolean needsValue(byte[] key) {
-      if (++seen % VIEW_RECORDS == 0) {
+      if (++seen % RECORDS_PER_ITERATOR == 0) {
         live.close();
       }
-      current = key;
+      currentKey = key;
       int length = key.length - KeyCodec.TIMESTAMP_LENGTH;
       if (!isVersion(key, length)) {
         return false;
       }
       long timestamp = KeyCodec.timestamp(key);
-      byte[] before = row;
-      if (before == null || !Arrays.equals(before, 0, before.length, key, 0, length)) {
+      byte[] previousRow = row;
+      if (previousRow == null
+          || !Arrays.equals(previousRow, 0, previousRow.length, key, 0, length)) {
         byte[] next = Arrays.copyOf(key, length);
         row = next;
-        safePoint = inForce.withinRow(next);
+        safePoint = activeSafePoints.forRow(next);
         newestKey = null;
         hidden = false;
         reported = false;
@@ -187,7 +194,7 @@ public final class VersionFilter implements CompactionFilter {
       hidden = hidden || (newestKey != null && live.contains(newestKey, newestValue));
       boolean newest = !hidden;
       if (newest) {
-        newestKey = current;
+        newestKey = currentKey;
         newestValue = value;
       }
       if (needsWorker(write, newest)) {
@@ -202,16 +209,16 @@ public final class VersionFilter implements CompactionFilter {
       if (!reported) {
         reported = true;
         rows.add(key);
-        if (rows.size() >= REPORT_MAX) {
+        if (rows.size() >= MAX_ROWS_PER_REPORT) {
           flushRows();
         }
       }
     }
 
     private void flushRows() {
-      List<byte[]> full = rows;
+      List<byte[]> batch = rows;
       rows = new ArrayList<>();
-      leftovers.report(full, inForce);
+      listener.report(batch, activeSafePoints);
     }
 
     @Override
@@ -220,8 +227,8 @@ public final class VersionFilter implements CompactionFilter {
       if (!rows.isEmpty()) {
         flushRows();
       }
-      counts.filtered.add(dropped + droppedLocks);
-      counts.filteredLocks.add(droppedLocks);
+      gcMetrics.filtered.add(dropped + droppedLocks);
+      gcMetrics.filteredLocks.add(droppedLocks);
     }
   }
 }

@@ -24,7 +24,7 @@ final class VersionSurvey {
   private final WriteRef write = new WriteRef();
   private long records;
   private long garbage;
-  private long leftovers;
+  private long unfilterable;
   private long values;
   private long garbageValues;
 
@@ -37,10 +37,10 @@ final class VersionSurvey {
    * A histogram of the records that become garbage later, indexed by the bit length of the distance
    * from the safe point.
    */
-  private final long[] later = new long[Long.SIZE + 1];
+  private final long[] futureGarbage = new long[Long.SIZE + 1];
 
   /** The same histogram, for only those records that have a value in the default CF. */
-  private final long[] laterValues = new long[Long.SIZE + 1];
+  private final long[] futureGarbageValues = new long[Long.SIZE + 1];
 
   // State of the current row: its last Put or Delete above the safe point, and whether one at or
   // below it was seen.
@@ -85,15 +85,15 @@ final class VersionSurvey {
     }
     long ts = KeyCodec.timestamp(key);
     if (Long.compareUnsigned(ts, safePoint) > 0) {
-      due(type == WriteType.PUT ? newerChange : ts);
+      recordFutureGarbage(type == WriteType.PUT ? newerChange : ts);
       newerChange = type.changesValue() ? ts : newerChange;
       return;
     }
     if (hidden || type != WriteType.PUT) {
       garbage++;
-      leftovers += VersionFilter.needsWorker(write, !hidden) ? 1 : 0;
+      unfilterable += VersionFilter.needsWorker(write, !hidden) ? 1 : 0;
     } else {
-      due(newerChange);
+      recordFutureGarbage(newerChange);
     }
     hidden |= type.changesValue();
   }
@@ -109,11 +109,11 @@ final class VersionSurvey {
   }
 
   /** Counts the current record as becoming garbage at the given safe point; 0 means never. */
-  private void due(long timestamp) {
+  private void recordFutureGarbage(long timestamp) {
     if (timestamp != 0) {
       int bits = Long.SIZE - Long.numberOfLeadingZeros(timestamp - safePoint);
-      later[bits]++;
-      laterValues[bits] += VersionFilter.hasLongValue(write) ? 1 : 0;
+      futureGarbage[bits]++;
+      futureGarbageValues[bits] += VersionFilter.hasLongValue(write) ? 1 : 0;
     }
   }
 
@@ -122,12 +122,12 @@ final class VersionSurvey {
   }
 
   /** Whether some garbage needs the worker, because a compaction would keep it. */
-  boolean hasLeftovers() {
-    return leftovers > 0;
+  boolean hasUnfilterableGarbage() {
+    return unfilterable > 0;
   }
 
   /** Whether the region has enough garbage for a compaction of the write CF. */
-  boolean reaches(GcSettings.CompactAt thresholds) {
+  boolean reachesThresholds(GcSettings.CompactionThresholds thresholds) {
     return thresholds.isReached(garbage, records, bytesOf(garbageValues));
   }
 
@@ -157,14 +157,14 @@ final class VersionSurvey {
    *
    * @param collected whether the current garbage has been removed since the survey
    */
-  long worthAt(GcSettings.CompactAt enough, boolean collected) {
+  long compactionDueAt(GcSettings.CompactionThresholds thresholds, boolean collected) {
     long total = collected ? records - garbage : records;
     long sum = collected ? 0 : garbage;
     long valueSum = collected ? 0 : garbageValues;
     for (int bits = 1; bits <= Long.SIZE; bits++) {
-      sum += later[bits];
-      valueSum += laterValues[bits];
-      if (enough.isReached(sum, total, bytesOf(valueSum))) {
+      sum += futureGarbage[bits];
+      valueSum += futureGarbageValues[bits];
+      if (thresholds.isReached(sum, total, bytesOf(valueSum))) {
         return safePoint + (1L << (bits - 1));
       }
     }

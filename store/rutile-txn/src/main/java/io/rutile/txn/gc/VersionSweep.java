@@ -32,20 +32,20 @@ final class VersionSweep {
    */
   static GarbageSweep.Batch next(
       EngineReader reader, byte[] from, byte[] end, GarbageSweep.Params params) {
-    return new Run(reader, params, false).within(from, end);
+    return new Run(reader, params, false).scan(from, end);
   }
 
   /** Like {@link #next}, but only for keys with garbage that {@link VersionFilter} cannot drop. */
-  static GarbageSweep.Batch nextLeftovers(
+  static GarbageSweep.Batch nextUnfilterable(
       EngineReader reader, byte[] from, byte[] end, GarbageSweep.Params params) {
-    return new Run(reader, params, true).within(from, end);
+    return new Run(reader, params, true).scan(from, end);
   }
 
   /** The state of one batch. Owned by one thread. */
   private static final class Run {
     private final EngineReader reader;
     private final GarbageSweep.Params params;
-    private final boolean onlyLeftovers;
+    private final boolean onlyUnfilterable;
     private final TxnChanges changes = new TxnChanges();
     private final WriteRef write = new WriteRef();
     private long scanned;
@@ -53,19 +53,19 @@ final class VersionSweep {
     private int keys;
     private long dueAt = TimeStamp.MAX;
 
-    Run(EngineReader reader, GarbageSweep.Params params, boolean onlyLeftovers) {
-      this.onlyLeftovers = onlyLeftovers;
+    Run(EngineReader reader, GarbageSweep.Params params, boolean onlyUnfilterable) {
+      this.onlyUnfilterable = onlyUnfilterable;
       this.reader = reader;
       this.params = params;
     }
 
-    GarbageSweep.Batch within(byte[] from, byte[] end) {
+    GarbageSweep.Batch scan(byte[] from, byte[] end) {
       byte[] next = null;
       try (EngineIterator writes = reader.iterator(Cf.WRITE, from, end, SCAN)) {
         boolean valid = writes.seek(from);
         while (valid) {
           byte[] key = KeyCodec.truncateTimestamp(writes.key());
-          if (isFull() || !walk(writes, key)) {
+          if (isFull() || !scanVersions(writes, key)) {
             next = key;
             break;
           }
@@ -87,32 +87,32 @@ final class VersionSweep {
      *
      * @return false if the batch is full and the key must be scanned again
      */
-    private boolean walk(EngineIterator writes, byte[] key) {
+    private boolean scanVersions(EngineIterator writes, byte[] key) {
       long newerChange = 0;
       boolean kept = false;
       boolean valid = true;
       while (valid) {
-        byte[] at = writes.key();
-        if (!KeyCodec.isVersionOf(at, key)) {
+        byte[] versionKey = writes.key();
+        if (!KeyCodec.isVersionOf(versionKey, key)) {
           return true;
         }
         scanned++;
-        long ts = KeyCodec.timestamp(at);
+        long ts = KeyCodec.timestamp(versionKey);
         WriteType type = write.parse(writes.value()).type();
-        boolean old = Long.compareUnsigned(ts, params.safePoint()) <= 0;
-        boolean garbage = old && (kept || type != WriteType.PUT);
-        if (garbage && (!onlyLeftovers || VersionFilter.needsWorker(write, !kept))) {
+        boolean belowSafePoint = Long.compareUnsigned(ts, params.safePoint()) <= 0;
+        boolean garbage = belowSafePoint && (kept || type != WriteType.PUT);
+        if (garbage && (!onlyUnfilterable || VersionFilter.needsWorker(write, !kept))) {
           boolean complete = collect(key);
           writes.seek(Bytes.next(KeyCodec.appendTimestamp(key, 0)));
           return complete;
         }
         if (type.changesValue()) {
-          due(newerChange);
+          updateDueAt(newerChange);
           newerChange = ts;
-          kept = old;
+          kept = belowSafePoint;
         }
         if (type != WriteType.PUT) {
-          due(ts);
+          updateDueAt(ts);
         }
         valid = writes.next();
       }
@@ -128,7 +128,7 @@ final class VersionSweep {
       return progress.complete();
     }
 
-    private void due(long timestamp) {
+    private void updateDueAt(long timestamp) {
       if (timestamp != 0 && Long.compareUnsigned(timestamp, dueAt) < 0) {
         dueAt = timestamp;
       }

@@ -7,8 +7,8 @@
  *   <li>{@code GcWorker} polls the safe point and starts a round.
  *   <li>{@code VersionFilter} drops old versions during compactions, and passes the rows that it
  *       cannot finish to {@code ReportedRows}.
- *   <li>{@code LocalCollection} visits the regions that {@code SurveySchedule} picks. It counts
- *       their garbage ({@code VersionSurvey}), deletes it ({@code VersionSweep}) and compacts them.
+ *   <li>{@code LocalGc} visits the regions that {@code SurveySchedule} picks. It counts their
+ *       garbage ({@code VersionSurvey}), deletes it ({@code VersionSweep}) and compacts them.
  *   <li>{@code LocalRemover} writes all those deletions, without Raft.
  * </ol>
  *

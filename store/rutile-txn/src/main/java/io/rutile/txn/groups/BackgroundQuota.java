@@ -22,17 +22,17 @@ import java.util.function.LongSupplier;
  *
  * <p>Two limits apply. TiKV's limit covers the background jobs of resource groups: it falls to one
  * core while the store uses 60 to 70% of the machine, and recovers by a tenth at a time. The
- * {@linkplain #pace pacing limit} is set while foreground requests are slow, and also covers GC and
- * backups.
+ * {@linkplain #setPacingLimit pacedExecutor limit} is set while foreground requests are slow, and
+ * also covers GC and backups.
  *
  * <p>Elapsed time is charged, so a step also pays for disk waits. Thread-safe.
  */
 public final class BackgroundQuota {
-  private static final int WAITING_MAX = 10_000;
-  private static final double TIGHTEN_FROM = 0.6;
-  private static final double TIGHTEST_FROM = 0.7;
-  private static final double RECOVERY = 1.1;
-  private static final double LEEWAY = 0.9;
+  private static final int MAX_WAITING = 10_000;
+  private static final double THROTTLE_START_LOAD = 0.6;
+  private static final double THROTTLE_FULL_LOAD = 0.7;
+  private static final double RECOVERY_FACTOR = 1.1;
+  private static final double HYSTERESIS = 0.9;
   private static final double PERCENT = 100;
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
@@ -40,13 +40,13 @@ public final class BackgroundQuota {
   private static final long MIN_STEP_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
   /** While paced, unused time accumulates for at most this long. */
-  private static final long PACED_SAVINGS_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long PACED_BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
    * While paced, a debt is repaid and the queue drains within this time, so that clients do not
    * time out.
    */
-  private static final long PACED_WAIT_NANOS = 5 * SECOND;
+  private static final long PACED_MAX_WAIT_NANOS = 5 * SECOND;
 
   private static final int ESTIMATE_WEIGHT = 8;
 
@@ -56,7 +56,7 @@ public final class BackgroundQuota {
   private final CompatCounter.Child consumed;
 
   /** The pacing limit in cores; 0 for none. */
-  private volatile double pace;
+  private volatile double pacingLimit;
 
   /**
    * Guarded by {@code this}, like the fields below. The two queues are served alternately, so that
@@ -74,14 +74,14 @@ public final class BackgroundQuota {
   private double maxRate;
 
   private double rate;
-  private double savedNanos;
-  private long filledNanos;
+  private double balanceNanos;
+  private long lastRefillNanos;
 
   BackgroundQuota(Clock clock, Timers timers, int cores, MetricRegistry metrics) {
     this.clock = clock;
     this.timers = timers;
     this.cores = cores;
-    this.filledNanos = clock.monotonicNanos();
+    this.lastRefillNanos = clock.monotonicNanos();
     this.consumed =
         metrics
             .counter(
@@ -96,22 +96,22 @@ public final class BackgroundQuota {
             "CPU quota of background tasks, in percent of one core",
             "type")
         .labels("cpu")
-        .callback(() -> rate() * PERCENT);
+        .setSource(() -> rate() * PERCENT);
   }
 
   /** Returns the current limit in cores. */
   synchronized double rate() {
-    return isPaced() ? Math.min(rate, pace) : rate;
+    return isPaced() ? Math.min(rate, pacingLimit) : rate;
   }
 
   /** Sets the pacing limit in cores; 0 removes it. */
-  public synchronized void pace(double cores) {
-    fill();
-    pace = cores;
+  public synchronized void setPacingLimit(double cores) {
+    refill();
+    pacingLimit = cores;
   }
 
   public boolean isPaced() {
-    return pace > 0;
+    return pacingLimit > 0;
   }
 
   /**
@@ -119,20 +119,21 @@ public final class BackgroundQuota {
    */
   synchronized void setLimit(long percent) {
     double share = percent <= 0 ? 1 : percent / PERCENT;
-    double changed = cores * Math.min(share, TIGHTEST_FROM);
-    if (changed != maxRate) {
-      maxRate = changed;
-      rate = changed;
+    double newMaxRate = cores * Math.min(share, THROTTLE_FULL_LOAD);
+    if (newMaxRate != maxRate) {
+      maxRate = newMaxRate;
+      rate = newMaxRate;
     }
   }
 
   synchronized void adjust(double load) {
     double minRate = Math.min(1, maxRate);
-    if (load > TIGHTEN_FROM) {
-      double pressure = Math.min(1, (load - TIGHTEN_FROM) / (TIGHTEST_FROM - TIGHTEN_FROM));
+    if (load > THROTTLE_START_LOAD) {
+      double pressure =
+          Math.min(1, (load - THROTTLE_START_LOAD) / (THROTTLE_FULL_LOAD - THROTTLE_START_LOAD));
       rate = Math.min(rate, maxRate + (minRate - maxRate) * pressure);
-    } else if (rate < LEEWAY * maxRate && load < LEEWAY * TIGHTEN_FROM) {
-      rate = Math.min(maxRate, rate * RECOVERY);
+    } else if (rate < HYSTERESIS * maxRate && load < HYSTERESIS * THROTTLE_START_LOAD) {
+      rate = Math.min(maxRate, rate * RECOVERY_FACTOR);
     } else {
       rate = maxRate;
     }
@@ -147,7 +148,7 @@ public final class BackgroundQuota {
    * Returns an executor that runs the steps of one of the store's own jobs on a pool, throttled
    * while a pacing limit is set.
    */
-  public Executor pacing(TaskPool pool) {
+  public Executor pacedExecutor(TaskPool pool) {
     return step -> {
       if (!isPaced() || !admit(jobs, () -> pool.resume(Priority.LOW, metered(step)))) {
         pool.resume(Priority.LOW, step);
@@ -156,7 +157,7 @@ public final class BackgroundQuota {
   }
 
   /** Charges a blocking job for its work, and completes when it may continue. */
-  public CompletableFuture<Void> afterWorking(long nanos) {
+  public CompletableFuture<Void> chargeAndWait(long nanos) {
     CompletableFuture<Void> ready = new CompletableFuture<>();
     if (isPaced()) {
       charge(nanos);
@@ -171,7 +172,7 @@ public final class BackgroundQuota {
   private boolean admit(Queue<Runnable> queue, Runnable step) {
     synchronized (this) {
       if (waiting() > 0 || delayNanos() > 0) {
-        if (queue.size() >= WAITING_MAX) {
+        if (queue.size() >= MAX_WAITING) {
           return false;
         }
         queue.add(step);
@@ -215,16 +216,16 @@ public final class BackgroundQuota {
 
   /** The time until the next step may start. */
   private long delayNanos() {
-    fill();
-    long delay = (long) Math.ceil(-savedNanos / rate());
+    refill();
+    long delay = (long) Math.ceil(-balanceNanos / rate());
     if (isPaced() && waiting() > 0) {
-      delay = Math.min(delay, releasedNanos + PACED_WAIT_NANOS / waiting() - filledNanos);
+      delay = Math.min(delay, releasedNanos + PACED_MAX_WAIT_NANOS / waiting() - lastRefillNanos);
     }
     return Math.max(0, delay);
   }
 
   private void prepay() {
-    savedNanos -= estimateNanos;
+    balanceNanos -= estimateNanos;
     prepaidNanos += estimateNanos;
   }
 
@@ -238,33 +239,33 @@ public final class BackgroundQuota {
    */
   public Runnable metered(Runnable task, LongSupplier suspendedNanos) {
     return () -> {
-      long began = clock.monotonicNanos();
+      long startNanos = clock.monotonicNanos();
       try {
         task.run();
       } finally {
-        charge(clock.monotonicNanos() - began - suspendedNanos.getAsLong());
+        charge(clock.monotonicNanos() - startNanos - suspendedNanos.getAsLong());
       }
     };
   }
 
   private synchronized void charge(long nanos) {
     consumed.add(TimeUnit.NANOSECONDS.toMicros(nanos));
-    fill();
+    refill();
     long cost = Math.max(nanos, MIN_STEP_NANOS);
     double refund = Math.min(prepaidNanos, estimateNanos);
     prepaidNanos -= refund;
-    savedNanos += refund - cost;
+    balanceNanos += refund - cost;
     estimateNanos += (Math.min(cost, SECOND) - estimateNanos) / ESTIMATE_WEIGHT;
   }
 
-  private void fill() {
+  private void refill() {
     long now = clock.monotonicNanos();
     double cores = rate();
-    savedNanos += (now - filledNanos) * cores;
-    savedNanos =
+    balanceNanos += (now - lastRefillNanos) * cores;
+    balanceNanos =
         isPaced()
-            ? Math.clamp(savedNanos, -cores * PACED_WAIT_NANOS, cores * PACED_SAVINGS_NANOS)
-            : Math.min(savedNanos, cores * SECOND);
-    filledNanos = now;
+            ? Math.clamp(balanceNanos, -cores * PACED_MAX_WAIT_NANOS, cores * PACED_BURST_NANOS)
+            : Math.min(balanceNanos, cores * SECOND);
+    lastRefillNanos = now;
   }
 }

@@ -28,8 +28,8 @@ import java.util.Set;
  */
 public final class ResourceGroups {
   private static final String DEFAULT = "default";
-  private static final int MEDIUM_FROM = 6;
-  private static final int HIGH_FROM = 11;
+  private static final int MIN_MEDIUM_RANK = 6;
+  private static final int MIN_HIGH_RANK = 11;
   private static final int MEDIUM = 8;
   private static final int WEIGHT_RANGE = 8;
 
@@ -49,14 +49,15 @@ public final class ResourceGroups {
   /**
    * All groups by name.
    *
-   * @param other the fallback for unknown names
-   * @param differ whether there are several groups, or one with a priority or background jobs
+   * @param fallback the fallback for unknown names
+   * @param hasNonDefault whether there are several groups, or one with a priority or background
+   *     jobs
    */
-  private record Groups(Map<String, Group> byName, Group other, boolean differ) {
+  private record Groups(Map<String, Group> byName, Group fallback, boolean hasNonDefault) {
     static final Groups NONE = new Groups(Map.of(), Group.NONE, false);
 
     Group of(String name) {
-      return byName.getOrDefault(name, other);
+      return byName.getOrDefault(name, fallback);
     }
   }
 
@@ -81,28 +82,28 @@ public final class ResourceGroups {
       }
     }
     Map<String, Group> byName = new HashMap<>();
-    boolean differ = all.size() > 1;
+    boolean hasNonDefault = all.size() > 1;
     Map<Priority, Long> maxRates = new EnumMap<>(Priority.class);
     for (ResourceGroup group : all) {
-      maxRates.merge(ranked(rankOf(group), Priority.NORMAL), rateOf(group), Math::max);
+      maxRates.merge(toPriority(rankOf(group), Priority.NORMAL), rateOf(group), Math::max);
     }
     for (ResourceGroup group : all) {
       String name = group.getName().toLowerCase(Locale.ROOT);
       long rank = rankOf(group);
       double rate = rateOf(group);
       double weight =
-          rate == 0 ? 1 : rate / maxRates.getOrDefault(ranked(rank, Priority.NORMAL), 1L);
-      Group known =
+          rate == 0 ? 1 : rate / maxRates.getOrDefault(toPriority(rank, Priority.NORMAL), 1L);
+      Group current =
           new Group(
               rank,
               group.hasBackgroundSettings()
                   ? Set.copyOf(group.getBackgroundSettings().getJobTypesList())
                   : jobs,
               new Share(name, Math.max(weight, 1.0 / WEIGHT_RANGE)));
-      byName.put(name, known);
-      differ |= rank < MEDIUM_FROM || rank >= HIGH_FROM || !known.jobs.isEmpty();
+      byName.put(name, current);
+      hasNonDefault |= rank < MIN_MEDIUM_RANK || rank >= MIN_HIGH_RANK || !current.jobs.isEmpty();
     }
-    groups = new Groups(byName, byName.getOrDefault(DEFAULT, Group.NONE), differ);
+    groups = new Groups(byName, byName.getOrDefault(DEFAULT, Group.NONE), hasNonDefault);
     quota.setLimit(limitPercent);
   }
 
@@ -135,25 +136,25 @@ public final class ResourceGroups {
   }
 
   public TaskPriority priorityOf(Context context) {
-    Groups known = groups;
+    Groups current = groups;
     Priority requested = Priority.of(context.getPriority());
-    if (known == Groups.NONE) {
+    if (current == Groups.NONE) {
       return new TaskPriority(requested, false);
     }
     ResourceControlContext control = context.getResourceControlContext();
     long rank = control.getOverridePriority();
-    if (!known.differ) {
-      return new TaskPriority(rank == 0 ? requested : ranked(rank, requested), false);
+    if (!current.hasNonDefault) {
+      return new TaskPriority(rank == 0 ? requested : toPriority(rank, requested), false);
     }
-    Group group = known.of(control.getResourceGroupName());
+    Group group = current.of(control.getResourceGroupName());
     return new TaskPriority(
-        ranked(rank == 0 ? group.rank : rank, requested),
+        toPriority(rank == 0 ? group.rank : rank, requested),
         isBackground(group, context),
         group.share);
   }
 
-  private static Priority ranked(long rank, Priority requested) {
-    return rank < MEDIUM_FROM ? Priority.LOW : rank < HIGH_FROM ? requested : Priority.HIGH;
+  private static Priority toPriority(long rank, Priority requested) {
+    return rank < MIN_MEDIUM_RANK ? Priority.LOW : rank < MIN_HIGH_RANK ? requested : Priority.HIGH;
   }
 
   private static boolean isBackground(Group group, Context context) {

@@ -27,26 +27,26 @@ public final class ApiVersionGate {
     return storage;
   }
 
-  public @Nullable ModeViolation rawVersion(String command, APIVersion request) {
-    boolean served =
+  public @Nullable ModeViolation checkRawVersion(String command, APIVersion request) {
+    boolean supported =
         switch (storage) {
           case V1, V1TTL -> request == APIVersion.V1;
           default -> request == APIVersion.V2;
         };
-    return served ? null : new ModeViolation.VersionMismatch(command, storage, request);
+    return supported ? null : new ModeViolation.VersionMismatch(command, storage, request);
   }
 
-  public @Nullable ModeViolation rawKey(String command, APIVersion request, byte[] key) {
-    ModeViolation violation = rawVersion(command, request);
+  public @Nullable ModeViolation checkRawKey(String command, APIVersion request, byte[] key) {
+    ModeViolation violation = checkRawVersion(command, request);
     if (violation != null || storage != APIVersion.V2 || KeyMode.of(key) == KeyMode.RAW) {
       return violation;
     }
     return new ModeViolation.WrongKeyMode(command, storage, key);
   }
 
-  public @Nullable ModeViolation rawRange(
+  public @Nullable ModeViolation checkRawRange(
       String command, APIVersion request, byte[] start, byte[] end) {
-    ModeViolation violation = rawVersion(command, request);
+    ModeViolation violation = checkRawVersion(command, request);
     if (violation != null
         || storage != APIVersion.V2
         || KeyMode.ofRange(start, end) == KeyMode.RAW) {
@@ -55,48 +55,50 @@ public final class ApiVersionGate {
     return new ModeViolation.WrongRangeMode(command, storage, start, end);
   }
 
-  public @Nullable ModeViolation rawRanges(
+  public @Nullable ModeViolation checkRawRanges(
       String command, APIVersion request, List<KeyRange> ranges, boolean reverse) {
-    ModeViolation violation = rawVersion(command, request);
+    ModeViolation violation = checkRawVersion(command, request);
     for (int i = 0; violation == null && i < ranges.size(); i++) {
       byte[] start = ranges.get(i).getStartKey().toByteArray();
       byte[] end = ranges.get(i).getEndKey().toByteArray();
       violation =
-          reverse ? rawRange(command, request, end, start) : rawRange(command, request, start, end);
+          reverse
+              ? checkRawRange(command, request, end, start)
+              : checkRawRange(command, request, start, end);
     }
     return violation;
   }
 
-  public @Nullable ModeViolation txnVersion(String command, APIVersion request) {
-    boolean served =
+  public @Nullable ModeViolation checkTxnVersion(String command, APIVersion request) {
+    boolean supported =
         switch (storage) {
           case V1 -> request == APIVersion.V1;
           case V1TTL -> false;
           default -> request == APIVersion.V1 || request == APIVersion.V2;
         };
-    return served ? null : new ModeViolation.VersionMismatch(command, storage, request);
+    return supported ? null : new ModeViolation.VersionMismatch(command, storage, request);
   }
 
   /** Checks each item's key; {@code key} extracts the user key from an item. */
-  public <T> @Nullable ModeViolation txnKeys(
+  public <T> @Nullable ModeViolation checkTxnKeys(
       String command, APIVersion request, List<T> items, Function<T, byte[]> key) {
-    ModeViolation violation = txnVersion(command, request);
+    ModeViolation violation = checkTxnVersion(command, request);
     if (violation != null || storage != APIVersion.V2) {
       return violation;
     }
-    KeyMode wanted = txnMode(request);
+    KeyMode expectedMode = txnMode(request);
     for (T item : items) {
       byte[] userKey = key.apply(item);
-      if (KeyMode.of(userKey) != wanted) {
+      if (KeyMode.of(userKey) != expectedMode) {
         return new ModeViolation.WrongKeyMode(command, storage, userKey);
       }
     }
     return null;
   }
 
-  public @Nullable ModeViolation txnRange(
+  public @Nullable ModeViolation checkTxnRange(
       String command, APIVersion request, byte[] start, byte[] end) {
-    ModeViolation violation = txnVersion(command, request);
+    ModeViolation violation = checkTxnVersion(command, request);
     if (violation != null
         || storage != APIVersion.V2
         || KeyMode.ofRange(start, end) == txnMode(request)) {

@@ -43,7 +43,7 @@ public final class Latches {
   private final AtomicIntegerArray slots;
 
   /** For each contended slot, the tags that are held, each with its waiters in order. */
-  private final ConcurrentHashMap<Integer, Map<Integer, ArrayDeque<LatchHold>>> contended =
+  private final ConcurrentHashMap<Integer, Map<Integer, ArrayDeque<LatchRequest>>> contended =
       new ConcurrentHashMap<>();
 
   private final int mask;
@@ -66,17 +66,17 @@ public final class Latches {
    * @param onAcquired run once, by the releasing thread, if {@link #acquire} returns false; should
    *     only dispatch the command
    */
-  public LatchHold prepare(List<byte[]> keys, Runnable onAcquired) {
-    return LatchHold.of(keys, mask, onAcquired);
+  public LatchRequest prepare(List<byte[]> keys, Runnable onAcquired) {
+    return LatchRequest.of(keys, mask, onAcquired);
   }
 
   /** Returns whether all latches were acquired. If not, the hold's callback runs once they are. */
-  public boolean acquire(LatchHold hold) {
-    while (!hold.complete()) {
-      if (!acquireLatch(hold.nextLatch(), hold)) {
+  public boolean acquire(LatchRequest request) {
+    while (!request.isComplete()) {
+      if (!acquireLatch(request.nextLatch(), request)) {
         return false;
       }
-      hold.gotLatch();
+      request.onLatchAcquired();
     }
     return true;
   }
@@ -84,14 +84,14 @@ public final class Latches {
   /**
    * Releases all latches of a complete hold, and wakes the waiters that then have all of theirs.
    */
-  public void release(LatchHold hold) {
-    ArrayDeque<LatchHold> ready = null;
-    for (long latch : hold.latches()) {
-      LatchHold next = releaseLatch(latch);
+  public void release(LatchRequest request) {
+    ArrayDeque<LatchRequest> ready = null;
+    for (long latch : request.latches()) {
+      LatchRequest next = releaseLatch(latch);
       if (next == null) {
         continue;
       }
-      next.gotLatch();
+      next.onLatchAcquired();
       if (acquire(next)) {
         if (ready == null) {
           ready = new ArrayDeque<>(2);
@@ -100,15 +100,15 @@ public final class Latches {
       }
     }
     if (ready != null) {
-      ready.forEach(LatchHold::acquired);
+      ready.forEach(LatchRequest::wake);
     }
   }
 
-  private boolean acquireLatch(long latch, LatchHold hold) {
-    int slot = LatchHold.slotOf(latch);
-    int tag = LatchHold.tagOf(latch);
+  private boolean acquireLatch(long latch, LatchRequest request) {
+    int slot = LatchRequest.slotOf(latch);
+    int tag = LatchRequest.tagOf(latch);
     while (!slots.compareAndSet(slot, FREE, tag)) {
-      Attempt attempt = contend(slot, tag, hold);
+      Attempt attempt = contend(slot, tag, request);
       if (attempt != Attempt.SLOT_CHANGED) {
         return attempt == Attempt.ACQUIRED;
       }
@@ -116,14 +116,15 @@ public final class Latches {
     return true;
   }
 
-  private Attempt contend(int slot, int tag, LatchHold hold) {
+  private Attempt contend(int slot, int tag, LatchRequest request) {
     Attempt[] attempt = {Attempt.SLOT_CHANGED};
     contended.compute(
         slot,
-        (_, known) -> {
-          Map<Integer, ArrayDeque<LatchHold>> held = known == null ? markContended(slot) : known;
+        (_, existing) -> {
+          Map<Integer, ArrayDeque<LatchRequest>> held =
+              existing == null ? markContended(slot) : existing;
           if (held != null) {
-            attempt[0] = takeOrQueue(held, tag, hold);
+            attempt[0] = takeOrQueue(held, tag, request);
           }
           return held;
         });
@@ -134,39 +135,39 @@ public final class Latches {
    * Marks a slot as contended, and returns a map entry with its current holder. Returns null if the
    * holder has released the slot meanwhile.
    */
-  private @Nullable Map<Integer, ArrayDeque<LatchHold>> markContended(int slot) {
+  private @Nullable Map<Integer, ArrayDeque<LatchRequest>> markContended(int slot) {
     int holder = slots.get(slot);
     if (holder == FREE || !slots.compareAndSet(slot, holder, CONTENDED)) {
       return null;
     }
-    Map<Integer, ArrayDeque<LatchHold>> held = HashMap.newHashMap(2);
+    Map<Integer, ArrayDeque<LatchRequest>> held = HashMap.newHashMap(2);
     held.put(holder, new ArrayDeque<>(1));
     return held;
   }
 
   private static Attempt takeOrQueue(
-      Map<Integer, ArrayDeque<LatchHold>> held, int tag, LatchHold hold) {
-    ArrayDeque<LatchHold> waiters = held.get(tag);
+      Map<Integer, ArrayDeque<LatchRequest>> held, int tag, LatchRequest request) {
+    ArrayDeque<LatchRequest> waiters = held.get(tag);
     if (waiters == null) {
       held.put(tag, new ArrayDeque<>(1));
       return Attempt.ACQUIRED;
     }
-    waiters.add(hold);
+    waiters.add(request);
     return Attempt.QUEUED;
   }
 
   /** Returns the latch's next holder, or null if it has no waiter. */
-  private @Nullable LatchHold releaseLatch(long latch) {
-    int slot = LatchHold.slotOf(latch);
-    int tag = LatchHold.tagOf(latch);
+  private @Nullable LatchRequest releaseLatch(long latch) {
+    int slot = LatchRequest.slotOf(latch);
+    int tag = LatchRequest.tagOf(latch);
     if (slots.compareAndSet(slot, tag, FREE)) {
       return null;
     }
-    LatchHold[] next = new LatchHold[1];
+    LatchRequest[] next = new LatchRequest[1];
     contended.compute(
         slot,
         (_, held) -> {
-          ArrayDeque<LatchHold> waiters = held == null ? null : held.get(tag);
+          ArrayDeque<LatchRequest> waiters = held == null ? null : held.get(tag);
           if (held == null || waiters == null) {
             throw new IllegalStateException(
                 "latch slot " + slot + " released by a command that does not hold it");

@@ -7,8 +7,8 @@ import java.util.concurrent.atomic.AtomicLong;
 /** The memory budget of a store's lock tables. Thread-safe. */
 final class LockBudget {
   private final AtomicLong usedBytes = new AtomicLong();
-  private final CompatCounter.Child kept;
-  private final CompatCounter.Child full;
+  private final CompatCounter.Child successCount;
+  private final CompatCounter.Child fullCount;
 
   private volatile long regionLimitBytes;
   private volatile long storeLimitBytes;
@@ -20,14 +20,14 @@ final class LockBudget {
             "Pessimistic lock requests kept in memory (success) or replicated at the memory limit"
                 + " (full)",
             "result");
-    kept = results.labels("success");
-    full = results.labels("full");
+    successCount = results.labels("success");
+    fullCount = results.labels("full");
     metrics
         .gauge(
             "tikv_pessimistic_lock_memory_size",
             "Size of the in-memory pessimistic locks, in bytes")
         .labels()
-        .callback(usedBytes::get);
+        .setSource(usedBytes::get);
   }
 
   void setLimits(long regionBytes, long storeBytes) {
@@ -46,10 +46,10 @@ final class LockBudget {
   boolean reserve(long regionBytes, long growth) {
     if (usedBytes.addAndGet(growth) > storeLimitBytes || regionBytes + growth > regionLimitBytes) {
       release(growth);
-      full.increment();
+      fullCount.increment();
       return false;
     }
-    kept.increment();
+    successCount.increment();
     return true;
   }
 

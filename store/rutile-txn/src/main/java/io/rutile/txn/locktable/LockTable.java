@@ -32,7 +32,7 @@ public final class LockTable {
   private volatile SortedTree<byte[]> locks = SortedTree.empty();
   private long bytes;
   private boolean closed;
-  private @Nullable CompletionStage<?> handOver;
+  private @Nullable CompletionStage<?> replication;
 
   /**
    * @param region identifies the region, its epoch and this store's peer
@@ -133,16 +133,18 @@ public final class LockTable {
 
   /** The keys that are locked now, in groups whose locks take about {@code groupBytes}. */
   public List<List<byte[]>> keys(long groupBytes) {
-    SortedTree<byte[]> now = locks;
+    SortedTree<byte[]> current = locks;
     List<List<byte[]>> groups = new ArrayList<>();
-    long room = 0;
-    for (SortedTree.Node<byte[]> at = now.first(); at != null; at = now.higherEntry(at.key)) {
-      if (room <= 0) {
+    long remainingBytes = 0;
+    for (SortedTree.Node<byte[]> node = current.first();
+        node != null;
+        node = current.higherEntry(node.key)) {
+      if (remainingBytes <= 0) {
         groups.add(new ArrayList<>());
-        room = groupBytes;
+        remainingBytes = groupBytes;
       }
-      groups.getLast().add(at.key);
-      room -= sizeOf(at.key, at.value);
+      groups.getLast().add(node.key);
+      remainingBytes -= sizeOf(node.key, node.value);
     }
     return groups;
   }
@@ -151,12 +153,12 @@ public final class LockTable {
    * On the first call, stops accepting locks and runs {@code replicate}. Returns the stage of that
    * replication.
    */
-  synchronized CompletionStage<?> handOver(Supplier<CompletionStage<?>> replicate) {
-    if (handOver == null) {
+  synchronized CompletionStage<?> closeAndReplicate(Supplier<CompletionStage<?>> replicate) {
+    if (replication == null) {
       closed = true;
-      handOver = replicate.get();
+      replication = replicate.get();
     }
-    return handOver;
+    return replication;
   }
 
   /** Drops all locks and stops accepting new ones. Returns whether the table was open. */

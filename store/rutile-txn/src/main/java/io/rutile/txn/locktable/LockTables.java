@@ -18,20 +18,20 @@ public final class LockTables {
    * How long a closed table is kept. It must outlast the commands in flight, which would otherwise
    * open a new table, and the transfer, split or merge for which it was closed.
    */
-  private static final long CLOSED_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long CLOSED_RETENTION_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final Map<Long, LockTable> tables = new ConcurrentHashMap<>();
   private final Timers timers;
   private final LockBudget budget;
 
   /** A closed, empty table, for commands that must neither read nor keep locks in memory. */
-  private final LockTable none;
+  private final LockTable disabledTable;
 
   public LockTables(Timers timers, MetricRegistry metrics) {
     this.timers = timers;
     this.budget = new LockBudget(metrics);
-    this.none = new LockTable(Context.getDefaultInstance(), 0, budget);
-    none.discard();
+    this.disabledTable = new LockTable(Context.getDefaultInstance(), 0, budget);
+    disabledTable.discard();
   }
 
   /**
@@ -46,7 +46,7 @@ public final class LockTables {
     if (snapshot.flashbackStartTs() != 0) {
       // A flashback rewrites keys whether they are locked or not.
       discard(snapshot.regionId());
-      return none;
+      return disabledTable;
     }
     long term = snapshot.term();
     long version = request.getRegionEpoch().getVersion();
@@ -54,7 +54,7 @@ public final class LockTables {
     if (table == null || table.compareWith(term, version) < 0) {
       table = replace(request, snapshot);
     }
-    return table.compareWith(term, version) == 0 ? table : none;
+    return table.compareWith(term, version) == 0 ? table : disabledTable;
   }
 
   /**
@@ -62,11 +62,11 @@ public final class LockTables {
    * latches needs that order, or it would miss a lock that moves to the lock CF in between.
    */
   public Function<RegionSnapshot, SortedTree<byte[]>> capture(Context request) {
-    LockTable before = tables.getOrDefault(request.getRegionId(), none);
-    SortedTree<byte[]> locks = before.locks();
+    LockTable captured = tables.getOrDefault(request.getRegionId(), disabledTable);
+    SortedTree<byte[]> locks = captured.locks();
     return snapshot -> {
       LockTable table = of(request, snapshot);
-      return table == before ? locks : table.locks();
+      return table == captured ? locks : table.locks();
     };
   }
 
@@ -93,20 +93,20 @@ public final class LockTables {
 
   /** The locks that a region has in memory now, by encoded key. */
   public SortedTree<byte[]> locks(long regionId) {
-    return tables.getOrDefault(regionId, none).locks();
+    return tables.getOrDefault(regionId, disabledTable).locks();
   }
 
   /**
    * Closes the region's table, so that new locks are replicated, and calls {@code replicate} to
    * write the existing ones. Calls while it is closed return the same stage.
    */
-  public CompletionStage<?> handOver(
+  public CompletionStage<?> closeAndReplicate(
       long regionId, Function<LockTable, CompletionStage<?>> replicate) {
     LockTable table = tables.get(regionId);
     if (table == null) {
       return CompletableFuture.completedFuture(null);
     }
-    return table.handOver(() -> {
+    return table.closeAndReplicate(() -> {
       removeLater(regionId, table);
       return replicate.apply(table);
     });
@@ -122,7 +122,7 @@ public final class LockTables {
 
   private void removeLater(long regionId, LockTable table) {
     timers.after(
-        CLOSED_NANOS,
+        CLOSED_RETENTION_NANOS,
         () -> {
           table.discard();
           tables.remove(regionId, table);

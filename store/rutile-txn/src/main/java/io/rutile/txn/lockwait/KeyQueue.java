@@ -14,13 +14,13 @@ final class KeyQueue {
   private final TreeSet<Waiter> waiters =
       new TreeSet<>(
           Comparator.<Waiter, Long>comparing(w -> w.request.startTs(), Long::compareUnsigned)
-              .thenComparingLong(w -> w.number));
+              .thenComparingLong(w -> w.sequence));
 
   /** The latest release that woke a waiter, and its time. */
   ReleasedLock lastRelease;
 
   long lastWakeNanos;
-  boolean sweepScheduled;
+  boolean delayedWakeUpScheduled;
 
   /** Whether a report of the key's new holder to the deadlock detector is scheduled. */
   boolean reportScheduled;
@@ -67,13 +67,13 @@ final class KeyQueue {
   }
 
   /** Removes all waiters up to and including the first resumable one. */
-  List<Waiter> popSweep() {
-    List<Waiter> swept = new ArrayList<>();
+  List<Waiter> popForDelayedWakeUp() {
+    List<Waiter> woken = new ArrayList<>();
     Waiter next = waiters.pollFirst();
     while (next != null) {
-      swept.add(next);
+      woken.add(next);
       next = next.request.resumable() ? null : waiters.pollFirst();
     }
-    return swept;
+    return woken;
   }
 }

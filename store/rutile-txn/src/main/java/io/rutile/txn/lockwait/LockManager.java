@@ -61,7 +61,7 @@ public final class LockManager implements LockEvents {
   private static final double[] SECONDS = Histogram.exponentialBuckets(0.0001, 2.0, 20);
 
   /** A holder that releases a key sooner than this is not in a deadlock, and is not reported. */
-  private static final long SETTLED_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long HOLDER_REPORT_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final DeadlockDetector detector;
   private final Timers timers;
@@ -74,13 +74,13 @@ public final class LockManager implements LockEvents {
   private final Map<ByteString, KeyQueue> queues = new ConcurrentHashMap<>();
   private volatile Duration waitTimeout;
   private volatile Duration wakeUpDelay;
-  private long nextNumber;
+  private long nextSequence;
 
   /**
    * Limits the memory of the waiters' lock copies. Each waiter keeps its own copy, which can be far
    * larger than its request.
    */
-  private final MemoryQuota awaitedLocks = new MemoryQuota(Share.PESSIMISTIC_LOCKS.bytes());
+  private final MemoryQuota lockMemory = new MemoryQuota(Share.PESSIMISTIC_LOCKS.bytes());
 
   public LockManager(
       DeadlockDetector detector,
@@ -104,19 +104,19 @@ public final class LockManager implements LockEvents {
     metrics
         .gauge("tikv_lock_wait_queue_entries", "Requests waiting for pessimistic locks")
         .labels()
-        .callback(waiting::get);
+        .setSource(waiting::get);
     Gauge table =
         metrics.gauge(
             "tikv_lock_manager_wait_table_status", "Size of the lock wait table, by type", "type");
-    table.labels("txns").callback(waiting::get);
-    table.labels("locks").callback(this::awaitedKeys);
+    table.labels("txns").setSource(waiting::get);
+    table.labels("locks").setSource(this::awaitedKeys);
     Gauge entries =
         metrics.gauge(
             "tikv_lock_wait_queue_entries_gauge_vec",
             "Entries in the lock wait queues, by type",
             "type");
-    entries.labels("waiters").callback(waiting::get);
-    entries.labels("keys").callback(this::awaitedKeys);
+    entries.labels("waiters").setSource(waiting::get);
+    entries.labels("keys").setSource(this::awaitedKeys);
     queueLengths =
         metrics
             .histogram(
@@ -136,7 +136,7 @@ public final class LockManager implements LockEvents {
   }
 
   /** Changes the timeout and wake-up delay for new requests. */
-  public void setTimes(Duration newWaitTimeout, Duration newWakeUpDelay) {
+  public void setTimeouts(Duration newWaitTimeout, Duration newWakeUpDelay) {
     waitTimeout = newWaitTimeout;
     wakeUpDelay = newWakeUpDelay;
   }
@@ -155,22 +155,20 @@ public final class LockManager implements LockEvents {
 
   /** Puts a request into the queue of its key. Called under the key's latch. */
   void await(WaitRequest request, LockInfo lock, long timeoutNanos) {
-    if (awaitedLocks.isExhausted() && LockInfos.heapBytes(lock) > SMALL_LOCK_BYTES) {
-      request
-          .answers()
-          .refuse(RegionErrors.serverIsBusy("too many requests are waiting for locks"));
+    if (lockMemory.isExhausted() && LockInfos.heapBytes(lock) > SMALL_LOCK_BYTES) {
+      request.callback().fail(RegionErrors.serverIsBusy("too many requests are waiting for locks"));
       return;
     }
     Waiter waiter;
     List<WaitForEntry> reported;
     synchronized (this) {
-      waiter = new Waiter(request, lock, nextNumber++, clock.monotonicNanos());
+      waiter = new Waiter(request, lock, nextSequence++, clock.monotonicNanos());
       KeyQueue queue = queue(request.encodedKey());
       queue.add(waiter);
       queueLengths.observe(queue.size());
       waits.increment();
       waiting.incrementAndGet();
-      awaitedLocks.charge(waiter.lockBytes);
+      lockMemory.charge(waiter.lockBytes);
       waiter.timeout = timers.after(timeoutNanos, () -> onTimeout(waiter));
       reported = request.firstLock() ? List.of() : waiter.edges();
       waiter.reported = reported;
@@ -218,9 +216,9 @@ public final class LockManager implements LockEvents {
     boolean conflicted = wake(queue, head, actions);
     if (queue.isEmpty()) {
       queues.remove(ByteString.copyFrom(lock.encodedKey()));
-    } else if (conflicted && !queue.sweepScheduled) {
-      queue.sweepScheduled = true;
-      scheduleSweep(lock.encodedKey(), wakeUpDelay.toNanos());
+    } else if (conflicted && !queue.delayedWakeUpScheduled) {
+      queue.delayedWakeUpScheduled = true;
+      scheduleDelayedWakeUp(lock.encodedKey(), wakeUpDelay.toNanos());
     }
   }
 
@@ -235,10 +233,10 @@ public final class LockManager implements LockEvents {
       finish(waiter, actions);
       WaitRequest request = waiter.request;
       if (request.resumable()) {
-        actions.add(() -> request.answers().resume(() -> onReleased(List.of(release))));
+        actions.add(() -> request.callback().resume(() -> onReleased(List.of(release))));
       } else {
         conflicted = true;
-        actions.add(() -> request.answers().refuse(conflict(request, release)));
+        actions.add(() -> request.callback().fail(conflict(request, release)));
       }
     }
     return conflicted;
@@ -254,26 +252,26 @@ public final class LockManager implements LockEvents {
         WriteConflict.Reason.PessimisticRetry);
   }
 
-  private void scheduleSweep(byte[] encodedKey, long delayNanos) {
-    timers.after(delayNanos, () -> sweep(encodedKey));
+  private void scheduleDelayedWakeUp(byte[] encodedKey, long delayNanos) {
+    timers.after(delayNanos, () -> delayedWakeUp(encodedKey));
   }
 
   /** Wakes the remaining waiters, unless a later release has restarted the delay. */
-  private void sweep(byte[] encodedKey) {
+  private void delayedWakeUp(byte[] encodedKey) {
     List<Runnable> actions = new ArrayList<>();
     synchronized (this) {
       ByteString key = ByteString.copyFrom(encodedKey);
       KeyQueue queue = queues.get(key);
-      if (queue == null || !queue.sweepScheduled) {
+      if (queue == null || !queue.delayedWakeUpScheduled) {
         return;
       }
-      long left = queue.lastWakeNanos + wakeUpDelay.toNanos() - clock.monotonicNanos();
-      if (left > 0) {
-        scheduleSweep(encodedKey, left);
+      long remainingNanos = queue.lastWakeNanos + wakeUpDelay.toNanos() - clock.monotonicNanos();
+      if (remainingNanos > 0) {
+        scheduleDelayedWakeUp(encodedKey, remainingNanos);
         return;
       }
-      queue.sweepScheduled = false;
-      wake(queue, queue.popSweep(), actions);
+      queue.delayedWakeUpScheduled = false;
+      wake(queue, queue.popForDelayedWakeUp(), actions);
       if (queue.isEmpty()) {
         queues.remove(key);
       }
@@ -298,17 +296,17 @@ public final class LockManager implements LockEvents {
 
   private void update(KeyQueue queue, AcquiredLock lock) {
     queue.lastChangeNanos = clock.monotonicNanos();
-    boolean stays = false;
+    boolean mayDeadlock = false;
     LockInfo holder = LockInfos.of(KeyCodec.decode(lock.encodedKey()), lock.record());
     for (Waiter waiter : queue.all()) {
       waiter.lock = holder;
       waiter.lockUpdated = true;
       waiter.lockUpdatedNanos = clock.monotonicNanos();
-      stays |= !waiter.request.firstLock();
+      mayDeadlock |= !waiter.request.firstLock();
     }
-    if (stays && !queue.reportScheduled) {
+    if (mayDeadlock && !queue.reportScheduled) {
       queue.reportScheduled = true;
-      scheduleReport(lock.encodedKey(), SETTLED_NANOS);
+      scheduleReport(lock.encodedKey(), HOLDER_REPORT_DELAY_NANOS);
     }
   }
 
@@ -328,9 +326,10 @@ public final class LockManager implements LockEvents {
       if (queue == null || !queue.reportScheduled) {
         return;
       }
-      long left = queue.lastChangeNanos + SETTLED_NANOS - clock.monotonicNanos();
-      if (left > 0) {
-        scheduleReport(encodedKey, left);
+      long remainingNanos =
+          queue.lastChangeNanos + HOLDER_REPORT_DELAY_NANOS - clock.monotonicNanos();
+      if (remainingNanos > 0) {
+        scheduleReport(encodedKey, remainingNanos);
         return;
       }
       queue.reportScheduled = false;
@@ -357,13 +356,13 @@ public final class LockManager implements LockEvents {
             long millis = Math.max(1, TimeUnit.NANOSECONDS.toMillis(nanos));
             lock = lock.toBuilder().setDurationToLastUpdateMs(millis).build();
           }
-          waiter.request.answers().refuse(new TxnError.KeyIsLocked(lock));
+          waiter.request.callback().fail(new TxnError.KeyIsLocked(lock));
         });
   }
 
-  private void onDeadlock(DeadlockResponse found) {
-    WaitForEntry wait = found.getEntry();
-    List<Waiter> refused = new ArrayList<>();
+  private void onDeadlock(DeadlockResponse response) {
+    WaitForEntry wait = response.getEntry();
+    List<Waiter> victims = new ArrayList<>();
     synchronized (this) {
       byte[] encodedKey = KeyCodec.encode(wait.getKey().toByteArray());
       KeyQueue queue = queues.get(ByteString.copyFrom(encodedKey));
@@ -372,21 +371,21 @@ public final class LockManager implements LockEvents {
       }
       for (Waiter waiter : queue.all()) {
         if (waiter.request.startTs() == wait.getTxn()) {
-          refused.add(waiter);
+          victims.add(waiter);
         }
       }
     }
-    List<WaitForEntry> chain = new ArrayList<>(found.getWaitChainList());
+    List<WaitForEntry> chain = new ArrayList<>(response.getWaitChainList());
     chain.add(wait);
-    for (Waiter waiter : refused) {
+    for (Waiter waiter : victims) {
       TxnError error =
           new TxnError.Deadlock(
               wait.getTxn(),
               wait.getWaitForTxn(),
               waiter.request.rawKey(),
-              found.getDeadlockKeyHash(),
+              response.getDeadlockKeyHash(),
               chain);
-      remove(waiter, () -> waiter.request.answers().refuse(error));
+      remove(waiter, () -> waiter.request.callback().fail(error));
     }
   }
 
@@ -401,7 +400,7 @@ public final class LockManager implements LockEvents {
       }
     }
     for (Waiter waiter : cancelled) {
-      remove(waiter, () -> waiter.request.answers().refuse(reason));
+      remove(waiter, () -> waiter.request.callback().fail(reason));
     }
   }
 
@@ -440,7 +439,7 @@ public final class LockManager implements LockEvents {
   }
 
   /** Removes a waiter from its queue and answers it, unless it is already done. */
-  private void remove(Waiter waiter, Runnable answer) {
+  private void remove(Waiter waiter, Runnable respond) {
     List<Runnable> actions = new ArrayList<>();
     synchronized (this) {
       if (waiter.done) {
@@ -455,7 +454,7 @@ public final class LockManager implements LockEvents {
         }
       }
       finish(waiter, actions);
-      actions.add(answer);
+      actions.add(respond);
     }
     actions.forEach(Runnable::run);
   }
@@ -464,8 +463,8 @@ public final class LockManager implements LockEvents {
     waiter.done = true;
     waiter.timeout.cancel();
     waiting.decrementAndGet();
-    awaitedLocks.release(waiter.lockBytes);
-    lifetimes.observeNanos(clock.monotonicNanos() - waiter.sinceNanos);
+    lockMemory.release(waiter.lockBytes);
+    lifetimes.observeNanos(clock.monotonicNanos() - waiter.startNanos);
     List<WaitForEntry> reported = waiter.reported;
     if (!reported.isEmpty()) {
       actions.add(() -> reported.forEach(detector::cleanUpWaitFor));
@@ -476,7 +475,7 @@ public final class LockManager implements LockEvents {
   public List<WaitForEntry> waits() {
     List<WaitForEntry> waits = new ArrayList<>();
     forEachWaiter(waiter -> {
-      long nanos = clock.monotonicNanos() - waiter.sinceNanos;
+      long nanos = clock.monotonicNanos() - waiter.startNanos;
       for (WaitForEntry edge : waiter.edges()) {
         waits.add(edge.toBuilder().setWaitTime(TimeUnit.NANOSECONDS.toMillis(nanos)).build());
       }

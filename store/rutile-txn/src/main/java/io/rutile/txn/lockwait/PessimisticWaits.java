@@ -28,10 +28,10 @@ public final class PessimisticWaits implements LockWaits<PessimisticLockResponse
    * The action to run if a resumed request ends without the lock; null unless the request has been
    * resumed after a release.
    */
-  private volatile @Nullable Runnable notLocked;
+  private volatile @Nullable Runnable notLockedAction;
 
   /** When the current wait began, and the total length of earlier waits. */
-  private long waitsSinceNanos;
+  private long waitStartNanos;
 
   private long waitedNanos;
 
@@ -47,14 +47,14 @@ public final class PessimisticWaits implements LockWaits<PessimisticLockResponse
   @Override
   public void waitForLock(
       LockWait wait, CompletableFuture<PessimisticLockResponse> reply, Runnable retry) {
-    notLocked = null;
-    long left = deadlineNanos - clock.monotonicNanos();
-    if (!wait.mayWait() || command.request().getWaitTimeout() < 0 || left <= 0) {
-      reply.complete(command.notGranted(new TxnError.KeyIsLocked(wait.lock()).exception()));
+    notLockedAction = null;
+    long remainingNanos = deadlineNanos - clock.monotonicNanos();
+    if (!wait.mayWait() || command.request().getWaitTimeout() < 0 || remainingNanos <= 0) {
+      reply.complete(command.lockFailure(new TxnError.KeyIsLocked(wait.lock()).exception()));
       return;
     }
-    waitsSinceNanos = clock.monotonicNanos();
-    manager.await(request(wait, new Answers(reply, retry)), wait.lock(), left);
+    waitStartNanos = clock.monotonicNanos();
+    manager.await(request(wait, new ReplyCallback(reply, retry)), wait.lock(), remainingNanos);
   }
 
   /** Adds the lock wait time to a response. */
@@ -63,7 +63,7 @@ public final class PessimisticWaits implements LockWaits<PessimisticLockResponse
       return response;
     }
     PessimisticLockResponse.Builder builder =
-        (response.getErrorsCount() > 0 ? command.withResult(response) : response).toBuilder();
+        (response.getErrorsCount() > 0 ? command.withFailedResult(response) : response).toBuilder();
     builder
         .getExecDetailsV2Builder()
         .getWriteDetailBuilder()
@@ -73,11 +73,11 @@ public final class PessimisticWaits implements LockWaits<PessimisticLockResponse
     return builder.build();
   }
 
-  private void waited() {
-    waitedNanos += clock.monotonicNanos() - waitsSinceNanos;
+  private void recordWaitTime() {
+    waitedNanos += clock.monotonicNanos() - waitStartNanos;
   }
 
-  private WaitRequest request(LockWait wait, WaitRequest.Answers answers) {
+  private WaitRequest request(LockWait wait, WaitRequest.Callback callback) {
     PessimisticLockRequest request = command.request();
     boolean shared =
         request.getMutationsList().stream()
@@ -95,41 +95,42 @@ public final class PessimisticWaits implements LockWaits<PessimisticLockResponse
         shared,
         command.isForceLock(),
         request.getContext().getResourceGroupTag(),
-        answers);
+        callback);
   }
 
-  private final class Answers implements WaitRequest.Answers {
+  private final class ReplyCallback implements WaitRequest.Callback {
     private final CompletableFuture<PessimisticLockResponse> reply;
     private final Runnable retry;
 
-    Answers(CompletableFuture<PessimisticLockResponse> reply, Runnable retry) {
+    ReplyCallback(CompletableFuture<PessimisticLockResponse> reply, Runnable retry) {
       this.reply = reply;
       this.retry = retry;
     }
 
     @Override
-    public void refuse(TxnError error) {
-      waited();
-      reply.complete(command.notGranted(error.exception()));
+    public void fail(TxnError error) {
+      recordWaitTime();
+      reply.complete(command.lockFailure(error.exception()));
     }
 
     @Override
-    public void refuse(RegionErrorException error) {
-      waited();
+    public void fail(RegionErrorException error) {
+      recordWaitTime();
       reply.complete(command.regionError(error.error()));
     }
 
     @Override
     public void resume(Runnable onNotLocked) {
-      waited();
-      notLocked = onNotLocked;
-      Async.whenComplete(reply, (response, failure) -> ended(response, failure));
+      recordWaitTime();
+      notLockedAction = onNotLocked;
+      Async.whenComplete(reply, (response, failure) -> onFinished(response, failure));
       retry.run();
     }
 
-    private void ended(@Nullable PessimisticLockResponse response, @Nullable Throwable failure) {
-      Runnable action = notLocked;
-      notLocked = null;
+    private void onFinished(
+        @Nullable PessimisticLockResponse response, @Nullable Throwable failure) {
+      Runnable action = notLockedAction;
+      notLockedAction = null;
       if (action != null && (failure != null || response == null || !holdsLock(response))) {
         action.run();
       }

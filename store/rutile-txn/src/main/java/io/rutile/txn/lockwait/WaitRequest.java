@@ -28,15 +28,17 @@ record WaitRequest(
     boolean shared,
     boolean resumable,
     ByteString tag,
-    Answers answers) {
+    Callback callback) {
 
   /** Callbacks that end or resume the request. Exactly one is called, outside any monitor. */
-  interface Answers {
-    void refuse(TxnError error);
+  interface Callback {
+    void fail(TxnError error);
 
-    void refuse(RegionErrorException error);
+    void fail(RegionErrorException error);
 
-    /** Runs the request again; calls {@code notLocked} if it ends without holding the lock. */
-    void resume(Runnable notLocked);
+    /**
+     * Runs the request again; calls {@code notLockedAction} if it ends without holding the lock.
+     */
+    void resume(Runnable onNotLocked);
   }
 }

@@ -13,8 +13,8 @@ import java.util.List;
 /** One waiting request. Its mutable fields are guarded by the monitor of {@link LockManager}. */
 final class Waiter {
   final WaitRequest request;
-  final long number;
-  final long sinceNanos;
+  final long sequence;
+  final long startNanos;
   final long lockBytes;
   LockInfo lock;
   long lockUpdatedNanos;
@@ -26,12 +26,12 @@ final class Waiter {
 
   Timers.Timeout timeout = () -> false;
 
-  Waiter(WaitRequest request, LockInfo lock, long number, long nowNanos) {
+  Waiter(WaitRequest request, LockInfo lock, long sequence, long nowNanos) {
     this.request = request;
     this.lock = lock;
     this.lockBytes = LockInfos.heapBytes(lock);
-    this.number = number;
-    this.sinceNanos = nowNanos;
+    this.sequence = sequence;
+    this.startNanos = nowNanos;
     this.lockUpdatedNanos = nowNanos;
   }
 
@@ -42,8 +42,8 @@ final class Waiter {
   List<WaitForEntry> edges() {
     List<WaitForEntry> edges = new ArrayList<>(1);
     if (lock.getLockType() == Op.SharedLock && lock.getSharedLockInfosCount() > 0) {
-      for (LockInfo sharer : lock.getSharedLockInfosList()) {
-        edges.add(edge(sharer.getLockVersion()));
+      for (LockInfo holder : lock.getSharedLockInfosList()) {
+        edges.add(edge(holder.getLockVersion()));
       }
     } else {
       edges.add(edge(lock.getLockVersion()));

@@ -28,7 +28,7 @@ public interface BlockScanner extends AutoCloseable {
    * Whether the scan encountered a lock or a newer version. If so, a read of the same data at
    * another timestamp may differ, and the result must not be cached.
    */
-  boolean sawUnsettled();
+  boolean metNewerData();
 
   @Override
   void close();

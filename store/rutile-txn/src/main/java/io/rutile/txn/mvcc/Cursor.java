@@ -15,7 +15,7 @@ final class Cursor implements AutoCloseable {
   static final int SEEK_BOUND = Threshold.of(8);
 
   /** The maximum number of consecutive keys to seek without first trying steps. */
-  private static final int UNTRIED_MAX = Threshold.of(16);
+  private static final int MAX_DIRECT_SEEKS = Threshold.of(16);
 
   private final PrefixCursor entries;
   private final CfStatistics statistics;
@@ -28,9 +28,9 @@ final class Cursor implements AutoCloseable {
    * The number of further keys to seek directly without trying steps, and that number after the
    * next failed attempt.
    */
-  private int untried;
+  private int directSeeksLeft;
 
-  private int nextUntried;
+  private int nextDirectSeeks;
 
   Cursor(PrefixCursor entries, CfStatistics statistics) {
     this.entries = entries;
@@ -60,7 +60,7 @@ final class Cursor implements AutoCloseable {
   void seekVersion(byte[] target) {
     statistics.seek++;
     versionLength = target.length;
-    moved(entries.seek(target, target.length - KeyCodec.TIMESTAMP_LENGTH));
+    onMoved(entries.seek(target, target.length - KeyCodec.TIMESTAMP_LENGTH));
   }
 
   /** Like {@link #seekVersion}, for a target that is probably a few entries ahead. */
@@ -75,19 +75,19 @@ final class Cursor implements AutoCloseable {
    * often all far apart, so each failed attempt to step makes more of the following keys seek
    * directly.
    */
-  void seekFurtherVersion(byte[] target) {
+  void adaptiveSeekVersion(byte[] target) {
     long stepsBefore = statistics.next;
-    if (untried > 0) {
-      untried--;
+    if (directSeeksLeft > 0) {
+      directSeeksLeft--;
       if (stepTo(target, 0)) {
         return;
       }
     } else if (stepTo(target, SEEK_BOUND)) {
-      nextUntried = 0;
+      nextDirectSeeks = 0;
       return;
     } else if (statistics.next - stepsBefore == SEEK_BOUND) {
-      untried = nextUntried;
-      nextUntried = Math.min(2 * nextUntried + 1, UNTRIED_MAX);
+      directSeeksLeft = nextDirectSeeks;
+      nextDirectSeeks = Math.min(2 * nextDirectSeeks + 1, MAX_DIRECT_SEEKS);
     }
     seekVersion(target);
   }
@@ -99,20 +99,20 @@ final class Cursor implements AutoCloseable {
     int steps = entries.trySteps(target, target.length - KeyCodec.TIMESTAMP_LENGTH, maxSteps);
     statistics.next += steps < 0 ? ~steps : steps;
     versionLength = target.length;
-    moved(entries.valid());
+    onMoved(entries.valid());
     return steps >= 0;
   }
 
   void next() {
     statistics.next++;
-    moved(entries.next());
+    onMoved(entries.next());
   }
 
   /**
    * Updates the cursor's state after a move. RawKV can put keys of any length into the write CF, so
    * a key of another length ends the versions.
    */
-  private void moved(boolean hasEntry) {
+  private void onMoved(boolean hasEntry) {
     value = null;
     valid = false;
     if (hasEntry) {

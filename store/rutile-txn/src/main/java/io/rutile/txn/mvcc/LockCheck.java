@@ -73,16 +73,16 @@ public final class LockCheck {
         || spec.resolvedLocks().contains(lock.startTs())) {
       return Verdict.IGNORE;
     }
-    throw newer(encodedKey, spec, lock.startTs(), 0, lock.primary());
+    throw rcCheckTsConflict(encodedKey, spec, lock.startTs(), 0, lock.primary());
   }
 
   /** The error for an RCCheckTS read that found a newer version. */
   public static TxnException newerVersion(
       byte[] encodedKey, ReadSpec spec, long startTs, long commitTs) {
-    return newer(encodedKey, spec, startTs, commitTs, Bytes.EMPTY);
+    return rcCheckTsConflict(encodedKey, spec, startTs, commitTs, Bytes.EMPTY);
   }
 
-  private static TxnException newer(
+  private static TxnException rcCheckTsConflict(
       byte[] encodedKey, ReadSpec spec, long startTs, long commitTs, byte[] primary) {
     return new TxnError.Conflict(
             spec.readTs(),

@@ -27,13 +27,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MvccReader implements AutoCloseable {
   /** The number of keys to seek before trying to step from one to the next. */
-  private static final int FILTERED_KEYS = Threshold.of(32);
+  private static final int SEEKS_BEFORE_STEPPING = Threshold.of(32);
 
   /**
    * The number of consecutive failed step attempts after which the reader returns to seeks, for
    * twice as many keys as before.
    */
-  private static final int TRIES = Threshold.of(2);
+  private static final int MAX_STEP_FAILURES = Threshold.of(2);
 
   private final RegionSnapshot snapshot;
   private final ReadStatistics statistics;
@@ -42,9 +42,9 @@ public final class MvccReader implements AutoCloseable {
   private @Nullable Cursor cursor;
   private byte @Nullable [] cursorKey;
 
-  private int keysSought;
-  private int nextTry;
-  private int triesLeft;
+  private int seekCount;
+  private int nextStepAttempt;
+  private int stepAttemptsLeft;
 
   public MvccReader(RegionSnapshot snapshot, ReadStatistics statistics) {
     this(snapshot, statistics, 1);
@@ -55,7 +55,7 @@ public final class MvccReader implements AutoCloseable {
    *     key on
    */
   public MvccReader(RegionSnapshot snapshot, ReadStatistics statistics, int keys) {
-    this.nextTry = keys > FILTERED_KEYS ? 1 : FILTERED_KEYS;
+    this.nextStepAttempt = keys > SEEKS_BEFORE_STEPPING ? 1 : SEEKS_BEFORE_STEPPING;
     this.snapshot = snapshot;
     this.statistics = statistics;
     this.versions = new Versions(snapshot, statistics);
@@ -105,14 +105,15 @@ public final class MvccReader implements AutoCloseable {
     for (long distance = 1; writes.valid(); distance++) {
       long commitTs = writes.commitTs();
       if (write.parse(writes.value()).type().changesValue()) {
-        return ifSeen(new LastChange.Exist(commitTs, distance), commitTs, seenTs);
+        return hintOrUnknown(new LastChange.Exist(commitTs, distance), commitTs, seenTs);
       }
       switch (write.lastChange()) {
-        case LastChange.Exist(long changeTs, long further) -> {
-          return ifSeen(new LastChange.Exist(changeTs, distance + further), changeTs, seenTs);
+        case LastChange.Exist(long changeTs, long versionsBelow) -> {
+          return hintOrUnknown(
+              new LastChange.Exist(changeTs, distance + versionsBelow), changeTs, seenTs);
         }
         case LastChange.NotExist none -> {
-          return ifSeen(none, commitTs, seenTs); // TiKV also writes this above a Delete.
+          return hintOrUnknown(none, commitTs, seenTs); // TiKV also writes this above a Delete.
         }
         case LastChange.Unknown _ -> writes.next();
       }
@@ -120,8 +121,8 @@ public final class MvccReader implements AutoCloseable {
     return LastChange.NOT_EXIST;
   }
 
-  private static LastChange ifSeen(LastChange hint, long trueFromTs, long seenTs) {
-    return Long.compareUnsigned(trueFromTs, seenTs) <= 0 ? hint : LastChange.UNKNOWN;
+  private static LastChange hintOrUnknown(LastChange hint, long validFromTs, long seenTs) {
+    return Long.compareUnsigned(validFromTs, seenTs) <= 0 ? hint : LastChange.UNKNOWN;
   }
 
   /** The value of a Put, from its record or the default CF. */
@@ -173,7 +174,7 @@ public final class MvccReader implements AutoCloseable {
   }
 
   private Cursor seek(byte[] encodedKey, long timestamp) {
-    Cursor writes = cursor == null ? use(snapshot.versionCursor()) : cursor;
+    Cursor writes = cursor == null ? openCursor(snapshot.versionCursor()) : cursor;
     byte[] target = KeyCodec.appendTimestamp(encodedKey, timestamp);
     int order = cursorKey == null ? -1 : Bytes.compare(encodedKey, cursorKey);
     if (order > 0) {
@@ -193,24 +194,24 @@ public final class MvccReader implements AutoCloseable {
    */
   private Cursor advance(Cursor from, byte[] target) {
     Cursor writes = from;
-    if (triesLeft == 0 && ++keysSought == nextTry) {
-      writes = use(snapshot.prefixCursor(Cf.WRITE));
-      triesLeft = TRIES;
-    } else if (triesLeft > 0) {
+    if (stepAttemptsLeft == 0 && ++seekCount == nextStepAttempt) {
+      writes = openCursor(snapshot.prefixCursor(Cf.WRITE));
+      stepAttemptsLeft = MAX_STEP_FAILURES;
+    } else if (stepAttemptsLeft > 0) {
       if (writes.stepTo(target, Cursor.SEEK_BOUND)) {
-        triesLeft = TRIES;
+        stepAttemptsLeft = MAX_STEP_FAILURES;
         return writes;
       }
-      if (--triesLeft == 0) {
-        nextTry = Math.max(FILTERED_KEYS, 2 * nextTry);
-        writes = use(snapshot.versionCursor());
+      if (--stepAttemptsLeft == 0) {
+        nextStepAttempt = Math.max(SEEKS_BEFORE_STEPPING, 2 * nextStepAttempt);
+        writes = openCursor(snapshot.versionCursor());
       }
     }
     writes.seekVersion(target);
     return writes;
   }
 
-  private Cursor use(PrefixCursor entries) {
+  private Cursor openCursor(PrefixCursor entries) {
     close();
     Cursor opened = new Cursor(entries, statistics.write());
     cursor = opened;

@@ -21,7 +21,7 @@ public final class PointGetter implements AutoCloseable {
    * The number of keys to seek through Bloom filters before a batch counts as large. The keys of a
    * large batch are often neighbors, which a cursor over all rows reaches by steps.
    */
-  private static final int FILTERED_KEYS = Threshold.of(16);
+  private static final int SEEKS_BEFORE_STEPPING = Threshold.of(16);
 
   private final EngineReader reader;
   private final ReadSpec spec;
@@ -29,7 +29,7 @@ public final class PointGetter implements AutoCloseable {
   private final Versions versions;
   private final boolean manyKeys;
   private @Nullable Cursor cursor;
-  private int keysSought;
+  private int seekCount;
   private boolean lockFree;
   private boolean newest;
 
@@ -72,20 +72,20 @@ public final class PointGetter implements AutoCloseable {
         return value == null ? null : new KvRow(encodedKey, value, 0);
       }
     }
-    return committed(encodedKey);
+    return getCommitted(encodedKey);
   }
 
   /**
    * Whether the last row returned is the key's newest version and is unlocked, so that every later
    * reader finds it until the key is written.
    */
-  public boolean gotNewest() {
+  public boolean isLastRowCacheable() {
     return lockFree && newest && !versions.write().isFenced();
   }
 
-  private @Nullable KvRow committed(byte[] encodedKey) {
+  private @Nullable KvRow getCommitted(byte[] encodedKey) {
     Cursor writes = position(encodedKey);
-    if (spec.refusesNewerVersions() && writes.valid()) {
+    if (spec.failsOnNewerVersion() && writes.valid()) {
       long newest = writes.commitTs();
       if (Long.compareUnsigned(newest, spec.readTs()) > 0) {
         throw LockCheck.newerVersion(encodedKey, spec, 0, newest);
@@ -105,13 +105,13 @@ public final class PointGetter implements AutoCloseable {
    * visible one, and is then known to be cacheable.
    */
   private Cursor position(byte[] encodedKey) {
-    long from = spec.refusesNewerVersions() ? TimeStamp.MAX : spec.readTs();
+    long from = spec.failsOnNewerVersion() ? TimeStamp.MAX : spec.readTs();
     byte[] target = Versions.seekKey(encodedKey, from);
     if (manyKeys) {
-      return positionFurther(target);
+      return positionInBatch(target);
     }
     byte[] first = Versions.newestKey(encodedKey);
-    Cursor writes = forOneKey(encodedKey, first);
+    Cursor writes = cursorForKey(encodedKey, first);
     writes.seekVersion(first);
     newest = writes.valid() && Long.compareUnsigned(writes.commitTs(), spec.readTs()) <= 0;
     if (writes.valid() && !newest) {
@@ -120,23 +120,24 @@ public final class PointGetter implements AutoCloseable {
     return writes;
   }
 
-  private Cursor forOneKey(byte[] encodedKey, byte[] first) {
-    return mayBorrow()
-        ? use(reader.versionCursor())
+  private Cursor cursorForKey(byte[] encodedKey, byte[] first) {
+    return canReuseCursor()
+        ? setCursor(reader.versionCursor())
         : open(first, Bytes.next(Versions.seekKey(encodedKey, 0)));
   }
 
-  private Cursor positionFurther(byte[] target) {
+  private Cursor positionInBatch(byte[] target) {
     Cursor writes = cursor;
     if (writes == null) {
-      writes = mayBorrow() ? use(reader.versionCursor()) : open(Bytes.EMPTY, Bytes.EMPTY);
-    } else if (++keysSought == FILTERED_KEYS && mayBorrow()) {
-      writes = use(reader.prefixCursor(Cf.WRITE));
+      writes =
+          canReuseCursor() ? setCursor(reader.versionCursor()) : open(Bytes.EMPTY, Bytes.EMPTY);
+    } else if (++seekCount == SEEKS_BEFORE_STEPPING && canReuseCursor()) {
+      writes = setCursor(reader.prefixCursor(Cf.WRITE));
     }
-    if (keysSought < FILTERED_KEYS && mayBorrow()) {
+    if (seekCount < SEEKS_BEFORE_STEPPING && canReuseCursor()) {
       writes.seekVersion(target);
     } else {
-      writes.seekFurtherVersion(target);
+      writes.adaptiveSeekVersion(target);
     }
     return writes;
   }
@@ -145,16 +146,16 @@ public final class PointGetter implements AutoCloseable {
    * Whether the snapshot's reusable cursor may be used. That cursor is unbounded, so the lock
    * lookup must have checked that the key is in range.
    */
-  private boolean mayBorrow() {
+  private boolean canReuseCursor() {
     return spec.checksLocks() && spec.fillCache();
   }
 
   private Cursor open(byte[] lower, byte[] upper) {
     ReadOptions options = ReadOptions.DEFAULT.withFillCache(spec.fillCache());
-    return use(PrefixCursor.wrap(reader.iterator(Cf.WRITE, lower, upper, options)));
+    return setCursor(PrefixCursor.wrap(reader.iterator(Cf.WRITE, lower, upper, options)));
   }
 
-  private Cursor use(PrefixCursor entries) {
+  private Cursor setCursor(PrefixCursor entries) {
     close();
     Cursor opened = new Cursor(entries, statistics.write());
     cursor = opened;

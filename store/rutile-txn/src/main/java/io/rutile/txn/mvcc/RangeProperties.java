@@ -32,16 +32,16 @@ public final class RangeProperties {
   public static Map<String, String> of(EngineReader engine, byte[] start, byte[] end) {
     RangeProperties properties = new RangeProperties();
     properties.count(engine, start, end);
-    Map<String, String> named = new LinkedHashMap<>();
+    Map<String, String> result = new LinkedHashMap<>();
     long minTs = properties.versions == 0 ? 0 : properties.oldest;
-    named.put("mvcc.min_ts", Long.toUnsignedString(minTs));
-    named.put("mvcc.max_ts", Long.toUnsignedString(properties.newest));
-    named.put("mvcc.num_rows", Long.toString(properties.rows));
-    named.put("mvcc.num_puts", Long.toString(properties.puts));
-    named.put("mvcc.num_deletes", Long.toString(properties.deletes));
-    named.put("mvcc.num_versions", Long.toString(properties.versions));
-    named.put("mvcc.max_row_versions", Long.toString(properties.maxRowVersions));
-    return named;
+    result.put("mvcc.min_ts", Long.toUnsignedString(minTs));
+    result.put("mvcc.max_ts", Long.toUnsignedString(properties.newest));
+    result.put("mvcc.num_rows", Long.toString(properties.rows));
+    result.put("mvcc.num_puts", Long.toString(properties.puts));
+    result.put("mvcc.num_deletes", Long.toString(properties.deletes));
+    result.put("mvcc.num_versions", Long.toString(properties.versions));
+    result.put("mvcc.max_row_versions", Long.toString(properties.maxRowVersions));
+    return result;
   }
 
   private void count(EngineReader engine, byte[] start, byte[] end) {

@@ -66,7 +66,7 @@ public record ReadSpec(
   }
 
   /** Whether a version above the timestamp fails the read. */
-  public boolean refusesNewerVersions() {
+  public boolean failsOnNewerVersion() {
     return isolation == IsolationLevel.RCCheckTS;
   }
 }

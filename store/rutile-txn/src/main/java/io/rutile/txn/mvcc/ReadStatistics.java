@@ -21,7 +21,7 @@ public final class ReadStatistics {
   }
 
   /** Counts a row that was found without searching versions. */
-  public void foundRow(int bytes) {
+  public void recordRowFound(int bytes) {
     write.get++;
     write.processedKeys++;
     write.processedBytes += bytes;

@@ -18,10 +18,10 @@ public final class RowBlock implements RowSink {
   private static final int FULL_BYTES = Threshold.of(1 << 20);
 
   /** A value array that a huge row grew beyond this size is shrunk on clear. */
-  private static final int KEPT_BYTES = 4 * FULL_BYTES;
+  private static final int MAX_RETAINED_BYTES = 4 * FULL_BYTES;
 
-  private static final int FIRST_ROWS = Threshold.of(32);
-  private static final int FIRST_BYTES_MAX = Threshold.of(4 << 10);
+  private static final int INITIAL_ROWS = Threshold.of(32);
+  private static final int MAX_INITIAL_BYTES = Threshold.of(4 << 10);
 
   /** The size of a row in the offset and timestamp arrays. */
   private static final int ROW_BYTES = 2 * Integer.BYTES + Long.BYTES;
@@ -29,10 +29,10 @@ public final class RowBlock implements RowSink {
   private final MemoryAccount memory;
   private int size;
   private byte[] keys = {};
-  private int[] keyEnds = new int[FIRST_ROWS + 1];
+  private int[] keyEnds = new int[INITIAL_ROWS + 1];
   private byte[] values = {};
-  private int[] valueEnds = new int[FIRST_ROWS + 1];
-  private long[] commitTs = new long[FIRST_ROWS];
+  private int[] valueEnds = new int[INITIAL_ROWS + 1];
+  private long[] commitTs = new long[INITIAL_ROWS];
   private long storedBytes;
 
   /** A block without memory accounting, for a few small rows or rows that are counted elsewhere. */
@@ -72,7 +72,7 @@ public final class RowBlock implements RowSink {
   public void clear() {
     size = 0;
     storedBytes = 0;
-    if (values.length > KEPT_BYTES) {
+    if (values.length > MAX_RETAINED_BYTES) {
       values = memory.resize(values, FULL_BYTES);
     }
   }
@@ -130,10 +130,10 @@ public final class RowBlock implements RowSink {
     long[] timestamps = rows.commitTs();
     for (int i = 0; i < rows.size(); i++) {
       int keyLength = KeyCodec.decodedLength(encodedKeys[i], keyLengths[i]);
-      KeyCodec.decode(encodedKeys[i], keyLengths[i], keyRoom(keyLength), keyEnds[size]);
+      KeyCodec.decode(encodedKeys[i], keyLengths[i], ensureKeyCapacity(keyLength), keyEnds[size]);
       int valueLength = valueLengths[i];
-      OffHeap.copyTo(addresses[i], valueLength, valueRoom(valueLength), valueEnds[size]);
-      end(keyLength, valueLength, timestamps[i]);
+      OffHeap.copyTo(addresses[i], valueLength, ensureValueCapacity(valueLength), valueEnds[size]);
+      finishRow(keyLength, valueLength, timestamps[i]);
     }
     storedBytes += rows.bytes();
   }
@@ -141,37 +141,42 @@ public final class RowBlock implements RowSink {
   @Override
   public void add(byte[] key, byte[] value, long timestamp) {
     storedBytes += MemComparable.encodedLength(key.length) + value.length;
-    System.arraycopy(key, 0, keyRoom(key.length), keyEnds[size], key.length);
-    System.arraycopy(value, 0, valueRoom(value.length), valueEnds[size], value.length);
-    end(key.length, value.length, timestamp);
+    System.arraycopy(key, 0, ensureKeyCapacity(key.length), keyEnds[size], key.length);
+    System.arraycopy(value, 0, ensureValueCapacity(value.length), valueEnds[size], value.length);
+    finishRow(key.length, value.length, timestamp);
   }
 
   /**
    * Copies a row from another block. It is not counted in {@link #storedBytes}, since nothing is
    * read from the engine.
    */
-  public void add(RowBlock from, int row) {
-    int keyLength = from.keyEnd(row) - from.keyStart(row);
-    int valueLength = from.valueEnd(row) - from.valueStart(row);
-    System.arraycopy(from.keys, from.keyStart(row), keyRoom(keyLength), keyEnds[size], keyLength);
+  public void add(RowBlock source, int row) {
+    int keyLength = source.keyEnd(row) - source.keyStart(row);
+    int valueLength = source.valueEnd(row) - source.valueStart(row);
     System.arraycopy(
-        from.values, from.valueStart(row), valueRoom(valueLength), valueEnds[size], valueLength);
-    end(keyLength, valueLength, from.commitTs[row]);
+        source.keys, source.keyStart(row), ensureKeyCapacity(keyLength), keyEnds[size], keyLength);
+    System.arraycopy(
+        source.values,
+        source.valueStart(row),
+        ensureValueCapacity(valueLength),
+        valueEnds[size],
+        valueLength);
+    finishRow(keyLength, valueLength, source.commitTs[row]);
   }
 
   /** Returns the key array, with room for {@code length} more bytes. */
-  private byte[] keyRoom(int length) {
-    keys = room(keys, keyEnds[size], length);
+  private byte[] ensureKeyCapacity(int length) {
+    keys = ensureCapacity(keys, keyEnds[size], length);
     return keys;
   }
 
-  private byte[] valueRoom(int length) {
-    values = room(values, valueEnds[size], length);
+  private byte[] ensureValueCapacity(int length) {
+    values = ensureCapacity(values, valueEnds[size], length);
     return values;
   }
 
   /** Finishes a row whose key and value have been appended. */
-  private void end(int keyLength, int valueLength, long timestamp) {
+  private void finishRow(int keyLength, int valueLength, long timestamp) {
     if (size == commitTs.length) {
       memory.reserve((long) ROW_BYTES * size);
       commitTs = Arrays.copyOf(commitTs, size * 2);
@@ -184,11 +189,11 @@ public final class RowBlock implements RowSink {
     size++;
   }
 
-  private byte[] room(byte[] array, int used, int length) {
+  private byte[] ensureCapacity(byte[] array, int used, int length) {
     // Most scans read their rows in place and never use their block, so the arrays are allocated on
     // first use.
-    long first = Math.min((long) FIRST_ROWS * length, FIRST_BYTES_MAX);
+    long initialBytes = Math.min((long) INITIAL_ROWS * length, MAX_INITIAL_BYTES);
     return memory.ensureCapacity(
-        array, array.length == 0 ? Math.max(length, first) : (long) used + length);
+        array, array.length == 0 ? Math.max(length, initialBytes) : (long) used + length);
   }
 }

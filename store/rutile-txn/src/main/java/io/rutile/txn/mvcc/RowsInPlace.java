@@ -35,14 +35,14 @@ public final class RowsInPlace {
    * @param timestamp see {@link #commitTs()}
    */
   public void add(long key, int keyLength, long value, int valueLength, long timestamp) {
-    int at = size;
-    keys[at] = key;
-    keyLengths[at] = keyLength;
-    values[at] = value;
-    valueLengths[at] = valueLength;
-    commitTs[at] = timestamp;
+    int index = size;
+    keys[index] = key;
+    keyLengths[index] = keyLength;
+    values[index] = value;
+    valueLengths[index] = valueLength;
+    commitTs[index] = timestamp;
     bytes += keyLength + valueLength;
-    size = at + 1;
+    size = index + 1;
   }
 
   public int size() {

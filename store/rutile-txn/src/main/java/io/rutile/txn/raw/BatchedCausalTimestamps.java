@@ -38,9 +38,9 @@ public final class BatchedCausalTimestamps implements CausalTimestamps {
   private final Clock clock;
   private final Timers timers;
   private final Queue<CompletableFuture<Long>> waiting = new ArrayDeque<>();
-  private int batch = MIN_BATCH;
+  private int batchSize = MIN_BATCH;
   private long nextTs;
-  private int left;
+  private int remaining;
   private long fetchedAtNanos;
   private long epoch;
   private boolean fetching;
@@ -63,7 +63,7 @@ public final class BatchedCausalTimestamps implements CausalTimestamps {
   public CompletionStage<Long> next() {
     CompletableFuture<Long> reply = new CompletableFuture<>();
     synchronized (this) {
-      if (waiting.isEmpty() && left > 0 && !expired()) {
+      if (waiting.isEmpty() && remaining > 0 && !isExpired()) {
         return CompletableFuture.completedFuture(take());
       }
       if (stalled) {
@@ -83,24 +83,24 @@ public final class BatchedCausalTimestamps implements CausalTimestamps {
 
   @Override
   public synchronized void flush() {
-    left = 0;
+    remaining = 0;
     epoch++;
   }
 
-  private boolean expired() {
+  private boolean isExpired() {
     return clock.monotonicNanos() - fetchedAtNanos > MAX_AGE.toNanos();
   }
 
   private long take() {
-    left--;
+    remaining--;
     return nextTs++;
   }
 
   private void resize() {
-    if (left > 0) {
-      batch = Math.max(MIN_BATCH, batch / 2);
+    if (remaining > 0) {
+      batchSize = Math.max(MIN_BATCH, batchSize / 2);
     } else if (fetchedAtNanos != 0) {
-      batch = Math.min(MAX_BATCH, batch * 2);
+      batchSize = Math.min(MAX_BATCH, batchSize * 2);
     }
   }
 
@@ -108,7 +108,7 @@ public final class BatchedCausalTimestamps implements CausalTimestamps {
     int count;
     long requestEpoch;
     synchronized (this) {
-      count = Math.max(batch, waiting.size());
+      count = Math.max(batchSize, waiting.size());
       requestEpoch = epoch;
     }
     CompletableFuture<Long> request = oracle.apply(count).toCompletableFuture();
@@ -117,7 +117,7 @@ public final class BatchedCausalTimestamps implements CausalTimestamps {
         request,
         (last, failure) -> {
           timeout.cancel();
-          fetched(last, failure, count, requestEpoch);
+          onFetched(last, failure, count, requestEpoch);
         });
   }
 
@@ -134,37 +134,37 @@ public final class BatchedCausalTimestamps implements CausalTimestamps {
     refused.forEach(reply -> reply.completeExceptionally(RegionErrors.noTimestampFromPd()));
   }
 
-  private void fetched(
+  private void onFetched(
       @Nullable Long last, @Nullable Throwable failure, int count, long requestEpoch) {
     Queue<CompletableFuture<Long>> served = new ArrayDeque<>();
-    Queue<Long> stamps = new ArrayDeque<>();
-    boolean again;
+    Queue<Long> timestamps = new ArrayDeque<>();
+    boolean fetchAgain;
     synchronized (this) {
       stalled &= last == null;
-      again = last != null && requestEpoch != epoch;
-      if (last != null && !again) {
+      fetchAgain = last != null && requestEpoch != epoch;
+      if (last != null && !fetchAgain) {
         nextTs = last - count + 1;
-        left = count;
+        remaining = count;
         fetchedAtNanos = clock.monotonicNanos();
-        while (left > 0 && !waiting.isEmpty()) {
-          stamps.add(take());
+        while (remaining > 0 && !waiting.isEmpty()) {
+          timestamps.add(take());
           served.add(waiting.remove());
         }
-        again = !waiting.isEmpty();
+        fetchAgain = !waiting.isEmpty();
       } else if (last == null) {
         served.addAll(waiting);
         waiting.clear();
       }
-      fetching = again;
+      fetching = fetchAgain;
     }
     for (CompletableFuture<Long> reply : served) {
       if (failure != null) {
         reply.completeExceptionally(failure);
       } else {
-        reply.complete(stamps.remove());
+        reply.complete(timestamps.remove());
       }
     }
-    if (again) {
+    if (fetchAgain) {
       fetch();
     }
   }

@@ -28,7 +28,7 @@ final class CausalFence {
    * The number of writes in flight, keyed by the value of {@code floor} when they began. Guarded by
    * this.
    */
-  private final TreeMap<Long, Integer> open = new TreeMap<>();
+  private final TreeMap<Long, Integer> inFlight = new TreeMap<>();
 
   /** All timestamps requested from now on are above this. Guarded by this. */
   private long floor;
@@ -56,35 +56,35 @@ final class CausalFence {
    * completes.
    */
   <R> CompletionStage<R> track(Supplier<CompletionStage<R>> write) {
-    long began = begin();
+    long startFloor = begin();
     try {
-      return write.get().whenComplete((response, failure) -> end(began));
+      return write.get().whenComplete((response, failure) -> end(startFloor));
     } catch (RuntimeException | Error e) {
-      end(began);
+      end(startFloor);
       throw e;
     }
   }
 
   private synchronized long begin() {
-    open.merge(floor, 1, Integer::sum);
+    inFlight.merge(floor, 1, Integer::sum);
     return floor;
   }
 
-  private synchronized void end(long began) {
-    open.computeIfPresent(began, (any, writes) -> writes == 1 ? null : writes - 1);
+  private synchronized void end(long startFloor) {
+    inFlight.computeIfPresent(startFloor, (key, writes) -> writes == 1 ? null : writes - 1);
   }
 
   /**
-   * Returns a resolved ts of at most {@code wanted}: no version can still be written at or below
+   * Returns a resolved ts of at most {@code target}: no version can still be written at or below
    * it.
    *
-   * @param wanted the target timestamp, which must not be ahead of the TSO
+   * @param target the target timestamp, which must not be ahead of the TSO
    */
-  synchronized long resolve(long wanted) {
-    if (wanted > floor) {
+  synchronized long resolve(long target) {
+    if (target > floor) {
       timestamps.flush();
-      floor = wanted;
+      floor = target;
     }
-    return open.isEmpty() ? wanted : Math.min(wanted, open.firstKey());
+    return inFlight.isEmpty() ? target : Math.min(target, inFlight.firstKey());
   }
 }

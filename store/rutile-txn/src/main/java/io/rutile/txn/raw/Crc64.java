@@ -42,16 +42,16 @@ public final class Crc64 {
   /** Updates the checksum with {@code bytes[from, to)}. */
   public Crc64 update(byte[] bytes, int from, int to) {
     long value = crc;
-    int at = from;
-    for (; at + SLICES <= to; at += SLICES) {
-      long word = value ^ (long) LONGS.get(bytes, at);
+    int offset = from;
+    for (; offset + SLICES <= to; offset += SLICES) {
+      long word = value ^ (long) LONGS.get(bytes, offset);
       value = 0;
       for (int slice = 0; slice < SLICES; slice++) {
         value ^= TABLES[SLICES - 1 - slice][(int) (word >>> (slice * Byte.SIZE)) & 0xFF];
       }
     }
-    for (; at < to; at++) {
-      value = TABLES[0][(int) (value ^ bytes[at]) & 0xFF] ^ (value >>> Byte.SIZE);
+    for (; offset < to; offset++) {
+      value = TABLES[0][(int) (value ^ bytes[offset]) & 0xFF] ^ (value >>> Byte.SIZE);
     }
     crc = value;
     return this;

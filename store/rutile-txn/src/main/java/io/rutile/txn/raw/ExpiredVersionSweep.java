@@ -31,7 +31,7 @@ final class ExpiredVersionSweep implements GarbageSweep {
   @Override
   public Batch next(RegionSnapshot snapshot, byte[] from, Params params) {
     Run run = new Run(params);
-    RawVersionSweep.scan(snapshot, from, run::over);
+    RawVersionSweep.scan(snapshot, from, run::scan);
     return new Batch(
         run.modifies, run.bytes, run.next, run.scanned, run.modifies.size(), run.dueAt);
   }
@@ -50,14 +50,14 @@ final class ExpiredVersionSweep implements GarbageSweep {
       this.params = params;
     }
 
-    void over(EngineIterator versions) {
+    void scan(EngineIterator versions) {
       while (versions.valid() && next == null) {
         byte[] key = KeyCodec.truncateTimestamp(versions.key());
         boolean full =
             keys >= params.maxKeys()
                 || bytes >= params.maxBytes()
                 || scanned >= params.maxScanned();
-        if (full || !walk(versions, key)) {
+        if (full || !scanVersions(versions, key)) {
           next = key;
         }
       }
@@ -67,7 +67,7 @@ final class ExpiredVersionSweep implements GarbageSweep {
      * Scans the versions of a key, newest first. Returns false if its removable versions do not all
      * fit the batch.
      */
-    private boolean walk(EngineIterator versions, byte[] key) {
+    private boolean scanVersions(EngineIterator versions, byte[] key) {
       Deque<byte[]> oldestFirst = new ArrayDeque<>();
       long capacity = Math.max(1, (params.maxBytes() - bytes) / versions.key().length);
       boolean anyExpired = false;

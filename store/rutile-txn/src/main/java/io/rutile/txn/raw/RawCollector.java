@@ -47,16 +47,16 @@ public final class RawCollector implements GcJob {
 
   /** Lists the regions that this store currently leads, in any order. */
   @FunctionalInterface
-  public interface LedRegions {
-    List<LedRegion> led();
+  public interface LeaderRegions {
+    List<LeaderRegion> list();
 
     /**
      * Returns a view without the regions that have only transactional keys, which a snapshot would
      * wake from hibernation unnecessarily.
      */
-    default LedRegions withRawKeys() {
+    default LeaderRegions withRawKeys() {
       return () ->
-          led().stream()
+          list().stream()
               .filter(region -> RawVersionSweep.hasRawKeys(region.start(), region.end()))
               .toList();
     }
@@ -70,7 +70,7 @@ public final class RawCollector implements GcJob {
    * @param end encoded end key, empty for unbounded
    * @param dataIndex the version of its data
    */
-  public record LedRegion(Context context, byte[] start, byte[] end, long dataIndex) {
+  public record LeaderRegion(Context context, byte[] start, byte[] end, long dataIndex) {
     long id() {
       return context.getRegionId();
     }
@@ -83,25 +83,26 @@ public final class RawCollector implements GcJob {
    * @param dueAt the lowest safe point at which a kept version becomes garbage, as in {@link
    *     GarbageSweep.Batch}
    */
-  private record Mark(long safePoint, long unchangedIndex, long dueAt) {}
+  private record SweepResult(long safePoint, long unchangedIndex, long dueAt) {}
 
   private final GcRuntime gc;
   private final GcMetrics metrics;
   private final GcMetrics.Tasks tasks;
   private final RaftKv raftKv;
-  private final LedRegions leaders;
+  private final LeaderRegions leaders;
   private final GarbageSweep sweep;
-  private final Map<Long, Mark> marks = new HashMap<>();
+  private final Map<Long, SweepResult> lastSweeps = new HashMap<>();
   private Runnable onDone = () -> {};
 
-  public RawCollector(GcRuntime gc, RaftKv raftKv, LedRegions leaders, GarbageSweep sweep) {
+  public RawCollector(GcRuntime gc, RaftKv raftKv, LeaderRegions leaders, GarbageSweep sweep) {
     this(gc, raftKv, leaders, sweep, GcMetrics.GC_TASK);
   }
 
   /**
    * @param task the label under which the metrics count its work
    */
-  RawCollector(GcRuntime gc, RaftKv raftKv, LedRegions leaders, GarbageSweep sweep, String task) {
+  RawCollector(
+      GcRuntime gc, RaftKv raftKv, LeaderRegions leaders, GarbageSweep sweep, String task) {
     this.gc = gc;
     this.metrics = gc.metrics();
     this.tasks = metrics.tasksOf(task);
@@ -111,33 +112,33 @@ public final class RawCollector implements GcJob {
   }
 
   @Override
-  public void round(SafePoints safePoints, Runnable done) {
+  public void runRound(SafePoints safePoints, Runnable done) {
     onDone = done;
     Deque<RegionRun> due = new ArrayDeque<>();
-    Set<Long> led = new HashSet<>();
-    List<LedRegion> regions = leaders.led();
-    for (LedRegion region : regions) {
-      led.add(region.id());
-      long safePoint = safePoints.within(region.start(), region.end());
+    Set<Long> leaderIds = new HashSet<>();
+    List<LeaderRegion> regions = leaders.list();
+    for (LeaderRegion region : regions) {
+      leaderIds.add(region.id());
+      long safePoint = safePoints.forRange(region.start(), region.end());
       if (safePoint != 0 && isDue(region, safePoint)) {
         due.add(new RegionRun(region, safePoint));
       }
     }
-    marks.keySet().retainAll(led);
+    lastSweeps.keySet().retainAll(leaderIds);
     metrics.skipped.add(regions.size() - due.size());
     nextRegion(due);
   }
 
-  private boolean isDue(LedRegion region, long safePoint) {
-    Mark mark = marks.get(region.id());
-    if (mark == null) {
+  private boolean isDue(LeaderRegion region, long safePoint) {
+    SweepResult last = lastSweeps.get(region.id());
+    if (last == null) {
       return true;
     }
-    if (Long.compareUnsigned(safePoint, mark.safePoint()) <= 0) {
+    if (Long.compareUnsigned(safePoint, last.safePoint()) <= 0) {
       return false;
     }
-    return mark.unchangedIndex() < region.dataIndex()
-        || Long.compareUnsigned(safePoint, mark.dueAt()) >= 0;
+    return last.unchangedIndex() < region.dataIndex()
+        || Long.compareUnsigned(safePoint, last.dueAt()) >= 0;
   }
 
   private void nextRegion(Deque<RegionRun> due) {
@@ -152,33 +153,33 @@ public final class RawCollector implements GcJob {
 
   /** Collects one region in a round. Owned by the task that runs it. */
   private final class RegionRun {
-    private final LedRegion region;
+    private final LeaderRegion region;
     private final long safePoint;
-    private Deque<RegionRun> rest = new ArrayDeque<>();
+    private Deque<RegionRun> remaining = new ArrayDeque<>();
     private byte @Nullable [] from;
     private long firstVersion = -1;
     private boolean wrote;
     private long dueAt = TimeStamp.MAX;
     private long startedNanos;
 
-    RegionRun(LedRegion region, long safePoint) {
+    RegionRun(LeaderRegion region, long safePoint) {
       this.region = region;
       this.safePoint = safePoint;
     }
 
-    void begin(Deque<RegionRun> others) {
-      rest = others;
+    void begin(Deque<RegionRun> remainingRegions) {
+      remaining = remainingRegions;
       startedNanos = gc.clock().monotonicNanos();
       takeSnapshot();
     }
 
     private void takeSnapshot() {
-      CompletableFuture<RegionSnapshot> taken =
+      CompletableFuture<RegionSnapshot> pendingSnapshot =
           raftKv
               .snapshot(RegionContext.of(region.context()), ReadGuard.LEADER)
               .toCompletableFuture();
       Async.whenComplete(
-          taken,
+          pendingSnapshot,
           (snapshot, failure) ->
               gc.remover()
                   .after(
@@ -192,10 +193,10 @@ public final class RawCollector implements GcJob {
                       }));
     }
 
-    private void sweepSnapshot(RegionSnapshot taken) {
+    private void sweepSnapshot(RegionSnapshot pendingSnapshot) {
       GarbageSweep.Batch batch;
       long term;
-      try (RegionSnapshot snapshot = taken) {
+      try (RegionSnapshot snapshot = pendingSnapshot) {
         if (firstVersion < 0) {
           firstVersion = snapshot.dataVersion();
         }
@@ -236,7 +237,7 @@ public final class RawCollector implements GcJob {
               .toCompletableFuture();
       Async.whenComplete(
           applied,
-          (where, failure) ->
+          (result, failure) ->
               gc.remover()
                   .after(
                       0,
@@ -253,7 +254,7 @@ public final class RawCollector implements GcJob {
     private void advance(GarbageSweep.Batch batch) {
       from = batch.next();
       if (gc.closed().getAsBoolean()) {
-        nextRegion(rest);
+        nextRegion(remaining);
       } else if (from != null) {
         takeSnapshot();
       } else {
@@ -264,8 +265,8 @@ public final class RawCollector implements GcJob {
     private void finish() {
       metrics.processed.add(1);
       tasks.seconds().observeNanos(gc.clock().monotonicNanos() - startedNanos);
-      marks.put(region.id(), new Mark(safePoint, wrote ? -1 : firstVersion, dueAt));
-      nextRegion(rest);
+      lastSweeps.put(region.id(), new SweepResult(safePoint, wrote ? -1 : firstVersion, dueAt));
+      nextRegion(remaining);
     }
 
     private void fail(Throwable failure) {
@@ -281,7 +282,7 @@ public final class RawCollector implements GcJob {
             .setCause(cause)
             .log("GC failed, will retry");
       }
-      nextRegion(rest);
+      nextRegion(remaining);
     }
   }
 }

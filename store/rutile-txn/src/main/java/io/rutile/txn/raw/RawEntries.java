@@ -30,8 +30,8 @@ public record RawEntries(APIVersion version) {
   }
 
   /** The column family that a request's {@code cf} refers to. */
-  public Cf family(String name) {
-    return RawFormat.of(version).family(name);
+  public Cf resolveCf(String name) {
+    return RawFormat.of(version).resolveCf(name);
   }
 
   /** Encodes a user key in the form of region bounds. */
@@ -56,7 +56,7 @@ public record RawEntries(APIVersion version) {
   }
 
   /** The value that was put, even if it has expired; null for a deletion. */
-  public @Nullable RawValue written(byte[] stored) {
+  public @Nullable RawValue decodeIgnoringTtl(byte[] stored) {
     return RawFormat.of(version).visible(stored, 0);
   }
 

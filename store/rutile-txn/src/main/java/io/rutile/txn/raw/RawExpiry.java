@@ -45,11 +45,11 @@ public final class RawExpiry implements GcJob {
   private final GcRuntime gc;
   private final Limits limits;
   private final RawCollector collector;
-  private final GarbageSweep expired = new ExpiredVersionSweep();
+  private final GarbageSweep expiredSweep = new ExpiredVersionSweep();
   private long lastPassNanos;
   private long scanned;
 
-  public RawExpiry(GcRuntime gc, RaftKv raftKv, RawCollector.LedRegions regions, Limits limits) {
+  public RawExpiry(GcRuntime gc, RaftKv raftKv, RawCollector.LeaderRegions regions, Limits limits) {
     this.gc = gc;
     this.limits = limits;
     this.collector = new RawCollector(gc, raftKv, regions, this::sweep, "raw_expiry");
@@ -57,20 +57,20 @@ public final class RawExpiry implements GcJob {
   }
 
   @Override
-  public void round(SafePoints safePoints, Runnable done) {
+  public void runRound(SafePoints safePoints, Runnable done) {
     // Requested in every round, because a write in flight holds the resolved timestamp at its
     // previous value.
     Async.whenComplete(
         limits.resolved().get(),
         (resolved, failure) ->
-            gc.remover().after(0, resolved == null ? done : () -> passIfDue(resolved, done)));
+            gc.remover().after(0, resolved == null ? done : () -> runPassIfDue(resolved, done)));
   }
 
   /**
    * The barriers are read after the resolved timestamp, so any barrier that this pass misses was
    * set after every removable version was written.
    */
-  private void passIfDue(long resolved, Runnable done) {
+  private void runPassIfDue(long resolved, Runnable done) {
     long pauseNanos =
         Math.min(
             limits.maxPause().get().toNanos(),
@@ -81,18 +81,21 @@ public final class RawExpiry implements GcJob {
     }
     Async.whenComplete(
         limits.barriers().newest(),
-        (free, failure) -> {
-          if (free == null) {
+        (unprotected, failure) -> {
+          if (unprotected == null) {
             LOG.debug("failed to get the GC barriers from PD", failure);
           }
-          gc.remover().after(0, free == null ? done : () -> pass(atMost(free, resolved), done));
+          gc.remover()
+              .after(
+                  0,
+                  unprotected == null ? done : () -> runPass(capAt(unprotected, resolved), done));
         });
   }
 
-  private void pass(SafePoints horizons, Runnable done) {
+  private void runPass(SafePoints safePoints, Runnable done) {
     scanned = 0;
-    collector.round(
-        horizons,
+    collector.runRound(
+        safePoints,
         () -> {
           lastPassNanos = gc.clock().monotonicNanos();
           done.run();
@@ -101,18 +104,18 @@ public final class RawExpiry implements GcJob {
 
   private GarbageSweep.Batch sweep(
       RegionSnapshot snapshot, byte[] from, GarbageSweep.Params params) {
-    GarbageSweep.Batch batch = expired.next(snapshot, from, params);
+    GarbageSweep.Batch batch = expiredSweep.next(snapshot, from, params);
     scanned += batch.scanned();
     return batch;
   }
 
-  private static SafePoints atMost(SafePoints points, long ts) {
+  private static SafePoints capAt(SafePoints points, long ts) {
     Map<Integer, Long> keyspaces = new HashMap<>(points.keyspaces());
-    keyspaces.replaceAll((_, own) -> earlier(own, ts));
-    return new SafePoints(earlier(points.cluster(), ts), keyspaces);
+    keyspaces.replaceAll((_, safePoint) -> minTs(safePoint, ts));
+    return new SafePoints(minTs(points.cluster(), ts), keyspaces);
   }
 
-  private static long earlier(long one, long other) {
-    return Long.compareUnsigned(one, other) < 0 ? one : other;
+  private static long minTs(long a, long b) {
+    return Long.compareUnsigned(a, b) < 0 ? a : b;
   }
 }

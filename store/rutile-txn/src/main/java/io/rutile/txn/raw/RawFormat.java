@@ -31,7 +31,7 @@ sealed interface RawFormat permits RawFormatV1, RawFormatV1Ttl, RawFormatV2 {
   }
 
   /** The column family that a request's {@code cf} refers to. */
-  Cf family(String name);
+  Cf resolveCf(String name);
 
   /** Encodes a user key in the form of region bounds. */
   byte[] encodeKey(byte[] userKey);

@@ -25,7 +25,7 @@ final class RawFormatV1 implements RawFormat {
   }
 
   @Override
-  public Cf family(String name) {
+  public Cf resolveCf(String name) {
     return RawFormat.cfV1(name);
   }
 

@@ -24,7 +24,7 @@ final class RawFormatV1Ttl implements RawFormat {
   }
 
   @Override
-  public Cf family(String name) {
+  public Cf resolveCf(String name) {
     return RawFormat.cfV1(name);
   }
 

@@ -33,7 +33,7 @@ final class RawFormatV2 implements RawFormat {
   }
 
   @Override
-  public Cf family(String name) {
+  public Cf resolveCf(String name) {
     return switch (name) {
       case "" -> Cf.DEFAULT;
       case "default", "lock", "write" -> throw RawException.cfDeprecated(name);

@@ -8,10 +8,10 @@ import io.rutile.proto.kvrpcpb.RawPutRequest;
  * without {@code for_cas}.
  *
  * @param key the user key; like the value, must not be modified
- * @param family the CF's name, empty for the default CF
+ * @param cf the CF's name, empty for the default CF
  * @param ttl seconds to live, 0 for no limit
  */
-public record RawPut(Context context, byte[] key, byte[] value, String family, long ttl)
+public record RawPut(Context context, byte[] key, byte[] value, String cf, long ttl)
     implements RawPoint {
   static RawPut of(RawPutRequest request) {
     return new RawPut(

@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class RawPuts {
   /** The size limit of one write; a larger put is written alone. */
-  private static final int WRITE_BYTES_MAX = Threshold.of(256 << 10);
+  private static final int MAX_WRITE_BYTES = Threshold.of(256 << 10);
 
-  private record Route(Context context, String family) {}
+  private record Route(Context context, String cfName) {}
 
   private static final class Group {
     final Route route;
@@ -40,10 +40,10 @@ final class RawPuts {
       this.cf = cf;
     }
 
-    boolean takes(RawPut put) {
-      return bytes + put.sizeBytes() <= WRITE_BYTES_MAX
+    boolean accepts(RawPut put) {
+      return bytes + put.sizeBytes() <= MAX_WRITE_BYTES
           && route.context == put.context()
-          && route.family.equals(put.family());
+          && route.cfName.equals(put.cf());
     }
 
     void add(int position, RawChange change) {
@@ -63,31 +63,31 @@ final class RawPuts {
     this.sink = sink;
   }
 
-  static RawPutResponse refused(String text) {
+  static RawPutResponse errorResponse(String text) {
     return RawPutResponse.newBuilder().setError(text).build();
   }
 
   void run() {
     List<Group> groups = new ArrayList<>(1);
-    Map<Route, Group> open = new HashMap<>();
+    Map<Route, Group> openGroups = new HashMap<>();
     Group last = null;
     for (int i = 0; i < puts.size(); i++) {
       RawPut put = puts.get(i);
       try {
         RawChange change = service.change(put);
         // Most frames are for one region, with the same context in each request.
-        if (last == null || !last.takes(put)) {
-          Route route = new Route(put.context(), put.family());
-          last = open.get(route);
-          if (last == null || last.bytes + put.sizeBytes() > WRITE_BYTES_MAX) {
-            last = new Group(route, service.family(put.family()));
-            open.put(route, last);
+        if (last == null || !last.accepts(put)) {
+          Route route = new Route(put.context(), put.cf());
+          last = openGroups.get(route);
+          if (last == null || last.bytes + put.sizeBytes() > MAX_WRITE_BYTES) {
+            last = new Group(route, service.resolveCf(put.cf()));
+            openGroups.put(route, last);
             groups.add(last);
           }
         }
         last.add(i, change);
       } catch (RawException e) {
-        sink.accept(new int[] {i}, List.of(refused(String.valueOf(e.getMessage()))));
+        sink.accept(new int[] {i}, List.of(errorResponse(String.valueOf(e.getMessage()))));
       }
     }
     groups.forEach(this::write);
@@ -104,21 +104,21 @@ final class RawPuts {
                 group.changes.size(),
                 RawPutResponse.getDefaultInstance(),
                 error -> RawPutResponse.newBuilder().setRegionError(error).build(),
-                RawPuts::refused)),
-        (response, failure) -> settle(group, response, failure));
+                RawPuts::errorResponse)),
+        (response, failure) -> onWritten(group, response, failure));
   }
 
-  private void settle(Group group, RawPutResponse response, @Nullable Throwable failure) {
+  private void onWritten(Group group, RawPutResponse response, @Nullable Throwable failure) {
     if (failure != null) {
-      Error unknown =
+      Error undetermined =
           RegionErrors.undeterminedResult(
                   "raw_put failed with an internal error: " + Async.unwrap(failure))
               .error();
-      answer(group, RawPutResponse.newBuilder().setRegionError(unknown).build());
+      respond(group, RawPutResponse.newBuilder().setRegionError(undetermined).build());
     } else if (group.changes.size() > 1 && mayBeCausedByOnePut(response.getRegionError())) {
       writeOneByOne(group);
     } else {
-      answer(group, response);
+      respond(group, response);
     }
   }
 
@@ -129,13 +129,13 @@ final class RawPuts {
 
   private void writeOneByOne(Group group) {
     for (int i = 0; i < group.changes.size(); i++) {
-      Group alone = new Group(group.route, group.cf);
-      alone.add(group.positions.get(i), group.changes.get(i));
-      write(alone);
+      Group single = new Group(group.route, group.cf);
+      single.add(group.positions.get(i), group.changes.get(i));
+      write(single);
     }
   }
 
-  private void answer(Group group, RawPutResponse response) {
+  private void respond(Group group, RawPutResponse response) {
     int[] positions = group.positions.stream().mapToInt(Integer::intValue).toArray();
     sink.accept(positions, Collections.nCopies(positions.length, response));
   }

@@ -10,7 +10,7 @@ final class RawRanges {
   private RawRanges() {}
 
   /** Gives each range without an end, except the last, the start of the next range as its end. */
-  static List<KeyRange> resolved(List<KeyRange> ranges) {
+  static List<KeyRange> fillEndKeys(List<KeyRange> ranges) {
     List<KeyRange> resolved = new ArrayList<>(ranges);
     for (int i = 0; i + 1 < resolved.size(); i++) {
       KeyRange range = resolved.get(i);

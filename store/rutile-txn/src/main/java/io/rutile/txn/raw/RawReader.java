@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RawReader {
   /** The number of entries that a scan reads between two pauses. */
-  private static final int ENTRIES_HELD = Threshold.of(512);
+  private static final int ENTRIES_PER_PAUSE = Threshold.of(512);
 
   /** Copying this many bytes costs about as much as a step. */
   private static final int BYTES_PER_STEP = 1024;
@@ -33,7 +33,7 @@ final class RawReader {
   private final Cf cf;
   private final long nowSeconds;
   private final ReadOptions options;
-  private int untilPause = ENTRIES_HELD;
+  private int untilPause = ENTRIES_PER_PAUSE;
 
   RawReader(
       RawFormat format, RegionSnapshot snapshot, Cf cf, long nowSeconds, ReadOptions options) {
@@ -61,7 +61,7 @@ final class RawReader {
       return null;
     }
     if (options.fillCache()) {
-      snapshot.keep(cf, key, new CachedRow(0, stored));
+      snapshot.cacheRow(cf, key, new CachedRow(0, stored));
     }
     return format.visible(stored, nowSeconds);
   }
@@ -150,7 +150,7 @@ final class RawReader {
   private void pause(InPlaceCursor cursor) {
     cursor.charge(1);
     if (--untilPause == 0) {
-      untilPause = ENTRIES_HELD;
+      untilPause = ENTRIES_PER_PAUSE;
       cursor.release();
       cursor.hold();
     }

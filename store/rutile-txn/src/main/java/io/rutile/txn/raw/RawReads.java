@@ -51,7 +51,7 @@ public final class RawReads {
       RawGetResponse.newBuilder().setNotFound(true).build();
 
   /** The maximum number of keys of a batch that are looked up together. */
-  private static final int KEYS_AT_ONCE = Threshold.of(64);
+  private static final int MAX_MULTI_GET_KEYS = Threshold.of(64);
 
   private final RawSettings settings;
   private final RawFormat format;
@@ -65,8 +65,8 @@ public final class RawReads {
   public @Nullable RawGetResponse fromCache(RawGet request, RowCacheReader rows) {
     byte[] key = request.key();
     if (format.versioned()
-        || !isDefault(request.family())
-        || settings.gate().rawKey("raw_get", request.context().getApiVersion(), key) != null) {
+        || !isDefaultCf(request.cf())
+        || settings.gate().checkRawKey("raw_get", request.context().getApiVersion(), key) != null) {
       return null;
     }
     CachedRow row = rows.find(Cf.DEFAULT, format.encodeKey(key));
@@ -84,9 +84,11 @@ public final class RawReads {
     Context context = request.context();
     return new RawRead<>(
         context,
-        () -> RawException.check(settings.gate().rawKey("raw_get", context.getApiVersion(), key)),
+        () ->
+            RawException.check(
+                settings.gate().checkRawKey("raw_get", context.getApiVersion(), key)),
         (snapshot, memory) -> {
-          RawValue value = reader(snapshot, request.family(), context).getCached(key);
+          RawValue value = reader(snapshot, request.cf(), context).getCached(key);
           if (value == null) {
             return NOT_FOUND;
           }
@@ -95,19 +97,19 @@ public final class RawReads {
         },
         error -> RawGetResponse.newBuilder().setRegionError(error).build(),
         text -> RawGetResponse.newBuilder().setError(text).build(),
-        () -> pointKey(request.family(), key),
+        () -> pointKey(request.cf(), key),
         true);
   }
 
   /** The single key that a get looks up. Null for versioned keys, which need a seek. */
-  private Read.@Nullable PointKey pointKey(String family, byte[] userKey) {
-    return isDefault(family) && !format.versioned()
+  private Read.@Nullable PointKey pointKey(String cfName, byte[] userKey) {
+    return isDefaultCf(cfName) && !format.versioned()
         ? new Read.PointKey(Cf.DEFAULT, format.encodeKey(userKey))
         : null;
   }
 
-  private static boolean isDefault(String family) {
-    return family.isEmpty() || family.equals(Cf.DEFAULT.wireName());
+  private static boolean isDefaultCf(String cfName) {
+    return cfName.isEmpty() || cfName.equals(Cf.DEFAULT.wireName());
   }
 
   public Read<RawBatchGetResponse> batchGet(RawBatchGetRequest request) {
@@ -124,7 +126,7 @@ public final class RawReads {
                 from +=
                     getAll(
                         reader,
-                        keys.subList(from, Math.min(from + KEYS_AT_ONCE, keys.size())),
+                        keys.subList(from, Math.min(from + MAX_MULTI_GET_KEYS, keys.size())),
                         sink);
               }
               return response.build();
@@ -168,10 +170,12 @@ public final class RawReads {
             () ->
                 RawException.check(
                     reverse
-                        ? settings.gate().rawRange("raw_scan", context.getApiVersion(), end, start)
+                        ? settings
+                            .gate()
+                            .checkRawRange("raw_scan", context.getApiVersion(), end, start)
                         : settings
                             .gate()
-                            .rawRange("raw_scan", context.getApiVersion(), start, end)),
+                            .checkRawRange("raw_scan", context.getApiVersion(), start, end)),
             (snapshot, memory) -> {
               PairEncoder pairs = new PairEncoder(RawScanResponse.KVS_FIELD_NUMBER, memory);
               RawReader reader = reader(snapshot, request.getCf(), context);
@@ -195,14 +199,14 @@ public final class RawReads {
 
   public Read<Encoded<RawBatchScanResponse>> batchScan(RawBatchScanRequest request) {
     Context context = request.getContext();
-    List<KeyRange> ranges = RawRanges.resolved(request.getRangesList());
+    List<KeyRange> ranges = RawRanges.fillEndKeys(request.getRangesList());
     return new RawRead<>(
         context,
         () ->
             RawException.check(
                 settings
                     .gate()
-                    .rawRanges(
+                    .checkRawRanges(
                         "raw_batch_scan", context.getApiVersion(), ranges, request.getReverse())),
         (snapshot, memory) -> {
           // A client with stale region bounds may have split its ranges wrongly. Checking after the
@@ -238,7 +242,7 @@ public final class RawReads {
         context,
         () -> {
           RawException.check(
-              settings.gate().rawKey("raw_get_key_ttl", context.getApiVersion(), key));
+              settings.gate().checkRawKey("raw_get_key_ttl", context.getApiVersion(), key));
           if (!format.ttlSupported()) {
             throw RawException.getTtlNotEnabled();
           }
@@ -264,28 +268,30 @@ public final class RawReads {
             throw RawException.unknownChecksum(request.getAlgorithmValue());
           }
           RawException.check(
-              settings.gate().rawRanges("raw_checksum", context.getApiVersion(), ranges, false));
+              settings
+                  .gate()
+                  .checkRawRanges("raw_checksum", context.getApiVersion(), ranges, false));
         },
         (snapshot, memory) -> {
           RawReader reader = reader(snapshot, "", context);
-          RawChecksum sum = new RawChecksum();
+          RawChecksum checksum = new RawChecksum();
           for (KeyRange range : ranges) {
             byte[] start = range.getStartKey().toByteArray();
-            reader.forEach(start, range.getEndKey().toByteArray(), sum::add);
+            reader.forEach(start, range.getEndKey().toByteArray(), checksum::add);
           }
-          return sum.toResponse();
+          return checksum.toResponse();
         },
         error -> RawChecksumResponse.newBuilder().setRegionError(error).build(),
         text -> RawChecksumResponse.newBuilder().setError(text).build());
   }
 
-  private RawReader reader(RegionSnapshot snapshot, String family, Context context) {
-    return reader(snapshot, family, context, settings.nowSeconds());
+  private RawReader reader(RegionSnapshot snapshot, String cfName, Context context) {
+    return reader(snapshot, cfName, context, settings.nowSeconds());
   }
 
   private RawReader reader(
-      RegionSnapshot snapshot, String family, Context context, long nowSeconds) {
-    Cf cf = format.family(family);
+      RegionSnapshot snapshot, String cfName, Context context, long nowSeconds) {
+    Cf cf = format.resolveCf(cfName);
     ReadOptions options = ReadOptions.DEFAULT.withFillCache(!context.getNotFillCache());
     return new RawReader(format, snapshot, cf, nowSeconds, options);
   }
@@ -300,7 +306,7 @@ public final class RawReads {
       Runnable checks,
       BiFunction<RegionSnapshot, RequestMemory, R> body,
       Function<Error, R> regionErrors,
-      Function<String, R> refusals,
+      Function<String, R> errorResponses,
       Supplier<Read.@Nullable PointKey> point,
       boolean isShort)
       implements Read<R> {
@@ -309,12 +315,12 @@ public final class RawReads {
         Runnable checks,
         BiFunction<RegionSnapshot, RequestMemory, R> body,
         Function<Error, R> regionErrors,
-        Function<String, R> refusals) {
-      this(context, checks, body, regionErrors, refusals, () -> null, false);
+        Function<String, R> errorResponses) {
+      this(context, checks, body, regionErrors, errorResponses, () -> null, false);
     }
 
     RawRead<R> shortIf(boolean condition) {
-      return new RawRead<>(context, checks, body, regionErrors, refusals, point, condition);
+      return new RawRead<>(context, checks, body, regionErrors, errorResponses, point, condition);
     }
 
     @Override
@@ -347,11 +353,11 @@ public final class RawReads {
      * KvPair and would mistake a failed scan for a complete one.
      */
     @Override
-    public R refused(RutileException refusal) {
-      if (refusal instanceof TxnException e && e.error() instanceof TxnError.RequestTooLarge) {
+    public R errorResponse(RutileException cause) {
+      if (cause instanceof TxnException e && e.error() instanceof TxnError.RequestTooLarge) {
         return regionError(RegionErrors.requestTooLarge(e.error().text()).error());
       }
-      return refusals.apply(refusal.getMessage());
+      return errorResponses.apply(cause.getMessage());
     }
   }
 }

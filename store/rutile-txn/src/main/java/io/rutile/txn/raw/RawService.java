@@ -73,13 +73,13 @@ public final class RawService {
   }
 
   /**
-   * Returns a resolved ts of at most {@code wanted}: this store will write no more versions at or
+   * Returns a resolved ts of at most {@code target}: this store will write no more versions at or
    * below it.
    *
-   * @param wanted the target timestamp, which must not be ahead of the TSO
+   * @param target the target timestamp, which must not be ahead of the TSO
    */
-  public long resolve(long wanted) {
-    return timestamps.resolve(wanted);
+  public long resolve(long target) {
+    return timestamps.resolve(target);
   }
 
   /** The raw reads, which the caller runs on the read pool. */
@@ -88,8 +88,8 @@ public final class RawService {
   }
 
   public CompletionStage<RawPutResponse> put(RawPutRequest request) {
-    return guarded(
-        RawPuts::refused,
+    return catchingRawErrors(
+        RawPuts::errorResponse,
         () -> {
           RawPut put = RawPut.of(request);
           RawChange change = change(put);
@@ -97,11 +97,11 @@ public final class RawService {
               new RawWriteRequest<>(
                   request.getForCas() ? "raw_atomic_store" : "raw_put",
                   put.context(),
-                  format.family(put.family()),
+                  format.resolveCf(put.cf()),
                   List.of(change),
                   RawPutResponse.getDefaultInstance(),
                   error -> RawPutResponse.newBuilder().setRegionError(error).build(),
-                  RawPuts::refused),
+                  RawPuts::errorResponse),
               request.getForCas());
         });
   }
@@ -121,30 +121,31 @@ public final class RawService {
    */
   RawChange change(RawPut put) {
     settings.checkTtl(put.ttl());
-    RawException.check(settings.gate().rawKey("raw_put", put.context().getApiVersion(), put.key()));
+    RawException.check(
+        settings.gate().checkRawKey("raw_put", put.context().getApiVersion(), put.key()));
     settings.checkSize(put.key());
     return new RawChange(put.key(), put.value(), put.ttl());
   }
 
   /** The column family that a request's {@code cf} refers to. */
-  Cf family(String name) {
-    return format.family(name);
+  Cf resolveCf(String name) {
+    return format.resolveCf(name);
   }
 
   /** Writes a validated request, without atomicity against compare-and-swap. */
   <R extends Message> CompletionStage<R> write(RawWriteRequest<R> request) {
-    return guarded(request.refusals(), () -> write(request, false));
+    return catchingRawErrors(request.errorResponse(), () -> write(request, false));
   }
 
   public CompletionStage<RawBatchPutResponse> batchPut(RawBatchPutRequest request) {
-    return guarded(
+    return catchingRawErrors(
         text -> RawBatchPutResponse.newBuilder().setError(text).build(),
         () ->
             write(
                 new RawWriteRequest<>(
                     request.getForCas() ? "raw_atomic_store" : "raw_batch_put",
                     request.getContext(),
-                    format.family(request.getCf()),
+                    format.resolveCf(request.getCf()),
                     puts(request),
                     RawBatchPutResponse.getDefaultInstance(),
                     error -> RawBatchPutResponse.newBuilder().setRegionError(error).build(),
@@ -159,14 +160,14 @@ public final class RawService {
       throw RawException.ttlCountMismatch();
     }
     APIVersion version = request.getContext().getApiVersion();
-    RawException.check(settings.gate().rawVersion("raw_batch_put", version));
+    RawException.check(settings.gate().checkRawVersion("raw_batch_put", version));
     List<RawChange> changes = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
       KvPair pair = request.getPairs(i);
       byte[] key = pair.getKey().toByteArray();
       long ttl = ttls == 0 ? 0 : request.getTtls(ttls == 1 ? 0 : i);
       settings.checkTtl(ttl);
-      RawException.check(settings.gate().rawKey("raw_batch_put", version, key));
+      RawException.check(settings.gate().checkRawKey("raw_batch_put", version, key));
       settings.checkSize(key);
       changes.add(new RawChange(key, pair.getValue().toByteArray(), ttl));
     }
@@ -174,14 +175,14 @@ public final class RawService {
   }
 
   public CompletionStage<RawDeleteResponse> delete(RawDeleteRequest request) {
-    return guarded(
+    return catchingRawErrors(
         text -> RawDeleteResponse.newBuilder().setError(text).build(),
         () ->
             write(
                 new RawWriteRequest<>(
                     request.getForCas() ? "raw_atomic_store" : "raw_delete",
                     request.getContext(),
-                    format.family(request.getCf()),
+                    format.resolveCf(request.getCf()),
                     deletes("raw_delete", request.getContext(), List.of(request.getKey())),
                     RawDeleteResponse.getDefaultInstance(),
                     error -> RawDeleteResponse.newBuilder().setRegionError(error).build(),
@@ -190,14 +191,14 @@ public final class RawService {
   }
 
   public CompletionStage<RawBatchDeleteResponse> batchDelete(RawBatchDeleteRequest request) {
-    return guarded(
+    return catchingRawErrors(
         text -> RawBatchDeleteResponse.newBuilder().setError(text).build(),
         () ->
             write(
                 new RawWriteRequest<>(
                     request.getForCas() ? "raw_atomic_store" : "raw_batch_delete",
                     request.getContext(),
-                    format.family(request.getCf()),
+                    format.resolveCf(request.getCf()),
                     deletes("raw_batch_delete", request.getContext(), request.getKeysList()),
                     RawBatchDeleteResponse.getDefaultInstance(),
                     error -> RawBatchDeleteResponse.newBuilder().setRegionError(error).build(),
@@ -206,11 +207,11 @@ public final class RawService {
   }
 
   private List<RawChange> deletes(String command, Context context, List<ByteString> keys) {
-    RawException.check(settings.gate().rawVersion(command, context.getApiVersion()));
+    RawException.check(settings.gate().checkRawVersion(command, context.getApiVersion()));
     List<RawChange> changes = new ArrayList<>(keys.size());
     for (ByteString bytes : keys) {
       byte[] key = bytes.toByteArray();
-      RawException.check(settings.gate().rawKey(command, context.getApiVersion(), key));
+      RawException.check(settings.gate().checkRawKey(command, context.getApiVersion(), key));
       settings.checkSize(key);
       changes.add(new RawChange(key, null, 0));
     }
@@ -218,49 +219,51 @@ public final class RawService {
   }
 
   public CompletionStage<RawDeleteRangeResponse> deleteRange(RawDeleteRangeRequest request) {
-    return guarded(
+    return catchingRawErrors(
         text -> RawDeleteRangeResponse.newBuilder().setError(text).build(),
         () -> {
           Context context = request.getContext();
           byte[] start = request.getStartKey().toByteArray();
           byte[] end = request.getEndKey().toByteArray();
-          Cf cf = format.family(request.getCf());
+          Cf cf = format.resolveCf(request.getCf());
           RawException.check(
-              settings.gate().rawRange("raw_delete_range", context.getApiVersion(), start, end));
+              settings
+                  .gate()
+                  .checkRawRange("raw_delete_range", context.getApiVersion(), start, end));
           settings.checkSize(start);
           settings.checkSize(end);
           byte[] from = format.encodeKey(start);
           // In unversioned formats, an empty end means the end of all keys, which only the last
           // region accepts.
           byte[] to = end.length == 0 ? end : format.encodeKey(end);
-          RawDeleteRangeResponse done = RawDeleteRangeResponse.getDefaultInstance();
+          RawDeleteRangeResponse success = RawDeleteRangeResponse.getDefaultInstance();
           if (to.length > 0 && Arrays.compareUnsigned(from, to) >= 0) {
-            return CompletableFuture.completedFuture(done);
+            return CompletableFuture.completedFuture(success);
           }
           return propose(
               context,
               WriteBatchData.of(List.of(new Modify.DeleteRange(cf, from, to, false))),
-              done,
+              success,
               error -> RawDeleteRangeResponse.newBuilder().setRegionError(error).build());
         });
   }
 
   public CompletionStage<RawCASResponse> compareAndSwap(RawCASRequest request) {
-    return guarded(
+    return catchingRawErrors(
         text -> RawCASResponse.newBuilder().setError(text).build(),
         () -> {
           Context context = request.getContext();
           byte[] key = request.getKey().toByteArray();
           settings.checkTtl(request.getTtl());
           RawException.check(
-              settings.gate().rawKey("raw_compare_and_swap", context.getApiVersion(), key));
+              settings.gate().checkRawKey("raw_compare_and_swap", context.getApiVersion(), key));
           settings.checkSize(key);
           byte[] value = request.getDelete() ? null : request.getValue().toByteArray();
           RawWriteRequest<RawCASResponse> write =
               new RawWriteRequest<>(
                   "raw_compare_and_swap",
                   context,
-                  format.family(request.getCf()),
+                  format.resolveCf(request.getCf()),
                   List.of(new RawChange(key, value, request.getTtl())),
                   RawCASResponse.getDefaultInstance(),
                   error -> RawCASResponse.newBuilder().setRegionError(error).build(),
@@ -274,7 +277,7 @@ public final class RawService {
       return CompletableFuture.completedFuture(request.success());
     }
     if (atomic || format.versioned()) {
-      return schedule(new RawWork.Blind<>(request, settings, timestamps, atomic));
+      return schedule(new RawWork.BlindWrite<>(request, settings, timestamps, atomic));
     }
     return proposePlain(request);
   }
@@ -287,7 +290,7 @@ public final class RawService {
 
   private <R extends Message> CompletionStage<R> proposePlain(RawWriteRequest<R> request) {
     long bytes = request.sizeBytes();
-    RegionErrorException busy = scheduler.enter(request.tag(), request.context(), bytes);
+    RegionErrorException busy = scheduler.tryAdmit(request.tag(), request.context(), bytes);
     if (busy != null) {
       return CompletableFuture.completedFuture(request.regionErrors().apply(busy.error()));
     }
@@ -298,7 +301,7 @@ public final class RawService {
     }
     WriteBatchData data = WriteBatchData.of(modifies).withRequests(request.requests());
     return propose(request.context(), data, request.success(), request.regionErrors())
-        .whenComplete((response, failure) -> scheduler.leave(bytes));
+        .whenComplete((response, failure) -> scheduler.release(bytes));
   }
 
   private <R> CompletionStage<R> propose(
@@ -321,12 +324,12 @@ public final class RawService {
   }
 
   /** Turns a {@link RawException} into the request's error response. */
-  private static <R> CompletionStage<R> guarded(
-      Function<String, R> refusals, Supplier<CompletionStage<R>> body) {
+  private static <R> CompletionStage<R> catchingRawErrors(
+      Function<String, R> errorResponse, Supplier<CompletionStage<R>> body) {
     try {
       return body.get();
     } catch (RawException e) {
-      return CompletableFuture.completedFuture(refusals.apply(e.getMessage()));
+      return CompletableFuture.completedFuture(errorResponse.apply(e.getMessage()));
     } catch (RutileException e) {
       return CompletableFuture.failedFuture(e);
     }

@@ -27,9 +27,9 @@ record RawSettings(ApiVersionGate gate, RawFormat format, int maxKeySize, Clock 
   }
 
   void checkKeys(String command, APIVersion request, List<byte[]> keys) {
-    RawException.check(gate.rawVersion(command, request));
+    RawException.check(gate.checkRawVersion(command, request));
     for (byte[] key : keys) {
-      RawException.check(gate.rawKey(command, request, key));
+      RawException.check(gate.checkRawKey(command, request, key));
     }
   }
 

@@ -28,7 +28,7 @@ public final class RawVersionSweep implements GarbageSweep {
   @Override
   public Batch next(RegionSnapshot snapshot, byte[] from, Params params) {
     Run run = new Run(params);
-    scan(snapshot, from, run::over);
+    scan(snapshot, from, run::scanAll);
     return run.batch();
   }
 
@@ -39,16 +39,16 @@ public final class RawVersionSweep implements GarbageSweep {
   }
 
   /**
-   * Calls {@code walk} with an iterator positioned on the region's first raw version at or after
-   * {@code from}, if there is one.
+   * Calls {@code scanVersions} with an iterator positioned on the region's first raw version at or
+   * after {@code from}, if there is one.
    */
-  static void scan(RegionSnapshot snapshot, byte[] from, Consumer<EngineIterator> walk) {
+  static void scan(RegionSnapshot snapshot, byte[] from, Consumer<EngineIterator> scanner) {
     byte[] begin = Bytes.compare(from, FIRST_RAW_KEY) < 0 ? FIRST_RAW_KEY : from;
     byte[] bound = Bytes.smallerEnd(snapshot.endKey(), AFTER_RAW_KEYS);
     if (Bytes.compare(begin, bound) < 0) {
       try (EngineIterator versions = snapshot.iterator(Cf.DEFAULT, begin, bound, SCAN)) {
         if (versions.seek(begin)) {
-          walk.accept(versions);
+          scanner.accept(versions);
         }
       }
     }
@@ -72,10 +72,10 @@ public final class RawVersionSweep implements GarbageSweep {
       return new Batch(modifies, bytes, next, scanned, modifies.size(), dueAt);
     }
 
-    void over(EngineIterator versions) {
+    void scanAll(EngineIterator versions) {
       while (versions.valid() && next == null) {
         byte[] key = KeyCodec.truncateTimestamp(versions.key());
-        if (isFull() || !walk(versions, key)) {
+        if (isFull() || !scanVersions(versions, key)) {
           next = key;
         }
       }
@@ -88,27 +88,27 @@ public final class RawVersionSweep implements GarbageSweep {
     }
 
     /** Scans the versions of a key. Returns false if it must be scanned again in the next batch. */
-    private boolean walk(EngineIterator versions, byte[] key) {
+    private boolean scanVersions(EngineIterator versions, byte[] key) {
       long newer = 0;
       boolean newestSeen = false;
       byte @Nullable [] dead = null;
-      int before = modifies.size();
+      int sizeBefore = modifies.size();
       boolean valid = true;
       while (valid && KeyCodec.isVersionOf(versions.key(), key)) {
-        byte[] at = versions.key();
-        long ts = KeyCodec.timestamp(at);
-        boolean old = Long.compareUnsigned(ts, params.safePoint()) <= 0;
+        byte[] versionKey = versions.key();
+        long ts = KeyCodec.timestamp(versionKey);
+        boolean belowSafePoint = Long.compareUnsigned(ts, params.safePoint()) <= 0;
         scanned++;
-        if (old && newestSeen) {
+        if (belowSafePoint && newestSeen) {
           if (bytes >= params.maxBytes()) {
             return false;
           }
-          remove(at);
+          remove(versionKey);
         } else {
-          due(newer);
-          boolean gone = isGone(versions.value(), ts);
-          dead = old && gone ? at : null;
-          newestSeen = old;
+          updateDueAt(newer);
+          boolean gone = isDeletedOrExpired(versions.value(), ts);
+          dead = belowSafePoint && gone ? versionKey : null;
+          newestSeen = belowSafePoint;
           newer = ts;
         }
         valid = versions.next();
@@ -116,19 +116,20 @@ public final class RawVersionSweep implements GarbageSweep {
       if (dead != null) {
         remove(dead);
       }
-      keys += modifies.size() > before ? 1 : 0;
+      keys += modifies.size() > sizeBefore ? 1 : 0;
       return true;
     }
 
     /** Whether the version is deleted or expired. Also records when it becomes garbage. */
-    private boolean isGone(byte[] stored, long ts) {
+    private boolean isDeletedOrExpired(byte[] stored, long ts) {
       RawValue value = RawFormatV2.INSTANCE.visible(stored, params.nowSeconds());
       if (value == null) {
-        due(ts);
+        updateDueAt(ts);
         return true;
       }
       if (value.expireSeconds() != 0) {
-        due(Math.max(ts, TimeStamp.compose(TimeUnit.SECONDS.toMillis(value.expireSeconds()), 0)));
+        updateDueAt(
+            Math.max(ts, TimeStamp.compose(TimeUnit.SECONDS.toMillis(value.expireSeconds()), 0)));
       }
       return false;
     }
@@ -138,7 +139,7 @@ public final class RawVersionSweep implements GarbageSweep {
       bytes += versionedKey.length;
     }
 
-    private void due(long timestamp) {
+    private void updateDueAt(long timestamp) {
       if (Long.compareUnsigned(timestamp, params.safePoint()) > 0
           && Long.compareUnsigned(timestamp, dueAt) < 0) {
         dueAt = timestamp;

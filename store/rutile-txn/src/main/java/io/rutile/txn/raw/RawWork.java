@@ -93,10 +93,10 @@ abstract class RawWork<R extends Message> implements Work<R> {
 
   /** Encodes the changes, with TTLs counted from {@code nowSeconds}. */
   final List<Modify> modifies(long nowSeconds) {
-    long stamp = timestamp == null ? 0 : timestamp.join();
+    long causalTs = timestamp == null ? 0 : timestamp.join();
     List<Modify> modifies = new ArrayList<>(request.changes().size());
     for (RawChange change : request.changes()) {
-      modifies.add(encode(format, request.cf(), change, nowSeconds, stamp));
+      modifies.add(encode(format, request.cf(), change, nowSeconds, causalTs));
     }
     return modifies;
   }
@@ -118,7 +118,7 @@ abstract class RawWork<R extends Message> implements Work<R> {
   }
 
   @Override
-  public final void waitForLock(LockWait wait, CompletableFuture<R> reply, Runnable again) {
+  public final void waitForLock(LockWait wait, CompletableFuture<R> reply, Runnable retry) {
     throw new IllegalStateException("RawKV writes never wait for locks");
   }
 
@@ -128,15 +128,15 @@ abstract class RawWork<R extends Message> implements Work<R> {
   }
 
   @Override
-  public final R refused(RutileException refusal) {
-    return request.refusals().apply(refusal.getMessage());
+  public final R errorResponse(RutileException cause) {
+    return request.errorResponse().apply(cause.getMessage());
   }
 
   /** A write that does not read the previous value. */
-  static final class Blind<R extends Message> extends RawWork<R> {
+  static final class BlindWrite<R extends Message> extends RawWork<R> {
     private final RawSettings settings;
 
-    Blind(
+    BlindWrite(
         RawWriteRequest<R> request, RawSettings settings, CausalFence timestamps, boolean latched) {
       super(request, settings.format(), timestamps, latched);
       this.settings = settings;

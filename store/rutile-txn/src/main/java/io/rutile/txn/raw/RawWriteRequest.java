@@ -14,7 +14,7 @@ import java.util.function.Function;
  * @param requests the number of client requests in it
  * @param success the response once it is applied
  * @param regionErrors builds the response for a region error
- * @param refusals builds the response for an error message
+ * @param errorResponse builds the response for an error message
  */
 record RawWriteRequest<R extends Message>(
     String tag,
@@ -24,7 +24,7 @@ record RawWriteRequest<R extends Message>(
     int requests,
     R success,
     Function<Error, R> regionErrors,
-    Function<String, R> refusals) {
+    Function<String, R> errorResponse) {
   RawWriteRequest(
       String tag,
       Context context,
@@ -32,8 +32,8 @@ record RawWriteRequest<R extends Message>(
       List<RawChange> changes,
       R success,
       Function<Error, R> regionErrors,
-      Function<String, R> refusals) {
-    this(tag, context, cf, changes, 1, success, regionErrors, refusals);
+      Function<String, R> errorResponse) {
+    this(tag, context, cf, changes, 1, success, regionErrors, errorResponse);
   }
 
   long sizeBytes() {

@@ -52,7 +52,7 @@ public final class TtlChecker implements AutoCloseable {
    *
    * @param worker a pool of one thread
    */
-  public record Parts(
+  public record Dependencies(
       KvEngine engine,
       LocalRegions regions,
       TaskPool worker,
@@ -61,7 +61,7 @@ public final class TtlChecker implements AutoCloseable {
       Timers timers,
       MetricRegistry metrics) {}
 
-  private final Parts parts;
+  private final Dependencies deps;
   private final CompatCounter.Child compacted;
   private final Histogram.Child seconds;
   private final Gauge.Child processed;
@@ -69,38 +69,34 @@ public final class TtlChecker implements AutoCloseable {
   private volatile boolean closed;
   private volatile Timers.Timeout next = () -> false;
 
-  public TtlChecker(Parts parts, Duration interval) {
-    this.parts = parts;
+  public TtlChecker(Dependencies deps, Duration interval) {
+    this.deps = deps;
     this.interval = interval;
     this.compacted =
-        parts
-            .metrics()
+        deps.metrics()
             .counter("tikv_ttl_checker_actions", "TTL checker actions, by type", "type")
             .labels("compact");
     this.seconds =
-        parts
-            .metrics()
+        deps.metrics()
             .histogram(
                 "tikv_ttl_checker_compact_duration",
                 "Time to compact a region with expired keys",
                 Histogram.exponentialBuckets(0.0005, 2.0, 20))
             .labels();
     this.processed =
-        parts
-            .metrics()
+        deps.metrics()
             .gauge(
                 "tikv_ttl_checker_processed_regions",
                 "Regions processed in the current or last TTL check")
             .labels();
-    parts
-        .metrics()
+    deps.metrics()
         .gauge("tikv_ttl_checker_poll_interval", "Interval between TTL checks, in milliseconds")
         .labels()
-        .callback(() -> this.interval.toMillis());
+        .setSource(() -> this.interval.toMillis());
   }
 
   public void start() {
-    later();
+    scheduleCheck();
   }
 
   /** Changes the interval between checks. */
@@ -108,21 +104,20 @@ public final class TtlChecker implements AutoCloseable {
     if (!changed.equals(interval)) {
       interval = changed;
       if (next.cancel()) {
-        later();
+        scheduleCheck();
       }
     }
   }
 
-  private void later() {
+  private void scheduleCheck() {
     if (!closed) {
       next =
-          parts
-              .timers()
+          deps.timers()
               .after(
                   interval.toNanos(),
                   () -> {
-                    if (!parts.worker().offer(Priority.LOW, this::beginRound)) {
-                      later();
+                    if (!deps.worker().offer(Priority.LOW, this::beginRound)) {
+                      scheduleCheck();
                     }
                   });
     }
@@ -130,28 +125,28 @@ public final class TtlChecker implements AutoCloseable {
 
   private void beginRound() {
     processed.set(0);
-    nextRegion(new ArrayDeque<>(parts.regions().all()));
+    nextRegion(new ArrayDeque<>(deps.regions().all()));
   }
 
   private void nextRegion(Deque<LocalRegion> due) {
     LocalRegion region = closed ? null : due.poll();
     if (region == null) {
-      later();
+      scheduleCheck();
     } else {
       RegionCheck check = new RegionCheck(region);
-      parts.worker().resume(Priority.LOW, () -> step(check, due));
+      deps.worker().resume(Priority.LOW, () -> step(check, due));
     }
   }
 
-  private void step(RegionCheck check, Deque<LocalRegion> rest) {
+  private void step(RegionCheck check, Deque<LocalRegion> remaining) {
     try {
-      if (!closed && check.scanSome()) {
-        parts.worker().resume(Priority.LOW, () -> step(check, rest));
+      if (!closed && check.scanBatch()) {
+        deps.worker().resume(Priority.LOW, () -> step(check, remaining));
         return;
       }
       processed.add(1);
       if (!closed && check.isWorthCompacting()) {
-        check.compact(() -> nextRegion(rest));
+        check.compact(() -> nextRegion(remaining));
         return;
       }
     } catch (RuntimeException e) {
@@ -160,7 +155,7 @@ public final class TtlChecker implements AutoCloseable {
           .setCause(e)
           .log("failed to drop expired keys, will retry in the next TTL check");
     }
-    nextRegion(rest);
+    nextRegion(remaining);
   }
 
   private final class RegionCheck {
@@ -179,9 +174,9 @@ public final class TtlChecker implements AutoCloseable {
     }
 
     /** Scans one batch, and returns whether there is more to scan. */
-    boolean scanSome() {
-      long now = TimeUnit.MILLISECONDS.toSeconds(parts.clock().wallMillis());
-      try (EngineIterator rows = parts.engine().iterator(Cf.DEFAULT, from, end, SCAN)) {
+    boolean scanBatch() {
+      long now = TimeUnit.MILLISECONDS.toSeconds(deps.clock().wallMillis());
+      try (EngineIterator rows = deps.engine().iterator(Cf.DEFAULT, from, end, SCAN)) {
         int scanned = 0;
         for (boolean valid = rows.seekToFirst();
             valid && expiredBytes < EXPIRED_BYTES;
@@ -206,20 +201,19 @@ public final class TtlChecker implements AutoCloseable {
      * Submits the compaction as overdue, so that it is not declined, because the next check is
      * hours away.
      */
-    void compact(Runnable then) {
-      long began = parts.clock().monotonicNanos();
+    void compact(Runnable onDone) {
+      long startNanos = deps.clock().monotonicNanos();
       double share = expiredBytes / (double) bytes;
-      parts
-          .compactions()
+      deps.compactions()
           .submit(
               new Compaction(Cf.DEFAULT, new KeyRange(start, end), share, true, true),
               () -> closed,
               outcome -> {
                 if (outcome == CompactionScheduler.Outcome.DONE) {
-                  seconds.observeNanos(parts.clock().monotonicNanos() - began);
+                  seconds.observeNanos(deps.clock().monotonicNanos() - startNanos);
                   compacted.increment();
                 }
-                then.run();
+                onDone.run();
               });
     }
   }

@@ -11,6 +11,6 @@ public interface TtlClock extends Clock {
 
   /** The start time of a new TTL, for any kind of clock. */
   static long startMillis(Clock clock) {
-    return clock instanceof TtlClock several ? several.latestWallMillis() : clock.wallMillis();
+    return clock instanceof TtlClock ttlClock ? ttlClock.latestWallMillis() : clock.wallMillis();
   }
 }

@@ -30,7 +30,7 @@ public final class PairEncoder implements PairSink {
    * The maximum chunk size, which is below the size that the JVM's garbage collector treats as a
    * humongous object.
    */
-  private static final int CHUNK_BYTES_MAX = Threshold.of(2 << 10, 256 << 10);
+  private static final int MAX_CHUNK_BYTES = Threshold.of(2 << 10, 256 << 10);
 
   private final int field;
   private final RequestMemory memory;
@@ -95,14 +95,14 @@ public final class PairEncoder implements PairSink {
 
     int needed = 1 + computeUInt32SizeNoTag(pairBytes) + pairBytes;
     if (needed > chunk.length - end) {
-      int grown = Math.clamp(2L * chunk.length, FIRST_CHUNK_BYTES, CHUNK_BYTES_MAX);
+      int targetBytes = Math.clamp(2L * chunk.length, FIRST_CHUNK_BYTES, MAX_CHUNK_BYTES);
       closeChunk();
       // A multiple of this pair's size, so that little space is wasted.
-      int length = Math.max(1, grown / needed) * needed;
+      int length = Math.max(1, targetBytes / needed) * needed;
       memory.reserve(length);
       chunk = new byte[length];
     }
-    putHead(field, pairBytes);
+    putHeader(field, pairBytes);
     count++;
   }
 
@@ -113,7 +113,7 @@ public final class PairEncoder implements PairSink {
 
   private void put(int number, byte[] bytes) {
     if (bytes.length > 0) {
-      putHead(number, bytes.length);
+      putHeader(number, bytes.length);
       System.arraycopy(bytes, 0, chunk, end, bytes.length);
       end += bytes.length;
     }
@@ -121,13 +121,13 @@ public final class PairEncoder implements PairSink {
 
   private void put(int number, long address, int length) {
     if (length > 0) {
-      putHead(number, length);
+      putHeader(number, length);
       OffHeap.copyTo(address, length, chunk, end);
       end += length;
     }
   }
 
-  private void putHead(int number, int length) {
+  private void putHeader(int number, int length) {
     chunk[end++] = (byte) (number << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED);
     end = Numbers.putVarint(chunk, end, length);
   }

@@ -66,5 +66,5 @@ public interface Read<R> {
   R regionError(Error error);
 
   /** The response for a rejected request. May rethrow an error that is not the request's fault. */
-  R refused(RutileException refusal);
+  R errorResponse(RutileException cause);
 }

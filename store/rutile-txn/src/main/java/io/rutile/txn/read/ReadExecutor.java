@@ -60,13 +60,13 @@ public final class ReadExecutor {
    */
   public interface Sink<R> {
     /** Receives the response of the read at {@code index}. */
-    void answered(int index, R response);
+    void onResponse(int index, R response);
 
     /** The read at {@code index} failed with an internal error. */
-    void broken(int index, Throwable cause);
+    void onFailure(int index, Throwable cause);
 
     /** Sends the outcomes received so far, since no more will arrive soon. */
-    void settled();
+    void flush();
   }
 
   public <R> CompletionStage<R> execute(Read<R> read) {
@@ -75,17 +75,17 @@ public final class ReadExecutor {
         List.of(read),
         new Sink<>() {
           @Override
-          public void answered(int index, R response) {
+          public void onResponse(int index, R response) {
             reply.complete(response);
           }
 
           @Override
-          public void broken(int index, Throwable cause) {
+          public void onFailure(int index, Throwable cause) {
             reply.completeExceptionally(cause);
           }
 
           @Override
-          public void settled() {
+          public void flush() {
             // Nothing to flush for a single read.
           }
         });
@@ -99,7 +99,7 @@ public final class ReadExecutor {
   public <R> void executeAll(List<Read<R>> reads, Sink<R> sink) {
     Context context = reads.getFirst().context();
     ReadGroup<R> group = new ReadGroup<>(raftKv, reads, sink);
-    RegionErrorException busy = refusal(context);
+    RegionErrorException busy = checkBusy(context);
     if (busy != null) {
       group.failAll(busy);
       return;
@@ -137,7 +137,7 @@ public final class ReadExecutor {
     }
   }
 
-  private @Nullable RegionErrorException refusal(Context context) {
+  private @Nullable RegionErrorException checkBusy(Context context) {
     if (memory.isExhausted()) {
       return RegionErrors.serverIsBusy(memory.quotaExceededMessage());
     }
@@ -181,15 +181,15 @@ public final class ReadExecutor {
       ReadGroup<?> group,
       RequestContext request,
       TaskSpec spec,
-      CompletableFuture<RegionSnapshot> taken,
+      CompletableFuture<RegionSnapshot> snapshotFuture,
       boolean inline) {
-    try (RegionSnapshot region = taken.join();
-        RequestMemory gathered = new RequestMemory(memory);
+    try (RegionSnapshot region = snapshotFuture.join();
+        RequestMemory responseMemory = new RequestMemory(memory);
         RequestSnapshot snapshot =
             RequestSnapshot.forRead(
-                region, inline, () -> dispatcher.checkpoint(request, inline, gathered))) {
+                region, inline, () -> dispatcher.checkpoint(request, inline, responseMemory))) {
       if (!failIfCancelled(group, request)) {
-        group.read(request, snapshot, gathered, inline);
+        group.read(request, snapshot, responseMemory, inline);
       }
     } catch (CompletionException e) {
       group.failAll(Async.unwrap(e));

@@ -32,15 +32,15 @@ final class ReadGroup<R> {
   private final ReadExecutor.Sink<R> sink;
 
   /** Positions of the unanswered reads, in order. */
-  private int[] open;
+  private int[] pending;
 
   ReadGroup(RaftKv raftKv, List<Read<R>> reads, ReadExecutor.Sink<R> sink) {
     this.raftKv = raftKv;
     this.reads = reads;
     this.sink = sink;
-    this.open = new int[reads.size()];
-    for (int i = 0; i < open.length; i++) {
-      open[i] = i;
+    this.pending = new int[reads.size()];
+    for (int i = 0; i < pending.length; i++) {
+      pending[i] = i;
     }
   }
 
@@ -54,27 +54,27 @@ final class ReadGroup<R> {
   }
 
   boolean isEmpty() {
-    return open.length == 0;
+    return pending.length == 0;
   }
 
   Read<R> first() {
-    return reads.get(open[0]);
+    return reads.get(pending[0]);
   }
 
   void beforeSnapshot() {
-    int kept = 0;
-    for (int index : open) {
+    int remaining = 0;
+    for (int index : pending) {
       try {
         reads.get(index).beforeSnapshot();
-        open[kept++] = index;
+        pending[remaining++] = index;
       } catch (RuntimeException | Error e) {
-        refuse(index, e);
+        fail(index, e);
       }
     }
-    if (kept < open.length) {
-      open = Arrays.copyOf(open, kept);
-      if (kept == 0) {
-        sink.settled();
+    if (remaining < pending.length) {
+      pending = Arrays.copyOf(pending, remaining);
+      if (remaining == 0) {
+        sink.flush();
       }
     }
   }
@@ -83,10 +83,10 @@ final class ReadGroup<R> {
   void read(
       RequestContext request, RequestSnapshot snapshot, RequestMemory memory, boolean cacheOnly) {
     Prefetch prefetch = cacheOnly ? null : prefetch(snapshot);
-    for (int position = 0; position < open.length; position++) {
-      int index = open[position];
+    for (int position = 0; position < pending.length; position++) {
+      int index = pending[position];
       if (request.isBacklogged()) {
-        leaveOpen(position);
+        keepPendingFrom(position);
         failAll(RequestContext.backloggedError());
         return;
       }
@@ -103,16 +103,16 @@ final class ReadGroup<R> {
                 : read.read(snapshot, memory);
       } catch (RuntimeException | Error e) {
         if (e instanceof IncompleteReadException || snapshot.isAbandoned()) {
-          leaveOpen(position);
+          keepPendingFrom(position);
           return;
         }
         memory.close();
-        refuse(index, raftKv.onReadFailure(snapshot.regionId(), e));
-        sink.settled();
+        fail(index, raftKv.onReadFailure(snapshot.regionId(), e));
+        sink.flush();
         continue;
       }
       if (snapshot.isAbandoned()) {
-        leaveOpen(position);
+        keepPendingFrom(position);
         return;
       }
       // The writer accounts for a large response from here on, so the next read starts at zero.
@@ -120,17 +120,17 @@ final class ReadGroup<R> {
       if (large) {
         memory.close();
       }
-      sink.answered(index, response);
+      sink.onResponse(index, response);
       if (large) {
-        sink.settled();
+        sink.flush();
       }
     }
     end();
   }
 
-  private void leaveOpen(int position) {
-    open = Arrays.copyOfRange(open, position, open.length);
-    sink.settled();
+  private void keepPendingFrom(int position) {
+    pending = Arrays.copyOfRange(pending, position, pending.length);
+    sink.flush();
   }
 
   /**
@@ -138,12 +138,12 @@ final class ReadGroup<R> {
    * Otherwise, or if that fails, each read finds its own value or error.
    */
   private @Nullable Prefetch prefetch(RegionSnapshot snapshot) {
-    if (open.length < 2) {
+    if (pending.length < 2) {
       return null;
     }
-    List<byte[]> keys = new ArrayList<>(open.length);
+    List<byte[]> keys = new ArrayList<>(pending.length);
     Cf cf = null;
-    for (int index : open) {
+    for (int index : pending) {
       Read.PointKey point = reads.get(index).pointKey();
       if (point == null
           || (cf != null && cf != point.cf())
@@ -162,37 +162,37 @@ final class ReadGroup<R> {
 
   /** Sends the responses so far without waiting for the rest. */
   void flush() {
-    sink.settled();
+    sink.flush();
   }
 
   void failAll(Throwable failure) {
-    for (int index : open) {
-      refuse(index, failure);
+    for (int index : pending) {
+      fail(index, failure);
     }
     end();
   }
 
   private void end() {
-    open = NONE;
-    sink.settled();
+    pending = NONE;
+    sink.flush();
   }
 
-  private void refuse(int index, Throwable failure) {
+  private void fail(int index, Throwable failure) {
     Read<R> read = reads.get(index);
     R response;
     try {
       switch (failure) {
         case RegionErrorException e -> response = read.regionError(e.error());
-        case RutileException e -> response = read.refused(e);
+        case RutileException e -> response = read.errorResponse(e);
         default -> {
-          sink.broken(index, failure);
+          sink.onFailure(index, failure);
           return;
         }
       }
     } catch (RuntimeException | Error e) {
-      sink.broken(index, e);
+      sink.onFailure(index, e);
       return;
     }
-    sink.answered(index, response);
+    sink.onResponse(index, response);
   }
 }

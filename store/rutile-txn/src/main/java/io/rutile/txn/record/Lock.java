@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param primary raw (not encoded) primary key of the transaction
  * @param startTs the transaction's start_ts, which identifies it
  * @param ttl the TTL in milliseconds, counted from the physical part of {@code startTs}
- * @param shortValue the value of a Put of at most {@link #SHORT_VALUE_MAX} bytes, which is then not
+ * @param shortValue the value of a Put of at most {@link #MAX_SHORT_VALUE} bytes, which is then not
  *     stored in the default CF
  * @param forUpdateTs non-zero if the transaction is pessimistic
  * @param txnSize the client's estimate of the transaction's keys, 0 for unknown
@@ -47,7 +47,7 @@ public record Lock(
     implements LockRecord {
 
   /** Values up to this size are inlined in lock and write records. */
-  public static final int SHORT_VALUE_MAX = 255;
+  public static final int MAX_SHORT_VALUE_BYTES = 255;
 
   private static final long[] NO_TS = {};
 

@@ -77,7 +77,7 @@ public final class LockCodec {
   }
 
   static void writeShortValue(byte[] value, ByteWriter out) {
-    if (value.length > Lock.SHORT_VALUE_MAX) {
+    if (value.length > Lock.MAX_SHORT_VALUE_BYTES) {
       throw new IllegalArgumentException(
           "a value of " + value.length + " bytes is too long for a short value");
     }

@@ -49,39 +49,39 @@ public final class WriteCodec {
     return new WriteRef().parse(bytes).toWrite();
   }
 
-  static void parse(byte[] bytes, WriteRef into) {
+  static void parse(byte[] bytes, WriteRef target) {
     ByteReader in = new ByteReader(bytes);
     WriteType type = WriteType.ofCode(in.readByte());
     if (type == null) {
       throw new CorruptionException(
           ErrorCodes.STORAGE_BAD_FORMAT_WRITE, "unknown write type " + bytes[0]);
     }
-    into.reset();
-    into.type = type;
-    into.startTs = in.readVarint();
+    target.reset();
+    target.type = type;
+    target.startTs = in.readVarint();
     boolean known = true;
     while (known && in.hasRemaining()) {
-      known = parseField(in.readByte(), in, into);
+      known = parseField(in.readByte(), in, target);
     }
   }
 
-  private static boolean parseField(byte tag, ByteReader in, WriteRef into) {
+  private static boolean parseField(byte tag, ByteReader in, WriteRef target) {
     switch (tag) {
       case LockCodec.SHORT_VALUE -> {
-        into.shortValueLength = in.readUnsignedByte();
-        into.shortValueOffset = in.position();
-        in.skip(into.shortValueLength);
+        target.shortValueLength = in.readUnsignedByte();
+        target.shortValueOffset = in.position();
+        in.skip(target.shortValueLength);
       }
-      case OVERLAPPED_ROLLBACK -> into.hasOverlappedRollback = true;
+      case OVERLAPPED_ROLLBACK -> target.hasOverlappedRollback = true;
       case GC_FENCE -> {
-        into.hasGcFence = true;
-        into.gcFence = in.readLong();
+        target.hasGcFence = true;
+        target.gcFence = in.readLong();
       }
       case LockCodec.LAST_CHANGE -> {
-        into.lastChangeTs = in.readLong();
-        into.lastChangeVersions = in.readVarint();
+        target.lastChangeTs = in.readLong();
+        target.lastChangeVersions = in.readVarint();
       }
-      case TXN_SOURCE -> into.txnSource = in.readVarint();
+      case TXN_SOURCE -> target.txnSource = in.readVarint();
       default -> {
         return false;
       }

@@ -202,8 +202,8 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
   }
 
   @Override
-  public void keep(Cf cf, byte[] key, CachedRow row) {
-    snapshot.keep(cf, key, row);
+  public void cacheRow(Cf cf, byte[] key, CachedRow row) {
+    snapshot.cacheRow(cf, key, row);
   }
 
   @Override

@@ -39,9 +39,9 @@ final class KeyTimestamps {
     int hash = hash(key);
     int slot = find(key, hash);
     if (hashes[slot] != EMPTY) {
-      long before = timestampAt(slot);
+      long previous = timestampAt(slot);
       Numbers.putLong(pageAt(slot), offsetAt(slot), timestamp);
-      return OptionalLong.of(before);
+      return OptionalLong.of(previous);
     }
     hashes[slot] = hash;
     positions[slot] = allocate(HEADER_BYTES + key.length);
@@ -66,7 +66,7 @@ final class KeyTimestamps {
     if (hashes[slot] == EMPTY) {
       return OptionalLong.empty();
     }
-    long before = timestampAt(slot);
+    long previous = timestampAt(slot);
     vacate(slot);
     size--;
     liveBytes -= HEADER_BYTES + key.length;
@@ -74,7 +74,7 @@ final class KeyTimestamps {
       rehash();
       compactPages();
     }
-    return OptionalLong.of(before);
+    return OptionalLong.of(previous);
   }
 
   /** Visits a copy of each key, in no order. The visitor must not change the map. */
@@ -107,13 +107,13 @@ final class KeyTimestamps {
   private int find(byte[] key, int hash) {
     int mask = hashes.length - 1;
     int slot = hash & mask;
-    while (hashes[slot] != EMPTY && !(hashes[slot] == hash && holds(slot, key))) {
+    while (hashes[slot] != EMPTY && !(hashes[slot] == hash && keyEquals(slot, key))) {
       slot = (slot + 1) & mask;
     }
     return slot;
   }
 
-  private boolean holds(int slot, byte[] key) {
+  private boolean keyEquals(int slot, byte[] key) {
     byte[] page = pageAt(slot);
     int offset = offsetAt(slot);
     return Arrays.equals(page, offset + HEADER_BYTES, entryEnd(page, offset), key, 0, key.length);
@@ -123,11 +123,11 @@ final class KeyTimestamps {
   private void vacate(int slot) {
     int mask = hashes.length - 1;
     int hole = slot;
-    for (int at = (slot + 1) & mask; hashes[at] != EMPTY; at = (at + 1) & mask) {
-      if (((at - hashes[at]) & mask) >= ((at - hole) & mask)) {
-        hashes[hole] = hashes[at];
-        positions[hole] = positions[at];
-        hole = at;
+    for (int probe = (slot + 1) & mask; hashes[probe] != EMPTY; probe = (probe + 1) & mask) {
+      if (((probe - hashes[probe]) & mask) >= ((probe - hole) & mask)) {
+        hashes[hole] = hashes[probe];
+        positions[hole] = positions[probe];
+        hole = probe;
       }
     }
     hashes[hole] = EMPTY;

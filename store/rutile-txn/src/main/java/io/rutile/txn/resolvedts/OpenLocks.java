@@ -18,18 +18,18 @@ import java.util.TreeMap;
  * only a new scan can tell whether other locks remain.
  */
 final class OpenLocks {
-  /** The approximate size of an entry of {@link #keysOfOwner}. */
+  /** The approximate size of an entry of {@link #keyCountByOwner}. */
   private static final long OWNER_BYTES = 64;
 
   private final KeyTimestamps owners = new KeyTimestamps();
-  private final TreeMap<Long, Integer> keysOfOwner =
+  private final TreeMap<Long, Integer> keyCountByOwner =
       new TreeMap<>((Comparator<Long>) Long::compareUnsigned);
 
   /** The sentinel key of each summarized transaction. */
   private final Map<Long, byte[]> summarized = new HashMap<>();
 
   /** The sentinel keys that are still locked, with their start_ts. */
-  private final TreeMap<byte[], Long> witnesses = new TreeMap<>(Bytes.ORDER);
+  private final TreeMap<byte[], Long> sentinels = new TreeMap<>(Bytes.ORDER);
 
   private long summaryBytes;
 
@@ -41,25 +41,25 @@ final class OpenLocks {
   void put(byte[] encodedKey, long startTs, int maxKeys) {
     Long owner = startTs;
     byte[] previous = summarized.get(owner);
-    if (previous == null && keysOfOwner.merge(owner, 1, Integer::sum) <= maxKeys) {
-      witnesses.remove(encodedKey);
-      owners.put(encodedKey, startTs).ifPresent(this::forget);
+    if (previous == null && keyCountByOwner.merge(owner, 1, Integer::sum) <= maxKeys) {
+      sentinels.remove(encodedKey);
+      owners.put(encodedKey, startTs).ifPresent(this::decrementCount);
       return;
     }
     // The first sentinel was counted above and is never subtracted, which keeps its transaction
     // among the owners.
     remove(encodedKey);
     if (previous != null) {
-      witnesses.remove(previous, owner);
+      sentinels.remove(previous, owner);
     }
     summaryBytes += encodedKey.length + (previous == null ? 2 * OWNER_BYTES : -previous.length);
     summarized.put(owner, encodedKey);
-    witnesses.put(encodedKey, owner);
+    sentinels.put(encodedKey, owner);
   }
 
   void remove(byte[] encodedKey) {
-    witnesses.remove(encodedKey);
-    owners.remove(encodedKey).ifPresent(this::forget);
+    sentinels.remove(encodedKey);
+    owners.remove(encodedKey).ifPresent(this::decrementCount);
   }
 
   /** Whether {@link #list} has every lock. */
@@ -69,15 +69,15 @@ final class OpenLocks {
 
   /** Whether some owner may have no locks left. */
   boolean anyMayHaveEnded() {
-    return witnesses.size() < summarized.size();
+    return sentinels.size() < summarized.size();
   }
 
   boolean oldestMayHaveEnded() {
     if (!anyMayHaveEnded()) {
       return false;
     }
-    Long oldest = keysOfOwner.firstKey();
-    return summarized.containsKey(oldest) && !witnesses.containsValue(oldest);
+    Long oldest = keyCountByOwner.firstKey();
+    return summarized.containsKey(oldest) && !sentinels.containsValue(oldest);
   }
 
   /** Removes [start, end); an empty end means no bound. */
@@ -89,16 +89,18 @@ final class OpenLocks {
       }
     });
     keys.forEach(this::remove);
-    witnesses.keySet().removeIf(key -> Bytes.inRange(key, start, end));
+    sentinels.keySet().removeIf(key -> Bytes.inRange(key, start, end));
   }
 
-  private void forget(long startTs) {
-    keysOfOwner.computeIfPresent(startTs, (ts, count) -> count == 1 ? null : count - 1);
+  private void decrementCount(long startTs) {
+    keyCountByOwner.computeIfPresent(startTs, (ts, count) -> count == 1 ? null : count - 1);
   }
 
   /** The minimum start_ts of all locks. */
   OptionalLong oldest() {
-    return keysOfOwner.isEmpty() ? OptionalLong.empty() : OptionalLong.of(keysOfOwner.firstKey());
+    return keyCountByOwner.isEmpty()
+        ? OptionalLong.empty()
+        : OptionalLong.of(keyCountByOwner.firstKey());
   }
 
   /** A copy of the locks: the start_ts by encoded key. */
@@ -110,7 +112,7 @@ final class OpenLocks {
 
   /** The start_ts of every owner, ascending. */
   Iterable<Long> owners() {
-    return keysOfOwner.keySet();
+    return keyCountByOwner.keySet();
   }
 
   int size() {
@@ -119,6 +121,6 @@ final class OpenLocks {
 
   /** The approximate memory usage. */
   long bytes() {
-    return owners.bytes() + OWNER_BYTES * keysOfOwner.size() + summaryBytes;
+    return owners.bytes() + OWNER_BYTES * keyCountByOwner.size() + summaryBytes;
   }
 }

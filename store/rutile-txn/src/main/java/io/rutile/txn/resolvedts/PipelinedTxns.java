@@ -9,11 +9,11 @@ import java.util.Map;
 /**
  * The status that clients broadcast for their pipelined transactions. Such a transaction may run
  * for hours. So that its locks do not hold back the resolved ts all that time, its client keeps
- * raising the primary's min_commit_ts and notifying every store. The {@value #TXNS_MAX} most
+ * raising the primary's min_commit_ts and notifying every store. The {@value #MAX_TXNS} most
  * recently updated transactions are kept. Thread-safe.
  */
 public final class PipelinedTxns {
-  static final int TXNS_MAX = 4096;
+  static final int MAX_TXNS = 4096;
 
   /** The bound of each transaction by start_ts, least recently updated first. */
   private final Map<Long, Long> floors = new LinkedHashMap<>();
@@ -23,12 +23,12 @@ public final class PipelinedTxns {
     if (status.getStartTs() == 0 || floor == 0) {
       return;
     }
-    Long before = floors.remove(status.getStartTs());
-    if (before != null && Long.compareUnsigned(before, floor) > 0) {
-      floor = before;
+    Long previous = floors.remove(status.getStartTs());
+    if (previous != null && Long.compareUnsigned(previous, floor) > 0) {
+      floor = previous;
     }
     floors.put(status.getStartTs(), floor);
-    if (floors.size() > TXNS_MAX) {
+    if (floors.size() > MAX_TXNS) {
       Iterator<Long> oldest = floors.keySet().iterator();
       oldest.next();
       oldest.remove();

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * Tracks the locks of one region while this store leads it in one term.
  *
  * <p>A scan loads the locks of a snapshot, then replays the newer changes that were buffered since
- * {@link #begin}. From then on, each applied change is tracked at once.
+ * {@link #beginScan}. From then on, each applied change is tracked at once.
  *
  * <p>Only locks that will change a value count: pessimistic locks are prewritten before they
  * commit, and a commit of type Lock is invisible to readers. A lock bounds the resolved ts by its
@@ -44,7 +44,7 @@ public final class RegionResolver {
    * With more locks than this, all ranges get the region's resolved ts, since searching the locks
    * for each range would cost too much.
    */
-  private static final int SEARCHED_LOCKS_MAX = 1024;
+  private static final int MAX_SEARCHED_LOCKS = 1024;
 
   /**
    * When memory is scarce, the limit on a transaction's tracked keys per region is the quota
@@ -83,7 +83,7 @@ public final class RegionResolver {
   private long chargedBytes;
 
   /** Identifies the latest scan, so that an abandoned one changes nothing. */
-  private long scanNumber;
+  private long latestScanId;
 
   /** Whether the lock CF holds a record that is not a lock, which RawKV on API V1 can write. */
   private boolean unreadable;
@@ -122,7 +122,7 @@ public final class RegionResolver {
     }
   }
 
-  /** Whether {@link #begin} would start a scan. */
+  /** Whether {@link #beginScan} would start a scan. */
   public synchronized boolean needsScan() {
     if (closed || unreadable || scan != null) {
       return false;
@@ -133,16 +133,16 @@ public final class RegionResolver {
   }
 
   /**
-   * Starts a scan. The caller then takes a snapshot and passes it to {@link #read}.
+   * Starts a scan. The caller then takes a snapshot and passes it to {@link #scanLocks}.
    *
    * @return the number of the scan, or 0 if none is needed
    */
-  public synchronized long begin() {
+  public synchronized long beginScan() {
     if (!needsScan()) {
       return 0;
     }
     scan = new Scan();
-    return ++scanNumber;
+    return ++latestScanId;
   }
 
   /** Drops all locks, so that they have to be scanned again. */
@@ -161,23 +161,24 @@ public final class RegionResolver {
   }
 
   /**
-   * Reads the locks of a snapshot that was requested after {@link #begin} returned {@code number}.
+   * Reads the locks of a snapshot that was requested after {@link #beginScan} returned {@code
+   * scanId}.
    */
-  public void read(long number, RegionSnapshot snapshot) {
+  public void scanLocks(long scanId, RegionSnapshot snapshot) {
     try (EngineIterator rows =
         snapshot.iterator(Cf.LOCK, snapshot.startKey(), snapshot.endKey(), NO_CACHE)) {
       for (boolean valid = rows.seek(snapshot.startKey()); valid; valid = rows.next()) {
-        if (!addToScan(number, new Modify.Put(Cf.LOCK, rows.key(), rows.value()))) {
+        if (!addToScan(scanId, new Modify.Put(Cf.LOCK, rows.key(), rows.value()))) {
           return;
         }
       }
     }
-    finishScan(number, snapshot.lastIndex());
+    finishScan(scanId, snapshot.lastIndex());
   }
 
   /** Returns false if the scan has been abandoned. */
-  private synchronized boolean addToScan(long number, Modify modify) {
-    if (scan == null || number != scanNumber) {
+  private synchronized boolean addToScan(long scanId, Modify modify) {
+    if (scan == null || scanId != latestScanId) {
       return false;
     }
     track(scan.found, modify);
@@ -185,13 +186,13 @@ public final class RegionResolver {
     return scan != null;
   }
 
-  private synchronized void finishScan(long number, long index) {
+  private synchronized void finishScan(long scanId, long index) {
     Scan finished = scan;
-    if (finished == null || number != scanNumber) {
+    if (finished == null || scanId != latestScanId) {
       return;
     }
     for (Change change : finished.buffered) {
-      if (change.index() > index && !addToScan(number, change.modify())) {
+      if (change.index() > index && !addToScan(scanId, change.modify())) {
         return;
       }
     }
@@ -247,7 +248,7 @@ public final class RegionResolver {
     }
     OptionalLong oldest = locks.ordinary.oldest();
     return belowPipelined(
-        locks.pipelined, oldest.isPresent() ? lesser(oldest.getAsLong(), timestamp) : timestamp);
+        locks.pipelined, oldest.isPresent() ? minTs(oldest.getAsLong(), timestamp) : timestamp);
   }
 
   /**
@@ -255,11 +256,11 @@ public final class RegionResolver {
    * back. The function reflects the locks as they are now.
    */
   public synchronized ToLongFunction<KeyRange> resolveRanges(long timestamp) {
-    long ofRegion = resolve(timestamp);
+    long regionResolvedTs = resolve(timestamp);
     if (locks == null
         || !locks.ordinary.isComplete()
-        || locks.ordinary.size() > SEARCHED_LOCKS_MAX) {
-      return _ -> ofRegion;
+        || locks.ordinary.size() > MAX_SEARCHED_LOCKS) {
+      return _ -> regionResolvedTs;
     }
     long limit = belowPipelined(locks.pipelined, timestamp);
     List<Map.Entry<byte[], Long>> open = locks.ordinary.list();
@@ -267,7 +268,7 @@ public final class RegionResolver {
       long resolved = limit;
       for (Map.Entry<byte[], Long> lock : open) {
         if (Bytes.inRange(lock.getKey(), range.start(), range.end())) {
-          resolved = lesser(resolved, lock.getValue());
+          resolved = minTs(resolved, lock.getValue());
         }
       }
       return resolved;
@@ -277,12 +278,12 @@ public final class RegionResolver {
   private long belowPipelined(OpenLocks pipelined, long timestamp) {
     long resolved = timestamp;
     for (long startTs : pipelined.owners()) {
-      resolved = lesser(resolved, pipelinedFloor.applyAsLong(startTs));
+      resolved = minTs(resolved, pipelinedFloor.applyAsLong(startTs));
     }
     return resolved;
   }
 
-  private static long lesser(long a, long b) {
+  private static long minTs(long a, long b) {
     return Long.compareUnsigned(a, b) <= 0 ? a : b;
   }
 
@@ -291,36 +292,36 @@ public final class RegionResolver {
     return locks == null ? 0 : locks.ordinary.size() + locks.pipelined.size();
   }
 
-  private void track(Locks into, Modify modify) {
+  private void track(Locks target, Modify modify) {
     switch (modify) {
       case Modify.Put put -> {
         try {
-          set(into, put.key(), openLock(put.value()));
+          set(target, put.key(), decodeIfChangesValue(put.value()));
         } catch (CorruptionException e) {
           reset();
           unreadable = true;
         }
       }
-      case Modify.Delete delete -> set(into, delete.key(), null);
+      case Modify.Delete delete -> set(target, delete.key(), null);
       case Modify.DeleteRange range -> {
         if (!range.notifyOnly()) {
-          into.ordinary.removeRange(range.start(), range.end());
-          into.pipelined.removeRange(range.start(), range.end());
+          target.ordinary.removeRange(range.start(), range.end());
+          target.pipelined.removeRange(range.start(), range.end());
         }
       }
     }
   }
 
-  private void set(Locks into, byte[] key, @Nullable Lock lock) {
+  private void set(Locks target, byte[] key, @Nullable Lock lock) {
     if (lock == null) {
-      into.ordinary.remove(key);
-      into.pipelined.remove(key);
+      target.ordinary.remove(key);
+      target.pipelined.remove(key);
     } else if (lock.generation() == 0) {
-      into.pipelined.remove(key);
-      into.ordinary.put(key, lock.startTs(), maxKeysPerTransaction());
+      target.pipelined.remove(key);
+      target.ordinary.put(key, lock.startTs(), maxKeysPerTransaction());
     } else {
-      into.ordinary.remove(key);
-      into.pipelined.put(key, lock.startTs(), maxKeysPerTransaction());
+      target.ordinary.remove(key);
+      target.pipelined.put(key, lock.startTs(), maxKeysPerTransaction());
     }
   }
 
@@ -332,7 +333,7 @@ public final class RegionResolver {
   }
 
   /** Decodes a lock, and returns it if it will change a value, otherwise null. */
-  private static @Nullable Lock openLock(byte[] record) {
+  private static @Nullable Lock decodeIfChangesValue(byte[] record) {
     LockRecord decoded = LockCodec.decode(record);
     return decoded instanceof Lock lock
             && (lock.type() == LockType.PUT || lock.type() == LockType.DELETE)

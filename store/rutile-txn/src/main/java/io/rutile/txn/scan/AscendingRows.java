@@ -17,7 +17,7 @@ import io.rutile.txn.mvcc.RowsInPlace;
  */
 final class AscendingRows extends NewestRows {
   /** Whether the write cursor is on a key that has already been handled. */
-  private boolean done;
+  private boolean keyHandled;
 
   private boolean started;
 
@@ -42,14 +42,14 @@ final class AscendingRows extends NewestRows {
       started = true;
       writeStatistics.countSeek();
       byte[] skipTo = deadRun.begin(lower);
-      moved(skipTo == null ? writes.seekToFirst() : writes.seek(skipTo));
+      onMoved(skipTo == null ? writes.seekToFirst() : writes.seek(skipTo));
     }
     while (true) {
-      if (done) {
-        leaveKey();
+      if (keyHandled) {
+        skipToNextKey();
       }
       if (!locks.isEmpty() && isLockNext()) {
-        if (atLock()) {
+        if (readLockedKey()) {
           return true;
         }
       } else if (!valid) {
@@ -66,30 +66,30 @@ final class AscendingRows extends NewestRows {
    * plain Put. The write cursor moves to the last of them, whose key then counts as handled.
    */
   @Override
-  void addAhead(RowBuffer earlier, RowSink sink, int rows) {
-    int wanted = rows - sink.size() - earlier.size();
+  void addInBulk(RowBuffer buffered, RowSink sink, int rows) {
+    int maxRows = rows - sink.size() - buffered.size();
     // A long value is most likely followed by another, which ends the look-ahead at once.
-    if (!done || !(keyOnly || plain.isShort()) || wanted <= 0 || sink.isFull()) {
+    if (!keyHandled || !(keyOnly || plain.isShort()) || maxRows <= 0 || sink.isFull()) {
       return;
     }
-    LookAheadBatch entries = writes.lookAhead(wanted);
+    LookAheadBatch entries = writes.lookAhead(maxRows);
     if (entries == null) {
       return;
     }
-    earlier.flush(sink);
+    buffered.flush(sink);
     rowsAhead.clear(entries.size());
-    int taken = choose(entries, rowsAhead);
-    if (taken > 0) {
-      writes.skip(taken);
-      count(entries, taken);
+    int consumed = collectRows(entries, rowsAhead);
+    if (consumed > 0) {
+      writes.skip(consumed);
+      count(entries, consumed);
       writeStatistics.countProcessed(rowsAhead.size(), rowsAhead.bytes());
       sink.add(rowsAhead);
-      pauseAfter(taken);
+      pauseAfter(consumed);
     }
   }
 
   /** Finds the rows among the entries, and returns the number of entries consumed. */
-  private int choose(LookAheadBatch entries, RowsInPlace found) {
+  private int collectRows(LookAheadBatch entries, RowsInPlace found) {
     long[] keys = entries.keys();
     int[] keyLengths = entries.keyLengths();
     int[] shared = entries.sharedPrefixLengths();
@@ -128,14 +128,14 @@ final class AscendingRows extends NewestRows {
   }
 
   /** Updates the statistics as if the cursor had stepped to each entry. */
-  private void count(LookAheadBatch entries, int taken) {
+  private void count(LookAheadBatch entries, int consumed) {
     int[] keyLengths = entries.keyLengths();
     int[] valueLengths = entries.valueLengths();
     long bytes = 0;
-    for (int i = 0; i < taken; i++) {
+    for (int i = 0; i < consumed; i++) {
       bytes += keyLengths[i] + valueLengths[i];
     }
-    writeStatistics.countNext(taken);
+    writeStatistics.countNext(consumed);
     writeStatistics.countFlow(bytes);
   }
 
@@ -143,14 +143,14 @@ final class AscendingRows extends NewestRows {
     return !valid || locks.compareTo(writes.keyAddress(), cursorKeyLength()) <= 0;
   }
 
-  private boolean atLock() {
+  private boolean readLockedKey() {
     deadRun.end();
     byte[] key = locks.key();
     byte[] record = locks.take();
-    unsettled = true;
+    metNewerData = true;
     holdKey(key);
     boolean hasVersions = isOnHeldKey();
-    done = hasVersions;
+    keyHandled = hasVersions;
     if (readsThrough(key, record)) {
       return emitLocked(record);
     }
@@ -159,7 +159,7 @@ final class AscendingRows extends NewestRows {
 
   /** Reads the key whose newest version the write cursor is on. */
   private boolean readVersions() {
-    done = true;
+    keyHandled = true;
     long timestamp = cursorTimestamp();
     if (Long.compareUnsigned(timestamp, spec.readTs()) <= 0
         && plain.read(writes.valueAddress(), writes.valueLength())) {
@@ -168,30 +168,30 @@ final class AscendingRows extends NewestRows {
       return emitPlain(writes.keyAddress(), cursorKeyLength(), timestamp);
     }
     holdKey();
-    boolean settled = Long.compareUnsigned(timestamp, spec.readTs()) <= 0;
-    if (!settled) {
+    boolean noNewerVersion = Long.compareUnsigned(timestamp, spec.readTs()) <= 0;
+    if (!noNewerVersion) {
       deadRun.end();
       descendToReadTs();
     }
-    long changed = walkToChange();
-    done = isOnHeldKey();
-    if (settled && (changed == 0 || holdsDelete())) {
+    long changeTs = walkToChange();
+    keyHandled = isOnHeldKey();
+    if (noNewerVersion && (changeTs == 0 || holdsDelete())) {
       // TiKV also writes the hint "no earlier change" above a Delete, so older readers may see a
       // value.
-      skipDeadRows(changed == 0 ? timestamp : changed);
+      skipDeadRows(changeTs == 0 ? timestamp : changeTs);
       return false;
     }
     deadRun.end();
-    return emitHeld(changed);
+    return emitHeld(changeTs);
   }
 
   /** The held key is deleted; skips any following rows that are known to be deleted too. */
   private void skipDeadRows(long deletedTs) {
     byte[] skipTo = deadRun.add(heldKeyBytes(), deletedTs);
     if (skipTo != null) {
-      done = false;
+      keyHandled = false;
       writeStatistics.countSeek();
-      moved(writes.seek(skipTo));
+      onMoved(writes.seek(skipTo));
     }
   }
 
@@ -199,32 +199,32 @@ final class AscendingRows extends NewestRows {
   private void descendToReadTs() {
     int steps = 0;
     while (isOnHeldKey() && Long.compareUnsigned(cursorTimestamp(), spec.readTs()) > 0) {
-      unsettled = true;
-      if (spec.refusesNewerVersions()) {
+      metNewerData = true;
+      if (spec.failsOnNewerVersion()) {
         throw LockCheck.newerVersion(heldKeyBytes(), spec, 0, cursorTimestamp());
       }
       if (++steps == SEEK_BOUND) {
         writeStatistics.countSeek();
-        moved(writes.seek(KeyCodec.appendTimestamp(heldKeyBytes(), spec.readTs())));
+        onMoved(writes.seek(KeyCodec.appendTimestamp(heldKeyBytes(), spec.readTs())));
       } else {
         writeStatistics.countNext();
-        moved(writes.next());
+        onMoved(writes.next());
       }
     }
   }
 
   /** Moves the write cursor past the versions of its current key. */
-  private void leaveKey() {
-    done = false;
+  private void skipToNextKey() {
+    keyHandled = false;
     holdKey();
     int steps = 0;
     do {
       if (steps++ == SEEK_BOUND) {
         writeStatistics.countSeek();
-        moved(writes.seek(Bytes.next(KeyCodec.appendTimestamp(heldKeyBytes(), 0))));
+        onMoved(writes.seek(Bytes.next(KeyCodec.appendTimestamp(heldKeyBytes(), 0))));
       } else {
         writeStatistics.countNext();
-        moved(writes.next());
+        onMoved(writes.next());
       }
     } while (isOnHeldKey());
   }

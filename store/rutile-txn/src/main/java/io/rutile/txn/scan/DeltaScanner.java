@@ -219,7 +219,7 @@ public final class DeltaScanner implements AutoCloseable {
     try {
       if (!started) {
         started = true;
-        moved(records().seekToFirst());
+        onMoved(records().seekToFirst());
       } else if (reopened) {
         resumeAt(Objects.requireNonNull(position));
       }
@@ -246,21 +246,21 @@ public final class DeltaScanner implements AutoCloseable {
   private void resumeAt(byte[] versionedKey) {
     byte[] key = longHistory;
     if (key == null) {
-      moved(records().seek(versionedKey));
+      onMoved(records().seek(versionedKey));
       return;
     }
-    moved(records().seekForPrev(versionedKey));
-    leaveIfExhausted(key);
+    onMoved(records().seekForPrev(versionedKey));
+    skipIfExhausted(key);
   }
 
   private void readLatest(byte[] key) {
     for (int steps = 1; Long.compareUnsigned(timestampIn(key), upToTs) > 0; steps++) {
-      moved(
+      onMoved(
           steps == STEPS_BEFORE_SEEK
               ? records().seek(KeyCodec.appendTimestamp(key, upToTs))
               : records().next());
     }
-    for (; isNew(key); moved(records().next())) {
+    for (; isNew(key); onMoved(records().next())) {
       Change.Commit commit = commit(key);
       if (commit != null) {
         if (parsed.isUsableAt(upToTs)) {
@@ -269,7 +269,7 @@ public final class DeltaScanner implements AutoCloseable {
         break;
       }
     }
-    leave(key);
+    skipVersions(key);
   }
 
   /**
@@ -278,10 +278,10 @@ public final class DeltaScanner implements AutoCloseable {
    */
   private void readForwards(byte[] key) {
     List<Change.Commit> newestFirst = new ArrayList<>();
-    for (int read = 0; isNew(key); read++, moved(records().next())) {
+    for (int read = 0; isNew(key); read++, onMoved(records().next())) {
       if (read == READ_AHEAD_VERSIONS) {
         longHistory = key;
-        moved(records().seekForPrev(KeyCodec.appendTimestamp(key, afterTs + 1)));
+        onMoved(records().seekForPrev(KeyCodec.appendTimestamp(key, afterTs + 1)));
         return;
       }
       Change.Commit commit = commit(key);
@@ -290,20 +290,22 @@ public final class DeltaScanner implements AutoCloseable {
       }
     }
     newestFirst.reversed().forEach(this::add);
-    leave(key);
+    skipVersions(key);
   }
 
   private void readBackwards(byte[] key) {
-    for (int read = 0; read < READ_AHEAD_VERSIONS && isNew(key); read++, moved(records().prev())) {
+    for (int read = 0;
+        read < READ_AHEAD_VERSIONS && isNew(key);
+        read++, onMoved(records().prev())) {
       Change.Commit commit = commit(key);
       if (commit != null) {
         add(commit);
       }
     }
-    leaveIfExhausted(key);
+    skipIfExhausted(key);
   }
 
-  private void leaveIfExhausted(byte[] key) {
+  private void skipIfExhausted(byte[] key) {
     if (!isNew(key)) {
       longHistory = null;
       seekPast(key);
@@ -323,25 +325,25 @@ public final class DeltaScanner implements AutoCloseable {
     readAheadBytes += commit.key().length + commit.record().length;
   }
 
-  private void leave(byte[] key) {
+  private void skipVersions(byte[] key) {
     for (int steps = 1; isOn(key); steps++) {
       if (steps == STEPS_BEFORE_SEEK) {
         seekPast(key);
       } else {
-        moved(records().next());
+        onMoved(records().next());
       }
     }
   }
 
   private void seekPast(byte[] key) {
-    moved(records().seek(Bytes.next(KeyCodec.appendTimestamp(key, 0))));
+    onMoved(records().seek(Bytes.next(KeyCodec.appendTimestamp(key, 0))));
   }
 
   private InPlaceCursor records() {
     return Objects.requireNonNull(records);
   }
 
-  private void moved(boolean valid) {
+  private void onMoved(boolean valid) {
     position = valid ? records().key() : null;
   }
 

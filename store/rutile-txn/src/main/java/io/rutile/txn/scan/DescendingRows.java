@@ -36,11 +36,11 @@ final class DescendingRows extends NewestRows {
     if (!started) {
       started = true;
       writeStatistics.countSeekForPrev();
-      moved(writes.seekToLast());
+      onMoved(writes.seekToLast());
     }
     while (true) {
       if (!locks.isEmpty() && isLockNext()) {
-        if (atLock()) {
+        if (readLockedKey()) {
           return true;
         }
       } else if (!valid) {
@@ -59,18 +59,18 @@ final class DescendingRows extends NewestRows {
     return !valid || locks.compareTo(writes.keyAddress(), cursorKeyLength()) >= 0;
   }
 
-  private boolean atLock() {
+  private boolean readLockedKey() {
     deadRun.end();
     byte[] key = locks.key();
     byte[] record = locks.take();
-    unsettled = true;
+    metNewerData = true;
     holdKey(key);
     boolean readsThrough;
     try {
       readsThrough = readsThrough(key, record);
-    } catch (RuntimeException blocked) {
+    } catch (RuntimeException e) {
       skipVersions();
-      throw blocked;
+      throw e;
     }
     if (readsThrough) {
       skipVersions();
@@ -94,10 +94,10 @@ final class DescendingRows extends NewestRows {
       }
       long timestamp = cursorTimestamp();
       if (Long.compareUnsigned(timestamp, spec.readTs()) > 0) {
-        unsettled = true;
+        metNewerData = true;
         deadRun.end();
         skipVersions();
-        refuseNewer(timestamp);
+        checkNewerVersion(timestamp);
         return emit(changeTs, changeLength);
       }
       long record = writes.valueAddress();
@@ -109,7 +109,7 @@ final class DescendingRows extends NewestRows {
       }
       writeStatistics.countFlow(length);
       writeStatistics.countPrev();
-      moved(writes.prev());
+      onMoved(writes.prev());
     }
     return seekVersion();
   }
@@ -130,19 +130,19 @@ final class DescendingRows extends NewestRows {
     byte[] key = heldKeyBytes();
     seekTo(key, TimeStamp.MAX);
     long newest = isOnHeldKey() ? cursorTimestamp() : 0;
-    boolean settled = Long.compareUnsigned(newest, spec.readTs()) <= 0;
-    if (!settled) {
-      unsettled = true;
+    boolean noNewerVersion = Long.compareUnsigned(newest, spec.readTs()) <= 0;
+    if (!noNewerVersion) {
+      metNewerData = true;
       deadRun.end();
-      if (spec.refusesNewerVersions()) {
+      if (spec.failsOnNewerVersion()) {
         seekBefore(key);
-        refuseNewer(newest);
+        checkNewerVersion(newest);
       }
       seekTo(key, spec.readTs());
     }
     long changeTs = walkToChange();
     seekBefore(key);
-    if (settled && (changeTs == 0 || holdsDelete())) {
+    if (noNewerVersion && (changeTs == 0 || holdsDelete())) {
       // A hint of "no earlier change" may be written above a Delete, below which older readers
       // still see a value.
       skipDeadRows(changeTs == 0 ? newest : changeTs);
@@ -154,7 +154,7 @@ final class DescendingRows extends NewestRows {
 
   private void seekTo(byte[] key, long timestamp) {
     writeStatistics.countSeek();
-    moved(writes.seek(KeyCodec.appendTimestamp(key, timestamp)));
+    onMoved(writes.seek(KeyCodec.appendTimestamp(key, timestamp)));
   }
 
   /** The held key is deleted; skips any preceding rows that are known to be deleted too. */
@@ -165,8 +165,8 @@ final class DescendingRows extends NewestRows {
     }
   }
 
-  private void refuseNewer(long timestamp) {
-    if (spec.refusesNewerVersions()) {
+  private void checkNewerVersion(long timestamp) {
+    if (spec.failsOnNewerVersion()) {
       throw LockCheck.newerVersion(heldKeyBytes(), spec, 0, timestamp);
     }
   }
@@ -178,13 +178,13 @@ final class DescendingRows extends NewestRows {
         seekBefore(heldKeyBytes());
       } else {
         writeStatistics.countPrev();
-        moved(writes.prev());
+        onMoved(writes.prev());
       }
     }
   }
 
   private void seekBefore(byte[] key) {
     writeStatistics.countSeekForPrev();
-    moved(writes.seekForPrev(key));
+    onMoved(writes.seekForPrev(key));
   }
 }

@@ -85,32 +85,37 @@ final class LongValues implements AutoCloseable {
 
   private boolean walk(long key, int keyLength, long startTs) {
     int targetLength = keyLength + KeyCodec.TIMESTAMP_LENGTH;
-    long wanted = target.reserve(targetLength);
-    OffHeap.copy(key, wanted, keyLength);
-    OffHeap.putLong(wanted + keyLength, Long.reverseBytes(~startTs));
-    InPlaceCursor at = cursor;
-    if (at == null) {
-      at = reader.inPlaceCursor(Cf.DEFAULT, range.lower(), range.upper(), options);
-      cursor = at;
-      at.hold();
+    long targetAddress = target.reserve(targetLength);
+    OffHeap.copy(key, targetAddress, keyLength);
+    OffHeap.putLong(targetAddress + keyLength, Long.reverseBytes(~startTs));
+    InPlaceCursor iterator = cursor;
+    if (iterator == null) {
+      iterator = reader.inPlaceCursor(Cf.DEFAULT, range.lower(), range.upper(), options);
+      cursor = iterator;
+      iterator.hold();
     } else if (valid) {
-      valid = step(at, wanted, targetLength);
+      valid = step(iterator, targetAddress, targetLength);
     }
-    if (!valid || OffHeap.compare(at.keyAddress(), at.keyLength(), wanted, targetLength) != 0) {
+    if (!valid
+        || OffHeap.compare(iterator.keyAddress(), iterator.keyLength(), targetAddress, targetLength)
+            != 0) {
       statistics.countSeek();
-      valid = at.seek(OffHeap.toArray(wanted, targetLength));
+      valid = iterator.seek(OffHeap.toArray(targetAddress, targetLength));
     }
-    if (!valid || OffHeap.compare(at.keyAddress(), at.keyLength(), wanted, targetLength) != 0) {
+    if (!valid
+        || OffHeap.compare(iterator.keyAddress(), iterator.keyLength(), targetAddress, targetLength)
+            != 0) {
       return false;
     }
-    address = at.valueAddress();
-    length = at.valueLength();
+    address = iterator.valueAddress();
+    length = iterator.valueLength();
     return true;
   }
 
   /** Takes a few steps toward the target key, in either direction. */
-  private boolean step(InPlaceCursor at, long wanted, int wantedLength) {
-    int first = OffHeap.compare(at.keyAddress(), at.keyLength(), wanted, wantedLength);
+  private boolean step(InPlaceCursor iterator, long targetAddress, int targetLength) {
+    int first =
+        OffHeap.compare(iterator.keyAddress(), iterator.keyLength(), targetAddress, targetLength);
     int order = first;
     for (int steps = 0; steps < NewestRows.SEEK_BOUND && order != 0; steps++) {
       if (order < 0 != first < 0) {
@@ -119,15 +124,16 @@ final class LongValues implements AutoCloseable {
       boolean moved;
       if (order < 0) {
         statistics.countNext();
-        moved = at.next();
+        moved = iterator.next();
       } else {
         statistics.countPrev();
-        moved = at.prev();
+        moved = iterator.prev();
       }
       if (!moved) {
         return false;
       }
-      order = OffHeap.compare(at.keyAddress(), at.keyLength(), wanted, wantedLength);
+      order =
+          OffHeap.compare(iterator.keyAddress(), iterator.keyLength(), targetAddress, targetLength);
     }
     return true;
   }

@@ -49,13 +49,13 @@ public abstract sealed class NewestRows implements AutoCloseable
   static final int SEEK_BOUND = Threshold.of(8);
 
   /** The maximum number of entries to read before briefly releasing the engine. */
-  private static final int ENTRIES_HELD = Threshold.of(512);
+  private static final int ENTRIES_PER_PAUSE = Threshold.of(512);
 
   final ReadSpec spec;
   final EngineReader reader;
   final CfStatistics writeStatistics;
   final InPlaceCursor writes;
-  final LocksAhead locks;
+  final LockCursor locks;
 
   /** A copy of the current encoded key, which stays valid when the cursor moves. */
   final OffHeapBuffer heldKey = new OffHeapBuffer();
@@ -68,15 +68,15 @@ public abstract sealed class NewestRows implements AutoCloseable
   /** Whether the write cursor is on an entry. */
   boolean valid;
 
-  /** See {@link #sawUnsettled}. */
-  boolean unsettled;
+  /** See {@link #metNewerData}. */
+  boolean metNewerData;
 
   private final WriteRef parsed = new WriteRef();
   final boolean keyOnly;
   private final LongValues longValues;
   private final OffHeapBuffer lockValue = new OffHeapBuffer();
   private int heldKeyLength;
-  private int untilPause = ENTRIES_HELD;
+  private int untilPause = ENTRIES_PER_PAUSE;
 
   private long keyAddress;
   private int keyLength;
@@ -95,7 +95,7 @@ public abstract sealed class NewestRows implements AutoCloseable
             Cf.WRITE, range.lower(), range.upper(), options.withEntries(range.rows()));
     try {
       this.locks =
-          new LocksAhead(reader, range, options, spec.checksLocks(), statistics.lock(), descends());
+          new LockCursor(reader, range, options, spec.checksLocks(), statistics.lock(), descends());
     } catch (RuntimeException e) {
       writes.close();
       throw e;
@@ -127,9 +127,9 @@ public abstract sealed class NewestRows implements AutoCloseable
    * Adds following rows that can be read in bulk, as most can, until the sink has {@code rows} rows
    * or is full. The current row is undefined until the next {@link #next}.
    *
-   * @param earlier rows that the sink must get first
+   * @param buffered rows that the sink must get first
    */
-  void addAhead(RowBuffer earlier, RowSink sink, int rows) {}
+  void addInBulk(RowBuffer buffered, RowSink sink, int rows) {}
 
   abstract boolean descends();
 
@@ -137,8 +137,8 @@ public abstract sealed class NewestRows implements AutoCloseable
    * Whether the scan encountered a lock or a version above its timestamp, so that a read of the
    * same data at a later timestamp may differ.
    */
-  public final boolean sawUnsettled() {
-    return unsettled;
+  public final boolean metNewerData() {
+    return metNewerData;
   }
 
   /** Pins the engine. The scan may be used until {@link #release}. */
@@ -191,7 +191,7 @@ public abstract sealed class NewestRows implements AutoCloseable
   }
 
   /** Must be called after each move of the write cursor. */
-  final void moved(boolean isValid) {
+  final void onMoved(boolean isValid) {
     valid = isValid;
     if (isValid) {
       if (writes.keyLength() < KeyCodec.TIMESTAMP_LENGTH) {
@@ -210,7 +210,7 @@ public abstract sealed class NewestRows implements AutoCloseable
     writes.charge(entries);
     untilPause -= entries;
     if (untilPause <= 0) {
-      untilPause = ENTRIES_HELD;
+      untilPause = ENTRIES_PER_PAUSE;
       release();
       hold();
     }
@@ -289,7 +289,7 @@ public abstract sealed class NewestRows implements AutoCloseable
         return jump(parsed.lastChangeTs());
       }
       writeStatistics.countNext();
-      moved(writes.next());
+      onMoved(writes.next());
     }
     return 0;
   }

@@ -7,7 +7,7 @@ import io.rutile.base.memory.OffHeap;
  * other field except txn_source, which imported and replicated rows have. Owned by one thread.
  */
 final class PlainPut {
-  private static final long CONTINUES = 0x8080808080808080L;
+  private static final long CONTINUATION_BITS = 0x8080808080808080L;
 
   private long timestampAddress;
   private long valueAddress;
@@ -20,22 +20,22 @@ final class PlainPut {
     }
     long end = address + length;
     timestampAddress = address + 1;
-    long at = endOfVarint(timestampAddress, end);
-    if (at == end) {
+    long position = endOfVarint(timestampAddress, end);
+    if (position == end) {
       valueAddress = 0;
       return OffHeap.getByte(end - 1) >= 0;
     }
-    if (end - at < 2 || OffHeap.getByte(at) != 'v') {
+    if (end - position < 2 || OffHeap.getByte(position) != 'v') {
       valueAddress = 0;
-      return isSource(at, end);
+      return isTxnSource(position, end);
     }
-    valueAddress = at + 2;
-    valueLength = OffHeap.getByte(at + 1) & 0xFF;
-    long rest = valueAddress + valueLength;
-    return rest == end || isSource(rest, end);
+    valueAddress = position + 2;
+    valueLength = OffHeap.getByte(position + 1) & 0xFF;
+    long valueEnd = valueAddress + valueLength;
+    return valueEnd == end || isTxnSource(valueEnd, end);
   }
 
-  private static boolean isSource(long from, long end) {
+  private static boolean isTxnSource(long from, long end) {
     return end - from >= 2
         && OffHeap.getByte(from) == 'S'
         && endOfVarint(from + 1, end) == end
@@ -43,18 +43,18 @@ final class PlainPut {
   }
 
   private static long endOfVarint(long from, long end) {
-    long at = from;
-    if (end - at >= Long.BYTES) {
-      long stops = ~OffHeap.getLong(at) & CONTINUES;
-      if (stops != 0) {
-        return at + (Long.numberOfTrailingZeros(stops) >>> 3) + 1;
+    long position = from;
+    if (end - position >= Long.BYTES) {
+      long lastBytes = ~OffHeap.getLong(position) & CONTINUATION_BITS;
+      if (lastBytes != 0) {
+        return position + (Long.numberOfTrailingZeros(lastBytes) >>> 3) + 1;
       }
-      at += Long.BYTES;
+      position += Long.BYTES;
     }
-    while (at < end && OffHeap.getByte(at) < 0) {
-      at++;
+    while (position < end && OffHeap.getByte(position) < 0) {
+      position++;
     }
-    return at == end ? end : at + 1;
+    return position == end ? end : position + 1;
   }
 
   /** Whether the value is inlined, rather than in the default CF. */
@@ -73,8 +73,8 @@ final class PlainPut {
   long startTs() {
     long value = 0;
     int shift = 0;
-    for (long at = timestampAddress; ; at++) {
-      byte next = OffHeap.getByte(at);
+    for (long position = timestampAddress; ; position++) {
+      byte next = OffHeap.getByte(position);
       value |= (next & 0x7FL) << shift;
       if (next >= 0) {
         return value;

@@ -23,9 +23,9 @@ public final class RowBlocks implements BlockScanner {
   private final ReadStatistics statistics;
   private final RowBuffer buffer = new RowBuffer();
   private @Nullable NewestRows range;
-  private @Nullable PointGetter points;
+  private @Nullable PointGetter getter;
   private byte[] lastPoint = Bytes.EMPTY;
-  private boolean unsettled;
+  private boolean metNewerData;
 
   /**
    * @param backward whether each range is read from its end to its start
@@ -57,23 +57,23 @@ public final class RowBlocks implements BlockScanner {
 
   @Override
   public boolean fill(RowSink sink, int rows) {
-    NewestRows open = range;
-    if (open == null) {
+    NewestRows current = range;
+    if (current == null) {
       return false;
     }
-    open.hold();
+    current.hold();
     try {
       while (sink.size() + buffer.size() < rows && !sink.isFull()) {
-        if (!open.next()) {
+        if (!current.next()) {
           closeRange();
           return false;
         }
-        buffer.add(open, sink);
-        open.addAhead(buffer, sink, rows);
+        buffer.add(current, sink);
+        current.addInBulk(buffer, sink, rows);
       }
       return true;
     } finally {
-      open.release();
+      current.release();
       buffer.flush(sink);
     }
   }
@@ -81,8 +81,8 @@ public final class RowBlocks implements BlockScanner {
   @Override
   public boolean get(byte[] key, RowSink sink) {
     byte[] encodedKey = KeyCodec.encode(key);
-    unsettled = true; // A point lookup does not detect newer versions.
-    KvRow row = pointsFrom(encodedKey).get(encodedKey);
+    metNewerData = true; // A point lookup does not detect newer versions.
+    KvRow row = getterFor(encodedKey).get(encodedKey);
     if (row == null) {
       return false;
     }
@@ -94,34 +94,34 @@ public final class RowBlocks implements BlockScanner {
    * Returns a getter for the key. A getter serves keys in ascending order only, so a smaller key
    * needs a new one.
    */
-  private PointGetter pointsFrom(byte[] encodedKey) {
-    PointGetter open = points;
-    if (open == null || Bytes.compare(lastPoint, encodedKey) > 0) {
+  private PointGetter getterFor(byte[] encodedKey) {
+    PointGetter current = getter;
+    if (current == null || Bytes.compare(lastPoint, encodedKey) > 0) {
       closePoints();
-      open = PointGetter.ascending(reader, spec, statistics);
-      points = open;
+      current = PointGetter.ascending(reader, spec, statistics);
+      getter = current;
     }
     lastPoint = encodedKey;
-    return open;
+    return current;
   }
 
   @Override
-  public boolean sawUnsettled() {
-    return unsettled || (range != null && range.sawUnsettled());
+  public boolean metNewerData() {
+    return metNewerData || (range != null && range.metNewerData());
   }
 
   private void closeRange() {
     if (range != null) {
-      unsettled |= range.sawUnsettled();
+      metNewerData |= range.metNewerData();
       range.close();
       range = null;
     }
   }
 
   private void closePoints() {
-    if (points != null) {
-      points.close();
-      points = null;
+    if (getter != null) {
+      getter.close();
+      getter = null;
     }
   }
 

@@ -13,7 +13,7 @@ import io.rutile.txn.mvcc.RowsInPlace;
  */
 final class RowBuffer implements AutoCloseable {
   private static final int ROWS = Threshold.of(32);
-  private static final int ROW_BYTES_MAX = Threshold.of(320);
+  private static final int MAX_ROW_BYTES = Threshold.of(320);
 
   private final OffHeapBuffer copies = new OffHeapBuffer();
   private final RowsInPlace rows = new RowsInPlace();
@@ -30,9 +30,9 @@ final class RowBuffer implements AutoCloseable {
     }
     long key = row.keyAddress();
     long value = row.valueAddress();
-    boolean isShort = row.keyLength() + row.valueLength() <= ROW_BYTES_MAX;
+    boolean isShort = row.keyLength() + row.valueLength() <= MAX_ROW_BYTES;
     if (isShort) {
-      key = copies.reserve(ROWS * ROW_BYTES_MAX) + rows.bytes();
+      key = copies.reserve(ROWS * MAX_ROW_BYTES) + rows.bytes();
       value = key + row.keyLength();
       OffHeap.copy(row.keyAddress(), key, row.keyLength());
       OffHeap.copy(row.valueAddress(), value, row.valueLength());

@@ -72,11 +72,11 @@ public final class ValueCursor implements AutoCloseable {
 
   @Override
   public void close() {
-    InPlaceCursor open = cursor;
+    InPlaceCursor current = cursor;
     cursor = null;
     position = null;
-    if (open != null) {
-      open.close();
+    if (current != null) {
+      current.close();
     }
   }
 }

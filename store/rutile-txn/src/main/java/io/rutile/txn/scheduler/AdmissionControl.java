@@ -29,11 +29,11 @@ final class AdmissionControl {
   }
 
   /**
-   * Tries to admit work; on success, the caller must later call {@link #leave} with the same bytes.
-   * The work's own size is not checked, or a write larger than a limit would be rejected as busy
-   * forever.
+   * Tries to admit work; on success, the caller must later call {@link #release} with the same
+   * bytes. The work's own size is not checked, or a write larger than a limit would be rejected as
+   * busy forever.
    */
-  boolean enter(long bytes, boolean exempt) {
+  boolean tryAcquire(long bytes, boolean exempt) {
     long memory = bytes + COMMAND_OVERHEAD_BYTES;
     boolean busy =
         !exempt
@@ -48,7 +48,7 @@ final class AdmissionControl {
     return true;
   }
 
-  void leave(long bytes) {
+  void release(long bytes) {
     pendingWriteBytes.addAndGet(-bytes);
     memoryBytes.addAndGet(-(bytes + COMMAND_OVERHEAD_BYTES));
   }

@@ -29,14 +29,14 @@ final class BatchLanes {
   List<byte[]> withLane(Work<?> work, List<byte[]> latchKeys, int schedulerThreads) {
     if (work.writeBytes() < LARGE_BYTES
         || !(work instanceof CommandWork<?> batch)
-        || batch.command().batchOf() == 0) {
+        || batch.command().batchStartTs() == 0) {
       return latchKeys;
     }
     int lane = Math.floorMod(next.getAndIncrement(), LANES_PER_THREAD * schedulerThreads);
     List<byte[]> keys = new ArrayList<>(latchKeys);
     keys.add(
         ByteBuffer.allocate(Long.BYTES + Integer.BYTES)
-            .putLong(batch.command().batchOf())
+            .putLong(batch.command().batchStartTs())
             .putInt(lane)
             .array());
     return keys;

@@ -21,7 +21,7 @@ import io.rutile.txn.command.WriteResult;
 import io.rutile.txn.command.WriteResult.LockWait;
 import io.rutile.txn.command.WriteResult.TxnOutcome;
 import io.rutile.txn.concurrency.ConcurrencyView;
-import io.rutile.txn.latch.LatchHold;
+import io.rutile.txn.latch.LatchRequest;
 import io.rutile.txn.locktable.LockTable;
 import io.rutile.txn.request.Dispatcher;
 import io.rutile.txn.request.RequestContext;
@@ -41,8 +41,8 @@ import org.jspecify.annotations.Nullable;
  * if it is abandoned inline.
  *
  * <p>Owned by one thread at a time; each step hands it to the next. While it waits for latches, a
- * deadline or a region error may reject it: whichever sets {@code begun} first decides. A rejected
- * run still gets its latches, and releases them at once.
+ * deadline or a region error may reject it: whichever sets {@code claimed} first decides. A
+ * rejected run still gets its latches, and releases them at once.
  */
 final class CommandRun<R extends Message> {
   /**
@@ -60,13 +60,13 @@ final class CommandRun<R extends Message> {
   private final RegionContext context;
   private final Dispatcher dispatcher;
   private final int keys;
-  private final LatchHold latches;
+  private final LatchRequest latches;
   private final SchedulerMetrics.Kind metrics;
   private final Tracker tracker;
   private final RequestMemory memory;
 
   /** Whether the command is being processed, or was rejected before it could be. */
-  private final AtomicBoolean begun = new AtomicBoolean();
+  private final AtomicBoolean claimed = new AtomicBoolean();
 
   private volatile Timers.Timeout deadline = () -> false;
 
@@ -77,71 +77,75 @@ final class CommandRun<R extends Message> {
     this.reply = reply;
     this.request = request;
     this.context = request.region();
-    this.dispatcher = scheduler.parts().dispatcher();
-    MemoryQuota quota = scheduler.parts().memory();
-    this.memory = work.settlesLocks() ? new RequestMemory(quota) : RequestMemory.forCommand(quota);
+    this.dispatcher = scheduler.deps().dispatcher();
+    MemoryQuota quota = scheduler.deps().memory();
+    this.memory = work.resolvesLocks() ? new RequestMemory(quota) : RequestMemory.forCommand(quota);
     List<byte[]> latchKeys = work.latchKeys();
     this.keys = latchKeys.size();
-    this.latches = scheduler.latches().prepare(scheduler.withLane(work, latchKeys), this::latched);
-    this.metrics = scheduler.parts().metrics().kind(work.tag());
-    this.tracker = scheduler.parts().trackers().track(work.context());
-    scheduler.parts().metrics().began(request.priority().queue());
+    this.latches =
+        scheduler.latches().prepare(scheduler.withLane(work, latchKeys), this::onLatchesAcquired);
+    this.metrics = scheduler.deps().metrics().kind(work.tag());
+    this.tracker = scheduler.deps().trackers().track(work.context());
+    scheduler.deps().metrics().recordStarted(request.priority().queue());
   }
 
   void start(boolean admittedBefore) {
     if (!scheduler.latches().acquire(latches)) {
-      watchWait();
+      watchLatchWait();
     } else if (admittedBefore) {
-      latched();
+      onLatchesAcquired();
     } else if (!dispatcher.start(request, work.isShort(), this::begin)) {
       fail(RegionErrors.serverIsBusy("scheduler is busy"));
     }
   }
 
   /** While the command waits for latches, fails it early at its deadline or on a region error. */
-  private void watchWait() {
-    long left = context.deadlineNanos() - scheduler.parts().clock().monotonicNanos();
+  private void watchLatchWait() {
+    long remainingNanos = context.deadlineNanos() - scheduler.deps().clock().monotonicNanos();
     Timers.Timeout timeout =
-        scheduler.parts().timers().after(left, () -> refuse(RegionErrors.deadlineExceeded()));
+        scheduler
+            .deps()
+            .timers()
+            .after(remainingNanos, () -> rejectWhileWaiting(RegionErrors.deadlineExceeded()));
     deadline = timeout;
-    if (begun.get()) {
+    if (claimed.get()) {
       timeout.cancel();
-    } else if (scheduler.parts().raftKv().rowCacheReader(context) == null) {
+    } else if (scheduler.deps().raftKv().rowCacheReader(context) == null) {
       // The region may have no valid lease, and may not accept writes either.
       dispatcher.resume(request, this::checkRegion);
     }
   }
 
   private void checkRegion() {
-    if (begun.get()) {
+    if (claimed.get()) {
       return;
     }
     Async.whenComplete(
-        scheduler.parts().raftKv().snapshot(context, ReadGuard.LEADER),
+        scheduler.deps().raftKv().snapshot(context, ReadGuard.LEADER),
         (snapshot, failure) -> {
           RegionErrorException error = null;
           if (snapshot != null) {
-            error = flashback(snapshot);
+            error = checkFlashback(snapshot);
             snapshot.close();
           } else if (Async.unwrap(failure) instanceof RegionErrorException e) {
             error = e;
           }
           if (error != null) {
-            refuse(error);
+            rejectWhileWaiting(error);
           }
         });
   }
 
   /** Fails a command that is still waiting for its latches. */
-  private void refuse(RegionErrorException error) {
-    if (begun.compareAndSet(false, true)) {
+  private void rejectWhileWaiting(RegionErrorException error) {
+    if (claimed.compareAndSet(false, true)) {
       deadline.cancel();
-      metrics.finished(scheduler.parts().clock().monotonicNanos() - tracker.arrivedNanos());
+      metrics.recordFinished(scheduler.deps().clock().monotonicNanos() - tracker.arrivedNanos());
       reply.complete(work.regionError(error.error()));
     }
   }
 
-  private @Nullable RegionErrorException flashback(RegionSnapshot snapshot) {
+  private @Nullable RegionErrorException checkFlashback(RegionSnapshot snapshot) {
     long startTs = snapshot.flashbackStartTs();
     return startTs == 0 || work.isFlashback()
         ? null
@@ -149,30 +153,30 @@ final class CommandRun<R extends Message> {
   }
 
   /** Runs on the thread that released the last latch needed. */
-  private void latched() {
+  private void onLatchesAcquired() {
     // Resuming on the event loop is cheap, since it is about to wake up anyway to send the previous
     // latch holder's response.
     dispatcher.resume(request, work.isShort(), this::begin);
   }
 
   private void begin(boolean inline) {
-    if (!begun.compareAndSet(false, true)) {
-      leave();
+    if (!claimed.compareAndSet(false, true)) {
+      releaseResources();
       return;
     }
     deadline.cancel();
     tracker.onDequeued();
-    metrics.latched(tracker.queuedNanos());
+    metrics.recordLatchWait(tracker.queuedNanos());
     takeSnapshot(inline);
   }
 
   private void takeSnapshot(boolean inline) {
-    if (expired()) {
+    if (isExpired()) {
       fail(RegionErrors.deadlineExceeded());
       return;
     }
     CompletableFuture<RegionSnapshot> snapshot =
-        scheduler.parts().raftKv().snapshot(context, ReadGuard.LEADER).toCompletableFuture();
+        scheduler.deps().raftKv().snapshot(context, ReadGuard.LEADER).toCompletableFuture();
     if (snapshot.isDone()) {
       prepare(snapshot, inline);
     } else {
@@ -181,20 +185,20 @@ final class CommandRun<R extends Message> {
     }
   }
 
-  private void prepare(CompletableFuture<RegionSnapshot> taken, boolean inline) {
+  private void prepare(CompletableFuture<RegionSnapshot> snapshotFuture, boolean inline) {
     RegionSnapshot snapshot;
     CompletionStage<?> ready;
     try {
-      snapshot = taken.join();
+      snapshot = snapshotFuture.join();
     } catch (CompletionException e) {
-      metrics.snapshotFailed();
+      metrics.recordSnapshotFailed();
       fail(Async.unwrap(e));
       return;
     }
     try {
-      RegionErrorException refusal = flashback(snapshot);
-      if (refusal != null) {
-        throw refusal;
+      RegionErrorException flashbackError = checkFlashback(snapshot);
+      if (flashbackError != null) {
+        throw flashbackError;
       }
       ready = work.ready(snapshot);
     } catch (RuntimeException | Error e) {
@@ -206,7 +210,7 @@ final class CommandRun<R extends Message> {
       process(snapshot, inline);
     } else {
       CompletableFuture<?> future = ready.toCompletableFuture();
-      onPool(future, () -> processAfter(future, snapshot));
+      runWhenDone(future, () -> processAfter(future, snapshot));
     }
   }
 
@@ -222,7 +226,7 @@ final class CommandRun<R extends Message> {
   }
 
   /** Runs the step immediately if the stage is complete, or else on the pool once it is. */
-  private void onPool(CompletableFuture<?> stage, Runnable step) {
+  private void runWhenDone(CompletableFuture<?> stage, Runnable step) {
     if (stage.isDone()) {
       step.run();
     } else {
@@ -233,23 +237,23 @@ final class CommandRun<R extends Message> {
   private void process(RegionSnapshot snapshot, boolean inline) {
     Processed<R> processed;
     try (snapshot) {
-      if (expired()) {
+      if (isExpired()) {
         throw RegionErrors.deadlineExceeded();
       }
-      if (!work.settlesLocks() && request.isBacklogged()) {
+      if (!work.resolvesLocks() && request.isBacklogged()) {
         throw RequestContext.backloggedError();
       }
       tracker.startProcessing();
       processed =
           inline ? CacheOnlyReads.call(() -> execute(snapshot, true)) : execute(snapshot, false);
       tracker.endProcessing(processed.result.modifies().isEmpty() ? 0 : keys);
-      metrics.processed(tracker.processingNanos(), tracker.statistics());
+      metrics.recordProcessed(tracker.processingNanos(), tracker.statistics());
     } catch (IncompleteReadException e) {
       restartOnPool();
       return;
     } catch (RuntimeException | Error e) {
       tracker.endProcessing(0);
-      metrics.refused();
+      metrics.recordProcessingFailed();
       fail(e);
       return;
     }
@@ -260,9 +264,9 @@ final class CommandRun<R extends Message> {
     LockWait wait = result.lockWait();
     if (wait != null) {
       work.waitForLock(wait, reply, () -> scheduler.resume(work, reply, request));
-      leave();
+      releaseResources();
     } else if (processed.inMemory) {
-      applied(result, null);
+      onApplied(result, null);
     } else {
       propose(result, processed.term, processed.locks);
     }
@@ -274,7 +278,7 @@ final class CommandRun<R extends Message> {
    */
   private Processed<R> execute(RegionSnapshot region, boolean inline) {
     try (RequestSnapshot snapshot = RequestSnapshot.forCommand(region, inline, memory)) {
-      LockTable locks = scheduler.parts().lockTables().of(context.proto(), snapshot);
+      LockTable locks = scheduler.deps().lockTables().of(context.proto(), snapshot);
       snapshot.showLocks(locks.locks());
       WriteResult<R> result = work.process(snapshot, tracker.statistics(), memory);
       boolean inMemory =
@@ -299,32 +303,34 @@ final class CommandRun<R extends Message> {
   private void propose(WriteResult<R> result, long term, LockTable locks) {
     WriteBatchData data =
         new WriteBatchData(result.modifies(), diskFull(), result.flags())
-            .withBefore(result.before());
-    metrics.written(result.modifies().size());
-    CompletableFuture<Void> settled = new CompletableFuture<>();
+            .withOldValues(result.oldValues());
+    metrics.recordWrite(result.modifies().size());
+    CompletableFuture<Void> writeDone = new CompletableFuture<>();
     Runnable onProposed =
-        result.amendable() && scheduler.pipelined() ? () -> answerEarly(result, settled) : () -> {};
+        result.amendable() && scheduler.pipelined()
+            ? () -> respondEarly(result, writeDone)
+            : () -> {};
     CompletableFuture<Applied> proposal =
         scheduler
-            .parts()
+            .deps()
             .raftKv()
             .propose(context.withTerm(term), data, onProposed)
             .toCompletableFuture();
     Async.whenComplete(
         proposal,
-        (where, failure) -> {
+        (appliedEntry, failure) -> {
           if (failure == null) {
             locks.onReplicated(result.modifies());
-            applied(result, where.timeline());
+            onApplied(result, appliedEntry.timeline());
           } else {
-            lost(result, Async.unwrap(failure));
+            onProposalFailed(result, Async.unwrap(failure));
           }
-          settled.complete(null);
+          writeDone.complete(null);
         });
   }
 
-  private void answerEarly(WriteResult<R> result, CompletableFuture<Void> settled) {
-    scheduler.early().add(context.regionId(), settled);
+  private void respondEarly(WriteResult<R> result, CompletableFuture<Void> writeDone) {
+    scheduler.pipelinedWrites().add(context.regionId(), writeDone);
     dispatcher.resume(request, () -> reply.complete(withDetails(result, null)));
   }
 
@@ -333,70 +339,70 @@ final class CommandRun<R extends Message> {
    * or this store will not serve the region until its outcome is decided. After any other failure
    * the outcome is unknown, so the memory locks are kept, and no reader can miss them.
    */
-  private void lost(WriteResult<R> result, Throwable failure) {
+  private void onProposalFailed(WriteResult<R> result, Throwable failure) {
     if (failure instanceof RegionErrorException) {
       closeGuards(result.guards());
     }
     fail(failure);
   }
 
-  private void applied(WriteResult<R> result, @Nullable WriteTimeline timeline) {
+  private void onApplied(WriteResult<R> result, @Nullable WriteTimeline timeline) {
     closeGuards(result.guards());
     for (TxnOutcome outcome : result.statuses()) {
-      scheduler.parts().statuses().committed(outcome.startTs(), outcome.commitTs());
+      scheduler.deps().statuses().recordCommit(outcome.startTs(), outcome.commitTs());
     }
     if (!result.released().isEmpty()) {
-      scheduler.parts().locks().onReleased(result.released());
+      scheduler.deps().locks().onReleased(result.released());
     }
     if (!result.acquired().isEmpty()) {
-      scheduler.parts().locks().onAcquired(result.acquired());
+      scheduler.deps().locks().onAcquired(result.acquired());
     }
     Command<R> next = result.next();
     if (next != null && work instanceof CommandWork<R> command) {
-      leave();
+      releaseResources();
       scheduler.resume(command.continuedBy(next), reply, request);
     } else {
-      answer(withDetails(result, timeline), null);
+      finish(withDetails(result, timeline), null);
     }
   }
 
   private R withDetails(WriteResult<R> result, @Nullable WriteTimeline timeline) {
     return work instanceof CommandWork<R>
-        ? ExecDetails.in(result.response(), tracker.writeDetails(timeline))
+        ? ExecDetails.attach(result.response(), tracker.writeDetails(timeline))
         : result.response();
   }
 
   private void fail(Throwable failure) {
     try {
-      switch (scheduler.parts().raftKv().onReadFailure(context.regionId(), failure)) {
-        case RegionErrorException e -> answer(work.regionError(e.error()), null);
-        case RutileException e -> answer(work.refused(e), null);
-        default -> answer(null, failure);
+      switch (scheduler.deps().raftKv().onReadFailure(context.regionId(), failure)) {
+        case RegionErrorException e -> finish(work.regionError(e.error()), null);
+        case RutileException e -> finish(work.errorResponse(e), null);
+        default -> finish(null, failure);
       }
     } catch (RuntimeException | Error e) {
-      answer(null, e);
+      finish(null, e);
     }
   }
 
   /** Ends the run, and responds unless a pipelined response was already sent. */
-  private void answer(@Nullable R response, @Nullable Throwable broken) {
-    leave();
-    metrics.finished(scheduler.parts().clock().monotonicNanos() - tracker.arrivedNanos());
-    if (broken != null) {
-      reply.completeExceptionally(broken);
+  private void finish(@Nullable R response, @Nullable Throwable failure) {
+    releaseResources();
+    metrics.recordFinished(scheduler.deps().clock().monotonicNanos() - tracker.arrivedNanos());
+    if (failure != null) {
+      reply.completeExceptionally(failure);
     } else {
       reply.complete(response);
     }
   }
 
-  private void leave() {
+  private void releaseResources() {
     memory.close();
-    scheduler.admission().leave(work.writeBytes());
+    scheduler.admission().release(work.writeBytes());
     scheduler.latches().release(latches);
   }
 
-  private boolean expired() {
-    return context.isExpired(scheduler.parts().clock());
+  private boolean isExpired() {
+    return context.isExpired(scheduler.deps().clock());
   }
 
   private DiskFull diskFull() {

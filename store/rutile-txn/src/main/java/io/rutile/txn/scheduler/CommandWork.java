@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Adapts a transactional command to {@link Work}.
  *
- * @param noteBefore whether to record old values, by region ID
+ * @param recordOldValues whether to record old values, by region ID
  * @param waits handles a request that must wait for a lock; {@link LockWaits#never} for commands
  *     that never do
  */
@@ -31,18 +31,18 @@ public record CommandWork<R extends Message>(
     Command<R> command,
     ConcurrencyView concurrency,
     TxnStatusView statuses,
-    LongPredicate noteBefore,
+    LongPredicate needsOldValues,
     LockWaits<R> waits)
     implements Work<R> {
 
   /** Takes over requests that have to wait for a lock; see {@link Work#waitForLock}. */
   @FunctionalInterface
   public interface LockWaits<R extends Message> {
-    void waitForLock(LockWait wait, CompletableFuture<R> reply, Runnable again);
+    void waitForLock(LockWait wait, CompletableFuture<R> reply, Runnable retry);
 
     /** For commands that never ask to wait. */
     static <R extends Message> LockWaits<R> never() {
-      return (wait, reply, again) -> {
+      return (wait, reply, retry) -> {
         throw new IllegalStateException("this command never waits for locks");
       };
     }
@@ -79,7 +79,7 @@ public record CommandWork<R extends Message>(
   }
 
   @Override
-  public boolean settlesLocks() {
+  public boolean resolvesLocks() {
     return command.isSystem() || command.allowedOnAlmostFullDisk();
   }
 
@@ -106,14 +106,14 @@ public record CommandWork<R extends Message>(
             snapshot,
             concurrency,
             statuses,
-            noteBefore.test(snapshot.regionId()),
+            needsOldValues.test(snapshot.regionId()),
             statistics,
             memory));
   }
 
   @Override
-  public void waitForLock(LockWait wait, CompletableFuture<R> reply, Runnable again) {
-    waits.waitForLock(wait, reply, again);
+  public void waitForLock(LockWait wait, CompletableFuture<R> reply, Runnable retry) {
+    waits.waitForLock(wait, reply, retry);
   }
 
   @Override
@@ -122,15 +122,15 @@ public record CommandWork<R extends Message>(
   }
 
   @Override
-  public R refused(RutileException refusal) {
-    if (refusal instanceof TxnException e) {
+  public R errorResponse(RutileException cause) {
+    if (cause instanceof TxnException e) {
       return command.failure(e);
     }
-    throw refusal;
+    throw cause;
   }
 
   /** The command that continues this one. */
   CommandWork<R> continuedBy(Command<R> next) {
-    return new CommandWork<>(next, concurrency, statuses, noteBefore, waits);
+    return new CommandWork<>(next, concurrency, statuses, needsOldValues, waits);
   }
 }

@@ -28,9 +28,9 @@ import java.util.concurrent.atomic.LongAdder;
 public final class EngineFlowControl implements FlowControl {
   private static final long NO_LIMIT = Long.MAX_VALUE;
   private static final long MIN_BYTES_PER_SECOND = 1 << 20;
-  private static final double FIRST_CUT = 0.8;
-  private static final double CUT = 0.9;
-  private static final double GROWTH = 1.25;
+  private static final double INITIAL_LIMIT_FACTOR = 0.8;
+  private static final double DECREASE_FACTOR = 0.9;
+  private static final double INCREASE_FACTOR = 1.25;
 
   /** The weight of the latest sample in the L0 moving average. */
   private static final double AVERAGE_WEIGHT = 0.1;
@@ -84,7 +84,7 @@ public final class EngineFlowControl implements FlowControl {
 
   private final Clock clock;
   private final LongAdder admitted = new LongAdder();
-  private final CompatCounter.Child refusals;
+  private final CompatCounter.Child rejections;
   private final Gauge flowGauge;
   private final Gauge limitGauge;
   private final Gauge ratioGauge;
@@ -93,12 +93,12 @@ public final class EngineFlowControl implements FlowControl {
   private final Gauge memtableGauge;
   private final Gauge pendingBytesGauge;
   private volatile Settings settings;
-  private volatile boolean open = true;
+  private volatile boolean unthrottled = true;
   private long limit = NO_LIMIT;
   private double tokens;
-  private long filledNanos;
-  private double refusedShare;
-  private double refusalDebt;
+  private long lastRefillNanos;
+  private double discardRatio;
+  private double discardAccumulator;
   private int lastLevel0;
   private long observedNanos;
 
@@ -106,7 +106,7 @@ public final class EngineFlowControl implements FlowControl {
     this.clock = clock;
     this.settings = settings;
     this.observedNanos = clock.monotonicNanos();
-    refusals =
+    rejections =
         metrics
             .counter(
                 "tikv_scheduler_throttle_action_total",
@@ -142,8 +142,8 @@ public final class EngineFlowControl implements FlowControl {
 
   @Override
   public boolean admits(long bytes) {
-    if (!open && !admitsUnderPressure(bytes)) {
-      refusals.increment();
+    if (!unthrottled && !admitsUnderPressure(bytes)) {
+      rejections.increment();
       return false;
     }
     admitted.add(bytes);
@@ -151,17 +151,17 @@ public final class EngineFlowControl implements FlowControl {
   }
 
   private synchronized boolean admitsUnderPressure(long bytes) {
-    refusalDebt += refusedShare;
-    if (refusalDebt >= 1) {
-      refusalDebt -= 1;
+    discardAccumulator += discardRatio;
+    if (discardAccumulator >= 1) {
+      discardAccumulator -= 1;
       return false;
     }
     if (limit == NO_LIMIT) {
       return true;
     }
     long now = clock.monotonicNanos();
-    double seconds = (now - filledNanos) / (double) TimeUnit.SECONDS.toNanos(1);
-    filledNanos = now;
+    double seconds = (now - lastRefillNanos) / (double) TimeUnit.SECONDS.toNanos(1);
+    lastRefillNanos = now;
     tokens = Math.min(limit, tokens + seconds * limit);
     if (tokens <= 0) {
       return false;
@@ -178,7 +178,7 @@ public final class EngineFlowControl implements FlowControl {
     long flow = (long) (admitted.sumThenReset() / seconds);
     Settings current = settings;
     adaptLimit(current, engine.level0Files(), flow, now);
-    refusedShare =
+    discardRatio =
         current.enabled()
             ? Math.clamp(
                 (engine.pendingCompactionBytes() - current.softPendingBytes())
@@ -186,10 +186,10 @@ public final class EngineFlowControl implements FlowControl {
                 0,
                 1)
             : 0;
-    open = limit == NO_LIMIT && refusedShare == 0;
+    unthrottled = limit == NO_LIMIT && discardRatio == 0;
     flowGauge.set(flow);
     limitGauge.set(limit == NO_LIMIT ? 0 : limit);
-    ratioGauge.set(refusedShare);
+    ratioGauge.set(discardRatio);
     for (Cf cf : Cf.data()) {
       updateGauges(engine, cf.wireName());
     }
@@ -214,13 +214,13 @@ public final class EngineFlowControl implements FlowControl {
   private void adaptLimit(Settings current, int level0, long flow, long now) {
     boolean underPressure = current.enabled() && level0 > current.level0Files();
     if (underPressure && limit == NO_LIMIT) {
-      limit = Math.max(MIN_BYTES_PER_SECOND, (long) (flow * FIRST_CUT));
+      limit = Math.max(MIN_BYTES_PER_SECOND, (long) (flow * INITIAL_LIMIT_FACTOR));
       tokens = limit;
-      filledNanos = now;
+      lastRefillNanos = now;
     } else if (underPressure && level0 >= lastLevel0) {
-      limit = Math.max(MIN_BYTES_PER_SECOND, (long) (limit * CUT));
+      limit = Math.max(MIN_BYTES_PER_SECOND, (long) (limit * DECREASE_FACTOR));
     } else if (!underPressure && limit != NO_LIMIT) {
-      limit = flow < limit / 2 ? NO_LIMIT : (long) (limit * GROWTH);
+      limit = flow < limit / 2 ? NO_LIMIT : (long) (limit * INCREASE_FACTOR);
     }
     lastLevel0 = level0;
   }

@@ -19,7 +19,7 @@ final class ExecDetails {
 
   /** Returns the response with the details, or unchanged if it has no field for them. */
   @SuppressWarnings("unchecked") // Each branch returns the same message type that it received.
-  static <R extends Message> R in(R response, ExecDetailsV2 details) {
+  static <R extends Message> R attach(R response, ExecDetailsV2 details) {
     return (R)
         switch ((Message) response) {
           case PrewriteResponse r -> r.toBuilder().setExecDetailsV2(details).build();

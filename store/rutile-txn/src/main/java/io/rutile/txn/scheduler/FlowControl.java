@@ -4,7 +4,7 @@ package io.rutile.txn.scheduler;
 @FunctionalInterface
 public interface FlowControl {
   /** Admits everything. */
-  FlowControl OPEN = bytes -> true;
+  FlowControl UNLIMITED = bytes -> true;
 
   /** Whether a write of about {@code bytes} is admitted now. */
   boolean admits(long bytes);

@@ -84,17 +84,17 @@ public final class SchedulerMetrics {
   }
 
   /** Counts a received request. */
-  public void request(String tag) {
+  public void recordRequest(String tag) {
     kind(tag).requests.increment();
   }
 
   /** Counts requests that were received together. */
-  public void requests(String tag, int count) {
+  public void recordRequests(String tag, int count) {
     kind(tag).requests.add(count);
   }
 
   /** Counts a started command. */
-  void began(Priority priority) {
+  void recordStarted(Priority priority) {
     Objects.requireNonNull(priorities.get(priority)).increment();
   }
 
@@ -115,7 +115,7 @@ public final class SchedulerMetrics {
     private final CompatCounter.Child writes;
     private final CompatCounter.Child done;
     private final CompatCounter.Child snapshotFailed;
-    private final CompatCounter.Child refused;
+    private final CompatCounter.Child processingFailed;
     private final Histogram.Child duration;
     private final Histogram.Child latchWait;
     private final Histogram.Child process;
@@ -132,7 +132,7 @@ public final class SchedulerMetrics {
       writes = stages.labels(tag, "write");
       done = stages.labels(tag, "done");
       snapshotFailed = stages.labels(tag, "snapshot_err");
-      refused = stages.labels(tag, "prepare_write_err");
+      processingFailed = stages.labels(tag, "prepare_write_err");
       duration = durations.labels(tag);
       latchWait = latchWaits.labels(tag);
       process = processing.labels(tag);
@@ -143,12 +143,12 @@ public final class SchedulerMetrics {
       keys = keysWritten.labels(tag);
     }
 
-    void latched(long nanos) {
+    void recordLatchWait(long nanos) {
       snapshots.increment();
       latchWait.observeNanos(nanos);
     }
 
-    void processed(long nanos, ReadStatistics statistics) {
+    void recordProcessed(long nanos, ReadStatistics statistics) {
       process.observeNanos(nanos);
       read.observe(statistics.lock().processedKeys() + statistics.write().processedKeys());
       lock.add(statistics.lock());
@@ -157,21 +157,21 @@ public final class SchedulerMetrics {
     }
 
     /** Counts a failure to get a snapshot. */
-    void snapshotFailed() {
+    void recordSnapshotFailed() {
       snapshotFailed.increment();
     }
 
     /** Counts a command that failed during processing. */
-    void refused() {
-      refused.increment();
+    void recordProcessingFailed() {
+      processingFailed.increment();
     }
 
-    void written(int changes) {
+    void recordWrite(int changes) {
       writes.increment();
       keys.observe(changes);
     }
 
-    void finished(long nanos) {
+    void recordFinished(long nanos) {
       done.increment();
       duration.observeNanos(nanos);
     }

@@ -45,7 +45,7 @@ public final class TxnScheduler {
    * @param statuses records committed transactions
    * @param memory limits what commands read
    */
-  public record Parts(
+  public record Dependencies(
       RaftKv raftKv,
       Dispatcher dispatcher,
       Clock clock,
@@ -64,18 +64,18 @@ public final class TxnScheduler {
    */
   public record Limits(int latchSlots, long pendingWriteThreshold, long memoryQuota) {}
 
-  private final Parts parts;
+  private final Dependencies deps;
   private final Latches latches;
   private final BatchLanes lanes = new BatchLanes();
   private final AdmissionControl admission;
-  private final EarlyAnswers early = new EarlyAnswers();
+  private final PipelinedWriteTracker pipelinedWrites = new PipelinedWriteTracker();
   private volatile boolean pipelined;
 
-  public TxnScheduler(Parts parts, Limits limits) {
-    this.parts = parts;
+  public TxnScheduler(Dependencies deps, Limits limits) {
+    this.deps = deps;
     this.latches = new Latches(limits.latchSlots());
     this.admission =
-        new AdmissionControl(parts.flow(), limits.pendingWriteThreshold(), limits.memoryQuota());
+        new AdmissionControl(deps.flow(), limits.pendingWriteThreshold(), limits.memoryQuota());
   }
 
   /** Updates the dynamic limits. */
@@ -87,24 +87,24 @@ public final class TxnScheduler {
    * Sets whether commands whose writes are {@link WriteResult#amendable} are answered at proposal.
    * Their latches are still held until the write is applied or lost.
    */
-  public void setPipelined(boolean answersEarly) {
-    pipelined = answersEarly;
+  public void setPipelined(boolean enabled) {
+    pipelined = enabled;
   }
 
   boolean pipelined() {
     return pipelined;
   }
 
-  EarlyAnswers early() {
-    return early;
+  PipelinedWriteTracker pipelinedWrites() {
+    return pipelinedWrites;
   }
 
   /**
    * Completes when the region's writes answered so far are readable. For readers that list locks
    * without latches.
    */
-  public CompletionStage<Void> answeredWrites(long regionId) {
-    return early.settled(regionId);
+  public CompletionStage<Void> awaitPipelinedWrites(long regionId) {
+    return pipelinedWrites.whenAllDone(regionId);
   }
 
   /** The size of the writes in flight. */
@@ -129,8 +129,8 @@ public final class TxnScheduler {
 
   public <R extends Message> CompletionStage<R> schedule(Work<R> work) {
     CompletableFuture<R> reply = new CompletableFuture<>();
-    RequestContext request = parts.dispatcher().accept(work.context(), priorityOf(work));
-    if (!parts.dispatcher().admit(request, () -> begin(work, reply, request))) {
+    RequestContext request = deps.dispatcher().accept(work.context(), priorityOf(work));
+    if (!deps.dispatcher().admit(request, () -> begin(work, reply, request))) {
       reply.complete(work.regionError(tooBusy(work.tag()).error()));
     }
     return reply;
@@ -139,7 +139,7 @@ public final class TxnScheduler {
   private <R extends Message> void begin(
       Work<R> work, CompletableFuture<R> reply, RequestContext request) {
     RegionErrorException busy =
-        enter(work.tag(), work.context(), work.writeBytes(), work.isSystem());
+        tryAdmit(work.tag(), work.context(), work.writeBytes(), work.isSystem());
     if (busy == null) {
       new CommandRun<>(this, work, reply, request).start(false);
     } else {
@@ -148,45 +148,45 @@ public final class TxnScheduler {
   }
 
   private TaskPriority priorityOf(Work<?> work) {
-    return work.isSystem() ? TaskPriority.SYSTEM : parts.dispatcher().priorityOf(work.context());
+    return work.isSystem() ? TaskPriority.SYSTEM : deps.dispatcher().priorityOf(work.context());
   }
 
   /**
    * Applies admission control to a write that bypasses the rest of the scheduler.
    *
-   * @return the error if it is rejected; otherwise null, and {@link #leave} must follow with the
+   * @return the error if it is rejected; otherwise null, and {@link #release} must follow with the
    *     same bytes
    */
-  public @Nullable RegionErrorException enter(String tag, Context context, long bytes) {
-    return enter(tag, context, bytes, false);
+  public @Nullable RegionErrorException tryAdmit(String tag, Context context, long bytes) {
+    return tryAdmit(tag, context, bytes, false);
   }
 
-  public void leave(long bytes) {
-    admission.leave(bytes);
+  public void release(long bytes) {
+    admission.release(bytes);
   }
 
-  private @Nullable RegionErrorException enter(
+  private @Nullable RegionErrorException tryAdmit(
       String tag, Context context, long bytes, boolean system) {
-    if (admission.enter(bytes, system || context.getPriority() == CommandPri.High)) {
+    if (admission.tryAcquire(bytes, system || context.getPriority() == CommandPri.High)) {
       return null;
     }
     return tooBusy(tag);
   }
 
   private RegionErrorException tooBusy(String tag) {
-    parts.metrics().tooBusy(tag);
+    deps.metrics().tooBusy(tag);
     return RegionErrors.serverIsBusy("scheduler is busy");
   }
 
   /** Runs the continuation of admitted work, which is never rejected as busy. */
   <R extends Message> void resume(
       Work<R> work, CompletableFuture<R> reply, RequestContext request) {
-    admission.enter(work.writeBytes(), true);
+    admission.tryAcquire(work.writeBytes(), true);
     new CommandRun<>(this, work, reply, request.withPriority(priorityOf(work))).start(true);
   }
 
-  Parts parts() {
-    return parts;
+  Dependencies deps() {
+    return deps;
   }
 
   Latches latches() {
@@ -194,7 +194,7 @@ public final class TxnScheduler {
   }
 
   List<byte[]> withLane(Work<?> work, List<byte[]> latchKeys) {
-    return lanes.withLane(work, latchKeys, parts.dispatcher().threads());
+    return lanes.withLane(work, latchKeys, deps.dispatcher().threads());
   }
 
   AdmissionControl admission() {

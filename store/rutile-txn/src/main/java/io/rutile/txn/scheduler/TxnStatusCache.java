@@ -42,24 +42,24 @@ public final class TxnStatusCache implements TxnStatusView {
   }
 
   /** Remembers that the transaction {@code start} committed at {@code commit}. */
-  public void committed(long start, long commit) {
+  public void recordCommit(long start, long commit) {
     if (start == 0 || commit == 0) {
       return;
     }
     int set = setOf(start);
     synchronized (locks[set % LOCKS]) {
-      int place = set * WAYS;
+      int slot = set * WAYS;
       for (int i = set * WAYS; i < (set + 1) * WAYS; i++) {
         if (startTs[i] == start) {
-          place = i;
+          slot = i;
           break;
         }
-        if (Long.compareUnsigned(startTs[i], startTs[place]) < 0) {
-          place = i;
+        if (Long.compareUnsigned(startTs[i], startTs[slot]) < 0) {
+          slot = i;
         }
       }
-      startTs[place] = start;
-      commitTs[place] = commit;
+      startTs[slot] = start;
+      commitTs[slot] = commit;
     }
   }
 

@@ -44,7 +44,7 @@ public interface Work<R extends Message> {
   boolean isSystem();
 
   /** Whether the work resolves or maintains a transaction's locks, and returns no values. */
-  default boolean settlesLocks() {
+  default boolean resolvesLocks() {
     return false;
   }
 
@@ -71,14 +71,14 @@ public interface Work<R extends Message> {
 
   /**
    * Takes over a request that has to wait for a lock. It must eventually complete {@code reply}, or
-   * run {@code again} to process the work again. Called under the latches, so no release of that
+   * run {@code retry} to process the work again. Called under the latches, so no release of that
    * lock can be missed.
    */
-  void waitForLock(LockWait wait, CompletableFuture<R> reply, Runnable again);
+  void waitForLock(LockWait wait, CompletableFuture<R> reply, Runnable retry);
 
   /** The response for a region error. */
   R regionError(Error error);
 
   /** The response for a rejected request. May rethrow an error that is not the request's fault. */
-  R refused(RutileException refusal);
+  R errorResponse(RutileException cause);
 }

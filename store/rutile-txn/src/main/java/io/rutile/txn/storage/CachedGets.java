@@ -25,15 +25,15 @@ final class CachedGets<Q, R> {
    * The maximum number of responses. Their memory is not reserved here, so the read pool serves the
    * rest of a huge frame.
    */
-  private static final int RESPONSES_MAX = Threshold.of(1024);
+  private static final int MAX_RESPONSES = Threshold.of(1024);
 
   private final RaftKv raftKv;
   private final Function<Q, Context> contexts;
-  private final BiFunction<Q, RowCacheReader, @Nullable R> answer;
+  private final BiFunction<Q, RowCacheReader, @Nullable R> lookup;
   private final List<R> responses;
-  private final int[] answered;
-  private final int[] left;
-  private int leftCount;
+  private final int[] hits;
+  private final int[] misses;
+  private int missCount;
 
   /**
    * The index of the first response whose read has not been validated yet. The responses from there
@@ -42,33 +42,33 @@ final class CachedGets<Q, R> {
   private int runStart;
 
   /**
-   * @param answer serves a request from the row cache, or returns null
+   * @param lookup serves a request from the row cache, or returns null
    */
   CachedGets(
       RaftKv raftKv,
       int requests,
       Function<Q, Context> contexts,
-      BiFunction<Q, RowCacheReader, @Nullable R> answer) {
+      BiFunction<Q, RowCacheReader, @Nullable R> lookup) {
     this.raftKv = raftKv;
     this.contexts = contexts;
-    this.answer = answer;
+    this.lookup = lookup;
     this.responses = new ArrayList<>(requests);
-    this.answered = new int[requests];
-    this.left = new int[requests];
+    this.hits = new int[requests];
+    this.misses = new int[requests];
   }
 
   /** Serves a single get, or returns null to leave it to the read pool. */
-  static <Q, R> @Nullable R one(
+  static <Q, R> @Nullable R getOne(
       RaftKv raftKv,
       Q request,
       Context context,
-      BiFunction<Q, RowCacheReader, @Nullable R> answer) {
+      BiFunction<Q, RowCacheReader, @Nullable R> lookup) {
     if (context.getReplicaRead() || context.getStaleRead()) {
       return null;
     }
     RowCacheReader rows = raftKv.rowCacheReader(RegionContext.of(context));
-    R response = rows == null ? null : answer.apply(request, rows);
-    return response != null && rows != null && rows.confirm() ? response : null;
+    R response = rows == null ? null : lookup.apply(request, rows);
+    return response != null && rows != null && rows.validate() ? response : null;
   }
 
   /** Serves the requests that hit the cache, and returns the positions of the others. */
@@ -87,49 +87,49 @@ final class CachedGets<Q, R> {
           rows == null
                   || context.getReplicaRead()
                   || context.getStaleRead()
-                  || responses.size() == RESPONSES_MAX
+                  || responses.size() == MAX_RESPONSES
               ? null
-              : answer.apply(request, rows);
+              : lookup.apply(request, rows);
       if (response == null) {
-        left[leftCount++] = i;
+        misses[missCount++] = i;
       } else {
-        answered[responses.size()] = i;
+        hits[responses.size()] = i;
         responses.add(response);
       }
     }
     endRun(rows);
     if (!responses.isEmpty()) {
-      sink.accept(Arrays.copyOf(answered, responses.size()), responses);
+      sink.accept(Arrays.copyOf(hits, responses.size()), responses);
     }
-    return Arrays.copyOf(left, leftCount);
+    return Arrays.copyOf(misses, missCount);
   }
 
   private void endRun(@Nullable RowCacheReader rows) {
-    if (responses.size() > runStart && rows != null && !rows.confirm()) {
+    if (responses.size() > runStart && rows != null && !rows.validate()) {
       for (int i = runStart; i < responses.size(); i++) {
-        left[leftCount++] = answered[i];
+        misses[missCount++] = hits[i];
       }
       responses.subList(runStart, responses.size()).clear();
     }
     runStart = responses.size();
   }
 
-  private static boolean sameRegion(Context one, Context other) {
-    return one == other
-        || (one.getRegionId() == other.getRegionId()
-            && one.getTerm() == other.getTerm()
-            && samePeer(one.getPeer(), other.getPeer())
-            && sameEpoch(one.getRegionEpoch(), other.getRegionEpoch()));
+  private static boolean sameRegion(Context a, Context b) {
+    return a == b
+        || (a.getRegionId() == b.getRegionId()
+            && a.getTerm() == b.getTerm()
+            && samePeer(a.getPeer(), b.getPeer())
+            && sameEpoch(a.getRegionEpoch(), b.getRegionEpoch()));
   }
 
-  private static boolean samePeer(Peer one, Peer other) {
-    return one.getId() == other.getId()
-        && one.getStoreId() == other.getStoreId()
-        && one.getRoleValue() == other.getRoleValue()
-        && one.getIsWitness() == other.getIsWitness();
+  private static boolean samePeer(Peer a, Peer b) {
+    return a.getId() == b.getId()
+        && a.getStoreId() == b.getStoreId()
+        && a.getRoleValue() == b.getRoleValue()
+        && a.getIsWitness() == b.getIsWitness();
   }
 
-  private static boolean sameEpoch(RegionEpoch one, RegionEpoch other) {
-    return one.getVersion() == other.getVersion() && one.getConfVer() == other.getConfVer();
+  private static boolean sameEpoch(RegionEpoch a, RegionEpoch b) {
+    return a.getVersion() == b.getVersion() && a.getConfVer() == b.getConfVer();
   }
 }

@@ -39,7 +39,7 @@ public final class ExtraRegions {
    * @param keys the key range for which the result is the same, so that its keys need not be tried
    *     one by one
    */
-  public record Answer(@Nullable RegionSnapshot snapshot, KeyRange keys) {}
+  public record OpenResult(@Nullable RegionSnapshot snapshot, KeyRange keys) {}
 
   /**
    * Opens the region that contains a key.
@@ -48,20 +48,20 @@ public final class ExtraRegions {
    * @param keys all keys that may be read from the snapshot, since memory locks are checked once,
    *     before it is taken
    */
-  public Answer open(Context context, ReadSpec spec, byte[] encodedKey, KeyRange keys) {
+  public OpenResult open(Context context, ReadSpec spec, byte[] encodedKey, KeyRange keys) {
     if (context.getStaleRead() || context.getReplicaRead()) {
-      return new Answer(null, keys);
+      return new OpenResult(null, keys);
     }
-    RaftKv.Leading leading = raftKv.leading(encodedKey);
-    if (leading == null) {
-      return new Answer(null, new KeyRange(encodedKey, Bytes.next(encodedKey)));
+    RaftKv.LeaderRegion leaderRegion = raftKv.findLeaderRegion(encodedKey);
+    if (leaderRegion == null) {
+      return new OpenResult(null, new KeyRange(encodedKey, Bytes.next(encodedKey)));
     }
     try {
-      ReadPreparation.ranges(concurrency, context, spec, List.of(keys));
-    } catch (TxnException locked) {
-      return new Answer(null, keys);
+      ReadPreparation.prepareRanges(concurrency, context, spec, List.of(keys));
+    } catch (TxnException e) {
+      return new OpenResult(null, keys);
     }
-    return new Answer(snapshot(context, spec, leading.context()), leading.keys());
+    return new OpenResult(snapshot(context, spec, leaderRegion.context()), leaderRegion.keys());
   }
 
   private @Nullable RegionSnapshot snapshot(Context context, ReadSpec spec, Context region) {
@@ -72,15 +72,15 @@ public final class ExtraRegions {
             .setPeer(region.getPeer())
             .clearTerm()
             .build();
-    CompletableFuture<RegionSnapshot> taken =
+    CompletableFuture<RegionSnapshot> pending =
         raftKv.snapshot(RegionContext.of(regionContext), ReadGuard.LEADER).toCompletableFuture();
-    if (!taken.isDone()) {
-      Async.thenAccept(taken, RegionSnapshot::close);
+    if (!pending.isDone()) {
+      Async.thenAccept(pending, RegionSnapshot::close);
       return null;
     }
     try {
-      return unlessInFlashback(taken.join(), spec.readTs());
-    } catch (CompletionException refused) {
+      return unlessInFlashback(pending.join(), spec.readTs());
+    } catch (CompletionException e) {
       return null;
     }
   }

@@ -54,10 +54,10 @@ final class FlashbackRequests {
   CompletionStage<PrepareFlashbackToVersionResponse> prepare(
       PrepareFlashbackToVersionRequest request, Runner runner) {
     FlashbackRollbackLocks command = new FlashbackRollbackLocks(request);
-    PrepareFlashbackToVersionResponse refusal =
-        refusal(command, request.getStartKey(), request.getEndKey(), request.getVersion());
-    if (refusal != null) {
-      return CompletableFuture.completedFuture(refusal);
+    PrepareFlashbackToVersionResponse errorResponse =
+        validate(command, request.getStartKey(), request.getEndKey(), request.getVersion());
+    if (errorResponse != null) {
+      return CompletableFuture.completedFuture(errorResponse);
     }
     try {
       command.check();
@@ -66,12 +66,12 @@ final class FlashbackRequests {
     }
     CompletableFuture<PrepareFlashbackToVersionResponse> reply = new CompletableFuture<>();
     Async.whenComplete(
-        change(command, request.getStartTs()),
+        setFlashback(command, request.getStartTs()),
         (changed, failure) -> {
           if (failure == null) {
             forward(runner.run(command), reply);
           } else {
-            refuse(command, failure, reply);
+            fail(command, failure, reply);
           }
         });
     return reply;
@@ -80,10 +80,10 @@ final class FlashbackRequests {
   CompletionStage<FlashbackToVersionResponse> finish(
       FlashbackToVersionRequest request, Runner runner) {
     FlashbackRewrite command = new FlashbackRewrite(request);
-    FlashbackToVersionResponse refusal =
-        refusal(command, request.getStartKey(), request.getEndKey(), request.getVersion());
-    if (refusal != null) {
-      return CompletableFuture.completedFuture(refusal);
+    FlashbackToVersionResponse errorResponse =
+        validate(command, request.getStartKey(), request.getEndKey(), request.getVersion());
+    if (errorResponse != null) {
+      return CompletableFuture.completedFuture(errorResponse);
     }
     return runner
         .run(command)
@@ -91,7 +91,7 @@ final class FlashbackRequests {
             isOk(response)
                 ? runner
                     .run(new FlashbackEndCheck(request))
-                    .thenCompose(left -> reopenIfLast(command, left))
+                    .thenCompose(remainingLocks -> endFlashbackIfLast(command, remainingLocks))
                 : CompletableFuture.completedFuture(response));
   }
 
@@ -99,24 +99,26 @@ final class FlashbackRequests {
    * Ends the region's flashback state, unless it has another prepared range, whose request will do
    * so.
    */
-  private CompletionStage<FlashbackToVersionResponse> reopenIfLast(
-      FlashbackRewrite command, ScanLockResponse left) {
+  private CompletionStage<FlashbackToVersionResponse> endFlashbackIfLast(
+      FlashbackRewrite command, ScanLockResponse remainingLocks) {
     CompletableFuture<FlashbackToVersionResponse> reply = new CompletableFuture<>();
-    if (left.hasRegionError()) {
-      reply.complete(command.regionError(left.getRegionError()));
-    } else if (left.hasError()) {
+    if (remainingLocks.hasRegionError()) {
+      reply.complete(command.regionError(remainingLocks.getRegionError()));
+    } else if (remainingLocks.hasError()) {
       reply.complete(
-          FlashbackToVersionResponse.newBuilder().setError(left.getError().getAbort()).build());
-    } else if (left.getLocksCount() > 0) {
+          FlashbackToVersionResponse.newBuilder()
+              .setError(remainingLocks.getError().getAbort())
+              .build());
+    } else if (remainingLocks.getLocksCount() > 0) {
       reply.complete(FlashbackToVersionResponse.getDefaultInstance());
     } else {
       Async.whenComplete(
-          change(command, 0),
-          (changed, refused) -> {
-            if (refused == null) {
+          setFlashback(command, 0),
+          (changed, failure) -> {
+            if (failure == null) {
               reply.complete(FlashbackToVersionResponse.getDefaultInstance());
             } else {
-              refuse(command, refused, reply);
+              fail(command, failure, reply);
             }
           });
     }
@@ -131,9 +133,9 @@ final class FlashbackRequests {
    * Returns an error response if the range is invalid or GC has passed the version, otherwise null.
    * The caller must keep holding GC back.
    */
-  private <R extends Message> @Nullable R refusal(
+  private <R extends Message> @Nullable R validate(
       Command<R> command, ByteString start, ByteString end, long version) {
-    TxnError error = checks.range(command.tag(), command.context(), start, end);
+    TxnError error = checks.checkRange(command.tag(), command.context(), start, end);
     if (error != null) {
       return command.failure(error.exception());
     }
@@ -150,15 +152,15 @@ final class FlashbackRequests {
     }
   }
 
-  private CompletionStage<Void> change(Command<?> command, long startTs) {
+  private CompletionStage<Void> setFlashback(Command<?> command, long startTs) {
     return raftKv.setFlashback(RegionContext.withDeadline(command.context(), clock), startTs);
   }
 
-  private static <R extends Message> void refuse(
+  private static <R extends Message> void fail(
       Command<R> command, Throwable failure, CompletableFuture<R> reply) {
     switch (Async.unwrap(failure)) {
       case RegionErrorException e -> reply.complete(command.regionError(e.error()));
-      case Throwable broken -> reply.completeExceptionally(broken);
+      case Throwable cause -> reply.completeExceptionally(cause);
     }
   }
 

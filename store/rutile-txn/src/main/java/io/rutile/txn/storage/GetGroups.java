@@ -51,15 +51,15 @@ final class GetGroups {
    * Runs the reads and responds one group at a time.
    *
    * @param indexes the position to report to the sink for each read
-   * @param broken builds the response for an internal error
+   * @param errorResponse builds the response for an internal error
    */
   static <R> void run(
       ReadExecutor executor,
       List<Read<R>> reads,
       int[] indexes,
       BatchSink<R> sink,
-      Function<Throwable, R> broken) {
-    for (Group<R> group : groups(executor, reads, indexes, sink, broken)) {
+      Function<Throwable, R> errorResponse) {
+    for (Group<R> group : groups(executor, reads, indexes, sink, errorResponse)) {
       executor.executeAll(group.reads, group);
     }
   }
@@ -69,16 +69,16 @@ final class GetGroups {
       List<Read<R>> reads,
       int[] indexes,
       BatchSink<R> sink,
-      Function<Throwable, R> broken) {
-    List<Group<R>> alone = new ArrayList<>();
+      Function<Throwable, R> errorResponse) {
+    List<Group<R>> groups = new ArrayList<>();
     Map<Route, Group<R>> byRoute = new LinkedHashMap<>();
     Group<R> last = null;
     for (int i = 0; i < reads.size(); i++) {
       Context context = reads.get(i).context();
       if (reads.size() == 1 || context.getReplicaRead() || context.getStaleRead()) {
-        Group<R> group = new Group<>(context, sink, broken);
+        Group<R> group = new Group<>(context, sink, errorResponse);
         group.add(indexes[i], reads.get(i));
-        alone.add(group);
+        groups.add(group);
         continue;
       }
       // Most frames are for one region, often with the same context in each request.
@@ -86,12 +86,12 @@ final class GetGroups {
         last =
             byRoute.computeIfAbsent(
                 Route.of(context, executor.priorityOf(context)),
-                route -> new Group<>(context, sink, broken));
+                route -> new Group<>(context, sink, errorResponse));
       }
       last.add(indexes[i], reads.get(i));
     }
-    alone.addAll(byRoute.values());
-    return alone;
+    groups.addAll(byRoute.values());
+    return groups;
   }
 
   /**
@@ -122,7 +122,7 @@ final class GetGroups {
     }
 
     @Override
-    public void answered(int position, R response) {
+    public void onResponse(int position, R response) {
       if (responses.size() == answered.length) {
         answered = Arrays.copyOf(answered, 2 * answered.length);
       }
@@ -131,12 +131,12 @@ final class GetGroups {
     }
 
     @Override
-    public void broken(int position, Throwable cause) {
-      answered(position, broken.apply(cause));
+    public void onFailure(int position, Throwable cause) {
+      onResponse(position, broken.apply(cause));
     }
 
     @Override
-    public void settled() {
+    public void flush() {
       if (responses.isEmpty()) {
         return;
       }

@@ -24,7 +24,7 @@ final class QueryMetrics {
   private final CompatCounter scanned;
   private final CompatCounter errors;
   private final CompatCounter responseBytes;
-  private final CompatCounter.Child plans;
+  private final CompatCounter.Child dagRequests;
   private final Gauge pending;
   private final Map<String, Kind> kinds = new ConcurrentHashMap<>();
 
@@ -68,7 +68,7 @@ final class QueryMetrics {
     responseBytes =
         registry.counter(
             "tikv_coprocessor_response_bytes", "Total size of coprocessor responses, in bytes.");
-    plans =
+    dagRequests =
         registry
             .counter(
                 "tikv_coprocessor_dag_request",
@@ -80,7 +80,7 @@ final class QueryMetrics {
             "tikv_coprocessor_dag_request_count",
             "Coprocessor DAG requests, by execution mode.",
             "vec_type")
-        .share(plans, "batch");
+        .share(dagRequests, "batch");
     pending =
         registry.gauge(
             "tikv_coprocessor_pending_request",
@@ -113,8 +113,8 @@ final class QueryMetrics {
   }
 
   /** Counts a query that was rejected or found a lock. */
-  void refused(RutileException refusal) {
-    String code = refusal.code();
+  void recordError(RutileException error) {
+    String code = error.code();
     errors.labels(code.substring(code.lastIndexOf(':') + 1)).increment();
   }
 
@@ -140,11 +140,11 @@ final class QueryMetrics {
       inFlight = pending.labels(tag, "normal");
     }
 
-    void arrived() {
+    void onArrived() {
       inFlight.add(1);
     }
 
-    void answered(long nanos) {
+    void onResponded(long nanos) {
       inFlight.add(-1);
       duration.observeNanos(nanos);
     }
@@ -154,7 +154,7 @@ final class QueryMetrics {
       wait.observeNanos(waitedNanos);
       handle.observeNanos(handledNanos);
       responseBytes.add(bytes);
-      plans.increment();
+      dagRequests.increment();
       processed.observe(statistics.write().processedKeys());
       lock.add(statistics.lock());
       write.add(statistics.write());

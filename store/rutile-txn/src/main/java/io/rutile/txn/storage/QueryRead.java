@@ -83,8 +83,8 @@ record QueryRead<R extends Message>(
   }
 
   @Override
-  public R refused(RutileException refusal) {
-    metrics.refused(refusal);
-    return read.refused(refusal);
+  public R errorResponse(RutileException cause) {
+    metrics.recordError(cause);
+    return read.errorResponse(cause);
   }
 }

@@ -44,9 +44,9 @@ final class RangeRequests {
   /** Deletes a range from all data CFs through Raft, regardless of locks. */
   CompletionStage<DeleteRangeResponse> deleteRange(DeleteRangeRequest request) {
     Context context = request.getContext();
-    TxnError refusal = checks.version("delete_range", context);
-    if (refusal != null) {
-      return CompletableFuture.completedFuture(deleteError(refusal.text()));
+    TxnError invalid = checks.checkVersion("delete_range", context);
+    if (invalid != null) {
+      return CompletableFuture.completedFuture(deleteError(invalid.text()));
     }
     if (request.getEndKey().isEmpty()) {
       return CompletableFuture.completedFuture(deleteError("delete range needs an end key"));
@@ -74,7 +74,7 @@ final class RangeRequests {
       case null -> reply.complete(DeleteRangeResponse.getDefaultInstance());
       case RegionErrorException e ->
           reply.complete(DeleteRangeResponse.newBuilder().setRegionError(e.error()).build());
-      case Throwable broken -> reply.completeExceptionally(broken);
+      case Throwable cause -> reply.completeExceptionally(cause);
     }
   }
 
@@ -106,7 +106,7 @@ final class RangeRequests {
               UnsafeDestroyRangeResponse.newBuilder()
                   .setError(String.valueOf(e.getMessage()))
                   .build());
-      case Throwable broken -> reply.completeExceptionally(broken);
+      case Throwable cause -> reply.completeExceptionally(cause);
     }
   }
 

@@ -60,9 +60,9 @@ final class RawKvFacade implements RawKv {
   @Override
   public CompletionStage<RawGetResponse> get(RawGetRequest request) {
     RawGet get = RawGet.of(request);
-    RawGetResponse cached = CachedGets.one(raftKv, get, get.context(), reads::fromCache);
+    RawGetResponse cached = CachedGets.getOne(raftKv, get, get.context(), reads::fromCache);
     if (cached != null) {
-      metrics.request("raw_get");
+      metrics.recordRequest("raw_get");
       return CompletableFuture.completedFuture(cached);
     }
     return read("raw_get", reads.get(get));
@@ -70,21 +70,21 @@ final class RawKvFacade implements RawKv {
 
   @Override
   public void getAll(List<RawGet> requests, BatchSink<RawGetResponse> sink) {
-    metrics.requests("raw_get", requests.size());
-    int[] left =
+    metrics.recordRequests("raw_get", requests.size());
+    int[] misses =
         new CachedGets<>(raftKv, requests.size(), RawGet::context, reads::fromCache)
             .run(requests, sink);
-    if (left.length == 0) {
+    if (misses.length == 0) {
       return;
     }
-    List<Read<RawGetResponse>> gets = new ArrayList<>(left.length);
-    for (int index : left) {
+    List<Read<RawGetResponse>> gets = new ArrayList<>(misses.length);
+    for (int index : misses) {
       gets.add(reads.get(requests.get(index)));
     }
     GetGroups.run(
         executor,
         gets,
-        left,
+        misses,
         sink,
         failure -> RawGetResponse.newBuilder().setError(String.valueOf(failure)).build());
   }
@@ -96,37 +96,37 @@ final class RawKvFacade implements RawKv {
 
   @Override
   public CompletionStage<RawPutResponse> put(RawPutRequest request) {
-    metrics.request("raw_put");
+    metrics.recordRequest("raw_put");
     return writes.put(request);
   }
 
   @Override
   public void putAll(List<RawPut> requests, BatchSink<RawPutResponse> sink) {
-    metrics.requests("raw_put", requests.size());
+    metrics.recordRequests("raw_put", requests.size());
     writes.putAll(requests, sink::accept);
   }
 
   @Override
   public CompletionStage<RawBatchPutResponse> batchPut(RawBatchPutRequest request) {
-    metrics.request("raw_batch_put");
+    metrics.recordRequest("raw_batch_put");
     return writes.batchPut(request);
   }
 
   @Override
   public CompletionStage<RawDeleteResponse> delete(RawDeleteRequest request) {
-    metrics.request("raw_delete");
+    metrics.recordRequest("raw_delete");
     return writes.delete(request);
   }
 
   @Override
   public CompletionStage<RawBatchDeleteResponse> batchDelete(RawBatchDeleteRequest request) {
-    metrics.request("raw_batch_delete");
+    metrics.recordRequest("raw_batch_delete");
     return writes.batchDelete(request);
   }
 
   @Override
   public CompletionStage<RawDeleteRangeResponse> deleteRange(RawDeleteRangeRequest request) {
-    metrics.request("raw_delete_range");
+    metrics.recordRequest("raw_delete_range");
     return writes.deleteRange(request);
   }
 
@@ -149,7 +149,7 @@ final class RawKvFacade implements RawKv {
 
   @Override
   public CompletionStage<RawCASResponse> compareAndSwap(RawCASRequest request) {
-    metrics.request("raw_compare_and_swap");
+    metrics.recordRequest("raw_compare_and_swap");
     return writes.compareAndSwap(request);
   }
 
@@ -159,12 +159,12 @@ final class RawKvFacade implements RawKv {
   }
 
   private <R> CompletionStage<R> read(String tag, Read<R> read) {
-    metrics.request(tag);
+    metrics.recordRequest(tag);
     return executor.execute(read);
   }
 
   private <R> CompletionStage<R> scan(String tag, long maxRows, Read<R> read) {
-    metrics.request(tag);
+    metrics.recordRequest(tag);
     return executors.forScan(maxRows).execute(read);
   }
 }

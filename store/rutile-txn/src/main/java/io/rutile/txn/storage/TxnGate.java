@@ -21,23 +21,23 @@ final class TxnGate {
   }
 
   /** Returns the error to reject the request with, or null if it is valid. */
-  @Nullable TxnError version(String command, Context context) {
-    return error(apiVersion.txnVersion(command, context.getApiVersion()));
+  @Nullable TxnError checkVersion(String command, Context context) {
+    return error(apiVersion.checkTxnVersion(command, context.getApiVersion()));
   }
 
-  @Nullable TxnError keys(String command, Context context, List<ByteString> keys) {
+  @Nullable TxnError checkKeys(String command, Context context, List<ByteString> keys) {
     return error(
-        apiVersion.txnKeys(command, context.getApiVersion(), keys, ByteString::toByteArray));
+        apiVersion.checkTxnKeys(command, context.getApiVersion(), keys, ByteString::toByteArray));
   }
 
-  @Nullable TxnError range(String command, Context context, ByteString start, ByteString end) {
+  @Nullable TxnError checkRange(String command, Context context, ByteString start, ByteString end) {
     return error(
-        apiVersion.txnRange(
+        apiVersion.checkTxnRange(
             command, context.getApiVersion(), start.toByteArray(), end.toByteArray()));
   }
 
   /** Checks the key mode and the encoded key size of each mutation. */
-  @Nullable TxnError mutations(String command, Context context, List<Mutation> mutations) {
+  @Nullable TxnError checkMutations(String command, Context context, List<Mutation> mutations) {
     for (Mutation mutation : mutations) {
       int size = MemComparable.encodedLength(mutation.getKey().size());
       if (size > maxKeySize) {
@@ -45,7 +45,7 @@ final class TxnGate {
       }
     }
     return error(
-        apiVersion.txnKeys(
+        apiVersion.checkTxnKeys(
             command,
             context.getApiVersion(),
             mutations,

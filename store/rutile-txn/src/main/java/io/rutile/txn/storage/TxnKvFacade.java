@@ -110,7 +110,7 @@ final class TxnKvFacade implements TxnKv {
    *
    * @param ranges serves the range deletions, which bypass transactions
    */
-  record Parts(
+  record Dependencies(
       RaftKv raftKv,
       ReadExecutors executors,
       TxnScheduler scheduler,
@@ -127,71 +127,72 @@ final class TxnKvFacade implements TxnKv {
   /** Size of each Raft entry when in-memory locks are replicated. */
   private static final int REPLICATED_LOCK_BYTES = Threshold.of(256 << 10);
 
-  private final Parts parts;
+  private final Dependencies deps;
   private final TxnRead.Services services;
-  private final LongPredicate noteBefore;
+  private final LongPredicate needsOldValues;
 
-  TxnKvFacade(Parts parts) {
-    this.parts = parts;
-    this.services = parts.services();
-    this.noteBefore = parts.raftKv()::wantsBefore;
+  TxnKvFacade(Dependencies deps) {
+    this.deps = deps;
+    this.services = deps.services();
+    this.needsOldValues = deps.raftKv()::needsOldValues;
   }
 
   @Override
   public CompletionStage<GetResponse> get(GetRequest request) {
     GetResponse cached =
-        CachedGets.one(parts.raftKv(), request, request.getContext(), this::cachedGet);
+        CachedGets.getOne(deps.raftKv(), request, request.getContext(), this::cachedGet);
     return cached != null
         ? CompletableFuture.completedFuture(cached)
-        : parts.executors().lookups().execute(getRead(request));
+        : deps.executors().lookups().execute(getRead(request));
   }
 
   private TxnRead<GetResponse> getRead(GetRequest request) {
     KvGet command = new KvGet(request);
-    return read(command, refusal(command, request));
+    return read(command, validate(command, request));
   }
 
-  private @Nullable TxnError refusal(KvGet command, GetRequest request) {
-    return parts.checks().keys(command.tag(), command.context(), List.of(request.getKey()));
+  private @Nullable TxnError validate(KvGet command, GetRequest request) {
+    return deps.checks().checkKeys(command.tag(), command.context(), List.of(request.getKey()));
   }
 
   /** Serves a get from the row cache, or returns null; see {@link CachedGets}. */
   private @Nullable GetResponse cachedGet(GetRequest request, RowCacheReader rows) {
-    if (services.retention().mayRefuse(request.getVersion())) {
+    if (services.retention().mayReject(request.getVersion())) {
       return null;
     }
     KvGet command = new KvGet(request);
-    if (refusal(command, request) != null) {
+    if (validate(command, request) != null) {
       return null;
     }
-    long started = parts.clock().monotonicNanos();
+    long startNanos = deps.clock().monotonicNanos();
     GetResponse response =
         command.fromCache(
             services.concurrency(),
             rows,
-            statistics -> services.trackers().cacheHit(request.getContext(), statistics, started));
+            statistics ->
+                services.trackers().cacheHit(request.getContext(), statistics, startNanos));
     if (response != null) {
-      parts.metrics().request(command.tag());
+      deps.metrics().recordRequest(command.tag());
     }
     return response;
   }
 
   @Override
   public void getAll(List<GetRequest> requests, BatchSink<GetResponse> sink) {
-    int[] left =
-        new CachedGets<>(parts.raftKv(), requests.size(), GetRequest::getContext, this::cachedGet)
+    int[] misses =
+        new CachedGets<>(deps.raftKv(), requests.size(), GetRequest::getContext, this::cachedGet)
             .run(requests, sink);
-    if (left.length == 0) {
+    if (misses.length == 0) {
       return;
     }
-    List<Read<GetResponse>> reads = new ArrayList<>(left.length);
-    for (int index : left) {
+    List<Read<GetResponse>> reads = new ArrayList<>(misses.length);
+    for (int index : misses) {
       reads.add(getRead(requests.get(index)));
     }
     GetGroups.run(
-        parts.executors().lookups(),
+        deps.executors().lookups(),
         reads,
-        left,
+        misses,
         sink,
         failure ->
             GetResponse.newBuilder()
@@ -203,29 +204,28 @@ final class TxnKvFacade implements TxnKv {
   public CompletionStage<BatchGetResponse> batchGet(BatchGetRequest request) {
     KvBatchGet command = new KvBatchGet(request);
     return run(
-        command, parts.checks().keys(command.tag(), command.context(), request.getKeysList()));
+        command, deps.checks().checkKeys(command.tag(), command.context(), request.getKeysList()));
   }
 
   @Override
   public CompletionStage<Encoded<ScanResponse>> encodedScan(ScanRequest request) {
     KvScan command = new KvScan(request);
     boolean reverse = request.getReverse();
-    TxnError refusal =
-        parts
-            .checks()
-            .range(
+    TxnError rejection =
+        deps.checks()
+            .checkRange(
                 command.tag(),
                 command.context(),
                 reverse ? request.getEndKey() : request.getStartKey(),
                 reverse ? request.getStartKey() : request.getEndKey());
     long maxRows = Integer.toUnsignedLong(request.getLimit());
-    return parts.executors().forScan(maxRows).execute(read(command, refusal));
+    return deps.executors().forScan(maxRows).execute(read(command, rejection));
   }
 
   @Override
   public CompletionStage<PrewriteResponse> prewrite(PrewriteRequest request) {
     Prewrite command = new Prewrite(request);
-    return run(command, refusal(command, request.getStartVersion(), request.getMutationsList()));
+    return run(command, validate(command, request.getStartVersion(), request.getMutationsList()));
   }
 
   @Override
@@ -264,14 +264,14 @@ final class TxnKvFacade implements TxnKv {
     ScanLock command = new ScanLock(request);
     return afterAcknowledgedWrites(
         command.context(),
-        () -> run(command, parts.checks().version(command.tag(), command.context())));
+        () -> run(command, deps.checks().checkVersion(command.tag(), command.context())));
   }
 
   /** Delays a command that reads locks without latches until it can see all acknowledged locks. */
   private <R> CompletionStage<R> afterAcknowledgedWrites(
       Context context, Supplier<CompletionStage<R>> run) {
     CompletableFuture<Void> applied =
-        parts.scheduler().answeredWrites(context.getRegionId()).toCompletableFuture();
+        deps.scheduler().awaitPipelinedWrites(context.getRegionId()).toCompletableFuture();
     return applied.isDone() ? run.get() : applied.thenCompose(done -> run.get());
   }
 
@@ -284,15 +284,15 @@ final class TxnKvFacade implements TxnKv {
 
   @Override
   public CompletionStage<DeleteRangeResponse> deleteRange(DeleteRangeRequest request) {
-    parts.metrics().request("delete_range");
-    return parts.ranges().deleteRange(request);
+    deps.metrics().recordRequest("delete_range");
+    return deps.ranges().deleteRange(request);
   }
 
   @Override
   public CompletionStage<UnsafeDestroyRangeResponse> unsafeDestroyRange(
       UnsafeDestroyRangeRequest request) {
-    parts.metrics().request("unsafe_destroy_range");
-    return parts.ranges().unsafeDestroyRange(request);
+    deps.metrics().recordRequest("unsafe_destroy_range");
+    return deps.ranges().unsafeDestroyRange(request);
   }
 
   @Override
@@ -300,22 +300,22 @@ final class TxnKvFacade implements TxnKv {
     MvccGetByKey command = new MvccGetByKey(request);
     return afterAcknowledgedWrites(
         command.context(),
-        () -> run(command, parts.checks().version(command.tag(), command.context())));
+        () -> run(command, deps.checks().checkVersion(command.tag(), command.context())));
   }
 
   @Override
   public CompletionStage<MvccGetByStartTsResponse> mvccGetByStartTs(
       MvccGetByStartTsRequest request) {
     MvccGetByStartTs command = new MvccGetByStartTs(request);
-    return run(command, parts.checks().version(command.tag(), command.context()));
+    return run(command, deps.checks().checkVersion(command.tag(), command.context()));
   }
 
   @Override
   public CompletionStage<BroadcastTxnStatusResponse> broadcastTxnStatus(
       BroadcastTxnStatusRequest request) {
     for (TxnStatus status : request.getTxnStatusList()) {
-      parts.statuses().committed(status.getStartTs(), status.getCommitTs());
-      parts.pipelined().update(status);
+      deps.statuses().recordCommit(status.getStartTs(), status.getCommitTs());
+      deps.pipelined().update(status);
     }
     return CompletableFuture.completedFuture(BroadcastTxnStatusResponse.getDefaultInstance());
   }
@@ -323,9 +323,11 @@ final class TxnKvFacade implements TxnKv {
   @Override
   public CompletionStage<PessimisticLockResponse> pessimisticLock(PessimisticLockRequest request) {
     AcquirePessimisticLock command = new AcquirePessimisticLock(request);
-    PessimisticWaits waits = new PessimisticWaits(command, parts.locks(), parts.clock());
+    PessimisticWaits waits = new PessimisticWaits(command, deps.locks(), deps.clock());
     return run(
-            command, refusal(command, request.getStartVersion(), request.getMutationsList()), waits)
+            command,
+            validate(command, request.getStartVersion(), request.getMutationsList()),
+            waits)
         .thenApply(waits::withWaitTime);
   }
 
@@ -333,13 +335,13 @@ final class TxnKvFacade implements TxnKv {
    * Validates a write. It is rejected below the safe point, where the records that would show a
    * conflict or a rollback may be gone.
    */
-  private @Nullable TxnError refusal(Command<?> command, long startTs, List<Mutation> mutations) {
-    TxnError refusal = parts.checks().mutations(command.tag(), command.context(), mutations);
-    if (refusal != null || mutations.isEmpty() || !services.retention().isOn()) {
-      return refusal;
+  private @Nullable TxnError validate(Command<?> command, long startTs, List<Mutation> mutations) {
+    TxnError rejection = deps.checks().checkMutations(command.tag(), command.context(), mutations);
+    if (rejection != null || mutations.isEmpty() || !services.retention().isEnabled()) {
+      return rejection;
     }
     byte[] key = KeyCodec.encode(mutations.getFirst().getKey().toByteArray());
-    return services.retention().writeRefusal(startTs, key);
+    return services.retention().writeError(startTs, key);
   }
 
   @Override
@@ -347,44 +349,44 @@ final class TxnKvFacade implements TxnKv {
       PessimisticRollbackRequest request) {
     // Cancel the waits before the rollback, so that no release resumes one of them after it. Cancel
     // again afterwards, for a request that was still queued for its latch.
-    parts.locks().cancel(request);
+    deps.locks().cancel(request);
     CompletionStage<PessimisticRollbackResponse> done =
         request.getKeysCount() == 0
             ? afterAcknowledgedWrites(
                 request.getContext(), () -> run(PessimisticRollback.of(request)))
             : run(PessimisticRollback.of(request));
-    return done.whenComplete((_, _) -> parts.locks().cancel(request));
+    return done.whenComplete((_, _) -> deps.locks().cancel(request));
   }
 
   @Override
   public CompletionStage<PrepareFlashbackToVersionResponse> prepareFlashbackToVersion(
       PrepareFlashbackToVersionRequest request) {
-    return parts.flashbacks().prepare(request, this::run);
+    return deps.flashbacks().prepare(request, this::run);
   }
 
   @Override
   public CompletionStage<FlashbackToVersionResponse> flashbackToVersion(
       FlashbackToVersionRequest request) {
-    return parts.flashbacks().finish(request, this::run);
+    return deps.flashbacks().finish(request, this::run);
   }
 
   @Override
   public CompletionStage<FlushResponse> flush(FlushRequest request) {
     Flush command = new Flush(request);
-    return run(command, refusal(command, request.getStartTs(), request.getMutationsList()));
+    return run(command, validate(command, request.getStartTs(), request.getMutationsList()));
   }
 
   @Override
   public CompletionStage<BufferBatchGetResponse> bufferBatchGet(BufferBatchGetRequest request) {
     BufferBatchGet command = new BufferBatchGet(request);
     return run(
-        command, parts.checks().keys(command.tag(), command.context(), request.getKeysList()));
+        command, deps.checks().checkKeys(command.tag(), command.context(), request.getKeysList()));
   }
 
   @Override
   public CompletionStage<GetLockWaitInfoResponse> getLockWaitInfo(GetLockWaitInfoRequest request) {
     return CompletableFuture.completedFuture(
-        GetLockWaitInfoResponse.newBuilder().addAllEntries(parts.locks().waits()).build());
+        GetLockWaitInfoResponse.newBuilder().addAllEntries(deps.locks().waits()).build());
   }
 
   /** Replicates the locks of a closed table. */
@@ -395,33 +397,32 @@ final class TxnKvFacade implements TxnKv {
             .toArray(CompletableFuture<?>[]::new));
   }
 
-  private <R> TxnRead<R> read(ReadCommand<R> command, @Nullable TxnError refusal) {
-    parts.metrics().request(command.tag());
-    return new TxnRead<>(command, services, refusal);
+  private <R> TxnRead<R> read(ReadCommand<R> command, @Nullable TxnError rejection) {
+    deps.metrics().recordRequest(command.tag());
+    return new TxnRead<>(command, services, rejection);
   }
 
-  private <R> CompletionStage<R> run(ReadCommand<R> command, @Nullable TxnError refusal) {
-    return parts.executors().lookups().execute(read(command, refusal));
+  private <R> CompletionStage<R> run(ReadCommand<R> command, @Nullable TxnError rejection) {
+    return deps.executors().lookups().execute(read(command, rejection));
   }
 
   private <R extends Message> CompletionStage<R> run(Command<R> command) {
-    return run(command, parts.checks().version(command.tag(), command.context()));
+    return run(command, deps.checks().checkVersion(command.tag(), command.context()));
   }
 
   private <R extends Message> CompletionStage<R> run(
-      Command<R> command, @Nullable TxnError refusal) {
-    return run(command, refusal, LockWaits.never());
+      Command<R> command, @Nullable TxnError rejection) {
+    return run(command, rejection, LockWaits.never());
   }
 
   private <R extends Message> CompletionStage<R> run(
-      Command<R> command, @Nullable TxnError refusal, LockWaits<R> waits) {
-    parts.metrics().request(command.tag());
-    return refusal != null
-        ? CompletableFuture.completedFuture(command.failure(refusal.exception()))
-        : parts
-            .scheduler()
+      Command<R> command, @Nullable TxnError rejection, LockWaits<R> waits) {
+    deps.metrics().recordRequest(command.tag());
+    return rejection != null
+        ? CompletableFuture.completedFuture(command.failure(rejection.exception()))
+        : deps.scheduler()
             .schedule(
                 new CommandWork<>(
-                    command, services.concurrency(), parts.statuses(), noteBefore, waits));
+                    command, services.concurrency(), deps.statuses(), needsOldValues, waits));
   }
 }

@@ -36,17 +36,17 @@ final class TxnRead<R> implements Read<R> {
   private final ReadCommand<R> command;
   private final Services services;
   private final Tracker tracker;
-  private final @Nullable TxnError refusal;
+  private final @Nullable TxnError rejection;
   private @Nullable Function<RegionSnapshot, SortedTree<byte[]>> inMemoryLocks;
 
   /**
-   * @param refusal the error to reject the request with, or null
+   * @param rejection the error to reject the request with, or null
    */
-  TxnRead(ReadCommand<R> command, Services services, @Nullable TxnError refusal) {
+  TxnRead(ReadCommand<R> command, Services services, @Nullable TxnError rejection) {
     this.command = command;
     this.services = services;
     this.tracker = services.trackers().track(command.context());
-    this.refusal = refusal;
+    this.rejection = rejection;
   }
 
   Tracker tracker() {
@@ -70,8 +70,8 @@ final class TxnRead<R> implements Read<R> {
 
   @Override
   public void beforeSnapshot() {
-    if (refusal != null) {
-      throw refusal.exception();
+    if (rejection != null) {
+      throw rejection.exception();
     }
     tracker.onReadStarted();
     command.beforeSnapshot(services.concurrency());
@@ -106,7 +106,7 @@ final class TxnRead<R> implements Read<R> {
 
   private void checkRetention(RegionSnapshot snapshot) {
     RetentionGuard retention = services.retention();
-    if (retention.isOn() && command.readsVersions()) {
+    if (retention.isEnabled() && command.readsVersions()) {
       retention.check(command.readTs(), snapshot.startKey(), snapshot.endKey());
     }
   }
@@ -117,11 +117,11 @@ final class TxnRead<R> implements Read<R> {
   }
 
   @Override
-  public R refused(RutileException refused) {
-    if (refused instanceof TxnException e) {
+  public R errorResponse(RutileException cause) {
+    if (cause instanceof TxnException e) {
       return command.failure(e);
     }
-    throw refused;
+    throw cause;
   }
 
   private record TrackedEnv(RequestSnapshot snapshot, RequestMemory memory, Tracker tracker)

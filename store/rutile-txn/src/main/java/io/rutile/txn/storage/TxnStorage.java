@@ -149,7 +149,7 @@ public final class TxnStorage implements AutoCloseable {
     TxnStatusCache statuses = new TxnStatusCache(settings.writes().txnStatusCapacity());
     scheduler =
         new TxnScheduler(
-            new TxnScheduler.Parts(
+            new TxnScheduler.Dependencies(
                 clientWrites,
                 dispatcher("scheduler", schedulerPool),
                 options.clock(),
@@ -188,7 +188,7 @@ public final class TxnStorage implements AutoCloseable {
     checks = new TxnGate(apiVersion, settings.writes().maxKeySize());
     txn =
         new TxnKvFacade(
-            new TxnKvFacade.Parts(
+            new TxnKvFacade.Dependencies(
                 options.raftKv(),
                 executors,
                 scheduler,
@@ -225,25 +225,25 @@ public final class TxnStorage implements AutoCloseable {
         .gauge(
             "tikv_concurrency_manager_max_ts", "Largest read timestamp seen by this store (max_ts)")
         .labels()
-        .callback(concurrency::maxTs);
+        .setSource(concurrency::maxTs);
     registry
         .gauge("tikv_scheduler_writing_bytes", "Size of the writes in flight, in bytes")
         .labels()
-        .callback(scheduler::pendingWriteBytes);
+        .setSource(scheduler::pendingWriteBytes);
     for (String name : List.of("tikv_scheduler_contex_total", "tikv_scheduler_running_commands")) {
       registry
           .gauge(name, "Scheduler commands in flight")
           .labels()
-          .callback(scheduler::runningCommands);
+          .setSource(scheduler::runningCommands);
     }
     Gauge memory =
         registry.gauge(
             "tikv_scheduler_memory_quota_size",
             "Memory quota of the scheduler and its usage, in bytes",
             "type");
-    memory.labels("in_use").callback(scheduler::memoryBytes);
-    memory.labels("capacity").callback(scheduler::memoryQuota);
-    registry.readings(new PoolMetrics(readPool, schedulerPool, List.of(gcWorker, gcPool)));
+    memory.labels("in_use").setSource(scheduler::memoryBytes);
+    memory.labels("capacity").setSource(scheduler::memoryQuota);
+    registry.registerReadings(new PoolMetrics(readPool, schedulerPool, List.of(gcWorker, gcPool)));
   }
 
   /**
@@ -275,7 +275,7 @@ public final class TxnStorage implements AutoCloseable {
    * @return the worker, for changing its settings; it is closed with this layer
    */
   public GcWorker startGc(
-      RawCollector.LedRegions leaderRegions,
+      RawCollector.LeaderRegions leaderRegions,
       LocalRegions localRegions,
       SafePoints.Source safePoints,
       VersionFilter filter,
@@ -283,20 +283,20 @@ public final class TxnStorage implements AutoCloseable {
       BooleanSupplier restoring) {
     GcWorker started =
         new GcWorker(
-            new GcWorker.Parts(
-                retention.watching(safePoints),
+            new GcWorker.Dependencies(
+                retention.wrap(safePoints),
                 localRegions,
                 options.engine(),
                 filter,
-                new GcThreads(gcPool, groups.quota().pacing(gcPool), gcWorker),
-                groups.quota().pacing(gcWorker),
+                new GcThreads(gcPool, groups.quota().pacedExecutor(gcPool), gcWorker),
+                groups.quota().pacedExecutor(gcWorker),
                 options.clock(),
                 options.timers(),
                 options.metrics()),
             settings,
             restoring);
     gc = started;
-    started.protectWith(retention);
+    started.setRetentionGuard(retention);
     started.start(
         options.settings().apiVersion() == APIVersion.V2
             ? new RawCollector(
@@ -315,7 +315,7 @@ public final class TxnStorage implements AutoCloseable {
    */
   public void startRawExpiry(
       GcWorker worker,
-      RawCollector.LedRegions leaderRegions,
+      RawCollector.LeaderRegions leaderRegions,
       SafePoints.Source barriers,
       Supplier<Duration> maxPause) {
     var limits =
@@ -344,19 +344,20 @@ public final class TxnStorage implements AutoCloseable {
    * @param timeout applies if the client sets none
    */
   public <R extends Message> CompletionStage<R> query(ReadCommand<R> command, Duration timeout) {
-    metrics.request(command.tag());
+    metrics.recordRequest(command.tag());
     TxnRead<R> read =
-        new TxnRead<>(command, readServices, checks.version(command.tag(), command.context()));
+        new TxnRead<>(command, readServices, checks.checkVersion(command.tag(), command.context()));
     QueryMetrics.Kind kind = queryMetrics.kind(command.tag());
-    long arrived = read.tracker().arrivedNanos();
-    kind.arrived();
-    CompletionStage<R> answer =
+    long arrivedNanos = read.tracker().arrivedNanos();
+    kind.onArrived();
+    CompletionStage<R> result =
         queries.execute(
             new QueryRead<>(
                 read, QueryRead.statementOf(command), timeout, backpressure, queryMetrics, kind));
     Async.whenComplete(
-        answer, (response, failure) -> kind.answered(options.clock().monotonicNanos() - arrived));
-    return answer;
+        result,
+        (response, failure) -> kind.onResponded(options.clock().monotonicNanos() - arrivedNanos));
+    return result;
   }
 
   /** The quota for requests and responses in flight. */
@@ -424,7 +425,7 @@ public final class TxnStorage implements AutoCloseable {
     }
     TtlChecker started =
         new TtlChecker(
-            new TtlChecker.Parts(
+            new TtlChecker.Dependencies(
                 options.engine(),
                 regions,
                 gcWorker,
@@ -479,9 +480,9 @@ public final class TxnStorage implements AutoCloseable {
     return lockTables;
   }
 
-  /** See {@link TxnHooks#handOverLocks}. */
-  public CompletionStage<?> handOverLocks(long regionId) {
-    return lockTables.handOver(regionId, txn::replicate);
+  /** See {@link TxnHooks#replicatePessimisticLocks}. */
+  public CompletionStage<?> replicatePessimisticLocks(long regionId) {
+    return lockTables.closeAndReplicate(regionId, txn::replicate);
   }
 
   /**
@@ -514,7 +515,7 @@ public final class TxnStorage implements AutoCloseable {
     lockTables.setLimits(
         changed.regionLimitBytes(),
         changed.pipelined() && changed.inMemory() ? changed.storeLimitBytes() : 0);
-    lockManager.setTimes(changed.waitTimeout(), changed.wakeUpDelay());
+    lockManager.setTimeouts(changed.waitTimeout(), changed.wakeUpDelay());
     detector.setTtl(changed.waitTimeout());
   }
 

@@ -85,7 +85,7 @@ final class OrphanScan {
     this.safePointOfRow = safePointOfRow;
   }
 
-  Batch from(byte[] start) {
+  Batch scanFrom(byte[] start) {
     long count = 0;
     long readBytes = 0;
     byte[] next = null;
@@ -99,7 +99,7 @@ final class OrphanScan {
         }
         int size = values.value().length;
         readBytes += key.length + size;
-        if (size > Lock.SHORT_VALUE_MAX && isOldVersion(key)) {
+        if (size > Lock.MAX_SHORT_VALUE_BYTES && isOldVersion(key)) {
           if (!KeyCodec.isVersionOf(key, row)) {
             finishRow(writes);
             row = KeyCodec.truncateTimestamp(key);
@@ -131,7 +131,7 @@ final class OrphanScan {
       removeReferenced(writes);
     } catch (EngineException e) {
       throw e;
-    } catch (RutileException undecodable) {
+    } catch (RutileException decodeError) {
       candidates.clear();
     }
     candidates.forEach((startTs, size) -> {

@@ -146,10 +146,10 @@ public final class OrphanSweep {
     byte[] stored = engine.get(Cf.RAFT, host.progressKey());
     if (!settings.get().sweepOrphanValues()) {
       if (stored != null) {
-        forgetProgress();
+        clearProgress();
       }
       pollLater();
-    } else if (mayMeetRawData() || (stored != null && Checkpoint.decode(stored).isFinished())) {
+    } else if (mayHaveRawData() || (stored != null && Checkpoint.decode(stored).isFinished())) {
       pollLater();
     } else {
       Async.whenComplete(
@@ -164,12 +164,12 @@ public final class OrphanSweep {
     }
   }
 
-  private boolean mayMeetRawData() {
+  private boolean mayHaveRawData() {
     return host.api() == APIVersion.V1 && !settings.get().assumeNoRawData();
   }
 
   private void step(SafePoints current) {
-    if (!settings.get().sweepOrphanValues() || mayMeetRawData() || stopped.getAsBoolean()) {
+    if (!settings.get().sweepOrphanValues() || mayHaveRawData() || stopped.getAsBoolean()) {
       pollLater();
       return;
     }
@@ -207,8 +207,8 @@ public final class OrphanSweep {
       EngineReader snapshot, byte[] from, Checkpoint checkpoint, SafePoints current) {
     OrphanScan.Batch batch =
         new OrphanScan(
-                snapshot, host.api(), row -> Math.min(checkpoint.horizon(), current.withinRow(row)))
-            .from(from);
+                snapshot, host.api(), row -> Math.min(checkpoint.horizon(), current.forRow(row)))
+            .scanFrom(from);
     boolean blocked =
         !batch.modifies().isEmpty() && (stopped.getAsBoolean() || host.isLoading().test(snapshot));
     return blocked ? new OrphanScan.Batch(List.of(), 0, 0, from) : batch;
@@ -230,7 +230,7 @@ public final class OrphanSweep {
 
   /** Frees the space deleted since the last checkpoint, if worthwhile, and writes a new one. */
   private void advance(Checkpoint last) {
-    GcSettings.CompactAt thresholds = settings.get().compactAt();
+    GcSettings.CompactionThresholds thresholds = settings.get().compactAt();
     if (thresholds.isReachedByBytes(deletedBytes, readBytes)) {
       KeyRange swept = new KeyRange(last.next(), position);
       double share = deletedBytes / (double) readBytes;
@@ -254,7 +254,7 @@ public final class OrphanSweep {
     }
   }
 
-  private void forgetProgress() {
+  private void clearProgress() {
     try (WriteBatch batch = engine.newWriteBatch()) {
       batch.delete(Cf.RAFT, host.progressKey());
       engine.write(batch, true);

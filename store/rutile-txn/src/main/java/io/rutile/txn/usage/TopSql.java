@@ -33,12 +33,12 @@ import java.util.function.Consumer;
  */
 public final class TopSql {
   private static final ByteString OTHERS = ByteString.EMPTY;
-  private static final int SUBSCRIBERS_MAX = 10;
-  private static final int WINDOW_TAGS_MAX = 10_000;
-  private static final int TAG_BYTES_MAX = 512;
+  private static final int MAX_SUBSCRIBERS = 10;
+  private static final int MAX_WINDOW_TAGS = 10_000;
+  private static final int MAX_TAG_BYTES = 512;
 
   /** A report that has grown to this many items is sent early. */
-  private static final int REPORT_ITEMS_MAX = 20_000;
+  private static final int MAX_REPORT_ITEMS = 20_000;
 
   /** Section {@code [resource-metering]}. */
   @Section("resource-metering")
@@ -100,7 +100,7 @@ public final class TopSql {
    * @return false if there are too many subscribers already
    */
   public synchronized boolean subscribe(Consumer<List<ResourceUsageRecord>> subscriber) {
-    if (subscribers.size() == SUBSCRIBERS_MAX) {
+    if (subscribers.size() == MAX_SUBSCRIBERS) {
       return false;
     }
     subscribers.add(subscriber);
@@ -124,7 +124,7 @@ public final class TopSql {
     ByteString tag = context.getResourceGroupTag();
     Usage usage = new Usage(cpuNanos, readKeys, writtenKeys);
     if (window.computeIfPresent(tag, (_, sum) -> sum.plus(usage)) == null) {
-      boolean fits = window.size() < WINDOW_TAGS_MAX && tag.size() <= TAG_BYTES_MAX;
+      boolean fits = window.size() < MAX_WINDOW_TAGS && tag.size() <= MAX_TAG_BYTES;
       // Copied, because the tag may be a view of a whole frame of requests.
       window.merge(fits ? ByteString.copyFrom(tag.toByteArray()) : OTHERS, usage, Usage::plus);
     }
@@ -140,7 +140,7 @@ public final class TopSql {
     long now = clock.monotonicNanos();
     recording = !subscribers.isEmpty();
     if (!recording
-        || reportItems >= REPORT_ITEMS_MAX
+        || reportItems >= MAX_REPORT_ITEMS
         || now - reportStartNanos >= settings.reportInterval().toNanos()) {
       sendReport();
       reportStartNanos = now;
@@ -161,8 +161,8 @@ public final class TopSql {
     tags.sort(Comparator.comparingLong((Tagged tagged) -> tagged.usage().cpuNanos()).reversed());
     int kept = Math.min(tags.size(), settings.tagsMax());
     tags.subList(0, kept).forEach(tagged -> addItem(tagged.tag(), tagged.usage()));
-    for (Tagged rest : tags.subList(kept, tags.size())) {
-      others = others == null ? rest.usage() : others.plus(rest.usage());
+    for (Tagged overflow : tags.subList(kept, tags.size())) {
+      others = others == null ? overflow.usage() : others.plus(overflow.usage());
     }
     if (others != null) {
       addItem(OTHERS, others);

@@ -28,14 +28,14 @@ class ConcurrencyManagerTest {
     return Lock.builder(LockType.PUT, "p".getBytes(), startTs).minCommitTs(minCommitTs).build();
   }
 
-  private List<Long> seen(String key) {
+  private List<Long> lockStartTimestamps(String key) {
     List<Long> starts = new ArrayList<>();
     manager.checkKey(key.getBytes(), (k, lock) -> starts.add(lock.startTs()));
     return starts;
   }
 
   @Test
-  void maxTsOnlyRisesAndIgnoresTheLatestVersion() {
+  void maxTsOnlyIncreasesAndIgnoresMaxTimestamps() {
     manager.updateMaxTs(20, false);
     manager.updateMaxTs(15, false);
     manager.updateMaxTs(TimeStamp.MAX, false);
@@ -45,15 +45,15 @@ class ConcurrencyManagerTest {
   }
 
   @Test
-  void timestampsBeyondTheOracleAreRefused() {
+  void timestampsAheadOfTsoAreRejected() {
     long now = TimeStamp.compose(1_000_000, 0);
     manager.beginTsoSample().accept(now);
     manager.updateMaxTs(TimeStamp.compose(1_059_000, 0), false);
-    expectRefusal(TimeStamp.compose(1_061_000, 0), false, "against PD's TSO");
+    expectRejection(TimeStamp.compose(1_061_000, 0), false, "against PD's TSO");
     manager.beginTsoSample().accept(now + 1);
-    expectRefusal(TimeStamp.compose(1_061_000, 0), false, "invalid max_ts update");
-    expectRefusal(TimeStamp.compose(1_061_500, 0), true, "invalid max_ts update");
-    expectRefusal(TimeStamp.compose(1_060_500, 0), true, "against PD's TSO");
+    expectRejection(TimeStamp.compose(1_061_000, 0), false, "invalid max_ts update");
+    expectRejection(TimeStamp.compose(1_061_500, 0), true, "invalid max_ts update");
+    expectRejection(TimeStamp.compose(1_060_500, 0), true, "against PD's TSO");
     clock.advanceNanos(TimeUnit.SECONDS.toNanos(2));
     manager.updateMaxTs(TimeStamp.compose(1_061_000, 0), false);
     assertThat(manager.maxTs()).isEqualTo(TimeStamp.compose(1_061_000, 0));
@@ -65,7 +65,7 @@ class ConcurrencyManagerTest {
     AtomicInteger samples = new AtomicInteger();
     manager.onTimestampAboveLimit(samples::incrementAndGet);
     long ahead = TimeStamp.compose(9_000_000, 0);
-    expectRefusal(ahead, false, "against PD's TSO");
+    expectRejection(ahead, false, "against PD's TSO");
     assertThat(samples).hasValue(1);
     manager.beginTsoSample().accept(ahead + 1);
     manager.updateMaxTs(ahead, false);
@@ -86,14 +86,14 @@ class ConcurrencyManagerTest {
     manager.beginTsoSample().accept(TimeStamp.compose(1_000_000, 0));
     LongConsumer onSample = manager.beginTsoSample();
     long ahead = TimeStamp.compose(9_000_000, 0);
-    expectRefusal(ahead, true, "against PD's TSO");
+    expectRejection(ahead, true, "against PD's TSO");
     onSample.accept(TimeStamp.compose(1_000_001, 0));
-    expectRefusal(ahead, true, "against PD's TSO");
+    expectRejection(ahead, true, "against PD's TSO");
     manager.beginTsoSample().accept(TimeStamp.compose(1_000_002, 0));
-    expectRefusal(ahead, true, "invalid max_ts update");
+    expectRejection(ahead, true, "invalid max_ts update");
   }
 
-  private void expectRefusal(long timestamp, boolean exact, String reason) {
+  private void expectRejection(long timestamp, boolean exact, String reason) {
     assertThatThrownBy(() -> manager.updateMaxTs(timestamp, exact))
         .isInstanceOf(RegionErrorException.class)
         .hasMessageContaining(reason);
@@ -102,10 +102,10 @@ class ConcurrencyManagerTest {
   @Test
   void publishedLocksAreSeenByKeyAndRangeUntilTheirHandleIsClosed() {
     Guard guard = manager.lockKey("b".getBytes());
-    assertThat(seen("b")).isEmpty();
+    assertThat(lockStartTimestamps("b")).isEmpty();
     guard.publish(maxTs -> lock(5, maxTs + 1));
-    assertThat(seen("b")).containsExactly(5L);
-    assertThat(seen("a")).isEmpty();
+    assertThat(lockStartTimestamps("b")).containsExactly(5L);
+    assertThat(lockStartTimestamps("a")).isEmpty();
     List<String> inRange = new ArrayList<>();
     manager.checkRange("a".getBytes(), "b".getBytes(), (k, l) -> inRange.add(new String(k)));
     assertThat(inRange).isEmpty();
@@ -114,7 +114,7 @@ class ConcurrencyManagerTest {
     assertThat(manager.globalMinLock()).isEqualTo(OptionalLong.of(5));
     guard.close();
     guard.close();
-    assertThat(seen("b")).isEmpty();
+    assertThat(lockStartTimestamps("b")).isEmpty();
     assertThat(manager.size()).isZero();
     assertThat(manager.globalMinLock()).isEmpty();
   }
@@ -125,7 +125,7 @@ class ConcurrencyManagerTest {
     Guard second = manager.lockKey("k".getBytes());
     first.publish(maxTs -> lock(7, 0));
     first.close();
-    assertThat(seen("k")).containsExactly(7L);
+    assertThat(lockStartTimestamps("k")).containsExactly(7L);
     second.close();
     assertThat(manager.size()).isZero();
   }
@@ -149,8 +149,8 @@ class ConcurrencyManagerTest {
               for (int i = 0; i < rounds; i++) {
                 awaitRound(round, 2L * i);
                 try (Guard guard = manager.lockKey(key)) {
-                  Lock made = guard.publish(maxTs -> lock(1, maxTs + 1));
-                  minCommitTs[i] = made == null ? 0 : made.minCommitTs();
+                  Lock published = guard.publish(maxTs -> lock(1, maxTs + 1));
+                  minCommitTs[i] = published == null ? 0 : published.minCommitTs();
                   round.incrementAndGet();
                   awaitRound(round, 2L * i + 2);
                 }
@@ -173,8 +173,8 @@ class ConcurrencyManagerTest {
   }
 
   /** Spins briefly, then yields in case the other thread has no core of its own. */
-  private static void awaitRound(AtomicLong round, long at) {
-    for (int spins = 0; round.get() < at; spins++) {
+  private static void awaitRound(AtomicLong round, long target) {
+    for (int spins = 0; round.get() < target; spins++) {
       if (spins < 1_000) {
         Thread.onSpinWait();
       } else {

@@ -17,13 +17,13 @@ import org.junit.jupiter.api.Test;
 
 class DeadlockDetectorTest {
   private final ManualTimers clock = new ManualTimers(0);
-  private final List<DeadlockResponse> found = new ArrayList<>();
+  private final List<DeadlockResponse> detected = new ArrayList<>();
 
   private DeadlockDetector leader() {
     DeadlockDetector detector =
         new DeadlockDetector(
             DeadlockTransport.NONE, clock, Duration.ofSeconds(1), new MetricRegistry());
-    detector.onDeadlock(found::add);
+    detector.onDeadlock(detected::add);
     detector.setLeader(true);
     return detector;
   }
@@ -48,11 +48,12 @@ class DeadlockDetectorTest {
     detector.detect(wait(1, 2, 12));
     detector.detect(wait(2, 3, 23));
     detector.detect(wait(3, 1, 31));
-    assertThat(found).hasSize(1);
-    assertThat(found.getFirst().getDeadlockKeyHash()).isEqualTo(23);
-    assertThat(found.getFirst().getWaitChainList()).containsExactly(wait(1, 2, 12), wait(2, 3, 23));
+    assertThat(detected).hasSize(1);
+    assertThat(detected.getFirst().getDeadlockKeyHash()).isEqualTo(23);
+    assertThat(detected.getFirst().getWaitChainList())
+        .containsExactly(wait(1, 2, 12), wait(2, 3, 23));
     detector.detect(wait(2, 1, 21));
-    assertThat(found).hasSize(2);
+    assertThat(detected).hasSize(2);
   }
 
   @Test
@@ -64,9 +65,9 @@ class DeadlockDetectorTest {
     detector.detect(wait(3, 4, 34));
     clock.advanceNanos(TimeUnit.MILLISECONDS.toNanos(800));
     detector.detect(wait(2, 1, 21));
-    assertThat(found).isEmpty();
+    assertThat(detected).isEmpty();
     detector.detect(wait(4, 3, 43));
-    assertThat(found).hasSize(1);
+    assertThat(detected).hasSize(1);
   }
 
   @Test
@@ -76,7 +77,7 @@ class DeadlockDetectorTest {
     detector.setTtl(Duration.ofSeconds(10));
     clock.advanceNanos(TimeUnit.SECONDS.toNanos(5));
     detector.detect(wait(2, 1, 21));
-    assertThat(found).hasSize(1);
+    assertThat(detected).hasSize(1);
   }
 
   @Test
@@ -86,10 +87,10 @@ class DeadlockDetectorTest {
     detector.detect(wait(1, 2, 6));
     detector.cleanUpWaitFor(wait(1, 2, 5));
     detector.detect(wait(2, 1, 7));
-    assertThat(found).hasSize(1);
+    assertThat(detected).hasSize(1);
     detector.cleanUpWaitFor(wait(1, 2, 6));
     detector.detect(wait(2, 1, 7));
-    assertThat(found).hasSize(1);
+    assertThat(detected).hasSize(1);
   }
 
   @Test
@@ -102,11 +103,11 @@ class DeadlockDetectorTest {
             .setEntry(wait(1, 0, 0))
             .build());
     detector.detect(wait(2, 1, 21));
-    assertThat(found).isEmpty();
+    assertThat(detected).isEmpty();
     detector.setLeader(false);
     detector.setLeader(true);
     detector.detect(wait(1, 2, 12));
-    assertThat(found).isEmpty();
+    assertThat(detected).isEmpty();
   }
 
   @Test

@@ -48,14 +48,15 @@ class CompactionSchedulerTest {
     LocalRegions regions =
         () -> List.of(new LocalRegions.LocalRegion(1, Bytes.EMPTY, Bytes.EMPTY, 1, slot));
     return new CompactionScheduler(
-        new CompactionScheduler.Parts(
+        new CompactionScheduler.Dependencies(
             engine, regions, GcFixture.threadsOn(pool), timers, timers, new MetricRegistry()));
   }
 
-  private void submit(CompactionScheduler scheduler, String name, double share, boolean overdue) {
+  private void submit(
+      CompactionScheduler scheduler, String name, double garbageRatio, boolean overdue) {
     byte[] key = GcFixture.row(name);
     scheduler.submit(
-        new Compaction(Cf.WRITE, new KeyRange(key, Bytes.next(key)), share, true, overdue),
+        new Compaction(Cf.WRITE, new KeyRange(key, Bytes.next(key)), garbageRatio, true, overdue),
         () -> false,
         outcome -> events.add(name + " " + outcome));
   }

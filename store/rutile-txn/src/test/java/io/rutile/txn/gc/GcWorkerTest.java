@@ -47,7 +47,7 @@ class GcWorkerTest {
     assertThat(sweptAt).as("no safe point yet").isEmpty();
     safePoint = 80;
     poll();
-    assertThat(records()).isPositive();
+    assertThat(writeRecordCount()).isPositive();
     int rounds = sweptAt.size();
     poll();
     assertThat(sweptAt).as("the safe point has not moved").hasSize(rounds);
@@ -61,7 +61,7 @@ class GcWorkerTest {
     safePoint = VersionHistory.END_TS + 1000;
     poll();
     assertThat(sweptAt).as("nothing was written and nothing is due").hasSize(rounds);
-    assertThat(text())
+    assertThat(metricsText())
         .contains("tikv_gcworker_autogc_safe_point " + (double) safePoint)
         .contains("tikv_gcworker_gc_keys{cf=\"write\",key_mode=\"txn\",tag=\"deleted\"}");
     extraIndex++;
@@ -76,36 +76,38 @@ class GcWorkerTest {
     history.addKeys(new Random(2), 100);
     safePoint = VersionHistory.END_TS;
     GcWorker worker = start(settings(1, 100));
-    long all = records();
+    long initialRecords = writeRecordCount();
     timers.advanceNanos(Duration.ofSeconds(2).toNanos());
-    assertThat(records()).as("throttled to 100 bytes per second").isGreaterThan(all / 2);
+    assertThat(writeRecordCount())
+        .as("throttled to 100 bytes per second")
+        .isGreaterThan(initialRecords / 2);
     worker.setSettings(settings(1, 0));
     timers.advanceNanos(Duration.ofSeconds(5).toNanos());
-    long left = records();
+    long remainingRecords = writeRecordCount();
     timers.advanceNanos(Duration.ofSeconds(60).toNanos());
-    assertThat(records()).as("GC had already finished").isEqualTo(left);
+    assertThat(writeRecordCount()).as("GC had already finished").isEqualTo(remainingRecords);
     worker.close();
   }
 
   @Test
   void retriesAnUnreachableRegion() {
     history.addKeys(new Random(3), 10);
-    long before = records();
+    long before = writeRecordCount();
     safePoint = VersionHistory.END_TS;
     regionId = 99;
     GcWorker worker = start(GcSettings.defaults());
-    assertThat(records()).isEqualTo(before);
-    assertThat(text()).contains("tikv_gcworker_gc_task_fail_vec{task=\"gc\"} 1");
+    assertThat(writeRecordCount()).isEqualTo(before);
+    assertThat(metricsText()).contains("tikv_gcworker_gc_task_fail_vec{task=\"gc\"} 1");
     regionId = SingleEngineKv.REGION_ID;
     poll();
-    assertThat(records()).isLessThan(before);
+    assertThat(writeRecordCount()).isLessThan(before);
     worker.close();
   }
 
   @Test
   void aWriteFromAnOldTermIsRejected() {
     history.addKeys(new Random(4), 10);
-    long before = records();
+    long before = writeRecordCount();
     history.raftKv.holdProposals();
     safePoint = VersionHistory.END_TS;
     GcWorker worker = start(settings(2, 1));
@@ -113,19 +115,19 @@ class GcWorkerTest {
     history.raftKv.nextTerm();
     history.raftKv.releaseProposals();
     timers.advanceNanos(Duration.ofHours(1).toNanos());
-    assertThat(records()).as("later rounds continue in the new term").isLessThan(before);
+    assertThat(writeRecordCount()).as("later rounds continue in the new term").isLessThan(before);
     worker.close();
   }
 
   @Test
   void keyspacesHaveTheirOwnSafePointWhereARegionIsWithinOne() {
     SafePoints points = new SafePoints(50, Map.of(1, 10L, 2, 70L));
-    assertThat(points.within(bound('x', 1), bound('x', 2))).isEqualTo(10);
-    assertThat(points.within(bound('x', 2), bound('x', 3))).isEqualTo(70);
-    assertThat(points.within(bound('x', 3), bound('x', 4))).isEqualTo(50);
-    assertThat(points.within(bound('r', 1), bound('x', 2))).isEqualTo(10);
-    assertThat(points.within(Bytes.EMPTY, bound('x', 1))).isEqualTo(10);
-    assertThat(SafePoints.ofCluster(50).within(bound('x', 1), bound('x', 2))).isEqualTo(50);
+    assertThat(points.forRange(bound('x', 1), bound('x', 2))).isEqualTo(10);
+    assertThat(points.forRange(bound('x', 2), bound('x', 3))).isEqualTo(70);
+    assertThat(points.forRange(bound('x', 3), bound('x', 4))).isEqualTo(50);
+    assertThat(points.forRange(bound('r', 1), bound('x', 2))).isEqualTo(10);
+    assertThat(points.forRange(Bytes.EMPTY, bound('x', 1))).isEqualTo(10);
+    assertThat(SafePoints.ofCluster(50).forRange(bound('x', 1), bound('x', 2))).isEqualTo(50);
   }
 
   private static byte[] bound(char mode, int keyspace) {
@@ -156,7 +158,7 @@ class GcWorkerTest {
     QueuePool gcThread = new QueuePool();
     GcWorker worker =
         new GcWorker(
-            new GcWorker.Parts(
+            new GcWorker.Dependencies(
                 () -> CompletableFuture.completedFuture(SafePoints.ofCluster(safePoint)),
                 List::of,
                 history.engine,
@@ -168,14 +170,14 @@ class GcWorkerTest {
                 metrics),
             settings,
             () -> false);
-    worker.start(new RawCollector(worker.runtime(), history.raftKv, this::led, counting));
+    worker.start(new RawCollector(worker.runtime(), history.raftKv, this::leaderRegions, counting));
     return worker;
   }
 
-  private List<RawCollector.LedRegion> led() {
+  private List<RawCollector.LeaderRegion> leaderRegions() {
     try (RegionSnapshot snapshot = history.snapshot()) {
       return List.of(
-          new RawCollector.LedRegion(
+          new RawCollector.LeaderRegion(
               Context.newBuilder().setRegionId(regionId).build(),
               Bytes.EMPTY,
               Bytes.EMPTY,
@@ -187,7 +189,7 @@ class GcWorkerTest {
     timers.advanceNanos(POLL_NANOS);
   }
 
-  private long records() {
+  private long writeRecordCount() {
     long count = 0;
     try (RegionSnapshot snapshot = history.snapshot();
         EngineIterator writes =
@@ -199,7 +201,7 @@ class GcWorkerTest {
     return count;
   }
 
-  private String text() {
+  private String metricsText() {
     return new String(metrics.scrape(), StandardCharsets.UTF_8);
   }
 }

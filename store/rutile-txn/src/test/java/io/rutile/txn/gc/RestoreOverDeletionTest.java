@@ -88,9 +88,9 @@ class RestoreOverDeletionTest {
   }
 
   private void enableGc() {
-    filter.bind(engine, (rows, inForce) -> {}, new GcMetrics(new MetricRegistry()));
+    filter.bind(engine, (rows, safePoints) -> {}, new GcMetrics(new MetricRegistry()));
     filter.setSafePoints(SafePoints.ofCluster(100));
-    filter.setOn(true);
+    filter.setEnabled(true);
   }
 
   private void compact() {

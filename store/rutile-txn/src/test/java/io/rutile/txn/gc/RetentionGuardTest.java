@@ -20,20 +20,20 @@ class RetentionGuardTest {
   private final MemoryKvEngine engine = new MemoryKvEngine();
   private final ManualTimers clock = new ManualTimers(NOW_MILLIS);
   private RetentionGuard guard = new RetentionGuard(engine, clock);
-  private CompletableFuture<SafePoints> answer = new CompletableFuture<>();
-  private final SafePoints.Source source = guard.watching(() -> answer);
+  private CompletableFuture<SafePoints> response = new CompletableFuture<>();
+  private final SafePoints.Source source = guard.wrap(() -> response);
 
   @Test
-  void withoutTheSettingNothingIsRefused() {
-    learn(SafePoints.ofCluster(minutesAgo(10)));
+  void withoutRetentionNothingIsRejected() {
+    updateSafePoints(SafePoints.ofCluster(minutesAgo(10)));
 
-    assertThat(guard.writeRefusal(minutesAgo(20), Bytes.EMPTY)).isNull();
+    assertThat(guard.writeError(minutesAgo(20), Bytes.EMPTY)).isNull();
     read(minutesAgo(20));
   }
 
   @Test
-  void readsBelowTheSafePointAreRefused() {
-    learn(SafePoints.ofCluster(minutesAgo(30)).withRetention(RETENTION));
+  void readsBelowTheSafePointAreRejected() {
+    updateSafePoints(SafePoints.ofCluster(minutesAgo(30)).withRetention(RETENTION));
 
     read(minutesAgo(30));
     read(TimeStamp.MAX);
@@ -44,26 +44,26 @@ class RetentionGuardTest {
 
   @Test
   void aWriteMustStartAfterTheCollectedPoint() {
-    learn(SafePoints.ofCluster(minutesAgo(30)).withRetention(RETENTION));
+    updateSafePoints(SafePoints.ofCluster(minutesAgo(30)).withRetention(RETENTION));
 
-    assertThat(guard.writeRefusal(minutesAgo(30), Bytes.EMPTY)).isNotNull();
-    assertThat(guard.writeRefusal(minutesAgo(30) + 1, Bytes.EMPTY)).isNull();
+    assertThat(guard.writeError(minutesAgo(30), Bytes.EMPTY)).isNotNull();
+    assertThat(guard.writeError(minutesAgo(30) + 1, Bytes.EMPTY)).isNull();
   }
 
   @Test
   void afterARaftSnapshotOldReadsWaitForANewSafePoint() {
-    SafePoints held = SafePoints.ofCluster(minutesAgo(30)).withRetention(RETENTION);
-    learn(held);
-    answer = new CompletableFuture<>();
+    SafePoints safePoints = SafePoints.ofCluster(minutesAgo(30)).withRetention(RETENTION);
+    updateSafePoints(safePoints);
+    response = new CompletableFuture<>();
     source.newest();
-    guard.onForeignData();
-    answer.complete(held);
+    guard.beforeApplySnapshot();
+    response.complete(safePoints);
 
-    answer = new CompletableFuture<>();
+    response = new CompletableFuture<>();
     read(minutesAgo(9));
     assertThatThrownBy(() -> read(minutesAgo(20))).isInstanceOf(RegionErrorException.class);
 
-    answer.complete(held);
+    response.complete(safePoints);
     read(minutesAgo(20));
   }
 
@@ -77,8 +77,8 @@ class RetentionGuardTest {
     assertThatThrownBy(() -> read(minutesAgo(11))).isInstanceOf(RegionErrorException.class);
   }
 
-  private void learn(SafePoints safePoints) {
-    answer = CompletableFuture.completedFuture(safePoints);
+  private void updateSafePoints(SafePoints safePoints) {
+    response = CompletableFuture.completedFuture(safePoints);
     source.newest();
   }
 

@@ -68,20 +68,28 @@ class SpaceReclaimTest {
 
   @Test
   void spaceOfOverwrittenAndDeletedRowsIsReclaimed() throws IOException {
-    collectThinnedRows(true);
+    checkSpaceIsReclaimed(true);
   }
 
   @Test
   void spaceIsReclaimedWithoutTheCompactionFilter() throws IOException {
-    collectThinnedRows(false);
+    checkSpaceIsReclaimed(false);
   }
 
-  private void collectThinnedRows(boolean withFilter) throws IOException {
-    GcSettings usual = GcSettings.defaults();
+  private void checkSpaceIsReclaimed(boolean withFilter) throws IOException {
+    GcSettings defaults = GcSettings.defaults();
     worker.setSettings(
         new GcSettings(
-            512, 3, 0, withFilter, 1.1, true, false, usual.compactAt(), usual.pollInterval()));
-    fillTwiceAndThin(5000, 400);
+            512,
+            3,
+            0,
+            withFilter,
+            1.1,
+            true,
+            false,
+            defaults.compactAt(),
+            defaults.pollInterval()));
+    writeTwiceAndDeleteMost(5000, 400);
     long before = sstBytes();
     store.safePoint = T0 + 100;
     worker.start(GcJob.NONE);
@@ -91,10 +99,11 @@ class SpaceReclaimTest {
 
   @Test
   void aFewLargeRowsAmongManySmallOnesAreCollectedByBytes() throws IOException {
-    GcSettings usual = GcSettings.defaults();
-    GcSettings.CompactAt oneMegabyte = new GcSettings.CompactAt(50_000, 20, 1 << 20);
+    GcSettings defaults = GcSettings.defaults();
+    GcSettings.CompactionThresholds oneMegabyte =
+        new GcSettings.CompactionThresholds(50_000, 20, 1 << 20);
     worker.setSettings(
-        new GcSettings(512, 3, 0, true, 1.1, true, false, oneMegabyte, usual.pollInterval()));
+        new GcSettings(512, 3, 0, true, 1.1, true, false, oneMegabyte, defaults.pollInterval()));
     write(1000, (batch, i) -> GcFixture.put(batch, row(i), T0, value(i < 10 ? 300_000 : 300)));
     write(10, (batch, i) -> delete(batch, i));
     store.safePoint = T0 + 100;
@@ -110,9 +119,10 @@ class SpaceReclaimTest {
         (batch, i) -> batch.put(Cf.DEFAULT, KeyCodec.appendTimestamp(row(i), T0), value(400)));
     long before = sstBytes();
     store.safePoint = T0 + 100;
-    GcSettings usual = GcSettings.defaults();
+    GcSettings defaults = GcSettings.defaults();
     worker.setSettings(
-        new GcSettings(512, 3, 0, true, 1.1, true, true, usual.compactAt(), usual.pollInterval()));
+        new GcSettings(
+            512, 3, 0, true, 1.1, true, true, defaults.compactAt(), defaults.pollInterval()));
     new OrphanSweep(
             worker.runtime(), new OrphanSweep.Host(APIVersion.V1, new byte[] {1}, data -> false))
         .start();
@@ -128,7 +138,7 @@ class SpaceReclaimTest {
   void spaceIsReclaimedEvenIfTheReportQueueOverflows() throws IOException {
     worker.start(GcJob.NONE);
     int rows = 600_000;
-    fillTwiceAndThin(rows, 40);
+    writeTwiceAndDeleteMost(rows, 40);
     long before = sstBytes();
     CompletableFuture<Void> compacted = new CompletableFuture<>();
     pool.resume(
@@ -155,7 +165,7 @@ class SpaceReclaimTest {
         });
   }
 
-  private void fillTwiceAndThin(int rows, int valueBytes) {
+  private void writeTwiceAndDeleteMost(int rows, int valueBytes) {
     write(rows, (batch, i) -> GcFixture.put(batch, row(i), T0, value(valueBytes)));
     write(rows, (batch, i) -> GcFixture.put(batch, row(i), T0 + 10, value(valueBytes)));
     write(

@@ -44,8 +44,8 @@ class VersionFilterTest {
   @TempDir private Path directory;
 
   /** Queues reports until the test processes them. */
-  private final class Reports implements VersionFilter.Leftovers {
-    final List<Runnable> waiting = Collections.synchronizedList(new ArrayList<>());
+  private final class Reports implements VersionFilter.RemainingGarbageListener {
+    final List<Runnable> pending = Collections.synchronizedList(new ArrayList<>());
     private final ReportedRows collector;
 
     Reports(ReportedRows collector) {
@@ -53,13 +53,13 @@ class VersionFilterTest {
     }
 
     @Override
-    public void report(List<byte[]> rows, SafePoints inForce) {
-      waiting.add(() -> collector.report(rows, inForce));
+    public void report(List<byte[]> rows, SafePoints safePoints) {
+      pending.add(() -> collector.report(rows, safePoints));
     }
 
     void process(Random random) {
-      while (!waiting.isEmpty()) {
-        Runnable report = waiting.remove(random.nextInt(waiting.size()));
+      while (!pending.isEmpty()) {
+        Runnable report = pending.remove(random.nextInt(pending.size()));
         report.run();
         if (random.nextInt(8) == 0) {
           report.run();
@@ -68,12 +68,12 @@ class VersionFilterTest {
     }
   }
 
-  private ReportedRows remover(KvEngine engine, GcMetrics counts) {
+  private ReportedRows newCollector(KvEngine engine, GcMetrics gcMetrics) {
     LocalRemover remover =
         new LocalRemover(engine, new QueuePool(), new RateLimiter(() -> 0, timers), timers);
     return new ReportedRows(
         new ReportedRows.Runner(remover, GcFixture.threadsOn(new QueuePool()), () -> 1),
-        counts,
+        gcMetrics,
         () -> false,
         batch -> {},
         ReportedRows.MAX_QUEUED_BYTES);
@@ -84,10 +84,10 @@ class VersionFilterTest {
     Random random = new Random(seed);
     MemoryKvEngine memory = new MemoryKvEngine();
     CompactingEngine engine = new CompactingEngine(memory, filter);
-    GcMetrics counts = new GcMetrics(new MetricRegistry());
-    Reports reports = new Reports(remover(engine, counts));
-    filter.bind(engine, reports, counts);
-    filter.setOn(true);
+    GcMetrics gcMetrics = new GcMetrics(new MetricRegistry());
+    Reports reports = new Reports(newCollector(engine, gcMetrics));
+    filter.bind(engine, reports, gcMetrics);
+    filter.setEnabled(true);
     try (VersionHistory history = new VersionHistory(memory, new SingleEngineKv(engine))) {
       history.addKeys(random, 8);
       long safePoint = 0;
@@ -100,7 +100,7 @@ class VersionFilterTest {
           assertThat(history.readFrom(safePoint)).as("safe point %s", safePoint).isEqualTo(before);
           history.checkNoOrphans();
           if (random.nextInt(4) == 0) {
-            reports.waiting.clear(); // Simulates a crash, which loses the queued reports.
+            reports.pending.clear(); // Simulates a crash, which loses the queued reports.
           } else if (random.nextBoolean()) {
             reports.process(random);
             assertThat(history.readFrom(safePoint)).as("reports").isEqualTo(before);
@@ -138,21 +138,21 @@ class VersionFilterTest {
   void aReportIsCheckedAgainstTheCurrentData() {
     MemoryKvEngine memory = new MemoryKvEngine();
     CompactingEngine engine = new CompactingEngine(memory, filter);
-    GcMetrics counts = new GcMetrics(metrics);
-    Reports reports = new Reports(remover(engine, counts));
-    filter.bind(engine, reports, counts);
-    filter.setOn(true);
+    GcMetrics gcMetrics = new GcMetrics(metrics);
+    Reports reports = new Reports(newCollector(engine, gcMetrics));
+    filter.bind(engine, reports, gcMetrics);
+    filter.setEnabled(true);
     filter.setSafePoints(SafePoints.ofCluster(20));
     try (VersionHistory history = new VersionHistory(memory, new SingleEngineKv(engine))) {
       byte[] row = KeyCodec.dataKey(history.newKey());
       put(memory, row, 10, new Write(WriteType.DELETE, 9, null));
       compactAll(engine);
-      assertThat(reports.waiting).hasSize(1);
+      assertThat(reports.pending).hasSize(1);
       put(memory, row, 5, new Write(WriteType.PUT, 4, "old".getBytes(StandardCharsets.UTF_8)));
       reports.process(new Random(1));
       assertThat(history.readAt(20)).isEmpty();
       assertThat(memory.get(Cf.WRITE, KeyCodec.appendTimestamp(row, 5))).isNull();
-      assertThat(text()).contains("mvcc_deletion_handled{key_mode=\"txn\"} 1");
+      assertThat(metricsText()).contains("mvcc_deletion_handled{key_mode=\"txn\"} 1");
     }
   }
 
@@ -160,15 +160,15 @@ class VersionFilterTest {
   void nothingIsDroppedWithoutASafePointOrWhenDisabled() {
     assertThat(filter.begin()).as("not bound to an engine").isNull();
     MemoryKvEngine memory = new MemoryKvEngine();
-    GcMetrics counts = new GcMetrics(metrics);
-    filter.bind(memory, remover(memory, counts), counts);
-    filter.setOn(true);
+    GcMetrics gcMetrics = new GcMetrics(metrics);
+    filter.bind(memory, newCollector(memory, gcMetrics), gcMetrics);
+    filter.setEnabled(true);
     assertThat(filter.begin()).as("no safe point").isNull();
     filter.setSafePoints(SafePoints.ofCluster(0));
     assertThat(filter.begin()).as("safe point 0").isNull();
     filter.setSafePoints(new SafePoints(0, Map.of(3, 10L)));
     assertThat(filter.begin()).as("a keyspace has one").isNotNull();
-    filter.setOn(false);
+    filter.setEnabled(false);
     assertThat(filter.begin()).as("switched off").isNull();
     memory.close();
   }
@@ -176,9 +176,9 @@ class VersionFilterTest {
   @Test
   void rawKeysAndRepeatedEntriesOfARecordAreKept() {
     MemoryKvEngine memory = new MemoryKvEngine();
-    GcMetrics counts = new GcMetrics(metrics);
-    filter.bind(memory, remover(memory, counts), counts);
-    filter.setOn(true);
+    GcMetrics gcMetrics = new GcMetrics(metrics);
+    filter.bind(memory, newCollector(memory, gcMetrics), gcMetrics);
+    filter.setEnabled(true);
     filter.setSafePoints(SafePoints.ofCluster(100));
     byte[] row = KeyCodec.dataKey(KeyCodec.encode("row".getBytes(StandardCharsets.UTF_8)));
     put(memory, row, 50, new Write(WriteType.PUT, 4, Bytes.EMPTY));
@@ -200,13 +200,13 @@ class VersionFilterTest {
   @Seeds(1)
   @Timeout(60)
   void rocksDropsGarbageAndKeepsWhatReadersSee(long seed) {
-    GcMetrics counts = new GcMetrics(metrics);
+    GcMetrics gcMetrics = new GcMetrics(metrics);
     Random random = new Random(seed);
     try (RocksKvEngine engine = RocksKvEngine.open(directory, RocksConfig.small(), filter);
         VersionHistory history = new VersionHistory(engine, new SingleEngineKv(engine))) {
-      Reports reports = new Reports(remover(engine, counts));
-      filter.bind(engine, reports, counts);
-      filter.setOn(true);
+      Reports reports = new Reports(newCollector(engine, gcMetrics));
+      filter.bind(engine, reports, gcMetrics);
+      filter.setEnabled(true);
       history.addKeys(random, 200);
       engine.flush();
       history.addKeys(random, 200);
@@ -224,7 +224,7 @@ class VersionFilterTest {
       views.add(history.readFrom(200));
       assertThat(views).hasSize(1);
       history.checkNoOrphans();
-      assertThat(text()).contains("tikv_gc_compaction_filter_perform{key_mode=\"txn\"}");
+      assertThat(metricsText()).contains("tikv_gc_compaction_filter_perform{key_mode=\"txn\"}");
     }
   }
 
@@ -235,7 +235,7 @@ class VersionFilterTest {
     }
   }
 
-  private String text() {
+  private String metricsText() {
     return new String(metrics.scrape(), StandardCharsets.UTF_8);
   }
 }

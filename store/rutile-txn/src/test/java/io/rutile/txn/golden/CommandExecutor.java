@@ -87,11 +87,11 @@ import java.util.TreeSet;
  * request that would wait for a lock fails with KeyIsLocked instead.
  */
 public final class CommandExecutor implements ScriptExecutor {
-  private final KvEngine engine = IndexedEngine.over(new MemoryKvEngine(), IndexOptions.SMALL);
+  private final KvEngine engine = IndexedEngine.wrap(new MemoryKvEngine(), IndexOptions.SMALL);
   private final SingleEngineKv raftKv = new SingleEngineKv(engine);
   private final ConcurrencyView concurrency;
   private final Map<Long, Long> committed = new HashMap<>();
-  private final List<Runnable> held = new ArrayList<>();
+  private final List<Runnable> pendingApplies = new ArrayList<>();
   private boolean holding;
 
   public CommandExecutor() {
@@ -140,8 +140,8 @@ public final class CommandExecutor implements ScriptExecutor {
       case "hold" -> holding = true;
       case "apply" -> {
         holding = false;
-        held.forEach(Runnable::run);
-        held.clear();
+        pendingApplies.forEach(Runnable::run);
+        pendingApplies.clear();
       }
       case "unsynced" -> raftKv.setMaxTsSynced(false);
       case "synced" -> raftKv.setMaxTsSynced(true);
@@ -187,10 +187,10 @@ public final class CommandExecutor implements ScriptExecutor {
         return command.regionError(e.error());
       }
       if (result.lockWait() != null) {
-        return command.notGranted(new TxnError.KeyIsLocked(result.lockWait().lock()).exception());
+        return command.lockFailure(new TxnError.KeyIsLocked(result.lockWait().lock()).exception());
       }
       if (holding) {
-        held.add(() -> apply(result));
+        pendingApplies.add(() -> apply(result));
       } else {
         apply(result);
       }

@@ -24,7 +24,7 @@ class GoldenScriptTest {
 
   private void run(Path file) throws IOException {
     List<String> script = Files.readAllLines(file);
-    List<String> actual = GoldenScripts.answer(script, CommandExecutor::new);
+    List<String> actual = GoldenScripts.replay(script, CommandExecutor::new);
     if (REWRITE) {
       Files.write(file, actual);
       return;

@@ -40,7 +40,7 @@ public final class GoldenScripts {
    * Returns the script with each response replaced by the executor's. A {@code ##} line starts a
    * scenario with a new executor.
    */
-  public static List<String> answer(
+  public static List<String> replay(
       List<String> script, Supplier<? extends ScriptExecutor> executors) {
     List<String> out = new ArrayList<>();
     ScriptExecutor executor = executors.get();
@@ -54,7 +54,7 @@ public final class GoldenScripts {
           executor.close();
           executor = executors.get();
         } else if (!line.isBlank() && !line.startsWith("#")) {
-          out.add("  " + answer(executor, line));
+          out.add("  " + replay(executor, line));
         }
       }
     } finally {
@@ -63,7 +63,7 @@ public final class GoldenScripts {
     return out;
   }
 
-  private static String answer(ScriptExecutor executor, String line) {
+  private static String replay(ScriptExecutor executor, String line) {
     if (executor.control(line.trim())) {
       return "ok";
     }
@@ -80,13 +80,13 @@ public final class GoldenScripts {
   public static String firstDifference() {
     for (String name : NAMES) {
       List<String> script = read(name);
-      List<String> answers = answer(script, CommandExecutor::new);
+      List<String> actual = replay(script, CommandExecutor::new);
       String scenario = "";
       for (int i = 0; i < script.size(); i++) {
         if (script.get(i).startsWith("## ")) {
           scenario = script.get(i).substring(3);
         }
-        if (i >= answers.size() || !answers.get(i).equals(script.get(i))) {
+        if (i >= actual.size() || !actual.get(i).equals(script.get(i))) {
           return name + ": " + scenario;
         }
       }

@@ -15,21 +15,22 @@ final class ResponseText {
   private ResponseText() {}
 
   static String of(Message response) {
-    Message.Builder shown = response.toBuilder();
-    FieldDescriptor details = shown.getDescriptorForType().findFieldByName("exec_details_v2");
+    Message.Builder builder = response.toBuilder();
+    FieldDescriptor details = builder.getDescriptorForType().findFieldByName("exec_details_v2");
     if (details != null) {
-      shown.clearField(details);
+      builder.clearField(details);
     }
-    String text = TextFormat.printer().emittingSingleLine(true).printToString(shown.build()).trim();
+    String text =
+        TextFormat.printer().emittingSingleLine(true).printToString(builder.build()).trim();
     if (text.isEmpty()) {
       return "ok";
     }
-    text = LONG_VALUE.matcher(text).replaceAll(found -> "*" + found.group().length());
+    text = LONG_VALUE.matcher(text).replaceAll(match -> "*" + match.group().length());
     return BIG_NUMBER.matcher(text).replaceAll(ResponseText::timestamp);
   }
 
-  private static String timestamp(MatchResult found) {
-    long value = Long.parseUnsignedLong(found.group());
+  private static String timestamp(MatchResult match) {
+    long value = Long.parseUnsignedLong(match.group());
     if (value == TimeStamp.MAX) {
       return "max";
     }

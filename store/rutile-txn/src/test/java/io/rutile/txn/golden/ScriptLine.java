@@ -47,18 +47,18 @@ final class ScriptLine {
     return items;
   }
 
-  String text(String option, String otherwise) {
+  String text(String option, String defaultValue) {
     used.add(option);
-    return options.getOrDefault(option, otherwise);
+    return options.getOrDefault(option, defaultValue);
   }
 
   boolean flag(String option) {
     return text(option, "").equals("true");
   }
 
-  long number(String option, long otherwise) {
+  long number(String option, long defaultValue) {
     String text = text(option, "");
-    return text.isEmpty() ? otherwise : timestamp(text);
+    return text.isEmpty() ? defaultValue : timestamp(text);
   }
 
   ByteString bytes(String option) {

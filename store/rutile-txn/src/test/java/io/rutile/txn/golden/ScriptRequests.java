@@ -196,14 +196,14 @@ final class ScriptRequests {
             .setStartVersion(line.number("start", 0))
             .setCommitVersion(line.number("ts", 0));
     for (String item : line.items()) {
-      int arrow = item.indexOf(':');
-      if (arrow < 0) {
+      int colon = item.indexOf(':');
+      if (colon < 0) {
         request.addKeys(ScriptLine.bytesOf(item));
       } else {
         request.addTxnInfos(
             TxnInfo.newBuilder()
-                .setTxn(ScriptLine.timestamp(item.substring(0, arrow)))
-                .setStatus(ScriptLine.timestamp(item.substring(arrow + 1))));
+                .setTxn(ScriptLine.timestamp(item.substring(0, colon)))
+                .setStatus(ScriptLine.timestamp(item.substring(colon + 1))));
       }
     }
     return request.build();
@@ -237,13 +237,13 @@ final class ScriptRequests {
    */
   private static void addMutation(PrewriteRequest.Builder request, String item) {
     String rest = item;
-    int at = rest.indexOf('@');
-    if (at > 0) {
+    int atSign = rest.indexOf('@');
+    if (atSign > 0) {
       request.addForUpdateTsConstraints(
           ForUpdateTSConstraint.newBuilder()
               .setIndex(request.getMutationsCount())
-              .setExpectedForUpdateTs(ScriptLine.timestamp(rest.substring(at + 1))));
-      rest = rest.substring(0, at);
+              .setExpectedForUpdateTs(ScriptLine.timestamp(rest.substring(atSign + 1))));
+      rest = rest.substring(0, atSign);
     }
     PessimisticAction action = PessimisticAction.SKIP_PESSIMISTIC_CHECK;
     if (rest.endsWith("!")) {
@@ -251,11 +251,11 @@ final class ScriptRequests {
     } else if (rest.endsWith("?")) {
       action = PessimisticAction.DO_CONSTRAINT_CHECK;
     }
-    boolean marked = action != PessimisticAction.SKIP_PESSIMISTIC_CHECK;
-    if (marked) {
+    boolean hasAction = action != PessimisticAction.SKIP_PESSIMISTIC_CHECK;
+    if (hasAction) {
       rest = rest.substring(0, rest.length() - 1);
     }
-    if (marked || request.getForUpdateTs() != 0) {
+    if (hasAction || request.getForUpdateTs() != 0) {
       request.addPessimisticActions(action);
     }
     request.addMutations(mutation(rest));

@@ -20,7 +20,7 @@ class BackgroundQuotaTest {
   private final ManualTimers clock = new ManualTimers(1_700_000_000_000L);
   private final BackgroundQuota quota = new BackgroundQuota(clock, clock, 2, new MetricRegistry());
   private final Queue<Runnable> admitted = new ArrayDeque<>();
-  private final List<String> ran = new ArrayList<>();
+  private final List<String> executed = new ArrayList<>();
 
   /** Simulates a client that sends its next 5 ms request as soon as it has the response. */
   private void request() {
@@ -35,7 +35,7 @@ class BackgroundQuotaTest {
   private void job() {
     var _ =
         quota
-            .afterWorking(5 * MILLI)
+            .chargeAndWait(5 * MILLI)
             .thenRun(() ->
                 admitted.add(() -> {
                   work("job");
@@ -44,14 +44,14 @@ class BackgroundQuotaTest {
   }
 
   private void work(String name) {
-    ran.add(name);
+    executed.add(name);
     clock.advanceNanos(5 * MILLI);
   }
 
   /** Runs the simulation and returns the maximum number of steps that were admitted at once. */
   private int runSeconds(int seconds) {
     int max = 0;
-    ran.clear();
+    executed.clear();
     long end = clock.monotonicNanos() + TimeUnit.SECONDS.toNanos(seconds);
     while (clock.monotonicNanos() < end) {
       max = Math.max(max, admitted.size());
@@ -66,45 +66,45 @@ class BackgroundQuotaTest {
 
   @Test
   void manyClientsShareThePaceWithoutBursts() {
-    quota.pace(0.1);
+    quota.setPacingLimit(0.1);
     IntStream.range(0, 50).forEach(_ -> request());
     runSeconds(10);
 
     assertThat(runSeconds(10)).isEqualTo(1);
-    assertThat(ran).hasSizeBetween(190, 210);
+    assertThat(executed).hasSizeBetween(190, 210);
 
-    quota.pace(0);
+    quota.setPacingLimit(0);
     runSeconds(2);
     runSeconds(10);
-    assertThat(ran).hasSizeGreaterThan(1_900);
+    assertThat(executed).hasSizeGreaterThan(1_900);
   }
 
   @Test
   void aLongQueueOverridesThePaceSoThatNoClientTimesOut() {
-    quota.pace(0.1);
+    quota.setPacingLimit(0.1);
     IntStream.range(0, 500).forEach(_ -> request());
     runSeconds(5);
     runSeconds(5);
 
-    assertThat(ran).hasSizeBetween(450, 550);
+    assertThat(executed).hasSizeBetween(450, 550);
   }
 
   @Test
   void aJobAndManyRequestsAlternate() {
-    quota.pace(0.1);
+    quota.setPacingLimit(0.1);
     IntStream.range(0, 50).forEach(_ -> request());
     job();
     runSeconds(10);
     runSeconds(10);
 
-    assertThat(Collections.frequency(ran, "job")).isBetween(90, 110);
-    assertThat(Collections.frequency(ran, "request")).isBetween(90, 110);
+    assertThat(Collections.frequency(executed, "job")).isBetween(90, 110);
+    assertThat(Collections.frequency(executed, "request")).isBetween(90, 110);
   }
 
   @Test
   void oneVeryLongStepDelaysOthersOnlyForSeconds() {
-    quota.pace(0.1);
-    CompletableFuture<Void> ready = quota.afterWorking(TimeUnit.HOURS.toNanos(1));
+    quota.setPacingLimit(0.1);
+    CompletableFuture<Void> ready = quota.chargeAndWait(TimeUnit.HOURS.toNanos(1));
     runSeconds(4);
     assertThat(ready).isNotDone();
     runSeconds(2);

@@ -159,22 +159,23 @@ class ResourceGroupsTest {
   void throttledBackgroundRequestsDoNotBlockOthers() {
     Context background = context("default", 0, CommandPri.Normal, "internal_br");
     try (TestStorage store = new TestStorage(APIVersion.V1)) {
-      ResourceGroups known = store.storage().resourceGroups();
+      ResourceGroups storeGroups = store.storage().resourceGroups();
       ResourceGroup.Builder limited = group("default", 8, "br").toBuilder();
       limited.getBackgroundSettingsBuilder().setUtilizationLimit(1);
-      known.update(List.of(limited.build()));
+      storeGroups.update(List.of(limited.build()));
       Runnable longWork = () -> store.clock().advanceNanos(TimeUnit.MINUTES.toNanos(1));
-      known.quota().metered(longWork).run();
+      storeGroups.quota().metered(longWork).run();
 
-      CompletableFuture<PrewriteResponse> late = prewrite(store, background);
+      CompletableFuture<PrewriteResponse> throttled = prewrite(store, background);
       CompletableFuture<RawGetResponse> get = get(store, background);
-      PrewriteResponse early = TestStorage.await(prewrite(store, Context.getDefaultInstance()));
+      PrewriteResponse foreground =
+          TestStorage.await(prewrite(store, Context.getDefaultInstance()));
 
-      assertThat(early.getErrorsList()).isEmpty();
-      assertThat(late).isNotDone();
+      assertThat(foreground.getErrorsList()).isEmpty();
+      assertThat(throttled).isNotDone();
       assertThat(get).isNotDone();
       store.clock().advanceNanos(TimeUnit.HOURS.toNanos(2));
-      assertThat(TestStorage.await(late).getErrors(0).hasLocked()).isTrue();
+      assertThat(TestStorage.await(throttled).getErrors(0).hasLocked()).isTrue();
       assertThat(TestStorage.await(get).getNotFound()).isTrue();
     }
   }

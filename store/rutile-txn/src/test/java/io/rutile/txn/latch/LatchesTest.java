@@ -17,7 +17,7 @@ class LatchesTest {
   private final Latches latches = new Latches(1 << 10);
   private final List<String> woken = new ArrayList<>();
 
-  private LatchHold hold(String name, String... keys) {
+  private LatchRequest hold(String name, String... keys) {
     List<byte[]> encoded = new ArrayList<>();
     for (String key : keys) {
       encoded.add(key.getBytes());
@@ -27,8 +27,8 @@ class LatchesTest {
 
   @Test
   void commandsWithoutSharedKeysDoNotWait() {
-    LatchHold a = hold("a", "k1", "k2");
-    LatchHold b = hold("b", "k3");
+    LatchRequest a = hold("a", "k1", "k2");
+    LatchRequest b = hold("b", "k3");
     assertThat(latches.acquire(a)).isTrue();
     assertThat(latches.acquire(b)).isTrue();
     latches.release(a);
@@ -50,9 +50,9 @@ class LatchesTest {
 
   @Test
   void waitersGetAKeyInFifoOrder() {
-    LatchHold first = hold("first", "k");
-    LatchHold second = hold("second", "k");
-    LatchHold third = hold("third", "k");
+    LatchRequest first = hold("first", "k");
+    LatchRequest second = hold("second", "k");
+    LatchRequest third = hold("third", "k");
     assertThat(latches.acquire(first)).isTrue();
     assertThat(latches.acquire(second)).isFalse();
     assertThat(latches.acquire(third)).isFalse();
@@ -65,9 +65,9 @@ class LatchesTest {
 
   @Test
   void aWaiterForSeveralKeysIsWokenOnceByTheLast() {
-    LatchHold a = hold("a", "k1");
-    LatchHold b = hold("b", "k2");
-    LatchHold both = hold("both", "k2", "k1", "k1");
+    LatchRequest a = hold("a", "k1");
+    LatchRequest b = hold("b", "k2");
+    LatchRequest both = hold("both", "k2", "k1", "k1");
     latches.acquire(a);
     latches.acquire(b);
     assertThat(latches.acquire(both)).isFalse();
@@ -81,14 +81,14 @@ class LatchesTest {
 
   @Test
   void aCommandWithoutKeysHasItsLatchesAtOnce() {
-    LatchHold none = hold("none");
+    LatchRequest none = hold("none");
     assertThat(latches.acquire(none)).isTrue();
     latches.release(none);
   }
 
   @Test
   void releasingAnUnheldLatchThrows() {
-    LatchHold unheld = hold("unheld", "k");
+    LatchRequest unheld = hold("unheld", "k");
     assertThatThrownBy(() -> latches.release(unheld)).isInstanceOf(IllegalStateException.class);
   }
 
@@ -101,10 +101,10 @@ class LatchesTest {
     int threads = 4;
     int commandsPerThread = 20_000;
     int keys = 24;
-    Latches small = new Latches(4);
-    AtomicInteger[] inside = new AtomicInteger[keys];
-    for (int i = 0; i < inside.length; i++) {
-      inside[i] = new AtomicInteger();
+    Latches smallLatches = new Latches(4);
+    AtomicInteger[] holderCounts = new AtomicInteger[keys];
+    for (int i = 0; i < holderCounts.length; i++) {
+      holderCounts[i] = new AtomicInteger();
     }
     ConcurrentLinkedQueue<Runnable> ready = new ConcurrentLinkedQueue<>();
     AtomicInteger violations = new AtomicInteger();
@@ -116,7 +116,13 @@ class LatchesTest {
           Thread.ofPlatform()
               .start(() -> {
                 for (int i = 0; i < commandsPerThread; i++) {
-                  new Command(small, randomKeys(random, keys), inside, violations, ready, done)
+                  new Command(
+                          smallLatches,
+                          randomKeys(random, keys),
+                          holderCounts,
+                          violations,
+                          ready,
+                          done)
                       .start();
                   Runnable next = ready.poll();
                   if (next != null) {
@@ -138,26 +144,26 @@ class LatchesTest {
       worker.join();
     }
     assertThat(violations).hasValue(0);
-    List<byte[]> all = new ArrayList<>();
+    List<byte[]> allKeys = new ArrayList<>();
     for (int k = 0; k < keys; k++) {
-      all.add(new byte[] {(byte) k});
+      allKeys.add(new byte[] {(byte) k});
     }
-    assertThat(small.acquire(small.prepare(all, () -> {}))).isTrue();
+    assertThat(smallLatches.acquire(smallLatches.prepare(allKeys, () -> {}))).isTrue();
   }
 
   private static List<byte[]> randomKeys(Random random, int keys) {
-    List<byte[]> chosen = new ArrayList<>();
+    List<byte[]> selected = new ArrayList<>();
     for (int n = 1 + random.nextInt(4); n > 0; n--) {
-      chosen.add(new byte[] {(byte) random.nextInt(keys)});
+      selected.add(new byte[] {(byte) random.nextInt(keys)});
     }
-    return chosen;
+    return selected;
   }
 
   private static final class Command {
     private final Latches latches;
-    private final LatchHold hold;
+    private final LatchRequest hold;
     private final int[] keys;
-    private final AtomicInteger[] inside;
+    private final AtomicInteger[] holderCounts;
     private final AtomicInteger violations;
     private final ConcurrentLinkedQueue<Runnable> ready;
     private final CountDownLatch done;
@@ -165,12 +171,12 @@ class LatchesTest {
     Command(
         Latches latches,
         List<byte[]> keys,
-        AtomicInteger[] inside,
+        AtomicInteger[] holderCounts,
         AtomicInteger violations,
         ConcurrentLinkedQueue<Runnable> ready,
         CountDownLatch done) {
       this.latches = latches;
-      this.inside = inside;
+      this.holderCounts = holderCounts;
       this.violations = violations;
       this.ready = ready;
       this.done = done;
@@ -186,12 +192,12 @@ class LatchesTest {
 
     private void run() {
       for (int key : keys) {
-        if (inside[key].incrementAndGet() != 1) {
+        if (holderCounts[key].incrementAndGet() != 1) {
           violations.incrementAndGet();
         }
       }
       for (int key : keys) {
-        inside[key].decrementAndGet();
+        holderCounts[key].decrementAndGet();
       }
       latches.release(hold);
       done.countDown();

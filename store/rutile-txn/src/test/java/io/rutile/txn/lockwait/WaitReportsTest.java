@@ -85,7 +85,7 @@ class WaitReportsTest {
     assertThat(locks.waits()).hasSizeBetween(1, WAITERS / 2);
 
     int admitted = locks.waits().size();
-    queueUp();
+    enqueueWaiters();
     assertThat(locks.waits())
         .as("waiters for small locks are still admitted")
         .hasSize(admitted + WAITERS);
@@ -98,7 +98,7 @@ class WaitReportsTest {
 
   @Test
   void reportsDoNotGrowWithHolderChanges() {
-    queueUp();
+    enqueueWaiters();
     assertThat(reports).hasSize(WAITERS);
     changeHolders();
     assertThat(reports).hasSize(WAITERS);
@@ -117,7 +117,7 @@ class WaitReportsTest {
         .allMatch(report -> report.getEntry().getWaitForTxn() == holder);
   }
 
-  private void queueUp() {
+  private void enqueueWaiters() {
     for (int i = 0; i < WAITERS; i++) {
       locks.await(
           new WaitRequest(
@@ -149,13 +149,13 @@ class WaitReportsTest {
     return Lock.builder(LockType.PESSIMISTIC, RAW_KEY, startTs).build();
   }
 
-  private static final WaitRequest.Answers IGNORED =
-      new WaitRequest.Answers() {
+  private static final WaitRequest.Callback IGNORED =
+      new WaitRequest.Callback() {
         @Override
-        public void refuse(TxnError error) {}
+        public void fail(TxnError error) {}
 
         @Override
-        public void refuse(RegionErrorException error) {}
+        public void fail(RegionErrorException error) {}
 
         @Override
         public void resume(Runnable otherwise) {}

@@ -107,23 +107,24 @@ class BlockScannerTest {
 
   @Test
   void getsSeekToDistantRowsAndStepToNearbyOnes() {
-    List<String> all = IntStream.range(1000, 1700).mapToObj(String::valueOf).toList();
-    all.forEach(this::put);
-    List<String> far = IntStream.range(0, 50).mapToObj(i -> all.get(10 * i)).toList();
-    List<String> close = all.subList(500, 700);
+    List<String> allKeys = IntStream.range(1000, 1700).mapToObj(String::valueOf).toList();
+    allKeys.forEach(this::put);
+    List<String> distantKeys = IntStream.range(0, 50).mapToObj(i -> allKeys.get(10 * i)).toList();
+    List<String> adjacentKeys = allKeys.subList(500, 700);
     ReadStatistics statistics = new ReadStatistics();
     RowBlock block = new RowBlock();
     try (RegionSnapshot snapshot =
             await(store.raftKv().snapshot(RegionContext.of(CONTEXT), ReadGuard.LEADER));
         BlockScanner scanner =
             new RowBlocks(snapshot, ReadSpec.at(store.tso()), false, false, statistics)) {
-      far.forEach(key -> scanner.get(key.getBytes(UTF_8), block));
-      assertThat(statistics.write().next).isLessThan(2L * far.size());
+      distantKeys.forEach(key -> scanner.get(key.getBytes(UTF_8), block));
+      assertThat(statistics.write().next).isLessThan(2L * distantKeys.size());
 
-      close.forEach(key -> scanner.get(key.getBytes(UTF_8), block));
-      assertThat(statistics.write().seek).isLessThan(far.size() + 20L);
+      adjacentKeys.forEach(key -> scanner.get(key.getBytes(UTF_8), block));
+      assertThat(statistics.write().seek).isLessThan(distantKeys.size() + 20L);
     }
-    assertThat(keys(block)).isEqualTo(Stream.concat(far.stream(), close.stream()).toList());
+    assertThat(keys(block))
+        .isEqualTo(Stream.concat(distantKeys.stream(), adjacentKeys.stream()).toList());
   }
 
   @Test
@@ -138,19 +139,19 @@ class BlockScannerTest {
 
   @Test
   void shortAndLongRowsKeepTheirOrderAcrossBatches() {
-    List<String> all =
+    List<String> allKeys =
         IntStream.range(100, 200).mapToObj(i -> i + (i % 45 == 0 ? "x".repeat(200) : "")).toList();
-    all.forEach(this::put);
+    allKeys.forEach(this::put);
 
     assertThat(fills(false, "1", "2", 70))
-        .containsExactly(all.subList(0, 70), all.subList(70, 100));
+        .containsExactly(allKeys.subList(0, 70), allKeys.subList(70, 100));
     assertThat(fills(true, "1", "2", 70))
-        .containsExactly(all.subList(30, 100).reversed(), all.subList(0, 30).reversed());
+        .containsExactly(allKeys.subList(30, 100).reversed(), allKeys.subList(0, 30).reversed());
   }
 
   @Test
   void pointsAndRangesShareABlock() {
-    long committed = put("a");
+    long commitTs = put("a");
     put("b");
     try (RegionSnapshot snapshot =
             await(store.raftKv().snapshot(RegionContext.of(CONTEXT), ReadGuard.LEADER));
@@ -162,7 +163,7 @@ class BlockScannerTest {
       scanner.begin("a".getBytes(UTF_8), "b".getBytes(UTF_8));
       assertThat(scanner.fill(block, 10)).isFalse();
       assertThat(keys(block)).containsExactly("b", "a", "a");
-      assertThat(block.commitTs(2)).isEqualTo(committed);
+      assertThat(block.commitTs(2)).isEqualTo(commitTs);
       int start = block.valueStart(2);
       assertThat(new String(block.values(), start, block.valueEnd(2) - start, UTF_8))
           .isEqualTo("value of a");

@@ -48,9 +48,9 @@ class ForwardPassTest {
     try (KvEngine engine = RocksKvEngine.open(directory, RocksConfig.small())) {
       fill(engine, random);
       try (RegionSnapshot snapshot = snapshot(engine)) {
-        for (int gapMax : new int[] {1, 2, 40}) {
-          ReadStatistics statistics = compare(snapshot, gapMax, random);
-          if (gapMax == 1) {
+        for (int maxGap : new int[] {1, 2, 40}) {
+          ReadStatistics statistics = compare(snapshot, maxGap, random);
+          if (maxGap == 1) {
             assertThat(statistics.write().seek).as("neighbors need few seeks").isLessThan(KEYS / 4);
           }
         }
@@ -71,12 +71,14 @@ class ForwardPassTest {
       for (int row = 0; row < rows; row++) {
         batch.put(Cf.WRITE, version(row, 2), new Write(WriteType.PUT, 1, key(row)).encode());
       }
-      int aged = lastRow ? rows - 1 : 40;
+      int tombstonedRow = lastRow ? rows - 1 : 40;
       for (long ts = 3; ts < LAST_TS; ts++) {
-        batch.delete(Cf.WRITE, version(aged, ts));
+        batch.delete(Cf.WRITE, version(tombstonedRow, ts));
       }
       batch.put(
-          Cf.WRITE, version(aged, LAST_TS), new Write(WriteType.ROLLBACK, LAST_TS, null).encode());
+          Cf.WRITE,
+          version(tombstonedRow, LAST_TS),
+          new Write(WriteType.ROLLBACK, LAST_TS, null).encode());
       engine.write(batch, false);
       if (flushed) {
         engine.flush();
@@ -126,7 +128,7 @@ class ForwardPassTest {
 
   /** A cursor can stop early anywhere in a row, among tombstones or beneath staged records. */
   @Seeds(3)
-  void matchesAModelOfAgedRows(long seed, @TempDir Path directory) {
+  void matchesTheModelForRowsWithTombstones(long seed, @TempDir Path directory) {
     SplittableRandom random = new SplittableRandom(seed);
     List<TreeMap<Long, WriteType>> model = new ArrayList<>();
     try (KvEngine engine =
@@ -181,8 +183,8 @@ class ForwardPassTest {
                     ts -> versions.get(ts) == WriteType.PUT || versions.get(ts) == WriteType.DELETE)
                 .findFirst()
                 .orElse(0L);
-        KvRow got = gets.get(key(row));
-        assertThat(got == null ? 0 : got.commitTs())
+        KvRow actual = gets.get(key(row));
+        assertThat(actual == null ? 0 : actual.commitTs())
             .as("row %d", row)
             .isEqualTo(versions.get(changeTs) == WriteType.PUT ? changeTs : 0);
         assertThat(reader.newestWrite(key(row), LAST_TS) == null).isEqualTo(versions.isEmpty());
@@ -197,26 +199,27 @@ class ForwardPassTest {
   }
 
   private static ReadStatistics compare(
-      RegionSnapshot snapshot, int gapMax, SplittableRandom random) {
+      RegionSnapshot snapshot, int maxGap, SplittableRandom random) {
     ReadStatistics statistics = new ReadStatistics();
     try (RegionSnapshot stepping =
             RequestSnapshot.forCommand(snapshot, false, RequestMemory.unlimited());
-        MvccReader pass = new MvccReader(stepping, statistics, random.nextBoolean() ? KEYS : 1)) {
-      for (int key = 0; key < KEYS; key += 1 + random.nextInt(gapMax)) {
+        MvccReader forwardReader =
+            new MvccReader(stepping, statistics, random.nextBoolean() ? KEYS : 1)) {
+      for (int key = 0; key < KEYS; key += 1 + random.nextInt(maxGap)) {
         // Occasionally a command goes back to an earlier key.
         byte[] encoded = key(random.nextInt(100) == 0 ? random.nextInt(key + 1) : key);
         long timestamp = random.nextLong(LAST_TS);
         try (MvccReader single = new MvccReader(snapshot, new ReadStatistics())) {
-          assertThat(answers(pass, encoded, timestamp))
+          assertThat(lookups(forwardReader, encoded, timestamp))
               .as("key %d", key)
-              .isEqualTo(answers(single, encoded, timestamp));
+              .isEqualTo(lookups(single, encoded, timestamp));
         }
       }
     }
     return statistics;
   }
 
-  private static List<?> answers(MvccReader reader, byte[] key, long timestamp) {
+  private static List<?> lookups(MvccReader reader, byte[] key, long timestamp) {
     return Arrays.asList(
         reader.loadLock(key),
         reader.newestWrite(key, TimeStamp.MAX),

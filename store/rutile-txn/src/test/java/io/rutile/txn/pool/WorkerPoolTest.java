@@ -19,8 +19,8 @@ class WorkerPoolTest {
   @Test
   void highPriorityRunsBeforeNormalBeforeLow() throws InterruptedException {
     CountDownLatch gate = new CountDownLatch(1);
-    CountDownLatch all = new CountDownLatch(3);
-    List<String> ran = new CopyOnWriteArrayList<>();
+    CountDownLatch finished = new CountDownLatch(3);
+    List<String> executed = new CopyOnWriteArrayList<>();
     try (WorkerPool pool = new WorkerPool(WorkerPool.threads("test"), 1, 100, Clock.system())) {
       pool.offer(Priority.NORMAL, () -> awaitUninterrupted(gate));
       while (pool.queued() > 0) {
@@ -30,31 +30,31 @@ class WorkerPoolTest {
         pool.offer(
             priority,
             () -> {
-              ran.add(priority.name());
-              all.countDown();
+              executed.add(priority.name());
+              finished.countDown();
             });
       }
       gate.countDown();
-      assertThat(all.await(10, TimeUnit.SECONDS)).isTrue();
+      assertThat(finished.await(10, TimeUnit.SECONDS)).isTrue();
     }
-    assertThat(ran).containsExactly("HIGH", "NORMAL", "LOW");
+    assertThat(executed).containsExactly("HIGH", "NORMAL", "LOW");
   }
 
   @Test
-  void aFullPoolRefusesNewTasksButNotContinuations() {
+  void aFullPoolRejectsNewTasksButNotContinuations() {
     CountDownLatch gate = new CountDownLatch(1);
-    List<String> ran = new CopyOnWriteArrayList<>();
+    List<String> executed = new CopyOnWriteArrayList<>();
     try (WorkerPool pool = new WorkerPool(WorkerPool.threads("test"), 1, 1, Clock.system())) {
       pool.offer(Priority.NORMAL, () -> awaitUninterrupted(gate));
       while (pool.queued() > 0) {
         Thread.onSpinWait();
       }
-      assertThat(pool.offer(Priority.NORMAL, () -> ran.add("waits"))).isTrue();
-      assertThat(pool.offer(Priority.NORMAL, () -> ran.add("refused"))).isFalse();
-      pool.resume(Priority.NORMAL, () -> ran.add("continues"));
+      assertThat(pool.offer(Priority.NORMAL, () -> executed.add("waits"))).isTrue();
+      assertThat(pool.offer(Priority.NORMAL, () -> executed.add("refused"))).isFalse();
+      pool.resume(Priority.NORMAL, () -> executed.add("continues"));
       gate.countDown();
     }
-    assertThat(ran).containsExactly("waits", "continues");
+    assertThat(executed).containsExactly("waits", "continues");
   }
 
   @Test
@@ -68,16 +68,16 @@ class WorkerPoolTest {
         };
     try (WorkerPool pool = new WorkerPool(factory, 1, 100, Clock.system())) {
       pool.resize(3, 100);
-      CountDownLatch together = new CountDownLatch(3);
+      CountDownLatch allRunning = new CountDownLatch(3);
       for (int i = 0; i < 3; i++) {
         pool.offer(
             Priority.NORMAL,
             () -> {
-              together.countDown();
-              awaitUninterrupted(together);
+              allRunning.countDown();
+              awaitUninterrupted(allRunning);
             });
       }
-      assertThat(together.await(10, TimeUnit.SECONDS)).isTrue();
+      assertThat(allRunning.await(10, TimeUnit.SECONDS)).isTrue();
       pool.resize(1, 100);
       await().until(() -> started.stream().filter(Thread::isAlive).count() == 1);
       CountDownLatch after = new CountDownLatch(1);
@@ -89,18 +89,18 @@ class WorkerPoolTest {
 
   @Test
   void metricsReportTheCurrentThreadCount() {
-    Map<String, Double> shown = new HashMap<>();
+    Map<String, Double> samples = new HashMap<>();
     try (WorkerPool pool = new WorkerPool(WorkerPool.threads("test"), 1, 100, Clock.system())) {
       PoolMetrics metrics = new PoolMetrics(pool, pool, List.of(pool));
       pool.resize(3, 100);
-      metrics.read((name, labels, value) -> shown.put(name, value));
+      metrics.read((name, labels, value) -> samples.put(name, value));
     }
-    assertThat(shown).containsEntry("tikv_unified_read_pool_thread_count", 3.0);
+    assertThat(samples).containsEntry("tikv_unified_read_pool_thread_count", 3.0);
   }
 
   @Test
   void aTaskThatFailsDoesNotEndItsThread() throws InterruptedException {
-    CountDownLatch ran = new CountDownLatch(1);
+    CountDownLatch executed = new CountDownLatch(1);
     try (WorkerPool pool = new WorkerPool(WorkerPool.threads("test"), 1, 10, Clock.system())) {
       pool.offer(
           Priority.NORMAL,
@@ -112,25 +112,25 @@ class WorkerPoolTest {
           () -> {
             throw new StackOverflowError("expected by the test");
           });
-      pool.offer(Priority.NORMAL, ran::countDown);
-      assertThat(ran.await(10, TimeUnit.SECONDS)).isTrue();
+      pool.offer(Priority.NORMAL, executed::countDown);
+      assertThat(executed.await(10, TimeUnit.SECONDS)).isTrue();
     }
   }
 
   @Test
-  void closedPoolsRefuseTasksAndRunContinuationsAtOnce() {
+  void aClosedPoolRejectsTasksAndRunsContinuationsInline() {
     WorkerPool pool = new WorkerPool(WorkerPool.threads("test"), 2, 10, Clock.system());
     pool.close();
-    List<String> ran = new CopyOnWriteArrayList<>();
-    assertThat(pool.offer(Priority.HIGH, () -> ran.add("new"))).isFalse();
-    pool.resume(Priority.HIGH, () -> ran.add("continuation"));
-    assertThat(ran).containsExactly("continuation");
+    List<String> executed = new CopyOnWriteArrayList<>();
+    assertThat(pool.offer(Priority.HIGH, () -> executed.add("new"))).isFalse();
+    pool.resume(Priority.HIGH, () -> executed.add("continuation"));
+    assertThat(executed).containsExactly("continuation");
   }
 
   @Test
   void aStuckTaskDoesNotBlockClose() {
     CountDownLatch gate = new CountDownLatch(1);
-    List<String> ran = new CopyOnWriteArrayList<>();
+    List<String> executed = new CopyOnWriteArrayList<>();
     WorkerPool pool =
         new WorkerPool(
             WorkerPool.threads("test"),
@@ -143,9 +143,9 @@ class WorkerPoolTest {
     while (pool.queued() > 0) {
       Thread.onSpinWait();
     }
-    pool.offer(Priority.NORMAL, () -> ran.add("waited"));
+    pool.offer(Priority.NORMAL, () -> executed.add("waited"));
     pool.close();
-    assertThat(ran).containsExactly("waited");
+    assertThat(executed).containsExactly("waited");
     gate.countDown();
   }
 
@@ -166,20 +166,20 @@ class WorkerPoolTest {
           workers.add(WorkerPool.threads("test").newThread(task));
           return workers.getLast();
         };
-    AtomicInteger left = new AtomicInteger(3_000_000);
+    AtomicInteger remaining = new AtomicInteger(3_000_000);
     try (WorkerPool pool = new WorkerPool(factory, 4, 100, Clock.system())) {
       for (int i = 0; i < 3; i++) {
-        relay(pool, left);
+        relay(pool, remaining);
       }
-      await().atMost(2, TimeUnit.MINUTES).until(() -> left.get() <= 0);
+      await().atMost(2, TimeUnit.MINUTES).until(() -> remaining.get() <= 0);
       assertThat(workers).allMatch(Thread::isAlive);
     }
   }
 
-  private static void relay(WorkerPool pool, AtomicInteger left) {
-    int number = left.decrementAndGet();
+  private static void relay(WorkerPool pool, AtomicInteger remaining) {
+    int number = remaining.decrementAndGet();
     if (number > 0) {
-      pool.resume(number % 2 == 0 ? Priority.HIGH : Priority.LOW, () -> relay(pool, left));
+      pool.resume(number % 2 == 0 ? Priority.HIGH : Priority.LOW, () -> relay(pool, remaining));
     }
   }
 }

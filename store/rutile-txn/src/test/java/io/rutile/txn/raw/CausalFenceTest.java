@@ -15,39 +15,39 @@ class CausalFenceTest {
           new BatchedCausalTimestamps(
               count -> CompletableFuture.completedFuture(oracle.addAndGet(count)), timers, timers));
 
-  private long stamp(long term, long rangeVersion) {
+  private long nextTimestamp(long term, long rangeVersion) {
     return fence.next(1, term, rangeVersion).toCompletableFuture().join();
   }
 
   @Test
   void timestampsExceedThoseOfAnEarlierLeader() {
-    stamp(1, 1);
-    long elsewhere = oracle.incrementAndGet();
-    assertThat(stamp(3, 1)).isGreaterThan(elsewhere);
+    nextTimestamp(1, 1);
+    long otherTs = oracle.incrementAndGet();
+    assertThat(nextTimestamp(3, 1)).isGreaterThan(otherTs);
   }
 
   @Test
   void timestampsExceedThoseOfAMergedRegion() {
-    stamp(1, 1);
-    long elsewhere = oracle.incrementAndGet();
-    assertThat(stamp(1, 2)).isGreaterThan(elsewhere);
+    nextTimestamp(1, 1);
+    long otherTs = oracle.incrementAndGet();
+    assertThat(nextTimestamp(1, 2)).isGreaterThan(otherTs);
   }
 
   @Test
   void timestampsExceedTheResolvedTs() {
-    stamp(1, 1);
+    nextTimestamp(1, 1);
     long now = oracle.incrementAndGet();
     assertThat(fence.resolve(now)).isEqualTo(now);
-    assertThat(stamp(1, 1)).isGreaterThan(now);
+    assertThat(nextTimestamp(1, 1)).isGreaterThan(now);
   }
 
   @Test
   void aWriteInFlightHoldsBackTheResolvedTs() {
     CompletableFuture<Void> write = new CompletableFuture<>();
     fence.track(() -> write);
-    long stamped = stamp(1, 1);
+    long writeTs = nextTimestamp(1, 1);
     long now = oracle.incrementAndGet();
-    assertThat(fence.resolve(now)).isLessThan(stamped);
+    assertThat(fence.resolve(now)).isLessThan(writeTs);
     write.completeExceptionally(new IllegalStateException("refused"));
     assertThat(fence.resolve(now)).isEqualTo(now);
   }

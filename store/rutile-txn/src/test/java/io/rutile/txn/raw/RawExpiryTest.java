@@ -37,19 +37,21 @@ class RawExpiryTest {
   private final SingleEngineKv raftKv = new SingleEngineKv(engine);
   private final GcFixture gc = new GcFixture(engine);
   private final GcWorker worker = gc.newWorker(new VersionFilter(), new QueuePool());
-  private long unprotected = TimeStamp.MAX;
-  private long inFlight = Long.MAX_VALUE;
+  private long gcBarrierTs = TimeStamp.MAX;
+  private long minInFlightTs = Long.MAX_VALUE;
   private long lastTs = GcFixture.T0;
 
   @BeforeEach
   void start() {
     RawExpiry.Limits limits =
         new RawExpiry.Limits(
-            () -> completedFuture(SafePoints.ofCluster(unprotected)),
-            () -> completedFuture(Math.min(inFlight, TimeStamp.compose(gc.timers.wallMillis(), 0))),
+            () -> completedFuture(SafePoints.ofCluster(gcBarrierTs)),
+            () ->
+                completedFuture(
+                    Math.min(minInFlightTs, TimeStamp.compose(gc.timers.wallMillis(), 0))),
             () -> Duration.ofHours(12));
     worker.start(GcJob.NONE);
-    worker.addJob(new RawExpiry(worker.runtime(), raftKv, this::led, limits));
+    worker.addJob(new RawExpiry(worker.runtime(), raftKv, this::leaderRegions, limits));
   }
 
   @AfterEach
@@ -79,20 +81,20 @@ class RawExpiryTest {
 
   @Test
   void gcBarrierProtectsNewerVersions() {
-    unprotected = put("before", 5);
+    gcBarrierTs = put("before", 5);
     put("after", 5);
     assertThat(versionsAfterMinutes(5)).isEqualTo(1);
 
-    unprotected = TimeStamp.MAX;
+    gcBarrierTs = TimeStamp.MAX;
     assertThat(versionsAfterMinutes(2)).isZero();
   }
 
   @Test
   void aVersionStaysWhileAnOlderOneMayStillBeWritten() {
-    inFlight = put("k", 5) - 1;
+    minInFlightTs = put("k", 5) - 1;
     assertThat(versionsAfterMinutes(5)).isEqualTo(1);
 
-    inFlight = Long.MAX_VALUE;
+    minInFlightTs = Long.MAX_VALUE;
     assertThat(versionsAfterMinutes(2)).isZero();
   }
 
@@ -120,11 +122,11 @@ class RawExpiryTest {
     return gc.count(Cf.DEFAULT);
   }
 
-  private List<RawCollector.LedRegion> led() {
+  private List<RawCollector.LeaderRegion> leaderRegions() {
     try (RegionSnapshot snapshot =
         TestStorage.await(raftKv.snapshot(RegionContext.of(CONTEXT), ReadGuard.LEADER))) {
       return List.of(
-          new RawCollector.LedRegion(CONTEXT, Bytes.EMPTY, Bytes.EMPTY, snapshot.dataVersion()));
+          new RawCollector.LeaderRegion(CONTEXT, Bytes.EMPTY, Bytes.EMPTY, snapshot.dataVersion()));
     }
   }
 }

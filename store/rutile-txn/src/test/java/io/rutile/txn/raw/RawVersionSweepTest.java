@@ -173,10 +173,10 @@ class RawVersionSweepTest {
         EngineIterator rows =
             snapshot.iterator(Cf.DEFAULT, Bytes.EMPTY, new byte[] {'s'}, ReadOptions.DEFAULT)) {
       for (boolean valid = rows.seekToFirst(); valid; valid = rows.next()) {
-        byte[] at = rows.key();
+        byte[] versionedKey = rows.key();
         visitor.visit(
-            new String(KeyCodec.decode(KeyCodec.truncateTimestamp(at))),
-            KeyCodec.timestamp(at),
+            new String(KeyCodec.decode(KeyCodec.truncateTimestamp(versionedKey))),
+            KeyCodec.timestamp(versionedKey),
             rows.value());
       }
     }

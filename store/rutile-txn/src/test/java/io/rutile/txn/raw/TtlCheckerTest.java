@@ -48,12 +48,12 @@ class TtlCheckerTest {
             null);
     List<LocalRegion> regions = List.of(new LocalRegion(1, Bytes.EMPTY, Bytes.EMPTY, 0));
     new TtlChecker(
-            new TtlChecker.Parts(
+            new TtlChecker.Dependencies(
                 engine,
                 () -> regions,
                 pool,
                 new CompactionScheduler(
-                    new CompactionScheduler.Parts(
+                    new CompactionScheduler.Dependencies(
                         engine,
                         () -> regions,
                         GcFixture.threadsOn(pool),
@@ -79,10 +79,10 @@ class TtlCheckerTest {
     }
 
     clock.advanceNanos(INTERVAL.toNanos());
-    assertThat(stored()).as("1% is not worth a compaction").isEqualTo(KEYS);
+    assertThat(storedKeyCount()).as("1% is not worth a compaction").isEqualTo(KEYS);
 
     clock.advanceNanos(INTERVAL.toNanos());
-    assertThat(stored()).isEqualTo(500);
+    assertThat(storedKeyCount()).isEqualTo(500);
   }
 
   @Test
@@ -110,7 +110,7 @@ class TtlCheckerTest {
     }
   }
 
-  private long stored() {
+  private long storedKeyCount() {
     return IntStream.range(0, KEYS).filter(key -> engine.get(Cf.DEFAULT, key(key)) != null).count();
   }
 

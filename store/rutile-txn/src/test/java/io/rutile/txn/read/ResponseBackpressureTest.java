@@ -11,7 +11,7 @@ class ResponseBackpressureTest {
   private final MemoryQuota memory = new MemoryQuota(100);
 
   /** Bytes of responses that clients consume during each wait. */
-  private long consumed;
+  private long consumedPerWait;
 
   private long nanos;
 
@@ -31,7 +31,7 @@ class ResponseBackpressureTest {
         @Override
         public boolean awaitMonotonic(long until) {
           nanos = until;
-          memory.release(consumed);
+          memory.release(consumedPerWait);
           return true;
         }
       };
@@ -44,7 +44,7 @@ class ResponseBackpressureTest {
     backpressure.await(() -> {});
     assertThat(nanos).isZero();
 
-    consumed = 1;
+    consumedPerWait = 1;
     memory.charge(40);
     backpressure.await(() -> {});
     assertThat(memory.usedBytes()).isEqualTo(50);
@@ -54,15 +54,15 @@ class ResponseBackpressureTest {
   void stopsWaitingIfClientsDoNotRead() {
     memory.charge(80);
     backpressure.await(() -> {});
-    long gaveUp = nanos;
-    assertThat(gaveUp)
+    long stallNanos = nanos;
+    assertThat(stallNanos)
         .isBetween(
             ResponseBackpressure.STALL_TIMEOUT_NANOS, 2 * ResponseBackpressure.STALL_TIMEOUT_NANOS);
     backpressure.await(() -> {});
-    assertThat(nanos).isEqualTo(gaveUp);
+    assertThat(nanos).isEqualTo(stallNanos);
 
     nanos += TimeUnit.SECONDS.toNanos(1);
-    consumed = 1;
+    consumedPerWait = 1;
     backpressure.await(() -> {});
     assertThat(memory.usedBytes()).isEqualTo(50);
   }

@@ -138,20 +138,22 @@ class RecordBytesTest {
 
   @Test
   void truncatedRecordsAreRejectedOrDecodeShorter() {
-    cutEverywhere(bytes(LOCK_WITH_ALL), cut -> LockCodec.decode(cut).encode());
-    cutEverywhere(bytes(WRITE_WITH_ALL), cut -> WriteCodec.decode(cut).encode());
+    checkAllTruncations(bytes(LOCK_WITH_ALL), truncated -> LockCodec.decode(truncated).encode());
+    checkAllTruncations(bytes(WRITE_WITH_ALL), truncated -> WriteCodec.decode(truncated).encode());
   }
 
-  private static void cutEverywhere(byte[] record, Function<byte[], byte[]> recode) {
-    int refused = 0;
+  private static void checkAllTruncations(byte[] record, Function<byte[], byte[]> recode) {
+    int rejected = 0;
     for (int length = 0; length < record.length; length++) {
-      byte[] cut = Arrays.copyOf(record, length);
+      byte[] truncated = Arrays.copyOf(record, length);
       try {
-        assertThat(recode.apply(cut).length).as("cut at %d", length).isLessThan(record.length);
+        assertThat(recode.apply(truncated).length)
+            .as("cut at %d", length)
+            .isLessThan(record.length);
       } catch (CorruptionException expected) {
-        refused++;
+        rejected++;
       }
     }
-    assertThat(refused).isPositive();
+    assertThat(rejected).isPositive();
   }
 }

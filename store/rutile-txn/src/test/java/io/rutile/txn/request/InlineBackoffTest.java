@@ -17,31 +17,31 @@ class InlineBackoffTest {
    * Returns the fraction of requests that start inline, when {@code missRate} of the inline
    * attempts are abandoned.
    */
-  private double shareTried(double missRate) {
-    int tried = 0;
+  private double inlineFraction(double missRate) {
+    int attempts = 0;
     for (int i = 0; i < REQUESTS; i++) {
       if (inline.skips()) {
         continue;
       }
-      tried++;
+      attempts++;
       if (random.nextDouble() < missRate) {
         inline.onAbandoned();
       } else {
         inline.onCompleted();
       }
     }
-    return (double) tried / REQUESTS;
+    return (double) attempts / REQUESTS;
   }
 
   @Test
   void aWorkloadThatOftenMissesTheCacheStaysOnThePool() {
-    assertThat(shareTried(0.3)).as("seed %d", seed).isLessThan(0.05);
+    assertThat(inlineFraction(0.3)).as("seed %d", seed).isLessThan(0.05);
   }
 
   @Test
   void aWorkloadReturnsInlineOnceTheCacheIsWarm() {
-    shareTried(1);
+    inlineFraction(1);
 
-    assertThat(shareTried(0.02)).as("seed %d", seed).isGreaterThan(0.97);
+    assertThat(inlineFraction(0.02)).as("seed %d", seed).isGreaterThan(0.97);
   }
 }

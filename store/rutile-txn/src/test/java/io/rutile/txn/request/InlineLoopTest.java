@@ -10,41 +10,41 @@ import org.junit.jupiter.api.Test;
 class InlineLoopTest {
   private static final long REQUEST_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
-  private final Queue<Runnable> afterPass = new ArrayDeque<>();
-  private final InlineLoop loop = new InlineLoop(Runnable::run, afterPass::add);
-  private int inline;
+  private final Queue<Runnable> afterIteration = new ArrayDeque<>();
+  private final InlineLoop loop = new InlineLoop(Runnable::run, afterIteration::add);
+  private int inlineCount;
 
   @Test
   void theMessagesOfOneReadShareABudget() {
-    pass(500);
-    assertThat(inline).isEqualTo(40);
-    pass(500);
-    assertThat(inline).isEqualTo(80);
+    runIteration(500);
+    assertThat(inlineCount).isEqualTo(40);
+    runIteration(500);
+    assertThat(inlineCount).isEqualTo(80);
   }
 
   @Test
   void aLightLoadStaysInline() {
     for (int i = 0; i < 100; i++) {
-      pass(1);
-      pass(15);
+      runIteration(1);
+      runIteration(15);
     }
-    assertThat(inline).isEqualTo(1600);
+    assertThat(inlineCount).isEqualTo(1600);
   }
 
   @Test
   void onePreemptedRequestDoesNotSendTheRestToThePools() {
     loop.charge(TimeUnit.MILLISECONDS.toNanos(10));
-    pass(500);
-    assertThat(inline).isEqualTo(30);
+    runIteration(500);
+    assertThat(inlineCount).isEqualTo(30);
   }
 
-  private void pass(int messages) {
+  private void runIteration(int messages) {
     for (int i = 0; i < messages; i++) {
       RequestScope.run(() -> false, () -> false, loop, this::request);
     }
-    assertThat(afterPass).hasSizeLessThan(2);
-    while (!afterPass.isEmpty()) {
-      afterPass.remove().run();
+    assertThat(afterIteration).hasSizeLessThan(2);
+    while (!afterIteration.isEmpty()) {
+      afterIteration.remove().run();
     }
   }
 
@@ -52,7 +52,7 @@ class InlineLoopTest {
     RequestScope scope = RequestScope.current();
     if (scope.hasInlineBudget()) {
       scope.chargeInline(REQUEST_NANOS);
-      inline++;
+      inlineCount++;
     }
   }
 }

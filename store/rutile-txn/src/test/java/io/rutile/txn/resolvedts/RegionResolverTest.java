@@ -46,11 +46,11 @@ class RegionResolverTest {
   @Test
   void resolvesNothingBeforeTheLocksAreRead() {
     assertThat(resolver.resolve(NOW)).isZero();
-    long number = resolver.begin();
-    assertThat(number).isPositive();
-    assertThat(resolver.begin()).as("a scan is already running").isZero();
+    long scanId = resolver.beginScan();
+    assertThat(scanId).isPositive();
+    assertThat(resolver.beginScan()).as("a scan is already running").isZero();
     assertThat(resolver.resolve(NOW)).isZero();
-    read(number);
+    read(scanId);
     assertThat(resolver.isReady()).isTrue();
     assertThat(resolver.resolve(NOW)).isEqualTo(NOW);
     resolver.reset();
@@ -60,7 +60,7 @@ class RegionResolverTest {
 
   @Test
   void locksThatWriteNoDataDoNotHoldBackTheResolvedTs() {
-    ready();
+    scanLocks();
     apply(lock("a", LockType.PESSIMISTIC, 10));
     apply(lock("b", LockType.LOCK, 20));
     assertThat(resolver.resolve(NOW)).isEqualTo(NOW);
@@ -74,7 +74,7 @@ class RegionResolverTest {
   @Test
   void aRangeIsHeldBackOnlyByItsOwnLocks() {
     assertThat(resolver.resolveRanges(NOW).applyAsLong(new KeyRange(key("a"), key("b")))).isZero();
-    ready();
+    scanLocks();
     apply(lock("b", LockType.PUT, 10));
     apply(lock("d", LockType.PUT, 20));
     ToLongFunction<KeyRange> resolved = resolver.resolveRanges(NOW);
@@ -85,21 +85,21 @@ class RegionResolverTest {
 
   @Test
   void aRegionWithRawKeysInItsLockCfStaysUnresolved() {
-    ready();
+    scanLocks();
     apply(new Modify.Put(Cf.LOCK, key("raw"), new byte[] {1, 2, 3}));
     assertThat(resolver.resolve(NOW)).isZero();
     assertThat(resolver.isReady()).isFalse();
-    assertThat(resolver.begin()).isZero();
+    assertThat(resolver.beginScan()).isZero();
   }
 
   @Test
   void anAbandonedScanIsIgnored() {
-    long first = resolver.begin();
+    long first = resolver.beginScan();
     RegionSnapshot old = snapshot();
     resolver.reset();
     apply(lock("a", LockType.PUT, 10));
-    long second = resolver.begin();
-    resolver.read(first, old);
+    long second = resolver.beginScan();
+    resolver.scanLocks(first, old);
     old.close();
     assertThat(resolver.isReady()).isFalse();
     read(second);
@@ -108,7 +108,7 @@ class RegionResolverTest {
 
   @Test
   void aPipelinedTransactionResolvesUpToItsBroadcastStatus() {
-    ready();
+    scanLocks();
     apply(
         new Modify.Put(
             Cf.LOCK,
@@ -136,18 +136,18 @@ class RegionResolverTest {
     TreeMap<String, Long> open = new TreeMap<>();
     int begin = random.nextInt(30);
     int read = begin + random.nextInt(30);
-    RegionSnapshot early = null;
-    long number = 0;
+    RegionSnapshot scanSnapshot = null;
+    long scanId = 0;
     for (int step = 0; step < 90; step++) {
       if (step == begin) {
-        number = resolver.begin();
+        scanId = resolver.beginScan();
       }
       if (step == begin + (read - begin) / 2) {
-        early = snapshot();
+        scanSnapshot = snapshot();
       }
-      if (step == read && early != null) {
-        resolver.read(number, early);
-        early.close();
+      if (step == read && scanSnapshot != null) {
+        resolver.scanLocks(scanId, scanSnapshot);
+        scanSnapshot.close();
       }
       String key = "key" + random.nextInt(6);
       if (open.containsKey(key)) {
@@ -168,13 +168,13 @@ class RegionResolverTest {
 
   @Test
   void transactionOverTheQuotaBlocksResolvedTsUntilItsLastLockIsReleased() {
-    ready();
+    scanLocks();
     for (int i = 1000; i < 5000; i++) {
       apply(lock("k" + i, LockType.PUT, 10));
     }
     assertThat(resolver.resolve(NOW)).isEqualTo(10);
     resolver.reset();
-    ready();
+    scanLocks();
     assertThat(quota.usedBytes()).isLessThan(quota.limitBytes());
     assertThat(resolver.needsScan()).isFalse();
     assertThat(resolver.resolveRanges(NOW).applyAsLong(new KeyRange(key("k4000"), key("k4001"))))
@@ -182,7 +182,7 @@ class RegionResolverTest {
 
     apply(new Modify.DeleteRange(Cf.LOCK, Bytes.EMPTY, key("k4000"), false));
     apply(new Modify.DeleteRange(Cf.LOCK, key("k4001"), key("l"), false));
-    long rescan = resolver.begin();
+    long rescan = resolver.beginScan();
     assertThat(resolver.resolve(NOW)).isEqualTo(10);
     read(rescan);
     assertThat(resolver.resolve(NOW)).isEqualTo(10);
@@ -192,21 +192,21 @@ class RegionResolverTest {
 
   @Test
   void tooManyTransactionsPauseTheRegionUntilTheyEnd() {
-    ready();
+    scanLocks();
     for (int i = 1; i < 900; i++) {
       apply(lock("k" + i, LockType.PUT, i));
       assertThat(quota.usedBytes()).isLessThan(quota.limitBytes());
     }
-    ready();
+    scanLocks();
     assertThat(resolver.isOverQuota()).isTrue();
     assertThat(resolver.resolve(NOW)).isZero();
     apply(new Modify.DeleteRange(Cf.LOCK, Bytes.EMPTY, key("k9"), false));
-    ready();
+    scanLocks();
     assertThat(resolver.resolve(NOW)).isEqualTo(9);
 
     resolver.successor();
     assertThat(quota.usedBytes()).isZero();
-    assertThat(resolver.begin()).isZero();
+    assertThat(resolver.beginScan()).isZero();
   }
 
   @Seeds(40)
@@ -217,7 +217,7 @@ class RegionResolverTest {
     pipelined.update(TxnStatus.newBuilder().setStartTs(2).setMinCommitTs(8).build());
     TreeMap<String, Long> bounds = new TreeMap<>();
     RegionSnapshot scanned = null;
-    long number = 0;
+    long scanId = 0;
     for (int step = 0; step < 300; step++) {
       String key = "key" + random.nextInt(12);
       if (random.nextBoolean()) {
@@ -231,19 +231,19 @@ class RegionResolverTest {
         apply(new Modify.Put(Cf.LOCK, key(key), lock.encode()));
       }
       if (random.nextInt(3) == 0) {
-        if (number == 0) {
-          number = resolver.begin();
+        if (scanId == 0) {
+          scanId = resolver.beginScan();
         } else if (scanned == null) {
           scanned = snapshot();
         } else {
-          resolver.read(number, scanned);
+          resolver.scanLocks(scanId, scanned);
           scanned.close();
           scanned = null;
-          number = 0;
+          scanId = 0;
         }
       }
       long bound = bounds.values().stream().min(Long::compare).orElse(NOW);
-      boolean exact = number == 0 && !resolver.needsScan();
+      boolean exact = scanId == 0 && !resolver.needsScan();
       assertThat(resolver.resolve(NOW)).as("step %s", step).isBetween(exact ? bound : 0, bound);
       assertThat(quota.usedBytes()).isLessThanOrEqualTo(quota.limitBytes());
     }
@@ -252,13 +252,13 @@ class RegionResolverTest {
     }
   }
 
-  private void ready() {
-    read(resolver.begin());
+  private void scanLocks() {
+    read(resolver.beginScan());
   }
 
-  private void read(long number) {
+  private void read(long scanId) {
     try (RegionSnapshot snapshot = snapshot()) {
-      resolver.read(number, snapshot);
+      resolver.scanLocks(scanId, snapshot);
     }
   }
 
@@ -267,8 +267,9 @@ class RegionResolverTest {
   }
 
   private void apply(Modify modify) {
-    Applied where = TestStorage.await(raftKv.propose(CONTEXT, WriteBatchData.of(List.of(modify))));
-    resolver.onApplied(where.index(), List.of(modify));
+    Applied applied =
+        TestStorage.await(raftKv.propose(CONTEXT, WriteBatchData.of(List.of(modify))));
+    resolver.onApplied(applied.index(), List.of(modify));
   }
 
   private static Modify lock(String key, LockType type, long startTs) {

@@ -44,7 +44,7 @@ class DeadRangesTest {
   private Runnable duringWrite = () -> {};
 
   private final KvEngine engine =
-      IndexedEngine.over(
+      IndexedEngine.wrap(
           new ForwardingEngine(new MemoryKvEngine()) {
             @Override
             public void write(WriteBatch batch, boolean sync) {
@@ -61,7 +61,7 @@ class DeadRangesTest {
 
   @Test
   void forwardScanCostDoesNotGrowWithDeletedRows() {
-    long worst = 0;
+    long maxOperations = 0;
     write(0, WriteType.PUT);
     for (int head = 0; head < 3000; head++) {
       ReadStatistics statistics = new ReadStatistics();
@@ -69,17 +69,17 @@ class DeadRangesTest {
         assertThat(scan(region(snapshot, Bytes.EMPTY), key(0), now, statistics))
             .containsExactly(head);
       }
-      worst = Math.max(worst, statistics.write().totalOperations());
+      maxOperations = Math.max(maxOperations, statistics.write().totalOperations());
       write(head, WriteType.DELETE);
       write(head + 1, WriteType.PUT);
     }
-    assertThat(worst).isLessThan(200);
+    assertThat(maxOperations).isLessThan(200);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 10})
   void reverseScanCostDoesNotGrowWithDeletedRows(int rewrites) {
-    long worst = 0;
+    long maxOperations = 0;
     write(0, WriteType.PUT);
     for (int top = 1; top < 600; top++) {
       for (int i = 0; i < rewrites; i++) {
@@ -91,9 +91,9 @@ class DeadRangesTest {
         EngineReader region = region(snapshot, Bytes.EMPTY);
         assertThat(scan(region, Bytes.EMPTY, now, statistics, true)).containsExactly(0);
       }
-      worst = Math.max(worst, statistics.write().totalOperations());
+      maxOperations = Math.max(maxOperations, statistics.write().totalOperations());
     }
-    assertThat(worst).isLessThan(100L * 2 * rewrites);
+    assertThat(maxOperations).isLessThan(100L * 2 * rewrites);
   }
 
   @Test

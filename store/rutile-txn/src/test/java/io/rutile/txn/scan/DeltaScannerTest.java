@@ -39,10 +39,10 @@ class DeltaScannerTest {
   private static final int LAST_TS = 1200;
 
   /** A change that a scan returned. A commit ts of 0 means a prewrite. */
-  private record Seen(int key, long commitTs, boolean put, int valueLength) {}
+  private record ScannedChange(int key, long commitTs, boolean put, int valueLength) {}
 
-  private final List<Seen> prewrites = new ArrayList<>();
-  private final List<Seen> commits = new ArrayList<>();
+  private final List<ScannedChange> prewrites = new ArrayList<>();
+  private final List<ScannedChange> commits = new ArrayList<>();
 
   @Seeds(2)
   void matchesTheModelInMemory(long seed) {
@@ -141,7 +141,7 @@ class DeltaScannerTest {
       assertThat(drain(scanner))
           .hasSizeLessThan(versions / 2)
           .doesNotHaveDuplicates()
-          .endsWith(new Seen(1, 5, false, 0));
+          .endsWith(new ScannedChange(1, 5, false, 0));
     }
   }
 
@@ -158,16 +158,16 @@ class DeltaScannerTest {
         int to = random.nextInt(from + 1, KEYS + 1);
         long after = scan == 0 ? 0 : random.nextInt(LAST_TS);
         long upTo = random.nextLong(after, LAST_TS + 1);
-        List<Seen> all = new ArrayList<>(prewrites);
-        commits.stream().filter(seen -> seen.commitTs() > after).forEach(all::add);
-        all.removeIf(seen -> seen.key() < from || seen.key() >= to);
-        Map<Integer, Seen> latest = new TreeMap<>();
-        all.stream()
+        List<ScannedChange> expected = new ArrayList<>(prewrites);
+        commits.stream().filter(seen -> seen.commitTs() > after).forEach(expected::add);
+        expected.removeIf(seen -> seen.key() < from || seen.key() >= to);
+        Map<Integer, ScannedChange> latest = new TreeMap<>();
+        expected.stream()
             .filter(seen -> seen.commitTs() != 0 && seen.commitTs() <= upTo)
             .forEach(seen -> latest.put(seen.key(), seen));
 
         assertThat(drain(DeltaScanner.allChanges(snapshot, key(from), key(to), after)))
-            .isEqualTo(all);
+            .isEqualTo(expected);
         assertThat(drain(DeltaScanner.latestVersions(snapshot, key(from), key(to), after, upTo)))
             .isEqualTo(List.copyOf(latest.values()));
         if (scan % 3 == 0) {
@@ -179,7 +179,7 @@ class DeltaScannerTest {
                 assertThat(cursors.count()).isZero();
               };
           assertThat(drain(DeltaScanner.allChanges(counted, key(from), key(to), after), suspend))
-              .isEqualTo(all);
+              .isEqualTo(expected);
           DeltaScanner newest =
               DeltaScanner.latestVersions(counted, key(from), key(to), after, upTo);
           assertThat(drain(newest, suspend)).isEqualTo(List.copyOf(latest.values()));
@@ -194,14 +194,14 @@ class DeltaScannerTest {
     for (long ts = random.nextInt(2, gap); ts <= LAST_TS; ts += random.nextInt(2, gap)) {
       WriteType type = WriteType.values()[random.nextInt(WriteType.values().length)];
       byte[] value = new byte[type == WriteType.PUT ? random.nextInt(600) : 0];
-      boolean inline = type == WriteType.PUT && value.length <= Lock.SHORT_VALUE_MAX;
+      boolean inline = type == WriteType.PUT && value.length <= Lock.MAX_SHORT_VALUE_BYTES;
       batch.put(
           Cf.WRITE, version(key, ts), new Write(type, ts - 1, inline ? value : null).encode());
       if (type == WriteType.PUT && !inline) {
         batch.put(Cf.DEFAULT, version(key, ts - 1), value);
       }
       if (type.changesValue()) {
-        commits.add(new Seen(key, ts, type == WriteType.PUT, value.length));
+        commits.add(new ScannedChange(key, ts, type == WriteType.PUT, value.length));
       }
     }
     if (key % 2 == 0) {
@@ -210,19 +210,19 @@ class DeltaScannerTest {
       batch.put(Cf.LOCK, key(key), Lock.builder(type, key(key), LAST_TS + 1).build().encode());
       if (put) {
         batch.put(Cf.DEFAULT, version(key, LAST_TS + 1), new byte[300]);
-        prewrites.add(new Seen(key, 0, true, 300));
+        prewrites.add(new ScannedChange(key, 0, true, 300));
       }
     }
     engine.write(batch, false);
   }
 
-  private static List<Seen> drain(DeltaScanner scanner) {
+  private static List<ScannedChange> drain(DeltaScanner scanner) {
     return drain(scanner, _ -> {});
   }
 
-  private static List<Seen> drain(DeltaScanner scanner, Consumer<DeltaScanner> suspend) {
+  private static List<ScannedChange> drain(DeltaScanner scanner, Consumer<DeltaScanner> suspend) {
     try (scanner) {
-      List<Seen> seen = new ArrayList<>();
+      List<ScannedChange> seen = new ArrayList<>();
       suspend.accept(scanner);
       for (Change change = scanner.next(); change != null; change = scanner.next()) {
         long commitTs = change instanceof Change.Commit commit ? commit.commitTs() : 0;
@@ -230,7 +230,8 @@ class DeltaScannerTest {
         suspend.accept(scanner);
         assertThat(scanner.value(change)).hasSize(length);
         suspend.accept(scanner);
-        seen.add(new Seen(KeyCodec.decode(change.key())[0], commitTs, change.isPut(), length));
+        seen.add(
+            new ScannedChange(KeyCodec.decode(change.key())[0], commitTs, change.isPut(), length));
       }
       return seen;
     }

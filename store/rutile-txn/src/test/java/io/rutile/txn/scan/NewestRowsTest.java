@@ -78,7 +78,7 @@ class NewestRowsTest {
       }
       for (int scan = 0; scan < 200; scan++) {
         compare(
-            onDisk ? PoisoningCursor.around(engine) : engine,
+            onDisk ? PoisoningCursor.wrap(engine) : engine,
             random,
             "seed " + seed + " scan " + scan);
       }
@@ -101,7 +101,7 @@ class NewestRowsTest {
       }
       try (EngineSnapshot snapshot = engine.snapshot()) {
         for (int scan = 0; scan < 8; scan++) {
-          compare(PoisoningCursor.around(snapshot), random, "seed " + seed + " scan " + scan);
+          compare(PoisoningCursor.wrap(snapshot), random, "seed " + seed + " scan " + scan);
         }
       }
     }
@@ -209,13 +209,14 @@ class NewestRowsTest {
     batch.put(Cf.LOCK, key, lock.build().encode());
   }
 
-  private void compare(EngineReader reader, SplittableRandom random, String at) {
+  private void compare(EngineReader reader, SplittableRandom random, String description) {
     long readTs = random.nextInt(6) == 0 ? TimeStamp.MAX : random.nextLong(END_TS);
     IsolationLevel isolation = IsolationLevel.values()[random.nextInt(3)];
-    List<Long> some = random.longs(40, 1, END_TS).boxed().toList();
-    List<Long> others = random.nextBoolean() ? List.of() : some;
+    List<Long> committedLocks = random.longs(40, 1, END_TS).boxed().toList();
+    List<Long> resolvedLocks = random.nextBoolean() ? List.of() : committedLocks;
     ReadSpec spec =
-        new ReadSpec(readTs, isolation, others, some, random.nextBoolean(), true, false);
+        new ReadSpec(
+            readTs, isolation, resolvedLocks, committedLocks, random.nextBoolean(), true, false);
     byte[] lower = bound(random);
     byte[] upper = bound(random);
     List<String> expected = new ArrayList<>();
@@ -230,15 +231,15 @@ class NewestRowsTest {
     ScanRange range = new ScanRange(lower, upper, false);
     ReadStatistics statistics = new ReadStatistics();
     assertThat(scan(NewestRows.ascending(reader, spec, range, statistics)))
-        .as(at + " up at " + readTs + " " + isolation)
+        .as(description + " up at " + readTs + " " + isolation)
         .isEqualTo(expected);
     assertThat(scan(NewestRows.descending(reader, spec, range, statistics)))
-        .as(at + " down at " + readTs + " " + isolation)
+        .as(description + " down at " + readTs + " " + isolation)
         .isEqualTo(expected.reversed());
     try (RowBlocks blocks = new RowBlocks(reader, spec, false, false, statistics)) {
-      blocks.begin(plain(lower), plain(upper));
+      blocks.begin(decodeBound(lower), decodeBound(upper));
       assertThat(fill(blocks, random))
-          .as(at + " in blocks at " + readTs + " " + isolation)
+          .as(description + " in blocks at " + readTs + " " + isolation)
           .isEqualTo(expected);
     }
   }
@@ -247,25 +248,25 @@ class NewestRowsTest {
     List<String> found = new ArrayList<>();
     RowBlock block = new RowBlock();
     for (boolean more = true; more; block.clear()) {
-      String refusal = null;
+      String error = null;
       try {
         more = blocks.fill(block, random.nextInt(1, 700));
       } catch (TxnException e) {
-        refusal = text(e);
+        error = text(e);
       }
       for (int row = 0; row < block.size(); row++) {
         byte[] value =
             Arrays.copyOfRange(block.values(), block.valueStart(row), block.valueEnd(row));
         found.add(text(KeyCodec.encode(block.key(row)), value, block.commitTs(row)));
       }
-      if (refusal != null) {
-        found.add(refusal);
+      if (error != null) {
+        found.add(error);
       }
     }
     return found;
   }
 
-  private static byte[] plain(byte[] bound) {
+  private static byte[] decodeBound(byte[] bound) {
     return bound.length == 0 ? bound : KeyCodec.decode(bound);
   }
 
@@ -309,8 +310,8 @@ class NewestRowsTest {
    * Formats an error without its conflict_commit_ts. If several versions are too new, each reader
    * reports the first one that it finds.
    */
-  private static String text(TxnException refusal) {
-    return refusal.getMessage().replaceAll("conflict_commit_ts: [1-9][0-9]*", "newer version");
+  private static String text(TxnException error) {
+    return error.getMessage().replaceAll("conflict_commit_ts: [1-9][0-9]*", "newer version");
   }
 
   private static String text(byte[] key, byte[] value, long commitTs) {

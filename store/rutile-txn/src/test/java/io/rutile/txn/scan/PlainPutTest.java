@@ -24,9 +24,9 @@ class PlainPutTest {
     memory.close();
   }
 
-  private boolean read(Write write, int cutBytes) {
+  private boolean read(Write write, int truncatedBytes) {
     byte[] record = write.encode();
-    return put.read(memory.set(record), record.length - cutBytes);
+    return put.read(memory.set(record), record.length - truncatedBytes);
   }
 
   @Test
@@ -42,7 +42,7 @@ class PlainPutTest {
   }
 
   @Test
-  void fencedAndDamagedRecordsAreLeftToTheParser() {
+  void fencedAndCorruptRecordsFallBackToTheParser() {
     assertThat(read(ROW.withOverlappedRollback(90L), 0)).isFalse();
     assertThat(read(ROW, 1)).isFalse();
     assertThat(read(ROW, 5)).isFalse();

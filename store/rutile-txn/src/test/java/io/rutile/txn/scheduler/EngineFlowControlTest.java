@@ -21,39 +21,41 @@ class EngineFlowControlTest {
 
   @Test
   void admitsEverythingWithoutPressure() {
-    assertThat(second(100 * MIB, 20, 100)).isEqualTo(100 * MIB);
-    assertThat(second(100 * MIB, 0, 0)).isEqualTo(100 * MIB);
+    assertThat(runOneSecond(100 * MIB, 20, 100)).isEqualTo(100 * MIB);
+    assertThat(runOneSecond(100 * MIB, 0, 0)).isEqualTo(100 * MIB);
   }
 
   @Test
   void throttlesWhileLevelZeroGrowsAndThenRecovers() {
-    second(100 * MIB, 21, 0);
-    long first = second(100 * MIB, 25, 0);
+    runOneSecond(100 * MIB, 21, 0);
+    long first = runOneSecond(100 * MIB, 25, 0);
     assertThat(first).isLessThanOrEqualTo(161 * MIB).isGreaterThan(50 * MIB);
     long last = first;
     for (int i = 0; i < 20; i++) {
-      last = second(100 * MIB, 30, 0);
+      last = runOneSecond(100 * MIB, 30, 0);
     }
     assertThat(last).as("level 0 does not shrink").isLessThan(30 * MIB);
-    long held = second(100 * MIB, 25, 0);
-    assertThat(second(100 * MIB, 22, 0)).as("level 0 shrinks").isCloseTo(held, byMib(2));
+    long steadyRate = runOneSecond(100 * MIB, 25, 0);
+    assertThat(runOneSecond(100 * MIB, 22, 0))
+        .as("level 0 shrinks")
+        .isCloseTo(steadyRate, byMib(2));
     for (int i = 0; i < 14; i++) {
-      last = second(100 * MIB, 10, 0);
+      last = runOneSecond(100 * MIB, 10, 0);
     }
     assertThat(last).as("the rate grows again").isGreaterThan(80 * MIB);
-    second(MIB, 0, 0);
-    assertThat(second(300 * MIB, 0, 0)).as("no longer throttled").isEqualTo(300 * MIB);
+    runOneSecond(MIB, 0, 0);
+    assertThat(runOneSecond(300 * MIB, 0, 0)).as("no longer throttled").isEqualTo(300 * MIB);
   }
 
   @Test
   void rejectsMoreWritesAsPendingCompactionBytesGrow() {
-    second(MIB, 0, 150);
-    assertThat(second(100 * MIB, 0, 175)).isEqualTo(50 * MIB);
-    assertThat(second(100 * MIB, 0, 200)).isEqualTo(25 * MIB);
-    assertThat(second(100 * MIB, 0, 300)).isZero();
+    runOneSecond(MIB, 0, 150);
+    assertThat(runOneSecond(100 * MIB, 0, 175)).isEqualTo(50 * MIB);
+    assertThat(runOneSecond(100 * MIB, 0, 200)).isEqualTo(25 * MIB);
+    assertThat(runOneSecond(100 * MIB, 0, 300)).isZero();
     flow.setSettings(new Settings(false, 20, 100, 200));
-    second(MIB, 0, 300);
-    assertThat(second(100 * MIB, 99, 300)).as("switched off").isEqualTo(100 * MIB);
+    runOneSecond(MIB, 0, 300);
+    assertThat(runOneSecond(100 * MIB, 99, 300)).as("switched off").isEqualTo(100 * MIB);
   }
 
   @Test
@@ -66,7 +68,7 @@ class EngineFlowControlTest {
    * Offers {@code bytes} over one second, then reports the engine state. Returns the bytes
    * admitted.
    */
-  private long second(long bytes, int level0Files, long pendingBytes) {
+  private long runOneSecond(long bytes, int level0Files, long pendingBytes) {
     long admitted = 0;
     for (long i = 0; i < bytes / MIB; i++) {
       clock.advanceNanos(1_000_000_000L * MIB / bytes);

@@ -61,8 +61,8 @@ class BadTxnRequestTest {
     store.close();
   }
 
-  private static Arguments bad(String what, Call call, String error) {
-    return arguments(named(what, call), error);
+  private static Arguments bad(String description, Call call, String error) {
+    return arguments(named(description, call), error);
   }
 
   private static PrewriteRequest.Builder prewrite(Mutation.Builder... mutations) {
@@ -86,11 +86,11 @@ class BadTxnRequestTest {
     return Mutation.newBuilder().setOp(op).setKey(KEY).setValue(KEY);
   }
 
-  private static Call prewriting(PrewriteRequest.Builder request) {
+  private static Call prewriteCall(PrewriteRequest.Builder request) {
     return txn -> txn.prewrite(request.build());
   }
 
-  private static Call locking(long startTs, long forUpdateTs, Mutation.Builder... mutations) {
+  private static Call lockCall(long startTs, long forUpdateTs, Mutation.Builder... mutations) {
     PessimisticLockRequest.Builder request =
         PessimisticLockRequest.newBuilder()
             .setContext(CONTEXT)
@@ -103,7 +103,7 @@ class BadTxnRequestTest {
     return txn -> txn.pessimisticLock(request.build());
   }
 
-  private static Call flushing(long generation, Mutation.Builder... mutations) {
+  private static Call flushCall(long generation, Mutation.Builder... mutations) {
     FlushRequest.Builder request =
         FlushRequest.newBuilder()
             .setContext(CONTEXT)
@@ -116,7 +116,7 @@ class BadTxnRequestTest {
     return txn -> txn.flush(request.build());
   }
 
-  private static Call committing(long startTs, long commitTs, ByteString key) {
+  private static Call commitCall(long startTs, long commitTs, ByteString key) {
     return txn ->
         txn.commit(
             CommitRequest.newBuilder()
@@ -127,7 +127,7 @@ class BadTxnRequestTest {
                 .build());
   }
 
-  private static Call resolving(long startTs, long commitTs) {
+  private static Call resolveCall(long startTs, long commitTs) {
     return txn ->
         txn.resolveLock(
             ResolveLockRequest.newBuilder()
@@ -138,7 +138,7 @@ class BadTxnRequestTest {
                 .build());
   }
 
-  private static Call reading(Context.Builder context, long version) {
+  private static Call getCall(Context.Builder context, long version) {
     return txn ->
         txn.get(
             GetRequest.newBuilder().setContext(context).setKey(KEY).setVersion(version).build());
@@ -146,34 +146,37 @@ class BadTxnRequestTest {
 
   static Stream<Arguments> prewrites() {
     return Stream.of(
-        bad("no mutations", prewriting(prewrite()), "request has no mutations"),
-        bad("start_ts 0", prewriting(prewrite(put()).setStartVersion(0)), "start_ts must not be 0"),
+        bad("no mutations", prewriteCall(prewrite()), "request has no mutations"),
+        bad(
+            "start_ts 0",
+            prewriteCall(prewrite(put()).setStartVersion(0)),
+            "start_ts must not be 0"),
         bad(
             "an unknown op",
-            prewriting(prewrite(put().setOpValue(UNKNOWN))),
+            prewriteCall(prewrite(put().setOpValue(UNKNOWN))),
             "mutation op UNRECOGNIZED cannot be prewritten"),
         bad(
             "one good and one bad op",
-            prewriting(prewrite(put(), mutation(Op.Rollback))),
+            prewriteCall(prewrite(put(), mutation(Op.Rollback))),
             "mutation op Rollback cannot be prewritten"),
         bad(
             "pessimistic without actions",
-            prewriting(prewrite(put()).setForUpdateTs(10)),
+            prewriteCall(prewrite(put()).setForUpdateTs(10)),
             "fewer pessimistic_actions than mutations"),
         bad(
             "an unknown action",
-            prewriting(prewrite(put()).setForUpdateTs(10).addPessimisticActionsValue(UNKNOWN)),
+            prewriteCall(prewrite(put()).setForUpdateTs(10).addPessimisticActionsValue(UNKNOWN)),
             "unknown pessimistic action"),
         bad(
             "CheckNotExists in a pessimistic transaction",
-            prewriting(
+            prewriteCall(
                 prewrite(mutation(Op.CheckNotExists))
                     .setForUpdateTs(10)
                     .addPessimisticActions(PessimisticAction.SKIP_PESSIMISTIC_CHECK)),
             "CheckNotExists is not allowed in a pessimistic transaction"),
         bad(
             "a shared lock with 1PC",
-            prewriting(
+            prewriteCall(
                 prewrite(mutation(Op.SharedLock))
                     .setForUpdateTs(10)
                     .addPessimisticActions(PessimisticAction.DO_PESSIMISTIC_CHECK)
@@ -181,44 +184,44 @@ class BadTxnRequestTest {
             "SharedLock requires a pessimistic transaction with two-phase commit"),
         bad(
             "a constraint beyond the last mutation",
-            prewriting(
+            prewriteCall(
                 prewrite(put())
                     .addForUpdateTsConstraints(ForUpdateTSConstraint.newBuilder().setIndex(1))),
             "for_update_ts constraint refers to a mutation index that is out of range"),
         bad(
             "a key of another region",
-            prewriting(prewrite(put(), put().setKey(OUTSIDE))),
+            prewriteCall(prewrite(put(), put().setKey(OUTSIDE))),
             "key_not_in_region"));
   }
 
   static Stream<Arguments> others() {
     return Stream.of(
-        bad("lock without keys", locking(10, 10), "request has no mutations"),
-        bad("lock by Put", locking(10, 10, put()), "mutation op Put is not a pessimistic lock"),
+        bad("lock without keys", lockCall(10, 10), "request has no mutations"),
+        bad("lock by Put", lockCall(10, 10, put()), "mutation op Put is not a pessimistic lock"),
         bad(
             "lock by an unknown op",
-            locking(10, 10, put().setOpValue(UNKNOWN)),
+            lockCall(10, 10, put().setOpValue(UNKNOWN)),
             "mutation op UNRECOGNIZED is not a pessimistic lock"),
         bad(
             "lock at for_update_ts 0",
-            locking(10, 0, mutation(Op.PessimisticLock)),
+            lockCall(10, 0, mutation(Op.PessimisticLock)),
             "for_update_ts must not be 0"),
         bad(
             "lock in another region",
-            locking(10, 10, mutation(Op.PessimisticLock).setKey(OUTSIDE)),
+            lockCall(10, 10, mutation(Op.PessimisticLock).setKey(OUTSIDE)),
             "key_not_in_region"),
-        bad("flush without mutations", flushing(1), "request has no mutations"),
-        bad("flush of generation 0", flushing(0, put()), "generation should be greater than 0"),
+        bad("flush without mutations", flushCall(1), "request has no mutations"),
+        bad("flush of generation 0", flushCall(0, put()), "generation should be greater than 0"),
         bad(
             "flush of a shared lock",
-            flushing(1, mutation(Op.SharedLock)),
+            flushCall(1, mutation(Op.SharedLock)),
             "SharedLock cannot be flushed"),
-        bad("commit of start_ts 0", committing(0, 11, KEY), "start_ts must not be 0"),
-        bad("commit_ts equal to start_ts", committing(10, 10, KEY), "InvalidTxnTso"),
-        bad("commit_ts below start_ts", committing(10, 9, KEY), "InvalidTxnTso"),
-        bad("commit in another region", committing(10, 11, OUTSIDE), "key_not_in_region"),
-        bad("resolve with commit_ts equal to start_ts", resolving(10, 10), "InvalidTxnTso"),
-        bad("resolution of start_ts 0", resolving(0, 0), "start_ts must not be 0"),
+        bad("commit of start_ts 0", commitCall(0, 11, KEY), "start_ts must not be 0"),
+        bad("commit_ts equal to start_ts", commitCall(10, 10, KEY), "InvalidTxnTso"),
+        bad("commit_ts below start_ts", commitCall(10, 9, KEY), "InvalidTxnTso"),
+        bad("commit in another region", commitCall(10, 11, OUTSIDE), "key_not_in_region"),
+        bad("resolve with commit_ts equal to start_ts", resolveCall(10, 10), "InvalidTxnTso"),
+        bad("resolution of start_ts 0", resolveCall(0, 0), "start_ts must not be 0"),
         bad(
             "status of a primary in another region",
             txn ->
@@ -262,17 +265,17 @@ class BadTxnRequestTest {
             "start_ts must not be 0"),
         bad(
             "stale read at ts 0",
-            reading(CONTEXT.toBuilder().setStaleRead(true), 0),
+            getCall(CONTEXT.toBuilder().setStaleRead(true), 0),
             "a stale read needs a timestamp"),
         bad(
             "read in the mode of another API version",
-            reading(CONTEXT.toBuilder().setApiVersion(APIVersion.V2), 10),
+            getCall(CONTEXT.toBuilder().setApiVersion(APIVersion.V2), 10),
             "ApiVersionNotMatched"));
   }
 
   @ParameterizedTest
   @MethodSource({"prewrites", "others"})
-  void isRefusedWithItsErrorAndWritesNothing(Call call, String error) {
+  void isRejectedWithItsErrorAndWritesNothing(Call call, String error) {
     Message response = await(call.apply(store.storage().txn()));
     assertThat(response.toString().replace("\\\"", "\"")).contains(error);
     for (Cf cf : Cf.data()) {

@@ -39,11 +39,11 @@ class ExtraRegionsTest {
     return KeyCodec.encode(key.getBytes(StandardCharsets.UTF_8));
   }
 
-  private boolean opens(String key) {
-    return opens(key, Context.getDefaultInstance());
+  private boolean canOpen(String key) {
+    return canOpen(key, Context.getDefaultInstance());
   }
 
-  private ExtraRegions.Answer open(String key, Context context) {
+  private ExtraRegions.OpenResult open(String key, Context context) {
     KeyRange keys = new KeyRange(encoded("f"), encoded("h"));
     return store
         .storage()
@@ -52,13 +52,13 @@ class ExtraRegionsTest {
   }
 
   /** Returns the start and end of the key range that the rejection covers. */
-  private List<byte[]> refused(String key) {
-    ExtraRegions.Answer answer = open(key, Context.getDefaultInstance());
-    assertThat(answer.snapshot()).isNull();
-    return List.of(answer.keys().start(), answer.keys().end());
+  private List<byte[]> rejectedRange(String key) {
+    ExtraRegions.OpenResult result = open(key, Context.getDefaultInstance());
+    assertThat(result.snapshot()).isNull();
+    return List.of(result.keys().start(), result.keys().end());
   }
 
-  private boolean opens(String key, Context context) {
+  private boolean canOpen(String key, Context context) {
     try (@Nullable RegionSnapshot snapshot = open(key, context).snapshot()) {
       if (snapshot != null) {
         assertThat(snapshot.startKey()).isEqualTo(START);
@@ -70,17 +70,17 @@ class ExtraRegionsTest {
 
   @Test
   void aRegionIsFoundByItsKeys() {
-    assertThat(opens("b")).isTrue();
-    assertThat(opens("g", Context.newBuilder().setRegionId(7).setTerm(1).build())).isTrue();
-    assertThat(opens("a")).isFalse();
-    assertThat(opens("p")).isFalse();
-    assertThat(refused("p")).containsExactly(END, Bytes.next(END));
+    assertThat(canOpen("b")).isTrue();
+    assertThat(canOpen("g", Context.newBuilder().setRegionId(7).setTerm(1).build())).isTrue();
+    assertThat(canOpen("a")).isFalse();
+    assertThat(canOpen("p")).isFalse();
+    assertThat(rejectedRange("p")).containsExactly(END, Bytes.next(END));
   }
 
   @Test
   void onlyLeaderReadsMayOpenOtherRegions() {
-    assertThat(opens("g", Context.newBuilder().setStaleRead(true).build())).isFalse();
-    assertThat(opens("g", Context.newBuilder().setReplicaRead(true).build())).isFalse();
+    assertThat(canOpen("g", Context.newBuilder().setStaleRead(true).build())).isFalse();
+    assertThat(canOpen("g", Context.newBuilder().setReplicaRead(true).build())).isFalse();
   }
 
   /**
@@ -106,18 +106,18 @@ class ExtraRegionsTest {
     while (store.raftKv().heldProposals() == 0) {
       Thread.onSpinWait();
     }
-    assertThat(refused("g")).containsExactly(encoded("f"), encoded("h"));
+    assertThat(rejectedRange("g")).containsExactly(encoded("f"), encoded("h"));
     store.raftKv().releaseProposals();
     assertThat(await(prewrite).getErrorsList()).isEmpty();
-    assertThat(opens("g")).isTrue();
+    assertThat(canOpen("g")).isTrue();
   }
 
   @Test
   void aFlashbackBlocksLaterReads() {
     RegionContext region = RegionContext.of(Context.getDefaultInstance());
     store.raftKv().setFlashback(region, store.tso());
-    assertThat(refused("g")).containsExactly(START, END);
+    assertThat(rejectedRange("g")).containsExactly(START, END);
     store.raftKv().setFlashback(region, 0);
-    assertThat(opens("g")).isTrue();
+    assertThat(canOpen("g")).isTrue();
   }
 }

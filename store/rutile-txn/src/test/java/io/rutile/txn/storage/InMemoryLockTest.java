@@ -37,41 +37,41 @@ class InMemoryLockTest extends PessimisticLockFixture {
   void prewriteReplacesTheLock() {
     lock(10, "k");
     write(10, 30, "k", "v");
-    assertThat(inMemory()).isZero();
-    assertThat(listed()).isEmpty();
+    assertThat(inMemoryLockCount()).isZero();
+    assertThat(scanLockKeys()).isEmpty();
   }
 
   @Test
   void locksOverALimitAreReplicatedAndAllAreListedInOrder() {
     setLimits(250, 1 << 20);
     List.of("d", "b", "c", "a", "e").forEach(key -> lock(10, key));
-    assertThat(listed()).containsExactly("a", "b", "c", "d", "e");
-    assertThat(inMemory()).isEqualTo(2);
+    assertThat(scanLockKeys()).containsExactly("a", "b", "c", "d", "e");
+    assertThat(inMemoryLockCount()).isEqualTo(2);
 
     setLimits(1 << 20, 250);
     lock(10, "f");
-    assertThat(inMemory()).isEqualTo(2);
+    assertThat(inMemoryLockCount()).isEqualTo(2);
     rollback(10, "b");
     lock(10, "g");
-    assertThat(listed()).containsExactly("a", "c", "d", "e", "f", "g");
-    assertThat(inMemory()).isEqualTo(2);
+    assertThat(scanLockKeys()).containsExactly("a", "c", "d", "e", "f", "g");
+    assertThat(inMemoryLockCount()).isEqualTo(2);
   }
 
   @Test
   void mvccGetAndKeylessRollbackSeeTheLock() {
     lock(10, "k");
-    MvccGetByKeyRequest show =
+    MvccGetByKeyRequest request =
         MvccGetByKeyRequest.newBuilder().setContext(CONTEXT).setKey(bytes("k")).build();
-    assertThat(await(store.storage().txn().mvccGetByKey(show)).getInfo().getLock().getStartTs())
+    assertThat(await(store.storage().txn().mvccGetByKey(request)).getInfo().getLock().getStartTs())
         .isEqualTo(10);
-    PessimisticRollbackRequest all =
+    PessimisticRollbackRequest allLocks =
         PessimisticRollbackRequest.newBuilder()
             .setContext(CONTEXT)
             .setStartVersion(10)
             .setForUpdateTs(10)
             .build();
-    await(store.storage().txn().pessimisticRollback(all));
-    assertThat(listed()).isEmpty();
+    await(store.storage().txn().pessimisticRollback(allLocks));
+    assertThat(scanLockKeys()).isEmpty();
   }
 
   @Test
@@ -81,8 +81,8 @@ class InMemoryLockTest extends PessimisticLockFixture {
         store.storage().lockTables().capture(CONTEXT.toBuilder().setRegionId(REGION).build());
     try (var snapshot =
         await(store.raftKv().snapshot(RegionContext.of(CONTEXT), ReadGuard.LEADER))) {
-      await(store.storage().handOverLocks(REGION));
-      assertThat(inMemory()).isZero();
+      await(store.storage().replicatePessimisticLocks(REGION));
+      assertThat(inMemoryLockCount()).isZero();
       assertThat(inMemoryLocks.apply(snapshot).size()).isEqualTo(1);
     }
   }
@@ -93,9 +93,9 @@ class InMemoryLockTest extends PessimisticLockFixture {
     lock(10, "k");
     setLimits(1 << 20, 1 << 20);
     await(send(lockOf(10, "k", NO_WAIT).setForUpdateTs(15)));
-    assertThat(listed()).containsExactly("k");
-    assertThat(stored("k").forUpdateTs()).isEqualTo(15);
-    assertThat(inMemory()).isZero();
+    assertThat(scanLockKeys()).containsExactly("k");
+    assertThat(storedLock("k").forUpdateTs()).isEqualTo(15);
+    assertThat(inMemoryLockCount()).isZero();
   }
 
   @Test
@@ -117,7 +117,7 @@ class InMemoryLockTest extends PessimisticLockFixture {
   void lockIsDroppedByAFlashback() {
     lock(10, "k");
     await(store.raftKv().setFlashback(RegionContext.of(CONTEXT), 50));
-    assertThat(listed()).isEmpty();
+    assertThat(scanLockKeys()).isEmpty();
     await(store.raftKv().setFlashback(RegionContext.of(CONTEXT), 0));
     lock(60, "k");
   }
@@ -125,16 +125,16 @@ class InMemoryLockTest extends PessimisticLockFixture {
   @Test
   void aHandoverReplicatesOldAndNewLocksUntilItExpires() {
     lock(10, "k");
-    await(store.storage().handOverLocks(REGION));
-    assertThat(stored("k").startTs()).isEqualTo(10);
+    await(store.storage().replicatePessimisticLocks(REGION));
+    assertThat(storedLock("k").startTs()).isEqualTo(10);
     lock(10, "l");
-    assertThat(store.storage().handOverLocks(REGION).toCompletableFuture()).isDone();
-    assertThat(inMemory()).isZero();
+    assertThat(store.storage().replicatePessimisticLocks(REGION).toCompletableFuture()).isDone();
+    assertThat(inMemoryLockCount()).isZero();
 
-    pass(5_000);
+    advanceMillis(5_000);
     lock(10, "m");
-    assertThat(inMemory()).isEqualTo(1);
-    assertThat(listed()).containsExactly("k", "l", "m");
+    assertThat(inMemoryLockCount()).isEqualTo(1);
+    assertThat(scanLockKeys()).containsExactly("k", "l", "m");
   }
 
   @Test
@@ -143,30 +143,30 @@ class InMemoryLockTest extends PessimisticLockFixture {
     store.raftKv().holdProposals();
     var prewrite = store.storage().txn().prewrite(prewriteOf(10, "k", "v"));
     awaitProposals(1);
-    var handover = store.storage().handOverLocks(REGION);
+    var handover = store.storage().replicatePessimisticLocks(REGION);
     store.raftKv().releaseProposals();
     await(prewrite);
     await(handover);
-    assertThat(stored("k").isPessimistic()).isFalse();
+    assertThat(storedLock("k").isPessimistic()).isFalse();
   }
 
   private void setLimits(long regionBytes, long storeBytes) {
     store.storage().lockTables().setLimits(regionBytes, storeBytes);
   }
 
-  private int inMemory() {
+  private int inMemoryLockCount() {
     return store.storage().lockTables().locks(REGION).size();
   }
 
-  private Lock stored(String key) {
+  private Lock storedLock(String key) {
     byte[] dataKey = KeyCodec.dataKey(KeyCodec.encode(bytes(key).toByteArray()));
     return (Lock) LockCodec.decode(store.engine().get(Cf.LOCK, dataKey));
   }
 
-  private List<String> listed() {
-    ScanLockRequest all =
+  private List<String> scanLockKeys() {
+    ScanLockRequest allLocks =
         ScanLockRequest.newBuilder().setContext(CONTEXT).setMaxVersion(40).build();
-    return await(store.storage().txn().scanLock(all)).getLocksList().stream()
+    return await(store.storage().txn().scanLock(allLocks)).getLocksList().stream()
         .map(lock -> lock.getKey().toStringUtf8())
         .toList();
   }

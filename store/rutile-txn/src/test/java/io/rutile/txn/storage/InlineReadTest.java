@@ -59,7 +59,7 @@ class InlineReadTest {
   private static final ByteString VALUE = ByteString.copyFromUtf8("value");
 
   private final ManualTimers clock = new ManualTimers(1_700_000_000_000L);
-  private final HeldPool pool = new HeldPool();
+  private final ManualPool pool = new ManualPool();
   private final MemoryQuota memory = new MemoryQuota(64 << 20);
   private RocksKvEngine engine;
   private SingleEngineKv kv;
@@ -143,7 +143,7 @@ class InlineReadTest {
             .setContext(CONTEXT)
             .setValue(ByteString.copyFrom(new byte[400 << 10]));
     for (ByteString key : keys(0, 20)) {
-      settle(storage.raw().put(put.setKey(key).build()));
+      runAndAwait(storage.raw().put(put.setKey(key).build()));
     }
     RawScanRequest.Builder scan =
         RawScanRequest.newBuilder().setContext(CONTEXT).setKeyOnly(true).setReverse(true);
@@ -207,7 +207,7 @@ class InlineReadTest {
     assertThat(pool.queued()).isOne();
     pool.runAll();
     clock.advanceNanos(2_000_000_000L);
-    assertThat(settle(waiting.getFirst()).getErrors(0).hasLocked()).isTrue();
+    assertThat(runAndAwait(waiting.getFirst()).getErrors(0).hasLocked()).isTrue();
   }
 
   /**
@@ -277,7 +277,7 @@ class InlineReadTest {
     engine.compactRange(cf, Bytes.EMPTY, Bytes.EMPTY, true);
   }
 
-  private <R> R settle(CompletionStage<R> response) {
+  private <R> R runAndAwait(CompletionStage<R> response) {
     pool.runAll();
     return await(response);
   }
@@ -325,7 +325,7 @@ class InlineReadTest {
   }
 
   private void prewrite(Op op, List<ByteString> keys, ByteString value, long startTs) {
-    assertThat(settle(startPrewrite(op, keys, value, startTs)).getErrorsList()).isEmpty();
+    assertThat(runAndAwait(startPrewrite(op, keys, value, startTs)).getErrorsList()).isEmpty();
   }
 
   private CompletionStage<PrewriteResponse> startPrewrite(
@@ -354,7 +354,7 @@ class InlineReadTest {
             .setStartVersion(startTs)
             .setCommitVersion(startTs + 1)
             .build();
-    assertThat(settle(storage.txn().commit(request)).hasError()).isFalse();
+    assertThat(runAndAwait(storage.txn().commit(request)).hasError()).isFalse();
   }
 
   private static List<ByteString> keys(int from, int to) {
@@ -364,7 +364,7 @@ class InlineReadTest {
   }
 
   /** Runs tasks only in {@link #runAll}. */
-  private static final class HeldPool implements TaskPool {
+  private static final class ManualPool implements TaskPool {
     private final Queue<Runnable> tasks = new ArrayDeque<>();
 
     void runAll() {

@@ -29,12 +29,12 @@ import org.junit.jupiter.api.BeforeEach;
 abstract class PessimisticLockFixture {
   static final Context CONTEXT = Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID).build();
   static final long NO_WAIT = -1;
-  static final long SERVER_TIME = 0;
+  static final long DEFAULT_WAIT = 0;
 
   final TestStorage store = new TestStorage(APIVersion.V1);
 
   @BeforeEach
-  void lead() {
+  void becomeDetectorLeader() {
     store.storage().deadlockDetector().setLeader(true);
   }
 
@@ -128,7 +128,7 @@ abstract class PessimisticLockFixture {
     return response.getErrors(0);
   }
 
-  void pass(long millis) {
+  void advanceMillis(long millis) {
     store.clock().advanceNanos(TimeUnit.MILLISECONDS.toNanos(millis));
   }
 

@@ -28,14 +28,14 @@ class PessimisticLockTest extends PessimisticLockFixture {
     assertThat(onlyError(send(lockOf(20, "k", NO_WAIT))).getLocked().getLockVersion())
         .isEqualTo(10);
     var waiting = sendWaiting(lockOf(20, "k", 5));
-    pass(4);
+    advanceMillis(4);
     assertThat(waiting).isNotDone();
-    pass(1);
+    advanceMillis(1);
     assertThat(onlyError(waiting).getLocked().getLockVersion()).isEqualTo(10);
     assertThat(await(waiting).getExecDetailsV2().getWriteDetail().getPessimisticLockWaitNanos())
         .isEqualTo(TimeUnit.MILLISECONDS.toNanos(5));
     var longest = sendWaiting(lockOf(20, "k", 3_600_000));
-    pass(1_000);
+    advanceMillis(1_000);
     assertThat(onlyError(longest).hasLocked()).isTrue();
     assertThat(waits()).isEmpty();
   }
@@ -43,7 +43,7 @@ class PessimisticLockTest extends PessimisticLockFixture {
   @Test
   void p3AWaiterGetsAConflictWithTheHoldersCommitTs() {
     lock(10, "k");
-    var waiting = sendWaiting(lockOf(20, "k", SERVER_TIME));
+    var waiting = sendWaiting(lockOf(20, "k", DEFAULT_WAIT));
     write(10, 30, "k", "v");
     WriteConflict conflict = onlyError(waiting).getConflict();
     assertThat(conflict.getReason()).isEqualTo(WriteConflict.Reason.PessimisticRetry);
@@ -57,7 +57,7 @@ class PessimisticLockTest extends PessimisticLockFixture {
   @Test
   void aWaiterGetsAConflictWithoutCommitTsAfterARollback() {
     lock(10, "k");
-    var waiting = sendWaiting(lockOf(20, "k", SERVER_TIME));
+    var waiting = sendWaiting(lockOf(20, "k", DEFAULT_WAIT));
     rollback(10, "k");
     WriteConflict conflict = onlyError(waiting).getConflict();
     assertThat(conflict.getConflictTs()).isEqualTo(10);
@@ -69,7 +69,7 @@ class PessimisticLockTest extends PessimisticLockFixture {
     lock(10, "k");
     var waiting =
         sendWaiting(
-            lockOf(20, "k", SERVER_TIME)
+            lockOf(20, "k", DEFAULT_WAIT)
                 .setReturnValues(true)
                 .setWakeUpMode(PessimisticLockWakeUpMode.WakeUpModeForceLock));
     write(10, 30, "k", "v");
@@ -87,8 +87,8 @@ class PessimisticLockTest extends PessimisticLockFixture {
   @Test
   void aKilledStatementsWaiterDoesNotTakeTheLockAfterItsRollback() {
     lock(10, "k");
-    var killed = sendWaiting(fair(20));
-    var laterStatement = sendWaiting(fair(30).setForUpdateTs(35));
+    var killed = sendWaiting(fairLock(20));
+    var laterStatement = sendWaiting(fairLock(30).setForUpdateTs(35));
     rollback(20, "k");
     rollback(30, "k");
     assertThat(onlyError(killed).getLocked().getLockVersion()).isEqualTo(10);
@@ -100,7 +100,7 @@ class PessimisticLockTest extends PessimisticLockFixture {
   @Test
   void aRollbackWithoutKeysEndsTheWaitsOfItsTransaction() {
     lock(10, "k");
-    var killed = sendWaiting(fair(20));
+    var killed = sendWaiting(fairLock(20));
     var rollback =
         PessimisticRollbackRequest.newBuilder()
             .setContext(CONTEXT)
@@ -112,38 +112,38 @@ class PessimisticLockTest extends PessimisticLockFixture {
     lock(40, "k");
   }
 
-  private static PessimisticLockRequest.Builder fair(long startTs) {
-    return lockOf(startTs, "k", SERVER_TIME)
+  private static PessimisticLockRequest.Builder fairLock(long startTs) {
+    return lockOf(startTs, "k", DEFAULT_WAIT)
         .setWakeUpMode(PessimisticLockWakeUpMode.WakeUpModeForceLock);
   }
 
   @Test
   void aResumedWaiterThatEndsWithoutTheLockWakesTheNext() {
     lock(10, "k");
-    var gone =
+    var absentKeyWaiter =
         sendWaiting(
-            lockOf(20, "k", SERVER_TIME)
+            lockOf(20, "k", DEFAULT_WAIT)
                 .setReturnValues(true)
                 .setLockOnlyIfExists(true)
                 .setWakeUpMode(PessimisticLockWakeUpMode.WakeUpModeForceLock));
-    var next = sendWaiting(lockOf(30, "k", SERVER_TIME));
+    var next = sendWaiting(lockOf(30, "k", DEFAULT_WAIT));
     rollback(10, "k");
-    assertThat(await(gone).getErrorsList()).isEmpty();
+    assertThat(await(absentKeyWaiter).getErrorsList()).isEmpty();
     assertThat(onlyError(next).getConflict().getConflictTs()).isEqualTo(10);
   }
 
   @Test
   void p10OlderTransactionsAreWokenFirstAndTheOthersAfterTheDelay() {
     lock(10, "k");
-    var young = sendWaiting(lockOf(40, "k", SERVER_TIME));
-    var old = sendWaiting(lockOf(20, "k", SERVER_TIME));
-    var middle = sendWaiting(lockOf(30, "k", SERVER_TIME));
+    var young = sendWaiting(lockOf(40, "k", DEFAULT_WAIT));
+    var old = sendWaiting(lockOf(20, "k", DEFAULT_WAIT));
+    var middle = sendWaiting(lockOf(30, "k", DEFAULT_WAIT));
     write(10, 50, "k", "v");
     assertThat(onlyError(old).hasConflict()).isTrue();
-    pass(19);
+    advanceMillis(19);
     assertThat(middle).isNotDone();
     assertThat(young).isNotDone();
-    pass(1);
+    advanceMillis(1);
     assertThat(onlyError(middle).getConflict().getConflictCommitTs()).isEqualTo(50);
     assertThat(onlyError(young).getConflict().getConflictCommitTs()).isEqualTo(50);
   }
@@ -151,18 +151,18 @@ class PessimisticLockTest extends PessimisticLockFixture {
   @Test
   void theSweepStopsAtTheFirstWaiterThatTakesTheLock() {
     lock(10, "k");
-    var first = sendWaiting(lockOf(20, "k", SERVER_TIME));
+    var first = sendWaiting(lockOf(20, "k", DEFAULT_WAIT));
     var resumed =
         sendWaiting(
-            lockOf(30, "k", SERVER_TIME)
+            lockOf(30, "k", DEFAULT_WAIT)
                 .setWakeUpMode(PessimisticLockWakeUpMode.WakeUpModeForceLock));
-    var last = sendWaiting(lockOf(40, "k", SERVER_TIME));
+    var last = sendWaiting(lockOf(40, "k", DEFAULT_WAIT));
     rollback(10, "k");
     assertThat(onlyError(first).hasConflict()).isTrue();
-    pass(20);
+    advanceMillis(20);
     assertThat(await(resumed).getResults(0).getType())
         .isEqualTo(PessimisticLockKeyResultType.LockResultNormal);
-    pass(100);
+    advanceMillis(100);
     assertThat(last).isNotDone();
     rollback(30, "k");
     assertThat(onlyError(last).getConflict().getConflictTs()).isEqualTo(30);
@@ -172,8 +172,8 @@ class PessimisticLockTest extends PessimisticLockFixture {
   void p9TwoTransactionsDeadlock() {
     lock(10, "a");
     lock(20, "b");
-    var first = sendWaiting(lockOf(10, "b", SERVER_TIME));
-    Deadlock deadlock = onlyError(send(lockOf(20, "a", SERVER_TIME))).getDeadlock();
+    var first = sendWaiting(lockOf(10, "b", DEFAULT_WAIT));
+    Deadlock deadlock = onlyError(send(lockOf(20, "a", DEFAULT_WAIT))).getDeadlock();
     assertThat(deadlock.getLockTs()).isEqualTo(10);
     assertThat(deadlock.getLockKey()).isEqualTo(bytes("a"));
     assertThat(deadlock.getDeadlockKeyHash()).isEqualTo(KeyHash.of("b".getBytes()));
@@ -193,9 +193,9 @@ class PessimisticLockTest extends PessimisticLockFixture {
     lock(10, "a");
     lock(20, "b");
     lock(30, "c");
-    sendWaiting(lockOf(10, "b", SERVER_TIME));
-    sendWaiting(lockOf(20, "c", SERVER_TIME));
-    Deadlock deadlock = onlyError(send(lockOf(30, "a", SERVER_TIME))).getDeadlock();
+    sendWaiting(lockOf(10, "b", DEFAULT_WAIT));
+    sendWaiting(lockOf(20, "c", DEFAULT_WAIT));
+    Deadlock deadlock = onlyError(send(lockOf(30, "a", DEFAULT_WAIT))).getDeadlock();
     assertThat(deadlock.getWaitChainList())
         .extracting(WaitForEntry::getTxn)
         .containsExactly(10L, 20L, 30L);
@@ -207,17 +207,17 @@ class PessimisticLockTest extends PessimisticLockFixture {
     lock(10, "a");
     lock(20, "b");
     var ended = sendWaiting(lockOf(10, "b", 5));
-    pass(5);
+    advanceMillis(5);
     assertThat(onlyError(ended).hasLocked()).isTrue();
-    sendWaiting(lockOf(20, "a", SERVER_TIME));
+    sendWaiting(lockOf(20, "a", DEFAULT_WAIT));
   }
 
   @Test
   void firstLocksSkipDeadlockDetection() {
     lock(10, "a");
     lock(20, "b");
-    sendWaiting(lockOf(10, "b", SERVER_TIME));
-    sendWaiting(lockOf(20, "a", SERVER_TIME).setIsFirstLock(true));
+    sendWaiting(lockOf(10, "b", DEFAULT_WAIT));
+    sendWaiting(lockOf(20, "a", DEFAULT_WAIT).setIsFirstLock(true));
   }
 
   @Test
@@ -226,16 +226,16 @@ class PessimisticLockTest extends PessimisticLockFixture {
     lock(40, "x");
     var resumed =
         sendWaiting(
-            lockOf(20, "k", SERVER_TIME)
+            lockOf(20, "k", DEFAULT_WAIT)
                 .setWakeUpMode(PessimisticLockWakeUpMode.WakeUpModeForceLock));
-    var deadlocked = sendWaiting(lockOf(40, "k", SERVER_TIME));
-    var other = sendWaiting(lockOf(20, "x", SERVER_TIME));
+    var deadlocked = sendWaiting(lockOf(40, "k", DEFAULT_WAIT));
+    var other = sendWaiting(lockOf(20, "x", DEFAULT_WAIT));
     rollback(10, "k");
     assertThat(await(resumed).getErrorsList()).isEmpty();
     while (waits().stream().anyMatch(wait -> wait.getWaitForTxn() == 10)) {
       Thread.onSpinWait();
     }
-    pass(100);
+    advanceMillis(100);
     assertThat(onlyError(deadlocked).getDeadlock().getLockTs()).isEqualTo(20);
     assertThat(other).isNotDone();
   }
@@ -243,8 +243,8 @@ class PessimisticLockTest extends PessimisticLockFixture {
   @Test
   void waitersWaitForANewPrewriteLockOnTheKey() {
     lock(10, "k");
-    var first = sendWaiting(lockOf(20, "k", SERVER_TIME));
-    sendWaiting(lockOf(30, "k", SERVER_TIME));
+    var first = sendWaiting(lockOf(20, "k", DEFAULT_WAIT));
+    sendWaiting(lockOf(30, "k", DEFAULT_WAIT));
     rollback(10, "k");
     assertThat(onlyError(first).hasConflict()).isTrue();
     PrewriteRequest prewrite =
@@ -263,10 +263,10 @@ class PessimisticLockTest extends PessimisticLockFixture {
   void refreshingASharedLockKeepsWaitsOnAllHolders() {
     assertThat(await(send(shared(10, 10))).getErrorsList()).isEmpty();
     assertThat(await(send(shared(11, 11))).getErrorsList()).isEmpty();
-    assertThat(onlyError(send(lockOf(20, "k", SERVER_TIME))).hasLocked())
+    assertThat(onlyError(send(lockOf(20, "k", DEFAULT_WAIT))).hasLocked())
         .as("closes the shared lock to new holders")
         .isTrue();
-    sendWaiting(lockOf(20, "k", SERVER_TIME));
+    sendWaiting(lockOf(20, "k", DEFAULT_WAIT));
     assertThat(await(send(shared(10, 15))).getErrorsList()).isEmpty();
     assertThat(waits()).extracting(WaitForEntry::getWaitForTxn).containsExactlyInAnyOrder(10L, 11L);
   }
@@ -276,10 +276,10 @@ class PessimisticLockTest extends PessimisticLockFixture {
     lock(10, "k");
     var late =
         sendWaiting(
-            lockOf(20, "k", SERVER_TIME)
+            lockOf(20, "k", DEFAULT_WAIT)
                 .setContext(CONTEXT.toBuilder().setMaxExecutionDurationMs(100))
                 .setWakeUpMode(PessimisticLockWakeUpMode.WakeUpModeForceLock));
-    pass(200);
+    advanceMillis(200);
     rollback(10, "k");
     assertThat(await(late).getRegionError().getServerIsBusy().getReason())
         .isEqualTo("deadline is exceeded");
@@ -290,9 +290,9 @@ class PessimisticLockTest extends PessimisticLockFixture {
   void p13WaitsAreListed() {
     lock(10, "k");
     sendWaiting(
-        lockOf(20, "k", SERVER_TIME)
+        lockOf(20, "k", DEFAULT_WAIT)
             .setContext(CONTEXT.toBuilder().setResourceGroupTag(bytes("group"))));
-    pass(7);
+    advanceMillis(7);
     assertThat(waits()).hasSize(1);
     WaitForEntry wait = waits().getFirst();
     assertThat(wait.getTxn()).isEqualTo(20);
@@ -306,7 +306,7 @@ class PessimisticLockTest extends PessimisticLockFixture {
   @Test
   void waitersGetNotLeaderWhenLeadershipIsLost() {
     lock(10, "k");
-    var waiting = sendWaiting(lockOf(20, "k", SERVER_TIME));
+    var waiting = sendWaiting(lockOf(20, "k", DEFAULT_WAIT));
     store.storage().onRegionLost(SingleEngineKv.REGION_ID);
     assertThat(await(waiting).getRegionError().hasNotLeader()).isTrue();
   }

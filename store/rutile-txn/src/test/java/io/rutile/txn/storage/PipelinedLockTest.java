@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 /** Tests pessimistic locks that are replicated, but acknowledged before they are applied. */
 class PipelinedLockTest extends PessimisticLockFixture {
   @BeforeEach
-  void keepNoneInMemory() {
+  void disableInMemoryLocks() {
     store
         .storage()
         .setLocks(
@@ -65,7 +65,7 @@ class PipelinedLockTest extends PessimisticLockFixture {
   @Test
   void sharedAndUnpipelinedLocksAreAcknowledgedOnlyOnceApplied() {
     store.raftKv().holdProposals();
-    var sharer = send(shared(10, 10));
+    var sharedLock = send(shared(10, 10));
     awaitProposals(1);
     store
         .storage()
@@ -73,10 +73,10 @@ class PipelinedLockTest extends PessimisticLockFixture {
             new StorageOptions.Locks(ofSeconds(1), ofMillis(20), false, true, 1 << 20, 1 << 20));
     var exclusive = send(lockOf(20, "j", NO_WAIT));
     awaitProposals(2);
-    assertThat(sharer).isNotDone();
+    assertThat(sharedLock).isNotDone();
     assertThat(exclusive).isNotDone();
     store.raftKv().releaseProposals();
-    assertThat(await(sharer).getErrorsList()).isEmpty();
+    assertThat(await(sharedLock).getErrorsList()).isEmpty();
     assertThat(await(exclusive).getErrorsList()).isEmpty();
   }
 }

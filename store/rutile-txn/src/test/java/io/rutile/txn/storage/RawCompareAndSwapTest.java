@@ -17,15 +17,15 @@ import org.junit.jupiter.params.provider.EnumSource;
 class RawCompareAndSwapTest extends RawKvCases {
   @ParameterizedTest
   @EnumSource(names = {"V1", "V1TTL", "V2"})
-  void r11AndR12CompareAndSwap(APIVersion apiVersion) {
+  void r11AndR12SwapsOnlyIfThePreviousValueMatches(APIVersion apiVersion) {
     open(apiVersion);
     RawCASResponse created = run(cas("k", "1").setPreviousNotExist(true));
     assertThat(created.getSucceed()).isTrue();
     assertThat(created.getPreviousNotExist()).isTrue();
-    RawCASResponse refused = run(cas("k", "2").setPreviousNotExist(true));
-    assertThat(refused.getSucceed()).isFalse();
-    assertThat(refused.getPreviousNotExist()).isFalse();
-    assertThat(refused.getPreviousValue()).isEqualTo(bytes("1"));
+    RawCASResponse mismatched = run(cas("k", "2").setPreviousNotExist(true));
+    assertThat(mismatched.getSucceed()).isFalse();
+    assertThat(mismatched.getPreviousNotExist()).isFalse();
+    assertThat(mismatched.getPreviousValue()).isEqualTo(bytes("1"));
     RawCASRequest.Builder removal = cas("k", "").setPreviousValue(bytes("1")).setDelete(true);
     assertThat(run(removal).getSucceed()).isTrue();
     assertThat(value("k")).isNull();
@@ -46,9 +46,9 @@ class RawCompareAndSwapTest extends RawKvCases {
           Thread.ofPlatform()
               .start(() -> {
                 for (int i = 0; i < 50; i++) {
-                  int seen = Integer.parseInt(value("n"));
+                  int current = Integer.parseInt(value("n"));
                   RawCASResponse response =
-                      run(cas("n", "" + (seen + 1)).setPreviousValue(bytes("" + seen)));
+                      run(cas("n", "" + (current + 1)).setPreviousValue(bytes("" + current)));
                   if (response.getSucceed()) {
                     successes.incrementAndGet();
                   }

@@ -75,17 +75,17 @@ class RawGetAllTest {
             get.setKey(bytes("a")).build(),
             get.setKey(bytes("a")).setCf("bad").build());
     RawGetResponse[] responses = new RawGetResponse[requests.size()];
-    CountDownLatch all = new CountDownLatch(responses.length);
+    CountDownLatch done = new CountDownLatch(responses.length);
     raw()
         .getAll(
             requests.stream().map(RawGet::of).toList(),
-            (indexes, answered) -> {
+            (indexes, batch) -> {
               for (int i = 0; i < indexes.length; i++) {
-                responses[indexes[i]] = answered.get(i);
-                all.countDown();
+                responses[indexes[i]] = batch.get(i);
+                done.countDown();
               }
             });
-    assertThat(all.await(20, TimeUnit.SECONDS)).isTrue();
+    assertThat(done.await(20, TimeUnit.SECONDS)).isTrue();
     assertThat(responses[0].getValue()).isEqualTo(bytes("2"));
     assertThat(responses[1].getRegionError().hasRegionNotFound()).isTrue();
     assertThat(responses[2].getNotFound()).isTrue();
@@ -97,15 +97,15 @@ class RawGetAllTest {
   void aCachedRowIsServedOnTheCallingThreadUntilItIsWritten() {
     put("a", "1");
     assertThat(get("a").getValue()).isEqualTo(bytes("1"));
-    assertThat(getNow("a")).isEqualTo(RawGetResponse.newBuilder().setValue(bytes("1")).build());
+    assertThat(getInline("a")).isEqualTo(RawGetResponse.newBuilder().setValue(bytes("1")).build());
     assertThat(store.raftKv().hits()).isOne();
-    assertThat(getNow("b")).isNull();
+    assertThat(getInline("b")).isNull();
     put("a", "2");
-    assertThat(getNow("a")).isNull();
+    assertThat(getInline("a")).isNull();
     assertThat(get("a").getValue()).isEqualTo(bytes("2"));
-    assertThat(getNow("a")).isNotNull();
+    assertThat(getInline("a")).isNotNull();
     store.raftKv().setLeased(false);
-    assertThat(getNow("a")).isNull();
+    assertThat(getInline("a")).isNull();
   }
 
   @Test
@@ -114,23 +114,23 @@ class RawGetAllTest {
     store = new TestStorage(APIVersion.V1TTL);
     put("a", "1", 10);
     assertThat(get("a").getValue()).isEqualTo(bytes("1"));
-    assertThat(getNow("a")).isEqualTo(RawGetResponse.newBuilder().setValue(bytes("1")).build());
+    assertThat(getInline("a")).isEqualTo(RawGetResponse.newBuilder().setValue(bytes("1")).build());
     store.clock().advanceNanos(TimeUnit.SECONDS.toNanos(10));
-    assertThat(getNow("a")).isEqualTo(RawGetResponse.newBuilder().setNotFound(true).build());
+    assertThat(getInline("a")).isEqualTo(RawGetResponse.newBuilder().setNotFound(true).build());
   }
 
   /** Returns the response if it is produced on the calling thread, otherwise null. */
-  private @Nullable RawGetResponse getNow(String key) {
+  private @Nullable RawGetResponse getInline(String key) {
     Thread caller = Thread.currentThread();
-    AtomicReference<@Nullable RawGetResponse> now = new AtomicReference<>();
+    AtomicReference<@Nullable RawGetResponse> inlineResponse = new AtomicReference<>();
     raw()
         .getAll(
             List.of(new RawGet(CONTEXT, bytes(key).toByteArray(), "")),
             (indexes, responses) -> {
               if (Thread.currentThread() == caller) {
-                now.set(responses.getFirst());
+                inlineResponse.set(responses.getFirst());
               }
             });
-    return now.get();
+    return inlineResponse.get();
   }
 }

@@ -105,14 +105,14 @@ abstract class RawKvCases {
   }
 
   List<String> asStrings(List<KvPair> pairs) {
-    List<String> asStrings = new ArrayList<>();
+    List<String> strings = new ArrayList<>();
     int skip = key("").size();
     for (KvPair pair : pairs) {
       assertThat(pair.hasError()).as(pair.getError().getAbort()).isFalse();
-      asStrings.add(
+      strings.add(
           pair.getKey().substring(skip).toStringUtf8() + "=" + pair.getValue().toStringUtf8());
     }
-    return asStrings;
+    return strings;
   }
 
   RawGetKeyTTLResponse ttl(String key) {

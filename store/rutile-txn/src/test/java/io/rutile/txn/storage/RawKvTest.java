@@ -104,10 +104,10 @@ class RawKvTest extends RawKvCases {
       puts.add(rawPut(context, name, name + puts.size()));
     }
     puts.add(rawPut(context.toBuilder().setRegionId(9).build(), "d", "elsewhere"));
-    List<RawPutResponse> answers = putAll(puts);
-    assertThat(answers.get(2).getError()).contains("key");
-    assertThat(answers.get(5).getRegionError().getRegionNotFound().getRegionId()).isEqualTo(9);
-    assertThat(List.of(answers.get(0), answers.get(1), answers.get(3), answers.get(4)))
+    List<RawPutResponse> results = putAll(puts);
+    assertThat(results.get(2).getError()).contains("key");
+    assertThat(results.get(5).getRegionError().getRegionNotFound().getRegionId()).isEqualTo(9);
+    assertThat(List.of(results.get(0), results.get(1), results.get(3), results.get(4)))
         .containsOnly(RawPutResponse.getDefaultInstance());
     assertThat(value("a")).isEqualTo("a4");
     assertThat(value("b")).isEqualTo("b1");
@@ -120,13 +120,13 @@ class RawKvTest extends RawKvCases {
     store.close();
     store = new TestStorage(APIVersion.V1, key("b").toByteArray(), key("y").toByteArray());
     Context context = context();
-    List<RawPutResponse> answers =
+    List<RawPutResponse> results =
         putAll(
             List.of(
                 rawPut(context, "c", "1"), rawPut(context, "z", "2"), rawPut(context, "d", "3")));
-    assertThat(answers.get(0)).isEqualTo(RawPutResponse.getDefaultInstance());
-    assertThat(answers.get(1).getRegionError().getKeyNotInRegion().getKey()).isEqualTo(key("z"));
-    assertThat(answers.get(2)).isEqualTo(RawPutResponse.getDefaultInstance());
+    assertThat(results.get(0)).isEqualTo(RawPutResponse.getDefaultInstance());
+    assertThat(results.get(1).getRegionError().getKeyNotInRegion().getKey()).isEqualTo(key("z"));
+    assertThat(results.get(2)).isEqualTo(RawPutResponse.getDefaultInstance());
     assertThat(value("c")).isEqualTo("1");
     assertThat(value("d")).isEqualTo("3");
   }
@@ -134,9 +134,9 @@ class RawKvTest extends RawKvCases {
   @Test
   void r3PutsOfAFailedProposalAreUndetermined() {
     store.raftKv().failNextProposal(new IllegalStateException("broken"));
-    List<RawPutResponse> answers =
+    List<RawPutResponse> results =
         putAll(List.of(rawPut(context(), "a", "1"), rawPut(context(), "b", "2")));
-    assertThat(answers).allMatch(answer -> answer.getRegionError().hasUndeterminedResult());
+    assertThat(results).allMatch(result -> result.getRegionError().hasUndeterminedResult());
   }
 
   private RawPut rawPut(Context context, String name, String value) {
@@ -145,19 +145,19 @@ class RawKvTest extends RawKvCases {
 
   /** Returns the responses in request order, and asserts that each arrives once. */
   private List<RawPutResponse> putAll(List<RawPut> puts) {
-    Map<Integer, RawPutResponse> answers = new ConcurrentHashMap<>();
-    CountDownLatch open = new CountDownLatch(puts.size());
+    Map<Integer, RawPutResponse> results = new ConcurrentHashMap<>();
+    CountDownLatch pending = new CountDownLatch(puts.size());
     raw()
         .putAll(
             puts,
             (positions, responses) -> {
               for (int i = 0; i < positions.length; i++) {
-                assertThat(answers.put(positions[i], responses.get(i))).isNull();
-                open.countDown();
+                assertThat(results.put(positions[i], responses.get(i))).isNull();
+                pending.countDown();
               }
             });
-    org.awaitility.Awaitility.await().until(() -> open.getCount() == 0);
-    return IntStream.range(0, puts.size()).mapToObj(answers::get).toList();
+    org.awaitility.Awaitility.await().until(() -> pending.getCount() == 0);
+    return IntStream.range(0, puts.size()).mapToObj(results::get).toList();
   }
 
   @ParameterizedTest
@@ -345,7 +345,7 @@ class RawKvTest extends RawKvCases {
   }
 
   @Test
-  void r18OtherRegionsAreRefused() {
+  void r18KeysOfOtherRegionsAreRejected() {
     store.close();
     store = new TestStorage(APIVersion.V1, "b".getBytes(), "m".getBytes());
     assertThat(get("a").getRegionError().hasKeyNotInRegion()).isTrue();

@@ -66,9 +66,9 @@ class RawScanTest extends RawKvCases {
     assertThat(asStrings(await(raw().batchScan(request.build())).getKvsList()))
         .containsExactly("a=a", "c=c");
     request.setReverse(true);
-    List<KvPair> refused = await(raw().batchScan(request.build())).getKvsList();
-    assertThat(refused).hasSize(1);
-    assertThat(refused.getFirst().getError().getAbort()).contains("Invalid KeyRanges");
+    List<KvPair> errorPairs = await(raw().batchScan(request.build())).getKvsList();
+    assertThat(errorPairs).hasSize(1);
+    assertThat(errorPairs.getFirst().getError().getAbort()).contains("Invalid KeyRanges");
   }
 
   /** Clients send such ranges if they repeat a range or have a stale end key for the region. */

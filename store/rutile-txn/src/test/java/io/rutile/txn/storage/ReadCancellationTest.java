@@ -52,12 +52,12 @@ class ReadCancellationTest {
 
   @Test
   void readStopsWhenTheClientDisconnects() {
-    expectEnd(() -> checks.incrementAndGet() >= CHECKS, "deadline is exceeded");
+    expectCancellation(() -> checks.incrementAndGet() >= CHECKS, "deadline is exceeded");
   }
 
   @Test
   void readStopsAtItsDeadline() {
-    expectEnd(
+    expectCancellation(
         () -> {
           if (checks.incrementAndGet() == CHECKS) {
             store.clock().advanceNanos(2_000_000_000L);
@@ -70,7 +70,7 @@ class ReadCancellationTest {
   @Test
   void readStopsWhenTheStoreCloses() {
     CompletableFuture<Void> stopped = new CompletableFuture<>();
-    expectEnd(
+    expectCancellation(
         () -> {
           if (checks.incrementAndGet() == CHECKS) {
             Thread.ofPlatform()
@@ -89,19 +89,21 @@ class ReadCancellationTest {
     await(stopped);
   }
 
-  private void expectEnd(BooleanSupplier gone, String text) {
-    expectEnd(gone, text, List.of(this::rawBatchGet, this::rawScan, this::batchGet));
+  private void expectCancellation(BooleanSupplier isDisconnected, String text) {
+    expectCancellation(
+        isDisconnected, text, List.of(this::rawBatchGet, this::rawScan, this::batchGet));
   }
 
-  private void expectEnd(
-      BooleanSupplier gone, String text, List<Supplier<CompletionStage<Error>>> reads) {
+  private void expectCancellation(
+      BooleanSupplier isDisconnected, String text, List<Supplier<CompletionStage<Error>>> reads) {
     RawBatchPutRequest.Builder put = RawBatchPutRequest.newBuilder().setContext(CONTEXT);
     KEYS.forEach(key -> put.addPairs(KvPair.newBuilder().setKey(key).setValue(key)));
     assertThat(await(store.storage().raw().batchPut(put.build())).getError()).isEmpty();
     for (Supplier<CompletionStage<Error>> read : reads) {
       checks.set(0);
       CompletableFuture<Error> error = new CompletableFuture<>();
-      RequestScope.run(gone, () -> false, null, () -> read.get().thenAccept(error::complete));
+      RequestScope.run(
+          isDisconnected, () -> false, null, () -> read.get().thenAccept(error::complete));
       assertThat(await(error).toString()).contains(text);
       assertThat(checks.get()).isEqualTo(CHECKS);
     }
@@ -113,7 +115,7 @@ class ReadCancellationTest {
             .storage()
             .raw()
             .batchGet(RawBatchGetRequest.newBuilder().setContext(CONTEXT).addAllKeys(KEYS).build()),
-        answer -> answer.getRegionError());
+        response -> response.getRegionError());
   }
 
   private CompletionStage<Error> rawScan() {
@@ -128,7 +130,7 @@ class ReadCancellationTest {
                     .setEndKey(KEYS.getLast())
                     .setLimit(KEYS.size())
                     .build()),
-        answer -> answer.getRegionError());
+        response -> response.getRegionError());
   }
 
   private CompletionStage<Error> batchGet() {
@@ -136,11 +138,11 @@ class ReadCancellationTest {
         BatchGetRequest.newBuilder().setContext(CONTEXT).setVersion(store.tso());
     KEYS.forEach(key -> request.addKeys(ByteString.copyFromUtf8("x").concat(key)));
     return error(
-        store.storage().txn().batchGet(request.build()), answer -> answer.getRegionError());
+        store.storage().txn().batchGet(request.build()), response -> response.getRegionError());
   }
 
   private static <R> CompletionStage<Error> error(
-      CompletionStage<R> answer, Function<R, Error> error) {
-    return answer.thenApply(error);
+      CompletionStage<R> response, Function<R, Error> error) {
+    return response.thenApply(error);
   }
 }

@@ -80,10 +80,10 @@ class RequestMemoryTest {
   }
 
   /** Waits for the response, and checks that the request has already released its memory. */
-  private <T> T answerTo(CompletionStage<T> read) {
-    T answer = await(read);
+  private <T> T awaitAndCheckReleased(CompletionStage<T> read) {
+    T response = await(read);
     assertThat(memory.usedBytes()).isZero();
-    return answer;
+    return response;
   }
 
   private void putRaw() {
@@ -102,7 +102,7 @@ class RequestMemoryTest {
   }
 
   private RawScanResponse scan(RawScanRequest.Builder request) {
-    return answerTo(store.storage().raw().scan(request.setContext(CONTEXT).build()));
+    return awaitAndCheckReleased(store.storage().raw().scan(request.setContext(CONTEXT).build()));
   }
 
   @Test
@@ -123,12 +123,12 @@ class RequestMemoryTest {
                 .setLimit(ROWS))
             .getRegionError());
     assertTooLarge(
-        answerTo(
+        awaitAndCheckReleased(
                 raw.batchGet(
                     RawBatchGetRequest.newBuilder().setContext(CONTEXT).addAllKeys(KEYS).build()))
             .getRegionError());
     assertTooLarge(
-        answerTo(
+        awaitAndCheckReleased(
                 raw.batchScan(
                     RawBatchScanRequest.newBuilder()
                         .setContext(CONTEXT)
@@ -160,10 +160,11 @@ class RequestMemoryTest {
             .setContext(CONTEXT)
             .setStartKey(KEYS.getFirst())
             .setVersion(store.tso());
-    assertTooLarge(answerTo(txn.scan(scan.setLimit(ROWS).build())).getError());
-    assertThat(answerTo(txn.scan(scan.setLimit(5).build())).getPairsCount()).isEqualTo(5);
+    assertTooLarge(awaitAndCheckReleased(txn.scan(scan.setLimit(ROWS).build())).getError());
+    assertThat(awaitAndCheckReleased(txn.scan(scan.setLimit(5).build())).getPairsCount())
+        .isEqualTo(5);
     assertTooLarge(
-        answerTo(
+        awaitAndCheckReleased(
                 txn.batchGet(
                     BatchGetRequest.newBuilder()
                         .setContext(CONTEXT)
@@ -180,8 +181,10 @@ class RequestMemoryTest {
             .setPrimaryLock(KEYS.getFirst())
             .setReturnValues(true);
     KEYS.forEach(key -> lock.addMutationsBuilder().setOp(Op.PessimisticLock).setKey(key));
-    assertTooLarge(answerTo(txn.pessimisticLock(lock.build())).getErrors(0));
-    assertThat(answerTo(txn.pessimisticLock(lock.setReturnValues(false).build())).getErrorsList())
+    assertTooLarge(awaitAndCheckReleased(txn.pessimisticLock(lock.build())).getErrors(0));
+    assertThat(
+            awaitAndCheckReleased(txn.pessimisticLock(lock.setReturnValues(false).build()))
+                .getErrorsList())
         .isEmpty();
   }
 
@@ -190,7 +193,7 @@ class RequestMemoryTest {
     TxnKv txn = store.storage().txn();
     PrewriteRequest.Builder put = prewrite(KEYS.getFirst()).setTryOnePc(true);
     put.addMutationsBuilder().setOp(Op.Put).setKey(KEYS.getFirst()).setValue(VALUE);
-    assertThat(answerTo(txn.prewrite(put.build())).getOnePcCommitTs()).isPositive();
+    assertThat(awaitAndCheckReleased(txn.prewrite(put.build())).getOnePcCommitTs()).isPositive();
     long lockTs = store.tso();
     PessimisticLockRequest lock =
         PessimisticLockRequest.newBuilder()
@@ -209,7 +212,8 @@ class RequestMemoryTest {
     assertThat(whileBacklogged(() -> txn.pessimisticLock(lock)).getRegionError())
         .matches(Error::hasServerIsBusy);
 
-    assertThat(answerTo(txn.pessimisticLock(lock)).getValuesList()).containsExactly(VALUE);
+    assertThat(awaitAndCheckReleased(txn.pessimisticLock(lock)).getValuesList())
+        .containsExactly(VALUE);
 
     PessimisticRollbackRequest unlock =
         PessimisticRollbackRequest.newBuilder()
@@ -268,7 +272,7 @@ class RequestMemoryTest {
     assertThat(await(store.storage().raw().scan(scan)).getRegionError())
         .matches(Error::hasServerIsBusy);
     memory.release(900 << 10);
-    assertThat(answerTo(store.storage().raw().scan(scan)).getKvsCount()).isEqualTo(8);
+    assertThat(awaitAndCheckReleased(store.storage().raw().scan(scan)).getKvsCount()).isEqualTo(8);
   }
 
   @Test
@@ -294,7 +298,7 @@ class RequestMemoryTest {
     }
     MvccGetByKeyRequest request =
         MvccGetByKeyRequest.newBuilder().setContext(CONTEXT).setKey(KEYS.getFirst()).build();
-    assertThat(answerTo(txn.mvccGetByKey(request)).getError())
+    assertThat(awaitAndCheckReleased(txn.mvccGetByKey(request)).getError())
         .contains("server.grpc-memory-pool-quota");
   }
 
@@ -304,22 +308,22 @@ class RequestMemoryTest {
     TxnKv txn = store.storage().txn();
     PrewriteRequest.Builder prewrite = prewrite(VALUE);
     KEYS.forEach(key -> prewrite.addMutationsBuilder().setOp(Op.Put).setKey(key));
-    assertTooLarge(answerTo(txn.prewrite(prewrite.build())).getErrors(0));
+    assertTooLarge(awaitAndCheckReleased(txn.prewrite(prewrite.build())).getErrors(0));
     memory.setLimitBytes(8 << 20);
-    assertThat(answerTo(txn.prewrite(prewrite.build())).getErrorsList()).isEmpty();
+    assertThat(awaitAndCheckReleased(txn.prewrite(prewrite.build())).getErrorsList()).isEmpty();
     memory.setLimitBytes(2 << 20);
     ScanLockRequest scan =
         ScanLockRequest.newBuilder().setContext(CONTEXT).setMaxVersion(store.tso()).build();
-    assertTooLarge(answerTo(txn.scanLock(scan)).getError());
+    assertTooLarge(awaitAndCheckReleased(txn.scanLock(scan)).getError());
 
     ResolveLockRequest rollBack =
         ResolveLockRequest.newBuilder()
             .setContext(CONTEXT)
             .setStartVersion(prewrite.getStartVersion())
             .build();
-    assertThat(answerTo(txn.resolveLock(rollBack)).hasError()).isFalse();
-    assertThat(answerTo(txn.scanLock(scan)))
-        .matches(left -> !left.hasError() && left.getLocksCount() == 0);
+    assertThat(awaitAndCheckReleased(txn.resolveLock(rollBack)).hasError()).isFalse();
+    assertThat(awaitAndCheckReleased(txn.scanLock(scan)))
+        .matches(response -> !response.hasError() && response.getLocksCount() == 0);
   }
 
   @Test

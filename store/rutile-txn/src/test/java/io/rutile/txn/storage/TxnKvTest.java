@@ -162,9 +162,9 @@ class TxnKvTest {
     long first = store.tso();
     prewrite(prewriteOf(first, "a", "1"));
     assertThat(commit(first, store.tso(), "a").getExecDetailsV2().hasWriteDetail()).isTrue();
-    PrewriteResponse over = prewrite(prewriteOf(store.tso(), "a", "2"));
-    assertThat(over.getExecDetailsV2().hasWriteDetail()).isTrue();
-    assertThat(over.getExecDetailsV2().getScanDetailV2().getTotalVersions()).isPositive();
+    PrewriteResponse overwrite = prewrite(prewriteOf(store.tso(), "a", "2"));
+    assertThat(overwrite.getExecDetailsV2().hasWriteDetail()).isTrue();
+    assertThat(overwrite.getExecDetailsV2().getScanDetailV2().getTotalVersions()).isPositive();
   }
 
   /** Clients increment one counter and retry on conflict. No commit may be lost. */
@@ -196,8 +196,8 @@ class TxnKvTest {
     if (read.hasError()) {
       return false;
     }
-    int seen = read.getNotFound() ? 0 : Integer.parseInt(read.getValue().toStringUtf8());
-    if (prewrite(prewriteOf(start, key, String.valueOf(seen + 1))).getErrorsCount() > 0) {
+    int current = read.getNotFound() ? 0 : Integer.parseInt(read.getValue().toStringUtf8());
+    if (prewrite(prewriteOf(start, key, String.valueOf(current + 1))).getErrorsCount() > 0) {
       return false;
     }
     CommitResponse response = commit(start, store.tso(), key);
@@ -317,7 +317,7 @@ class TxnKvTest {
   }
 
   @Test
-  void pendingWritesBeyondTheThresholdAreRefusedButNotThoseOfHighPriority() {
+  void pendingWritesBeyondTheThresholdAreRejectedUnlessHighPriority() {
     store.raftKv().holdProposals();
     store.storage().setWriteLimits(1, 256L << 20);
     var held = txn().prewrite(prewriteOf(store.tso(), "a", "1").build());
@@ -336,7 +336,7 @@ class TxnKvTest {
   }
 
   @Test
-  void commandsThatWaitForLatchesAreRefusedAtTheirDeadline() {
+  void commandsWaitingForLatchesFailAtTheirDeadline() {
     store.raftKv().holdProposals();
     var first = txn().prewrite(prewriteOf(store.tso(), "k", "v").build());
     PrewriteRequest.Builder late = prewriteOf(store.tso(), "k", "w");
@@ -371,17 +371,17 @@ class TxnKvTest {
               .build());
     }
     GetResponse[] responses = new GetResponse[3];
-    CountDownLatch all = new CountDownLatch(3);
+    CountDownLatch done = new CountDownLatch(3);
     txn()
         .getAll(
             requests,
-            (indexes, answered) -> {
+            (indexes, batch) -> {
               for (int i = 0; i < indexes.length; i++) {
-                responses[indexes[i]] = answered.get(i);
-                all.countDown();
+                responses[indexes[i]] = batch.get(i);
+                done.countDown();
               }
             });
-    assertThat(all.await(20, TimeUnit.SECONDS)).isTrue();
+    assertThat(done.await(20, TimeUnit.SECONDS)).isTrue();
     assertThat(responses[0].getValue()).isEqualTo(bytes("1"));
     assertThat(responses[1].getError().hasLocked()).isTrue();
     assertThat(responses[2].getNotFound()).isTrue();
@@ -395,27 +395,27 @@ class TxnKvTest {
     long before = store.tso();
     long committed = store.tso();
     commit(start, committed, "a");
-    assertThat(getNow("a", store.tso())).isNull();
+    assertThat(getInline("a", store.tso())).isNull();
     assertThat(await(txn().get(getOf("a", store.tso()))).getValue()).isEqualTo(bytes("1"));
     long version = store.tso();
-    GetResponse hot = getNow("a", version);
-    assertThat(hot).isNotNull();
-    assertThat(hot.getValue()).isEqualTo(bytes("1"));
-    assertThat(hot.getExecDetailsV2().getScanDetailV2().getProcessedVersions()).isOne();
+    GetResponse cached = getInline("a", version);
+    assertThat(cached).isNotNull();
+    assertThat(cached.getValue()).isEqualTo(bytes("1"));
+    assertThat(cached.getExecDetailsV2().getScanDetailV2().getProcessedVersions()).isOne();
     assertThat(store.storage().concurrency().maxTs()).isEqualTo(version);
-    assertThat(getNow("a", before)).isNull();
+    assertThat(getInline("a", before)).isNull();
     assertThat(await(txn().get(getOf("a", before))).getNotFound()).isTrue();
 
     long next = store.tso();
     prewrite(prewriteOf(next, "a", "2"));
-    assertThat(getNow("a", store.tso())).isNull();
+    assertThat(getInline("a", store.tso())).isNull();
     assertThat(await(txn().get(getOf("a", store.tso()))).getError().hasLocked()).isTrue();
-    assertThat(getNow("a", store.tso())).isNull();
+    assertThat(getInline("a", store.tso())).isNull();
     commit(next, store.tso(), "a");
     assertThat(await(txn().get(getOf("a", store.tso()))).getValue()).isEqualTo(bytes("2"));
-    hot = getNow("a", store.tso());
-    assertThat(hot).isNotNull();
-    assertThat(hot.getValue()).isEqualTo(bytes("2"));
+    cached = getInline("a", store.tso());
+    assertThat(cached).isNotNull();
+    assertThat(cached.getValue()).isEqualTo(bytes("2"));
   }
 
   @Test
@@ -428,8 +428,8 @@ class TxnKvTest {
     prewrite(prewriteOf(second, "a", "2"));
     commit(second, store.tso(), "a");
     assertThat(await(txn().get(getOf("a", between))).getValue()).isEqualTo(bytes("1"));
-    assertThat(getNow("a", between)).isNull();
-    assertThat(getNow("a", store.tso())).isNull();
+    assertThat(getInline("a", between)).isNull();
+    assertThat(getInline("a", store.tso())).isNull();
   }
 
   private static GetRequest getOf(String key, long version) {
@@ -441,22 +441,22 @@ class TxnKvTest {
   }
 
   /** Returns the response if it is produced on the calling thread, otherwise null. */
-  private @Nullable GetResponse getNow(String key, long version) {
+  private @Nullable GetResponse getInline(String key, long version) {
     Thread caller = Thread.currentThread();
-    AtomicReference<@Nullable GetResponse> now = new AtomicReference<>();
+    AtomicReference<@Nullable GetResponse> inlineResponse = new AtomicReference<>();
     txn()
         .getAll(
             List.of(getOf(key, version)),
             (indexes, responses) -> {
               if (Thread.currentThread() == caller) {
-                now.set(responses.getFirst());
+                inlineResponse.set(responses.getFirst());
               }
             });
-    return now.get();
+    return inlineResponse.get();
   }
 
   @Test
-  void t29DeleteRangeRemovesEverythingAndNotifyOnlyNothing() {
+  void t29DeleteRangeRemovesEverythingUnlessNotifyOnly() {
     long start = store.tso();
     prewrite(prewriteOf(start, "a", "1", "b", "2"));
     commit(start, store.tso(), "a");
@@ -474,7 +474,7 @@ class TxnKvTest {
   }
 
   @Test
-  void t30UnsafeDestroyRangeWorksOnThisStoreAndRefusesOpenRanges() {
+  void t30UnsafeDestroyRangeIsLocalAndRejectsUnboundedRanges() {
     long start = store.tso();
     prewrite(prewriteOf(start, "a", "1"));
     commit(start, store.tso(), "a");
@@ -521,7 +521,7 @@ class TxnKvTest {
         txn()
             .prewrite(prewriteOf(store.tso(), "k", "v").setUseAsyncCommit(true).build())
             .toCompletableFuture();
-    await(prewrite.handle((response, broken) -> true));
+    await(prewrite.handle((response, error) -> true));
     return get("k", store.tso());
   }
 

@@ -34,8 +34,8 @@ public final class CompactingEngine extends ForwardingEngine {
 
   @Override
   public CompactionCost compactionCost(Cf cf, byte[] start, byte[] end) {
-    CompactionCost own = super.compactionCost(cf, start, end);
-    return new CompactionCost(own.rangeBytes(), own.fileBytes() + neighborBytes);
+    CompactionCost cost = super.compactionCost(cf, start, end);
+    return new CompactionCost(cost.rangeBytes(), cost.fileBytes() + neighborBytes);
   }
 
   /** The number of manual compactions of the write CF. */

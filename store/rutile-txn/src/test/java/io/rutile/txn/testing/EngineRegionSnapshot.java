@@ -26,17 +26,17 @@ public record EngineRegionSnapshot(
     long dataVersion,
     boolean maxTsSynced,
     long flashbackStartTs,
-    Keeper keeper)
+    RowCacheSink rowCacheSink)
     implements RegionSnapshot {
 
   /** Receives the rows that reads offer to the row cache. */
-  public interface Keeper {
-    void keep(Cf cf, byte[] encodedKey, CachedRow row);
+  public interface RowCacheSink {
+    void cacheRow(Cf cf, byte[] encodedKey, CachedRow row);
   }
 
   @Override
-  public void keep(Cf cf, byte[] encodedKey, CachedRow row) {
-    keeper.keep(cf, encodedKey, row);
+  public void cacheRow(Cf cf, byte[] encodedKey, CachedRow row) {
+    rowCacheSink.cacheRow(cf, encodedKey, row);
   }
 
   @Override

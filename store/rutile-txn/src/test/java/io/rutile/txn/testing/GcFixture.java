@@ -51,7 +51,7 @@ public final class GcFixture {
 
   public GcWorker newWorker(VersionFilter filter, GcThreads threads) {
     return new GcWorker(
-        new GcWorker.Parts(
+        new GcWorker.Dependencies(
             () -> CompletableFuture.completedFuture(SafePoints.ofCluster(safePoint)),
             () -> List.of(new LocalRegions.LocalRegion(1, Bytes.EMPTY, Bytes.EMPTY, appliedIndex)),
             engine,

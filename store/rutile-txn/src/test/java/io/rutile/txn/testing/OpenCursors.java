@@ -49,6 +49,8 @@ public final class OpenCursors {
       open.add(iterator);
       return track(EngineIterator.class, iterator);
     }
-    return result instanceof EngineSnapshot taken ? track(EngineSnapshot.class, taken) : result;
+    return result instanceof EngineSnapshot snapshot
+        ? track(EngineSnapshot.class, snapshot)
+        : result;
   }
 }

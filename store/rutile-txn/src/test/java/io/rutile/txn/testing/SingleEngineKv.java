@@ -41,15 +41,15 @@ public final class SingleEngineKv implements RaftKv {
 
   private record RowKey(Cf cf, String key) {}
 
-  private record KeptRow(long index, CachedRow row) {}
+  private record CacheEntry(long index, CachedRow row) {}
 
-  private record Held(WriteBatchData data, CompletableFuture<Applied> reply) {}
+  private record HeldProposal(WriteBatchData data, CompletableFuture<Applied> reply) {}
 
   private final KvEngine engine;
   private final long regionId;
   private final byte[] start;
   private final byte[] end;
-  private final List<Held> held = new ArrayList<>();
+  private final List<HeldProposal> held = new ArrayList<>();
   private boolean holding;
   private @Nullable RuntimeException nextFailure;
   private volatile long term = 6;
@@ -59,7 +59,7 @@ public final class SingleEngineKv implements RaftKv {
   private volatile boolean almostFull;
   private volatile boolean leased = true;
   private volatile @Nullable Error nextReadError;
-  private final Map<RowKey, KeptRow> rows = new ConcurrentHashMap<>();
+  private final Map<RowKey, CacheEntry> rows = new ConcurrentHashMap<>();
   private final AtomicInteger hits = new AtomicInteger();
 
   public SingleEngineKv(KvEngine engine) {
@@ -90,23 +90,23 @@ public final class SingleEngineKv implements RaftKv {
 
   /** Drops the held proposals, as a leader change may. */
   public void loseProposals() {
-    List<Held> lost;
+    List<HeldProposal> dropped;
     synchronized (this) {
       holding = false;
-      lost = List.copyOf(held);
+      dropped = List.copyOf(held);
       held.clear();
     }
-    lost.forEach(write -> write.reply().completeExceptionally(RegionErrors.staleCommand()));
+    dropped.forEach(write -> write.reply().completeExceptionally(RegionErrors.staleCommand()));
   }
 
   public void releaseProposals() {
-    List<Held> due;
+    List<HeldProposal> released;
     synchronized (this) {
       holding = false;
-      due = List.copyOf(held);
+      released = List.copyOf(held);
       held.clear();
     }
-    due.forEach(write -> apply(write.data(), write.reply()));
+    released.forEach(write -> apply(write.data(), write.reply()));
   }
 
   public void setAlmostFull(boolean full) {
@@ -147,22 +147,22 @@ public final class SingleEngineKv implements RaftKv {
       return CompletableFuture.failedFuture(RegionErrors.regionNotFound(region));
     }
     // Read the index first: the snapshot may be newer than its index, but never older.
-    long held = index;
-    EngineSnapshot taken = engineSnapshot();
+    long snapshotIndex = index;
+    EngineSnapshot snapshot = engineSnapshot();
     return CompletableFuture.completedFuture(
         new EngineRegionSnapshot(
-            taken,
+            snapshot,
             regionId,
             start,
             end,
             term,
-            held,
+            snapshotIndex,
             maxTsSynced,
             flashbackStartTs,
             engine.cachedRows() != null
-                ? taken::offerToRowCache
+                ? snapshot::offerToRowCache
                 : (cf, key, row) ->
-                    rows.put(new RowKey(cf, Bytes.hex(key)), new KeptRow(held, row))));
+                    rows.put(new RowKey(cf, Bytes.hex(key)), new CacheEntry(snapshotIndex, row))));
   }
 
   private EngineSnapshot engineSnapshot() {
@@ -185,9 +185,10 @@ public final class SingleEngineKv implements RaftKv {
   }
 
   @Override
-  public @Nullable Leading leading(byte[] encodedKey) {
+  public @Nullable LeaderRegion findLeaderRegion(byte[] encodedKey) {
     return Bytes.inRange(encodedKey, start, end)
-        ? new Leading(Context.newBuilder().setRegionId(regionId).build(), new KeyRange(start, end))
+        ? new LeaderRegion(
+            Context.newBuilder().setRegionId(regionId).build(), new KeyRange(start, end))
         : null;
   }
 
@@ -207,7 +208,7 @@ public final class SingleEngineKv implements RaftKv {
       }
 
       @Override
-      public boolean confirm() {
+      public boolean validate() {
         return leased;
       }
     };
@@ -218,8 +219,8 @@ public final class SingleEngineKv implements RaftKv {
     if (cache != null) {
       return Bytes.inRange(encodedKey, start, end) ? cache.find(cf, encodedKey) : null;
     }
-    KeptRow kept = rows.get(new RowKey(cf, Bytes.hex(encodedKey)));
-    return kept == null || kept.index() != index ? null : kept.row();
+    CacheEntry entry = rows.get(new RowKey(cf, Bytes.hex(encodedKey)));
+    return entry == null || entry.index() != index ? null : entry.row();
   }
 
   @Override
@@ -260,7 +261,7 @@ public final class SingleEngineKv implements RaftKv {
       }
       onProposed.run();
       if (holding) {
-        held.add(new Held(data, reply));
+        held.add(new HeldProposal(data, reply));
         return reply;
       }
     }
@@ -269,14 +270,14 @@ public final class SingleEngineKv implements RaftKv {
   }
 
   private void apply(WriteBatchData data, CompletableFuture<Applied> reply) {
-    Applied where;
+    Applied applied;
     try {
-      where = apply(data);
+      applied = apply(data);
     } catch (RuntimeException e) {
       reply.completeExceptionally(e);
       return;
     }
-    reply.complete(where);
+    reply.complete(applied);
   }
 
   /** Applies a write without checking the term. */

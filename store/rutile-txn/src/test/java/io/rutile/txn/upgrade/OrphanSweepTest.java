@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class OrphanSweepTest {
-  private static final byte[] LONG = new byte[300];
+  private static final byte[] LONG_VALUE = new byte[300];
   private static final byte[] PROGRESS = {1, 0x7f};
 
   private final MemoryKvEngine engine = new MemoryKvEngine();
@@ -53,9 +53,9 @@ class OrphanSweepTest {
   }
 
   private GcSettings settings(boolean sweeps) {
-    GcSettings usual = GcSettings.defaults();
+    GcSettings defaults = GcSettings.defaults();
     return new GcSettings(
-        1, 3, 0, true, 1.1, sweeps, assumeNoRawData, usual.compactAt(), usual.pollInterval());
+        1, 3, 0, true, 1.1, sweeps, assumeNoRawData, defaults.compactAt(), defaults.pollInterval());
   }
 
   private void sweep(APIVersion api) {
@@ -71,9 +71,9 @@ class OrphanSweepTest {
     }
   }
 
-  private byte[] value(byte[] row, long startTs) {
+  private byte[] putValue(byte[] row, long startTs) {
     byte[] key = KeyCodec.appendTimestamp(row, startTs);
-    write(batch -> batch.put(Cf.DEFAULT, key, LONG));
+    write(batch -> batch.put(Cf.DEFAULT, key, LONG_VALUE));
     return key;
   }
 
@@ -83,23 +83,23 @@ class OrphanSweepTest {
 
   @Test
   void deletesOnlyValuesThatNoLockAndNoRecordRefersTo() {
-    byte[] ofDeletedRow = value(row("deleted"), T0);
-    byte[] overwritten = value(row("updated"), T0);
-    byte[] current = value(row("updated"), T0 + 10);
+    byte[] ofDeletedRow = putValue(row("deleted"), T0);
+    byte[] overwritten = putValue(row("updated"), T0);
+    byte[] current = putValue(row("updated"), T0 + 10);
     write(
         batch -> GcFixture.commit(batch, row("updated"), new Write(WriteType.PUT, T0 + 10, null)));
-    byte[] belowLock = value(row("locked"), T0);
-    byte[] prewritten = value(row("locked"), T0 + 10);
+    byte[] belowLock = putValue(row("locked"), T0);
+    byte[] prewritten = putValue(row("locked"), T0 + 10);
     byte[] lock = Lock.builder(LockType.PUT, new byte[] {'p'}, T0 + 10).build().encode();
     write(batch -> batch.put(Cf.LOCK, row("locked"), lock));
     // A pessimistic transaction can start before another one and commit after it.
-    byte[] committedLate = value(row("late"), T0);
+    byte[] committedLate = putValue(row("late"), T0);
     write(batch -> {
-      GcFixture.put(batch, row("late"), T0 + 10, LONG);
+      GcFixture.put(batch, row("late"), T0 + 10, LONG_VALUE);
       byte[] record = new Write(WriteType.PUT, T0, null).encode();
       batch.put(Cf.WRITE, KeyCodec.appendTimestamp(row("late"), store.safePoint + 1), record);
     });
-    byte[] recent = value(row("recent"), store.safePoint + 1);
+    byte[] recent = putValue(row("recent"), store.safePoint + 1);
 
     sweep(APIVersion.V1);
 
@@ -111,7 +111,7 @@ class OrphanSweepTest {
   void aRowWithMoreVersionsThanOneBatchKeepsExactlyItsReferencedValues() {
     for (int i = 0; i < 5000; i++) {
       long startTs = T0 + 2L * i;
-      value(row("hot"), startTs);
+      putValue(row("hot"), startTs);
       if (i % 2 == 0) {
         write(
             batch -> GcFixture.commit(batch, row("hot"), new Write(WriteType.PUT, startTs, null)));
@@ -125,12 +125,12 @@ class OrphanSweepTest {
 
   @Test
   void rawKeysOfApiV1AreKept() {
-    byte[] notEncoded = value(new byte[] {'z', 1, 2, 3, 4, 5, 6, 7, 8, 9}, T0);
-    byte[] badPadding = value(new byte[] {'z', 1, 0, 0, 5, 0, 0, 0, 0, (byte) 0xf8}, T0);
-    byte[] ownVersionCounter = value(row("counter"), 7);
+    byte[] notEncoded = putValue(new byte[] {'z', 1, 2, 3, 4, 5, 6, 7, 8, 9}, T0);
+    byte[] badPadding = putValue(new byte[] {'z', 1, 0, 0, 5, 0, 0, 0, 0, (byte) 0xf8}, T0);
+    byte[] ownVersionCounter = putValue(row("counter"), 7);
     byte[] shortValue = KeyCodec.appendTimestamp(row("short"), T0);
-    write(batch -> batch.put(Cf.DEFAULT, shortValue, new byte[Lock.SHORT_VALUE_MAX]));
-    byte[] besideRawWrite = value(row("other"), T0);
+    write(batch -> batch.put(Cf.DEFAULT, shortValue, new byte[Lock.MAX_SHORT_VALUE_BYTES]));
+    byte[] besideRawWrite = putValue(row("other"), T0);
     write(batch -> batch.put(Cf.WRITE, besideRawWrite, new byte[] {'?'}));
 
     sweep(APIVersion.V1);
@@ -142,7 +142,7 @@ class OrphanSweepTest {
   @Test
   void aRawEntryOfApiV1ThatLooksLikeAnOrphanStaysByDefault() {
     assumeNoRawData = GcSettings.defaults().assumeNoRawData();
-    byte[] entry = value(row("raw"), T0);
+    byte[] entry = putValue(row("raw"), T0);
     GcWorker worker = start(APIVersion.V1);
     store.advanceOnePoll();
     assertThat(exists(entry)).isTrue();
@@ -156,8 +156,8 @@ class OrphanSweepTest {
   @Test
   void rawKeysOfApiV2AreKept() {
     assumeNoRawData = false;
-    byte[] raw = value(row("r\0\0\1key"), T0);
-    byte[] orphan = value(row("x\0\0\1key"), T0);
+    byte[] raw = putValue(row("r\0\0\1key"), T0);
+    byte[] orphan = putValue(row("x\0\0\1key"), T0);
     sweep(APIVersion.V2);
     assertThat(exists(raw)).isTrue();
     assertThat(exists(orphan)).isFalse();
@@ -165,8 +165,8 @@ class OrphanSweepTest {
 
   @Test
   void waitsForTheWriteRecordsOfAnImportOrRestore() {
-    byte[] orphan = value(row("a"), T0);
-    byte[] loaded = value(row("b"), T0);
+    byte[] orphan = putValue(row("a"), T0);
+    byte[] loaded = putValue(row("b"), T0);
     loading = true;
     start(APIVersion.V1);
     store.advanceOnePoll();
@@ -184,7 +184,7 @@ class OrphanSweepTest {
 
   @Test
   void anInterruptedSweepResumesOnceARestoreHadTimeToRenewImportMode() {
-    byte[] orphan = value(row("a"), T0);
+    byte[] orphan = putValue(row("a"), T0);
     loading = true;
     sweep(APIVersion.V1);
     loading = false;
@@ -198,7 +198,7 @@ class OrphanSweepTest {
   @Test
   void aFinishedSweepIsRepeatedOnlyOnRequest() {
     sweep(APIVersion.V1);
-    byte[] orphan = value(row("a"), T0);
+    byte[] orphan = putValue(row("a"), T0);
     GcWorker worker = start(APIVersion.V1);
     store.timers.advanceNanos(2 * OrphanSweep.RESUME_DELAY.toNanos());
     assertThat(exists(orphan)).isTrue();
@@ -215,7 +215,7 @@ class OrphanSweepTest {
   void aStoreThatNeverRanGcIsNeverSwept() {
     store.safePoint = 0;
     start(APIVersion.V1);
-    byte[] restored = value(row("a"), T0);
+    byte[] restored = putValue(row("a"), T0);
     store.safePoint = T0 + 1;
     store.advanceOnePoll();
     assertThat(exists(restored)).isTrue();
@@ -228,7 +228,8 @@ class OrphanSweepTest {
         batch.put(Cf.DEFAULT, KeyCodec.appendTimestamp(row("k" + i), T0), new byte[1 << 20]);
       }
     });
-    OrphanScan.Batch batch = new OrphanScan(engine, APIVersion.V1, row -> T0 + 1).from(Bytes.EMPTY);
+    OrphanScan.Batch batch =
+        new OrphanScan(engine, APIVersion.V1, row -> T0 + 1).scanFrom(Bytes.EMPTY);
     assertThat(batch.modifies()).hasSize(4);
     assertThat(batch.next()).isEqualTo(KeyCodec.appendTimestamp(row("k4"), T0));
   }

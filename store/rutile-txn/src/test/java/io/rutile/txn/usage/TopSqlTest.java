@@ -48,7 +48,7 @@ class TopSqlTest {
     topSql.record(context, cpuMillis * 1_000_000, 10, 1);
   }
 
-  private void pass(long seconds) {
+  private void advanceSeconds(long seconds) {
     time.advanceNanos(seconds * 1_000_000_000);
   }
 
@@ -61,10 +61,10 @@ class TopSqlTest {
     run("c", 7);
     run("d", 2);
     run("", 99);
-    pass(1);
+    advanceSeconds(1);
     assertThat(items).isEmpty();
     run("b", 3);
-    pass(1);
+    advanceSeconds(1);
     assertThat(items)
         .containsExactlyInAnyOrder("a 100 10 20 2", "c 100 7 10 1", " 100 3 20 2", "b 101 3 10 1");
   }
@@ -74,11 +74,11 @@ class TopSqlTest {
     topSql.subscribe(collector);
     run("before", 1);
     topSql.unsubscribe(collector);
-    pass(1);
+    advanceSeconds(1);
     run("between", 1);
     topSql.subscribe(collector);
     run("after", 1);
-    pass(2);
+    advanceSeconds(2);
     assertThat(items).containsExactly("after 101 1 10 1");
   }
 
@@ -89,7 +89,7 @@ class TopSqlTest {
     for (int i = 0; i < 12_000; i++) {
       run("tag" + i, 1);
     }
-    pass(2);
+    advanceSeconds(2);
     assertThat(items).hasSize(3).contains(" 100 12048 119990 11999");
   }
 }

@@ -78,7 +78,7 @@ public final class CoprBench implements Callable<Integer> {
   public Integer call() throws IOException {
     Path directory = TempDirectory.create("rutile-bench-copr");
     try (KvEngine engine =
-        IndexedEngine.over(
+        IndexedEngine.wrap(
             RocksKvEngine.open(directory.resolve("db"), RocksConfig.defaults(CACHE_BYTES)),
             IndexOptions.defaults(0))) {
       SampleTable.fill(engine, rows);

@@ -36,7 +36,7 @@ enum SampleTable {
   PLAIN(77, List.of(LONG, LONG, LONG, LONG, DOUBLE, TEXT, TEXT, DATE)) {
     @Override
     byte[] key(long row) {
-      return TableKeys.record(id, row);
+      return TableKeys.recordKey(id, row);
     }
 
     @Override
@@ -65,7 +65,7 @@ enum SampleTable {
     @Override
     byte[] key(long row) {
       return ByteBuffer.allocate(TableKeys.PREFIX_BYTES + 2 * (1 + Long.BYTES))
-          .put(TableKeys.records(id))
+          .put(TableKeys.recordPrefix(id))
           .put(INT_DATUM)
           .putLong(row / LINES_PER_ORDER ^ Long.MIN_VALUE)
           .put(INT_DATUM)
@@ -111,7 +111,7 @@ enum SampleTable {
   abstract byte[] row(SplittableRandom random);
 
   byte[] end() {
-    return TableKeys.recordsEnd(id);
+    return TableKeys.recordPrefixEnd(id);
   }
 
   TableScan scan(List<Integer> columnIds) {

@@ -21,7 +21,7 @@ record SerialWork(double totalMicros, Map<String, Double> micros) {
    */
   private static final Map<String, Pattern> LOCKS =
       Map.of(
-          "lock: Raft log", Pattern.compile("LogWriter.turn|SegmentRaftLog.write"),
+          "lock: Raft log", Pattern.compile("LogWriter.runOnce|SegmentRaftLog.write"),
           "lock: staging", Pattern.compile("StagedEngine.publish"),
           "lock: lock index", Pattern.compile("LockIndex.update"),
           "lock: RocksDB WAL", Pattern.compile("Write(Group)?ToWAL"),

@@ -64,11 +64,11 @@ record Table(long id) {
 
   /** Returns the key before all rows and index entries, where TiDB splits off a new table. */
   ByteString prefix() {
-    return unsafeWrap(TableKeys.records(id), 0, 1 + Long.BYTES);
+    return unsafeWrap(TableKeys.recordPrefix(id), 0, 1 + Long.BYTES);
   }
 
   ByteString rowKey(long handle) {
-    return unsafeWrap(TableKeys.record(id, handle));
+    return unsafeWrap(TableKeys.recordKey(id, handle));
   }
 
   ByteString indexKey(Row row, long handle) {

@@ -151,7 +151,7 @@ final class BenchPd {
     public void reportBuckets(RegionEpoch epoch, Buckets buckets) {}
 
     @Override
-    public void onRegionOrders(Consumer<RegionHeartbeatResponse> listener) {
+    public void setOperatorListener(Consumer<RegionHeartbeatResponse> listener) {
       commandListener = listener;
     }
 

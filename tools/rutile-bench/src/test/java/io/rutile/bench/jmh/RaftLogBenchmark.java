@@ -73,8 +73,8 @@ public class RaftLogBenchmark {
             StandardOpenOption.READ,
             StandardOpenOption.WRITE);
     ByteBuffer zeros = ByteBuffer.allocateDirect(1 << 20);
-    for (long at = 0; at < BASELINE_BYTES; at += zeros.capacity()) {
-      file.write(zeros.clear(), at);
+    for (long offset = 0; offset < BASELINE_BYTES; offset += zeros.capacity()) {
+      file.write(zeros.clear(), offset);
     }
     file.force(true);
     baseline = file;

@@ -79,7 +79,7 @@ public class TxnReadBenchmark {
   public void open() throws IOException, RocksDBException {
     directory = Files.createTempDirectory("rutile-jmh");
     engine =
-        IndexedEngine.over(
+        IndexedEngine.wrap(
             RocksKvEngine.open(directory.resolve("db"), RocksConfig.defaults(256L << 20)),
             IndexOptions.defaults(0));
     RocksDB database = RocksDB.open(directory.resolve("bare").toString());

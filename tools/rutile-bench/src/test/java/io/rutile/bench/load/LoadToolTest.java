@@ -52,12 +52,12 @@ class LoadToolTest {
       for (int attempt = 0; attempt < 10 && result.operations() == 0; attempt++) {
         new LoadRun(result, config, routes, null, channels).run(0, 1, QUIET);
       }
-      Map<String, Object> figures = result.toMap();
+      Map<String, Object> metrics = result.toMap();
       assertThat(result.operations()).isPositive();
-      assertThat(figures).containsEntry("errors", 0L).containsEntry("retries", 0L);
-      assertThat((double) figures.get("p50Millis")).isPositive();
-      assertThat((double) figures.get("p999Millis"))
-          .isGreaterThanOrEqualTo((double) figures.get("p50Millis"));
+      assertThat(metrics).containsEntry("errors", 0L).containsEntry("retries", 0L);
+      assertThat((double) metrics.get("p50Millis")).isPositive();
+      assertThat((double) metrics.get("p999Millis"))
+          .isGreaterThanOrEqualTo((double) metrics.get("p50Millis"));
     } finally {
       echo.shutdownNow();
     }
@@ -65,7 +65,7 @@ class LoadToolTest {
 
   @Test
   void aFixedRateIsNotExceeded() throws Exception {
-    LoadConfig config = slow();
+    LoadConfig config = rateLimitedConfig();
     Server echo = new EchoServer(config.valueBytes(), config.scanLimit()).start();
     try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
       Routes routes = new SingleServer("127.0.0.1:" + echo.getPort());
@@ -102,9 +102,9 @@ class LoadToolTest {
 
   @Test
   void aSecondClusterIsComparedByRateLatencyAndCpuTime() {
-    double[] used = {0, 0};
-    Measurement cluster = measured(new Measurement("cluster", () -> used[0]++));
-    Measurement other = measured(new Measurement("beside", () -> used[1] += 2));
+    double[] cpuSeconds = {0, 0};
+    Measurement cluster = measured(new Measurement("cluster", () -> cpuSeconds[0]++));
+    Measurement other = measured(new Measurement("beside", () -> cpuSeconds[1] += 2));
     Report report = new Report(config(Mode.RAW, Workload.GET), List.of(cluster, other));
     JsonNode json = JsonMapper.shared().readTree(report.toJson());
     assertThat(json.at("/beside/server time").asDouble()).isEqualTo(0.5);
@@ -258,7 +258,7 @@ class LoadToolTest {
   }
 
   /** Returns a config for 400 operations per second, with one in flight per lane. */
-  private static LoadConfig slow() {
+  private static LoadConfig rateLimitedConfig() {
     return new LoadConfig(
         Mode.RAW,
         Workload.GET,

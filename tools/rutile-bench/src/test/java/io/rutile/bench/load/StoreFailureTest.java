@@ -54,7 +54,7 @@ class StoreFailureTest {
     return "127.0.0.1:" + store.getPort();
   }
 
-  private static StreamObserver<BatchCommandsResponse> silent() {
+  private static StreamObserver<BatchCommandsResponse> noOpObserver() {
     return new StreamObserver<>() {
       @Override
       public void onNext(BatchCommandsResponse frame) {}
@@ -76,7 +76,7 @@ class StoreFailureTest {
             return responses;
           }
           responses.onError(Status.UNAVAILABLE.asException());
-          return silent();
+          return noOpObserver();
         });
 
     // A run of zero duration still finishes the first frame of each lane.
@@ -104,7 +104,7 @@ class StoreFailureTest {
     CompletableFuture<Throwable> failure = new CompletableFuture<>();
     BatchStream stream =
         new BatchStream(
-            channels.channel(startStore(responses -> silent()), 0),
+            channels.channel(startStore(responses -> noOpObserver()), 0),
             new BatchStream.Receiver() {
               @Override
               public void onResponse(int lane, int slot, Response response) {}

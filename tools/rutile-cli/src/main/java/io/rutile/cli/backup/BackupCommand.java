@@ -114,7 +114,7 @@ public final class BackupCommand implements Runnable {
       ClusterClient client = cluster.client();
       result =
           new BackupCoordinator(client, ProgressBars.newContext())
-              .run(keyspace.isEmpty() ? backup : backup.within(keyspacePrefix(client)));
+              .run(keyspace.isEmpty() ? backup : backup.withPrefix(keyspacePrefix(client)));
     }
     PrintWriter out = spec.commandLine().getOut();
     out.println(

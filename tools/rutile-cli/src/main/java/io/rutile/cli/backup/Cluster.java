@@ -4,7 +4,7 @@ import io.rutile.backup.coordinator.BackupException;
 import io.rutile.backup.coordinator.ClusterClient;
 import io.rutile.backup.coordinator.GrpcClusterClient;
 import io.rutile.backup.log.LogAdmin;
-import io.rutile.backup.log.PdTaskBoard;
+import io.rutile.backup.log.PdLogMetaStore;
 import io.rutile.backup.log.RemoteLogCluster;
 import io.rutile.backup.storage.StorageOpener;
 import io.rutile.base.clock.Clock;
@@ -96,7 +96,7 @@ final class Cluster implements AutoCloseable {
 
   LogAdmin logAdmin() {
     return new LogAdmin(
-        new PdTaskBoard(pd),
+        new PdLogMetaStore(pd),
         new RemoteLogCluster(pd, channels, APIVersion.V1, Clock.system()),
         StorageOpener.REAL);
   }

@@ -54,7 +54,7 @@ final class RunningCluster {
     List<Store> metas = new ArrayList<>();
     stores.forEach(row -> metas.add(toStoreMeta(row)));
     List<String> blockers =
-        new ArrayList<>(new JoinCheck(metas, tls).fewestObstacles(requiredSettings));
+        new ArrayList<>(new JoinCheck(metas, tls).unavoidableIncompatibilities(requiredSettings));
     if (metas.isEmpty()) {
       blockers.add("PD has no registered stores");
     }

@@ -63,7 +63,7 @@ final class DiffCommand implements Callable<Integer> {
       if (host == null) {
         Map<String, String> items = Map.of("storage.data-dir", String.valueOf(other.dataDir));
         try (LocalStore otherStore =
-            LocalStore.open(TikvConfig.load(null, items, Machine.here()))) {
+            LocalStore.open(TikvConfig.load(null, items, Machine.current()))) {
           compare(thisStore, otherStore);
         }
       } else {

@@ -1,7 +1,7 @@
 package io.rutile.cli.tikvctl;
 
 import com.google.protobuf.ByteString;
-import io.rutile.backup.log.PdTaskBoard;
+import io.rutile.backup.log.PdLogMetaStore;
 import io.rutile.backup.log.TaskBoard;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
@@ -23,7 +23,7 @@ record FlashbackJob(
   private static final String KEY = "/rutile/flashback/v1";
 
   static Optional<FlashbackJob> load(PdClient pd) {
-    return Optional.ofNullable(new PdTaskBoard(pd).get(KEY).get(KEY)).map(FlashbackJob::decode);
+    return Optional.ofNullable(new PdLogMetaStore(pd).get(KEY).get(KEY)).map(FlashbackJob::decode);
   }
 
   /**
@@ -59,7 +59,7 @@ record FlashbackJob(
 
   private static boolean commit(PdClient pd, @Nullable FlashbackJob expected, TaskBoard.Edit edit) {
     var unchanged = new TaskBoard.Condition(KEY, expected == null ? null : expected.encode());
-    return new PdTaskBoard(pd).commit(List.of(unchanged), List.of(edit));
+    return new PdLogMetaStore(pd).commit(List.of(unchanged), List.of(edit));
   }
 
   private ByteString encode() {

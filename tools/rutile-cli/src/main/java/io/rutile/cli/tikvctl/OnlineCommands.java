@@ -39,17 +39,17 @@ final class OnlineCommands {
 
     @Override
     public Integer call() {
-      return ctl.withRunning(store -> {
+      return ctl.withRemoteStore(store -> {
         boolean all = !tags.equals(List.of("prometheus"));
         GetMetricsRequest request = GetMetricsRequest.newBuilder().setAll(all).build();
         GetMetricsResponse metrics = store.client().debug(debug -> debug.getMetrics(request));
         for (String tag : tags) {
-          ctl.print("tag:" + tag + "\n" + of(tag, metrics));
+          ctl.print("tag:" + tag + "\n" + selectMetrics(tag, metrics));
         }
       });
     }
 
-    private static String of(String tag, GetMetricsResponse metrics) {
+    private static String selectMetrics(String tag, GetMetricsResponse metrics) {
       return switch (tag) {
         case "prometheus" -> metrics.getPrometheus();
         case "rocksdb_kv" -> metrics.getRocksdbKv();
@@ -84,7 +84,7 @@ final class OnlineCommands {
 
     @Override
     public Integer call() {
-      return ctl.withRunning(store -> {
+      return ctl.withRemoteStore(store -> {
         ModifyTikvConfigRequest request =
             ModifyTikvConfigRequest.newBuilder().setConfigName(name).setConfigValue(value).build();
         store.client().debug(debug -> debug.modifyTikvConfig(request));
@@ -116,7 +116,7 @@ final class OnlineCommands {
 
     @Override
     public Integer call() {
-      return ctl.withRunning(store -> {
+      return ctl.withRemoteStore(store -> {
         RegionConsistencyCheckRequest request =
             RegionConsistencyCheckRequest.newBuilder().setRegionId(region).build();
         ctl.print(
@@ -172,7 +172,7 @@ final class OnlineCommands {
                 + region
                 + " success, regions: "
                 + split.getRegionsList().stream()
-                    .map(part -> Long.toString(part.getId()))
+                    .map(newRegion -> Long.toString(newRegion.getId()))
                     .collect(Collectors.joining(", ")));
         return 0;
       });

@@ -91,7 +91,7 @@ final class PropertyCommands {
 
     @Override
     public Integer call() {
-      return ctl.withRunning(store -> {
+      return ctl.withRemoteStore(store -> {
         GetRegionReadProgressRequest request =
             GetRegionReadProgressRequest.newBuilder().setRegionId(id).build();
         GetRegionReadProgressResponse progress =

@@ -5,7 +5,7 @@ import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
 import io.rutile.store.region.InitialStates;
-import io.rutile.store.repair.StoreSurgery;
+import io.rutile.store.repair.OfflineRepair;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -79,10 +79,10 @@ final class RecoveryCommands {
     public Integer call() {
       TikvCtlCommand ctl = parent.ctl;
       return ctl.withLocalStore(store -> {
-        StoreSurgery surgery = new StoreSurgery(store.records());
-        List<StoreSurgery.Change> changes =
+        OfflineRepair surgery = new OfflineRepair(store.records());
+        List<OfflineRepair.Change> changes =
             surgery.removeFailedStores(stores, regions.selectedIds(), promoteLearner);
-        for (StoreSurgery.Change change : changes) {
+        for (OfflineRepair.Change change : changes) {
           ctl.print(
               "region "
                   + change.regionId()
@@ -124,7 +124,7 @@ final class RecoveryCommands {
     public Integer call() {
       return parent.ctl.withLocalStore(store -> {
         List<Long> regionIds =
-            new StoreSurgery(store.records()).dropUnappliedLog(regions.selectedIds());
+            new OfflineRepair(store.records()).dropUnappliedLog(regions.selectedIds());
         regionIds.forEach(
             id -> parent.ctl.print("region " + id + ": no unapplied Raft log entries"));
         parent.ctl.print(
@@ -177,7 +177,7 @@ final class RecoveryCommands {
               ? List.of()
               : ctl.withPd(pd, client -> ids.stream().map(id -> regionOf(client, id)).toList());
       return ctl.withLocalStore(store -> {
-        StoreSurgery surgery = new StoreSurgery(store.records());
+        OfflineRepair surgery = new OfflineRepair(store.records());
         if (pd == null) {
           surgery.tombstoneByForce(ids);
         } else {
@@ -224,7 +224,7 @@ final class RecoveryCommands {
       return ctl.withLocalStore(store -> {
         long storeId = store.records().ident().getStoreId();
         Region replacement = ctl.withPd(pd, client -> newReplacementRegion(client, storeId));
-        new StoreSurgery(store.records()).recreate(replacement);
+        new OfflineRepair(store.records()).recreate(replacement);
         ctl.print(
             "created region "
                 + replacement.getId()

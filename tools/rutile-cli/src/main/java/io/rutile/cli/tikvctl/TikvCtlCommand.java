@@ -148,7 +148,7 @@ public final class TikvCtlCommand implements Callable<Integer> {
     if (dataDir != null) {
       items.put("storage.data-dir", dataDir);
     }
-    return TikvConfig.load(config, items, Machine.here());
+    return TikvConfig.load(config, items, Machine.current());
   }
 
   /**
@@ -156,11 +156,11 @@ public final class TikvCtlCommand implements Callable<Integer> {
    * one.
    */
   int withAnyStore(Consumer<? super StoreView> work) {
-    return connection.host == null ? withLocalStore(work) : withRunning(work);
+    return connection.host == null ? withLocalStore(work) : withRemoteStore(work);
   }
 
   /** Runs {@code work} on the store at {@code --host}. */
-  int withRunning(Consumer<? super RemoteStore> work) {
+  int withRemoteStore(Consumer<? super RemoteStore> work) {
     String host = connection.host;
     if (host == null) {
       throw new ParameterException(

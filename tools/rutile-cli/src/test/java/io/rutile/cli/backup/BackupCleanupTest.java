@@ -70,18 +70,18 @@ class BackupCleanupTest {
     assertThat(process.destroyForcibly().waitFor()).isNotZero();
   }
 
-  private static List<JsonNode> list(OneNode cluster, String path, String part) {
+  private static List<JsonNode> list(OneNode cluster, String path, String field) {
     try (PdHttp http = new PdHttp(cluster.endpoint(), null)) {
-      JsonNode page = http.getJson("/pd/api/v1/" + path);
-      List<JsonNode> found = new ArrayList<>();
-      (part.isEmpty() ? page : page.path(part)).forEach(found::add);
-      return found;
+      JsonNode response = http.getJson("/pd/api/v1/" + path);
+      List<JsonNode> items = new ArrayList<>();
+      (field.isEmpty() ? response : response.path(field)).forEach(items::add);
+      return items;
     }
   }
 
-  private static List<JsonNode> holds(OneNode cluster) {
+  private static List<JsonNode> serviceSafePoints(OneNode cluster) {
     return list(cluster, "gc/safepoint", "service_gc_safe_points").stream()
-        .filter(hold -> hold.path("service_id").asString().startsWith("rutile-backup-"))
+        .filter(safePoint -> safePoint.path("service_id").asString().startsWith("rutile-backup-"))
         .toList();
   }
 
@@ -98,13 +98,13 @@ class BackupCleanupTest {
   }
 
   /** Suspends or resumes imports. A restore blocks while they are suspended. */
-  private static void suspendImports(OneNode cluster, boolean on) {
+  private static void suspendImports(OneNode cluster, boolean suspend) {
     SuspendImportRPCResponse unused =
         ImportSSTGrpc.newBlockingStub(cluster.channel())
             .suspendImportRPC(
                 SuspendImportRPCRequest.newBuilder()
-                    .setShouldSuspendImports(on)
-                    .setDurationInSecs(on ? Duration.ofHours(1).toSeconds() : 0)
+                    .setShouldSuspendImports(suspend)
+                    .setDurationInSecs(suspend ? Duration.ofHours(1).toSeconds() : 0)
                     .build());
   }
 
@@ -121,7 +121,7 @@ class BackupCleanupTest {
     Process backup = start(source, "backup", location);
     try {
       await().atMost(TIMEOUT).until(() -> Files.exists(location.resolve("backup.lock")));
-      assertThat(holds(source)).hasSize(1);
+      assertThat(serviceSafePoints(source)).hasSize(1);
     } finally {
       kill(backup);
     }
@@ -146,14 +146,15 @@ class BackupCleanupTest {
     Path location = directory.resolve("backup");
     try (OneNode source = OneNode.start(directory.resolve("source"), Map.of())) {
       long lock = killBackup(source, location);
-      JsonNode hold = holds(source).getFirst();
-      long endsInSeconds = hold.path("expired_at").asLong() - Clock.system().wallMillis() / 1000;
+      JsonNode safePoint = serviceSafePoints(source).getFirst();
+      long endsInSeconds =
+          safePoint.path("expired_at").asLong() - Clock.system().wallMillis() / 1000;
       assertThat(endsInSeconds).isBetween(1L, MAX_TTL.toSeconds());
       source.rollBack(LOCKED, lock);
       assertSucceeds(source, "backup", location);
       BackupMeta meta = BackupMeta.parseFrom(Files.readAllBytes(location.resolve("backupmeta")));
-      assertThat(hold.path("safe_point").asLong()).isEqualTo(meta.getEndVersion() - 1);
-      assertThat(holds(source)).isEmpty();
+      assertThat(safePoint.path("safe_point").asLong()).isEqualTo(meta.getEndVersion() - 1);
+      assertThat(serviceSafePoints(source)).isEmpty();
     }
     try (OneNode target = OneNode.start(directory.resolve("target"), Map.of())) {
       killRestore(target, location);

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Backs up a cluster under load and restores it into empty ones, through the commands. */
 class BackupCommandTest {
   private static final int ACCOUNTS = 40;
-  private static final int START = 100;
+  private static final int INITIAL_BALANCE = 100;
 
   @TempDir static Path directory;
 
@@ -59,7 +59,7 @@ class BackupCommandTest {
         withRetries(() -> {
           Transaction all = source.db().begin();
           for (int i = 0; i < ACCOUNTS; i++) {
-            all.put(account(i), balance(START));
+            all.put(account(i), balance(INITIAL_BALANCE));
           }
           return all.commit();
         });
@@ -93,13 +93,13 @@ class BackupCommandTest {
   }
 
   private static Map<String, Integer> balances(OneNode cluster, long timestamp) {
-    Map<String, Integer> found = new TreeMap<>();
+    Map<String, Integer> balances = new TreeMap<>();
     for (KeyValue pair :
         withRetries(
             () -> cluster.db().snapshot(timestamp).scan(Range.prefix(Bytes.of("a"))).toList())) {
-      found.put(pair.key().toUtf8(), amount(pair.value()));
+      balances.put(pair.key().toUtf8(), amount(pair.value()));
     }
-    return found;
+    return balances;
   }
 
   private static void transfer(Rutile client, SplittableRandom random) {
@@ -129,14 +129,14 @@ class BackupCommandTest {
   }
 
   /** Returns a path that does not exist yet; the command creates it. */
-  private static String folder(String name) {
+  private static String pathOf(String name) {
     return directory.resolve(name).toString();
   }
 
   @Test
   void missingParentDirectoryIsReported() {
-    CommandRun run = CommandRun.of("backup", folder("no/where"), "--pd", source.endpoint());
-    assertThat(run.err()).isEqualTo("rutile: directory " + folder("no") + " does not exist\n");
+    CommandRun run = CommandRun.of("backup", pathOf("no/where"), "--pd", source.endpoint());
+    assertThat(run.err()).isEqualTo("rutile: directory " + pathOf("no") + " does not exist\n");
   }
 
   private static long timestampOf(CommandRun backup) {
@@ -149,20 +149,20 @@ class BackupCommandTest {
 
   @Test
   void backupUnderLoadRestoresAConsistentSnapshot() throws Exception {
-    String full = folder("full");
-    String later = folder("later");
-    AtomicBoolean open = new AtomicBoolean(true);
-    List<Future<?>> tellers = new ArrayList<>();
+    String full = pathOf("full");
+    String incremental = pathOf("later");
+    AtomicBoolean running = new AtomicBoolean(true);
+    List<Future<?>> workers = new ArrayList<>();
     long fullTs;
-    long laterTs;
+    long incrementalTs;
     change(transaction -> transaction.put(Bytes.of("closed"), Bytes.of("1")));
     try (ExecutorService threads = Executors.newFixedThreadPool(3)) {
       for (int i = 0; i < 3; i++) {
         SplittableRandom random = new SplittableRandom(i);
-        tellers.add(
+        workers.add(
             threads.submit(() -> {
               Rutile client = source.db();
-              while (open.get()) {
+              while (running.get()) {
                 transfer(client, random);
               }
             }));
@@ -170,31 +170,32 @@ class BackupCommandTest {
       try {
         fullTs = timestampOf(run(source, "backup", full));
         change(transaction -> transaction.delete(Bytes.of("closed")));
-        laterTs = timestampOf(run(source, "backup", later, "--since", full));
+        incrementalTs = timestampOf(run(source, "backup", incremental, "--since", full));
       } finally {
-        open.set(false);
+        running.set(false);
       }
-      for (Future<?> teller : tellers) {
-        teller.get();
+      for (Future<?> worker : workers) {
+        worker.get();
       }
     }
     try (OneNode target = OneNode.start(directory.resolve("target"), Map.of())) {
       target.splitAtRaw("account-E");
-      run(target, "restore", full, later);
-      for (long timestamp : new long[] {fullTs, laterTs}) {
+      run(target, "restore", full, incremental);
+      for (long timestamp : new long[] {fullTs, incrementalTs}) {
         Map<String, Integer> restored = balances(target, timestamp);
         assertThat(restored).hasSize(ACCOUNTS).isEqualTo(balances(source, timestamp));
-        assertThat(restored.values().stream().mapToInt(i -> i).sum()).isEqualTo(ACCOUNTS * START);
+        assertThat(restored.values().stream().mapToInt(i -> i).sum())
+            .isEqualTo(ACCOUNTS * INITIAL_BALANCE);
       }
       assertThat(withRetries(() -> target.db().snapshot(fullTs).get(Bytes.of("closed"))))
           .isPresent();
-      assertThat(withRetries(() -> target.db().snapshot(laterTs).get(Bytes.of("closed"))))
+      assertThat(withRetries(() -> target.db().snapshot(incrementalTs).get(Bytes.of("closed"))))
           .isEmpty();
       assertThat(PdClient.await(target.pdClient().scanRegions(new byte[0], new byte[0], 0)))
           .as("a region for each part of the backup")
           .hasSizeGreaterThan(1);
-      CommandRun again = CommandRun.of("restore", full, "--pd", target.endpoint());
-      assertThat(again.err()).contains("the cluster has data in the range of the backup");
+      CommandRun secondRestore = CommandRun.of("restore", full, "--pd", target.endpoint());
+      assertThat(secondRestore.err()).contains("the cluster has data in the range of the backup");
     }
     assertThat(CommandRun.of("backup", "verify", full).out()).contains("files verified");
     Path file;
@@ -212,8 +213,8 @@ class BackupCommandTest {
   /** The log starts before the backup and continues past the restore point. */
   @Test
   void logRestoresToAPointInTime() throws Exception {
-    String log = folder("log");
-    String full = folder("before");
+    String log = pathOf("log");
+    String full = pathOf("before");
     Rutile client = source.db();
     SplittableRandom random = new SplittableRandom(5);
     String method = "--log.crypter.method=aes128-ctr";
@@ -261,14 +262,15 @@ class BackupCommandTest {
           .isNotEqualTo(balances(source, last));
       balancesByTs.forEach((time, balances) -> {
         assertThat(balances(target, time)).isEqualTo(balances);
-        assertThat(balances.values().stream().mapToInt(i -> i).sum()).isEqualTo(ACCOUNTS * START);
+        assertThat(balances.values().stream().mapToInt(i -> i).sum())
+            .isEqualTo(ACCOUNTS * INITIAL_BALANCE);
       });
     }
   }
 
   @Test
   void encryptedBackupOfAKeyRangeRestores() throws Exception {
-    String location = folder("secret");
+    String location = pathOf("secret");
     String key = "00".repeat(16);
     String[] crypter = {"--crypter.method", "aes128-ctr", "--crypter.key", key};
     String start = account(10).toHex();
@@ -296,7 +298,7 @@ class BackupCommandTest {
 
   @Test
   void rawBackupOfAKeyRangeKeepsTtls() throws Exception {
-    String location = folder("raw");
+    String location = pathOf("raw");
     try (OneNode from =
         OneNode.start(directory.resolve("raw1"), Map.of("storage.enable-ttl", "true"))) {
       for (int i = 0; i < 300; i++) {

@@ -45,12 +45,12 @@ class EarlierReleaseTest {
   private void advanceTso(OneNode cluster) throws IOException {
     byte[] checkpoint =
         Files.readAllBytes(directory.resolve("log/v1/global_checkpoint/central_global.ts"));
-    long wanted = Long.reverseBytes(ByteBuffer.wrap(checkpoint).getLong()) + 1;
-    if (withRetries(cluster.db()::timestamp) < wanted) {
+    long minTs = Long.reverseBytes(ByteBuffer.wrap(checkpoint).getLong()) + 1;
+    if (withRetries(cluster.db()::timestamp) < minTs) {
       try (PdHttp pd = new PdHttp(cluster.endpoint(), null)) {
         pd.post(
             "/pd/api/v1/admin/reset-ts",
-            Map.of("tso", Long.toString(wanted), "force-use-larger", true));
+            Map.of("tso", Long.toString(minTs), "force-use-larger", true));
       }
     }
   }

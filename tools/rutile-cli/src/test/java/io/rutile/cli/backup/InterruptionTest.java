@@ -53,7 +53,7 @@ class InterruptionTest {
     return BackupMeta.parseFrom(Files.readAllBytes(location.resolve(name)));
   }
 
-  private static boolean isHalfDone(Path location) throws IOException {
+  private static boolean isPartlyDone(Path location) throws IOException {
     return Files.exists(location.resolve("checkpoints/backup"))
         && !files(read(location, "checkpoints/backup")).isEmpty();
   }
@@ -67,16 +67,16 @@ class InterruptionTest {
   /**
    * Interrupts a backup while it waits for a lock in the second of two regions.
    *
-   * @param killed the path that receives a copy of the backup directory, as a killed process would
-   *     have left it
+   * @param copyAtKill the path that receives a copy of the backup directory, as a killed process
+   *     would have left it
    */
-  private void interruptBackup(OneNode source, Path location, Path killed) throws Exception {
+  private void interruptBackup(OneNode source, Path location, Path copyAtKill) throws Exception {
     long lock = source.lock(Bytes.of("z").toByteArray());
     try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
       Future<CommandRun> backup = thread.submit(() -> run(source, "backup", location));
       try {
-        await().atMost(TIMEOUT).until(() -> backup.isDone() || isHalfDone(location));
-        copy(location, killed);
+        await().atMost(TIMEOUT).until(() -> backup.isDone() || isPartlyDone(location));
+        copy(location, copyAtKill);
       } finally {
         thread.shutdownNow();
       }
@@ -96,7 +96,7 @@ class InterruptionTest {
   /**
    * Earlier releases listed every file twice in a checkpoint: in its range and at the top level.
    */
-  private static void nameFilesTwice(Path location) throws IOException {
+  private static void convertToOldCheckpointFormat(Path location) throws IOException {
     BackupMeta.Builder progress = read(location, "checkpoints/backup").toBuilder();
     progress.addAllFiles(files(progress.build()));
     Files.write(location.resolve("checkpoints/backup"), progress.build().toByteArray());
@@ -105,43 +105,43 @@ class InterruptionTest {
   @Test
   void interruptedBackupResumesAndKeepsFinishedFiles() throws Exception {
     Path location = Files.createDirectory(directory.resolve("half"));
-    Path earlier = directory.resolve("earlier");
-    Path later = Files.createDirectory(directory.resolve("later"));
+    Path oldFormat = directory.resolve("earlier");
+    Path incremental = Files.createDirectory(directory.resolve("later"));
     try (OneNode source = OneNode.start(directory.resolve("source"), Map.of())) {
       put(source, "a", "1");
       put(source, "z", "2");
       source.splitAt("m");
-      interruptBackup(source, location, earlier);
-      nameFilesTwice(earlier);
-      BackupMeta half = read(location, "checkpoints/backup");
+      interruptBackup(source, location, oldFormat);
+      convertToOldCheckpointFormat(oldFormat);
+      BackupMeta checkpoint = read(location, "checkpoints/backup");
       put(source, "a", "later");
       put(source, "z", "later");
-      for (Path each : List.of(location, earlier)) {
-        assertThat(run(source, "backup", each).err()).isEmpty();
-        BackupMeta whole = read(each, "backupmeta");
-        assertThat(whole.getEndVersion()).isEqualTo(half.getEndVersion());
-        assertThat(whole.getFilesList())
+      for (Path backupDir : List.of(location, oldFormat)) {
+        assertThat(run(source, "backup", backupDir).err()).isEmpty();
+        BackupMeta meta = read(backupDir, "backupmeta");
+        assertThat(meta.getEndVersion()).isEqualTo(checkpoint.getEndVersion());
+        assertThat(meta.getFilesList())
             .hasSize(2)
             .doesNotHaveDuplicates()
-            .containsAll(files(half));
-        assertThat(CommandRun.of("backup", "verify", each.toString()).out())
+            .containsAll(files(checkpoint));
+        assertThat(CommandRun.of("backup", "verify", backupDir.toString()).out())
             .contains("2 files verified");
       }
-      assertThat(run(source, "backup", later, "--since", location).err()).isEmpty();
+      assertThat(run(source, "backup", incremental, "--since", location).err()).isEmpty();
     }
     try (OneNode target = OneNode.start(directory.resolve("target"), Map.of())) {
-      for (Path incomplete : List.of(location, later)) {
+      for (Path incomplete : List.of(location, incremental)) {
         Path file =
             incomplete.resolve(read(incomplete, "backupmeta").getFilesList().getLast().getName());
-        Path away = directory.resolve("away");
-        Files.move(file, away);
-        assertThat(run(target, "restore", location, later).err()).contains("is missing");
-        Files.move(away, file);
+        Path moved = directory.resolve("away");
+        Files.move(file, moved);
+        assertThat(run(target, "restore", location, incremental).err()).contains("is missing");
+        Files.move(moved, file);
       }
-      assertThat(run(target, "restore", location, later).err()).isEmpty();
+      assertThat(run(target, "restore", location, incremental).err()).isEmpty();
       assertThat(get(target, "a")).isEqualTo("later");
       assertThat(get(target, "z")).isEqualTo("later");
-      assertThat(run(target, "restore", location, later).err())
+      assertThat(run(target, "restore", location, incremental).err())
           .contains("the cluster has data in the range of the backup");
     }
   }

@@ -9,7 +9,7 @@ import io.rutile.backup.coordinator.GrpcClusterClient;
 import io.rutile.backup.coordinator.RestoreCoordinator;
 import io.rutile.backup.coordinator.RestoreSpec;
 import io.rutile.backup.log.LogArchive;
-import io.rutile.backup.log.PdTaskBoard;
+import io.rutile.backup.log.PdLogMetaStore;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.backup.storage.Storages;
@@ -54,7 +54,7 @@ class KeyspaceRestoreTest {
             .toArray(String[]::new));
   }
 
-  private static String succeeds(OneNode cluster, Object... words) {
+  private static String runSuccessfully(OneNode cluster, Object... words) {
     CommandRun run = run(cluster, words);
     assertThat(run.exitCode()).as(run.err()).isZero();
     return run.out();
@@ -95,7 +95,7 @@ class KeyspaceRestoreTest {
   }
 
   private static List<String> keyspaces(OneNode cluster) {
-    return withRetries(() -> new PdTaskBoard(cluster.pdClient()).keyspaces()).stream()
+    return withRetries(() -> new PdLogMetaStore(cluster.pdClient()).keyspaces()).stream()
         .map(keyspace -> keyspace.getId() + " " + keyspace.getName())
         .toList();
   }
@@ -129,18 +129,18 @@ class KeyspaceRestoreTest {
     Path log = directory.resolve("log");
     Path shop = directory.resolve("shop");
     Path billing = directory.resolve("billing");
-    Path clashing = directory.resolve("clashing");
+    Path conflicting = directory.resolve("clashing");
     Path old = directory.resolve("old");
     Path rest = directory.resolve("rest");
     try (OneNode source = OneNode.start(directory.resolve("source"), V2)) {
       populate(source, "shop", "billing", "mail", "old");
-      succeeds(source, "log-backup", "start", log);
-      assertThat(succeeds(source, "backup", shop, "--keyspace", "shop"))
+      runSuccessfully(source, "log-backup", "start", log);
+      assertThat(runSuccessfully(source, "backup", shop, "--keyspace", "shop"))
           .contains("1 keys", "--raw");
-      succeeds(source, "backup", billing, "--keyspace", "billing");
-      succeeds(source, "backup", clashing, "--keyspace", "mail");
-      succeeds(source, "backup", old, "--keyspace", "old");
-      succeeds(source, "backup", rest, "--start", "78000005");
+      runSuccessfully(source, "backup", billing, "--keyspace", "billing");
+      runSuccessfully(source, "backup", conflicting, "--keyspace", "mail");
+      runSuccessfully(source, "backup", old, "--keyspace", "old");
+      runSuccessfully(source, "backup", rest, "--start", "78000005");
       assertThat(run(source, "backup", directory.resolve("no"), "--keyspace", "no").err())
           .contains("does not exist");
       assertThat(create(source, "late", "--id=9").exitCode()).isZero();
@@ -161,14 +161,15 @@ class KeyspaceRestoreTest {
           .singleElement()
           .asString()
           .contains("keyspace 4", "did not reserve");
-      assertThat(succeeds(target, "restore", billing)).contains("keyspace create NAME --id=2");
+      assertThat(runSuccessfully(target, "restore", billing))
+          .contains("keyspace create NAME --id=2");
       assertThat(create(target, "new").exitCode()).isZero();
       assertThat(create(target, "billing", "--id=3").exitCode()).isOne();
       assertThat(create(target, "billing", "--id=2").exitCode()).isZero();
-      assertThat(run(target, "restore", clashing).err())
+      assertThat(run(target, "restore", conflicting).err())
           .contains("keyspace mail with ID 3", "keyspace new with ID 3");
-      assertThat(succeeds(target, "restore", shop)).doesNotContain("warning");
-      assertThat(succeeds(target, "restore", rest, "--log", log)).doesNotContain("warning");
+      assertThat(runSuccessfully(target, "restore", shop)).doesNotContain("warning");
+      assertThat(runSuccessfully(target, "restore", rest, "--log", log)).doesNotContain("warning");
       assertThat(create(target, "next").exitCode()).isZero();
 
       assertThat(keyspaces(target))

@@ -122,23 +122,23 @@ class LogBackupTest {
     await().atMost(TIMEOUT).until(() -> globalCheckpoint() >= written);
     long idle = withRetries(() -> PdClient.await(cluster.pdClient().tso()));
     await().atMost(TIMEOUT).until(() -> globalCheckpoint() >= idle);
-    long known = globalCheckpoint();
+    long checkpoint = globalCheckpoint();
     byte[] file = Files.readAllBytes(log.resolve("v1/global_checkpoint/central_global.ts"));
     assertThat(Long.reverseBytes(ByteBuffer.wrap(file).getLong()))
-        .isBetween(known, withRetries(() -> PdClient.await(cluster.pdClient().tso())));
+        .isBetween(checkpoint, withRetries(() -> PdClient.await(cluster.pdClient().tso())));
     assertThat(safePoints()).contains("backup-stream-rutile-");
 
     Iterator<SubscribeFlushEventResponse> flushes =
         store().subscribeFlushEvent(SubscribeFlushEventRequest.getDefaultInstance());
     long before = 0;
     for (int i = 0; i < 3; i++) {
-      long least =
+      long minCheckpoint =
           flushes.next().getEventsList().stream()
               .mapToLong(FlushEvent::getCheckpoint)
               .min()
               .orElseThrow();
-      assertThat(least).isGreaterThanOrEqualTo(before);
-      before = least;
+      assertThat(minCheckpoint).isGreaterThanOrEqualTo(before);
+      before = minCheckpoint;
     }
 
     assertThat(run("stop").err()).isEmpty();
@@ -180,20 +180,20 @@ class LogBackupTest {
   void failedFlushIsRetriedWhenStorageRecovers() throws IOException {
     long before = put("a");
     await().atMost(TIMEOUT).until(() -> globalCheckpoint() >= before);
-    Path away = directory.resolve("away");
-    Files.move(log, away);
-    long meanwhile = put("b");
-    FlushResult refused = flushNow();
-    assertThat(refused.getSuccess()).isFalse();
-    assertThat(refused.getErrorMessage()).contains("NotFound");
-    assertThat(globalCheckpoint()).isLessThan(meanwhile);
+    Path moved = directory.resolve("away");
+    Files.move(log, moved);
+    long duringOutage = put("b");
+    FlushResult failed = flushNow();
+    assertThat(failed.getSuccess()).isFalse();
+    assertThat(failed.getErrorMessage()).contains("NotFound");
+    assertThat(globalCheckpoint()).isLessThan(duringOutage);
     await()
         .atMost(TIMEOUT)
         .untilAsserted(() -> assertThat(run("status").out()).contains("has failed: ", "NotFound"));
-    Files.move(away, log);
-    await().atMost(TIMEOUT).until(() -> globalCheckpoint() >= meanwhile);
+    Files.move(moved, log);
+    await().atMost(TIMEOUT).until(() -> globalCheckpoint() >= duringOutage);
     assertThat(isLogged("a", before)).isTrue();
-    assertThat(isLogged("b", meanwhile)).isTrue();
+    assertThat(isLogged("b", duringOutage)).isTrue();
 
     // TiDB Operator flushes every store that it restarts, and warns about each failed result.
     assertThat(run("stop").err()).isEmpty();
@@ -214,20 +214,21 @@ class LogBackupTest {
   @Tag("night")
   void statusFailsOnceGcHasPassedTheCheckpoint() throws IOException {
     Files.move(log, directory.resolve("away"));
-    long lost = put("a");
-    Matcher hold = Pattern.compile("backup-stream-rutile-\\d+").matcher(safePoints());
-    assertThat(hold.find()).isTrue();
-    assertThat(PdClient.await(cluster.pdClient().updateGcSafePoint(lost))).isLessThan(lost);
+    long lostTs = put("a");
+    Matcher serviceId = Pattern.compile("backup-stream-rutile-\\d+").matcher(safePoints());
+    assertThat(serviceId.find()).isTrue();
+    assertThat(PdClient.await(cluster.pdClient().updateGcSafePoint(lostTs))).isLessThan(lostTs);
     await()
         .atMost(TIMEOUT)
         .until(() -> {
-          PdClient.await(cluster.pdClient().updateServiceGcSafePoint(hold.group(), 0, 0));
-          return PdClient.await(cluster.pdClient().updateGcSafePoint(lost)) == lost;
+          PdClient.await(cluster.pdClient().updateServiceGcSafePoint(serviceId.group(), 0, 0));
+          return PdClient.await(cluster.pdClient().updateGcSafePoint(lostTs)) == lostTs;
         });
     cluster.splitAt("m");
 
     await().atMost(TIMEOUT).until(() -> run("status").exitCode() == 1);
-    assertThat(run("status").out()).contains("paused because of an error", "GC safe point " + lost);
+    assertThat(run("status").out())
+        .contains("paused because of an error", "GC safe point " + lostTs);
   }
 
   @Test

@@ -10,7 +10,7 @@ import io.grpc.StatusException;
 import io.rutile.backup.coordinator.GrpcClusterClient;
 import io.rutile.backup.log.GapBoard;
 import io.rutile.backup.log.LogArchive;
-import io.rutile.backup.log.PdTaskBoard;
+import io.rutile.backup.log.PdLogMetaStore;
 import io.rutile.backup.log.TaskBoard;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageUrl;
@@ -112,12 +112,12 @@ class RestoreChecksTest {
 
   private static Map<String, String> read(OneNode cluster, String prefix) {
     Rutile client = cluster.db();
-    Map<String, String> found = new TreeMap<>();
+    Map<String, String> entries = new TreeMap<>();
     for (KeyValue pair :
         withRetries(() -> client.snapshot().scan(Range.prefix(Bytes.of(prefix))).toList())) {
-      found.put(pair.key().toUtf8(), pair.value().toUtf8());
+      entries.put(pair.key().toUtf8(), pair.value().toUtf8());
     }
-    return found;
+    return entries;
   }
 
   private static CommandRun run(OneNode cluster, Object... arguments) {
@@ -164,7 +164,7 @@ class RestoreChecksTest {
   }
 
   /** Writes the checkpoint that the first releases left after restoring these ranges. */
-  private static void leaveOldProgress(Path backup, List<File> done) throws IOException {
+  private static void writeOldCheckpoint(Path backup, List<File> done) throws IOException {
     MetaFile.Builder progress = MetaFile.newBuilder().addRawRanges(RawRange.getDefaultInstance());
     done.forEach(file -> progress.addBackupRangesBuilder().setStartKey(file.getStartKey()));
     String name = "checkpoints/restore-" + Long.toUnsignedString(target.pdClient().clusterId());
@@ -172,7 +172,7 @@ class RestoreChecksTest {
   }
 
   @Test
-  void restoreIsRefusedIfTargetHasADeleteRecord() {
+  void restoreIsRejectedIfTargetHasADeleteRecord() {
     write(source, "del1", "v");
     Path backup = backup("del", "del");
     write(source, "del1", null);
@@ -180,7 +180,7 @@ class RestoreChecksTest {
   }
 
   @Test
-  void aLockInTheTargetIsRefusedButItsRollbackIsNot() {
+  void aLockInTheTargetBlocksRestoreButItsRollbackDoesNot() {
     write(source, "lock1", "v");
     Path backup = backup("lock", "lock");
     long lock = target.lock(Bytes.of("lock1").toByteArray());
@@ -191,7 +191,7 @@ class RestoreChecksTest {
   }
 
   @Test
-  void rawDataInTheTargetIsRefused() {
+  void rawDataInTheTargetBlocksRestore() {
     source.raw().put(Bytes.of("raw1"), Bytes.of("v"));
     target.raw().put(Bytes.of("raw2"), Bytes.of("other"));
     assertFails(run(target, "restore", backup("raw", "raw", "--raw")), NOT_EMPTY, "a raw entry");
@@ -229,7 +229,7 @@ class RestoreChecksTest {
   }
 
   @Test
-  void incrementalBackupIsRefusedAfterIngestOfOlderVersions() {
+  void incrementalBackupIsRejectedAfterIngestOfOlderVersions() {
     write(source, "ing1", "v");
     Path old = backup("ing", "ing");
     Path base = directory.resolve("ing-base");
@@ -244,10 +244,10 @@ class RestoreChecksTest {
   }
 
   @Test
-  void incrementalBackupIsRefusedAfterRangeDeletion() {
+  void incrementalBackupIsRejectedAfterRangeDeletion() {
     write(source, "cut1", "v");
     Path base = backup("cut", "cut");
-    Path beside = backup("uncut", "uncut");
+    Path unaffected = backup("uncut", "uncut");
     long before = withRetries(source.db()::timestamp);
     source.destroyRange("cut", "cuu");
 
@@ -257,11 +257,11 @@ class RestoreChecksTest {
         "take a full backup");
     assertThat(tryBackup(source, directory.resolve("cut-past"), "cut", "--at", before).out())
         .contains("may lack rows");
-    backup("uncut-next", "uncut", "--since", beside);
+    backup("uncut-next", "uncut", "--since", unaffected);
     backup("cut-later-next", "cut", "--since", backup("cut-later", "cut"));
 
     // Delete the gap history: older stores do not record gaps, and PD may lose its data.
-    new PdTaskBoard(source.pdClient())
+    new PdLogMetaStore(source.pdClient())
         .commit(List.of(), List.of(new TaskBoard.DeletePrefix(GapRecord.HISTORY)));
     assertFails(
         tryBackup(source, directory.resolve("cut-unrecorded"), "cut", "--since", base),
@@ -306,16 +306,16 @@ class RestoreChecksTest {
   void staleCheckpointDoesNotSkipDataOrAllowNewerWrites() throws IOException {
     write(source, "stale1", "v");
     Path backup = backup("stale", "stale");
-    leaveOldProgress(backup, meta(backup).getFilesList());
+    writeOldCheckpoint(backup, meta(backup).getFilesList());
     assertThat(run(target, "restore", backup).err()).isEmpty();
     assertThat(read(target, "stale")).isEqualTo(Map.of("stale1", "v"));
     write(target, "stale1", null);
-    leaveOldProgress(backup, List.of());
+    writeOldCheckpoint(backup, List.of());
     assertFails(run(target, "restore", backup), NOT_EMPTY, "newer than the interrupted restore");
   }
 
   @Test
-  void aBackupFromTheFutureOrOfAnotherApiVersionIsRefused() throws IOException {
+  void aBackupFromTheFutureOrOfAnotherApiVersionIsRejected() throws IOException {
     Path backup = backup("odd", "odd");
     BackupMeta meta = meta(backup);
     Files.write(
@@ -330,7 +330,7 @@ class RestoreChecksTest {
 
   /** Here the roles are swapped: the target is logged, and restored into the source. */
   @Test
-  void aLogIsClippedToTheBackupAndRefusedAcrossAnIngest() throws InterruptedException {
+  void logRestoreIsClippedToTheBackupAndRejectedAcrossAnIngest() throws InterruptedException {
     write(source, "gap1", "v");
     Path ingested = backup("gap", "gap");
     Path log = directory.resolve("log");
@@ -374,20 +374,21 @@ class RestoreChecksTest {
           .setStartKey(ByteString.copyFrom(key))
           .setEndKey(ByteString.copyFrom(end));
 
-      boolean refused = client.apply(request.build()).getStoreError().hasEpochNotMatch();
+      boolean rejected = client.apply(request.build()).getStoreError().hasEpochNotMatch();
 
       assertThat(client.gapsSince(before)).isEmpty();
-      assertThat(refused).isTrue();
+      assertThat(rejected).isTrue();
     }
   }
 
   private static void assertEndsOnlyWatchesOnItsKeys(
-      OneNode cluster, long fromTs, String restored, String beside) throws InterruptedException {
+      OneNode cluster, long fromTs, String restored, String unaffected)
+      throws InterruptedException {
     try (Watch ended = cluster.db().watch(Bytes.of(restored), fromTs);
-        Watch running = cluster.db().watch(Bytes.of(beside), fromTs)) {
+        Watch running = cluster.db().watch(Bytes.of(unaffected), fromTs)) {
       assertThatThrownBy(() -> ended.poll(Duration.ofMinutes(1)))
           .isInstanceOf(MissedChangesException.class);
-      write(cluster, beside, "v");
+      write(cluster, unaffected, "v");
       assertThat(running.poll(Duration.ofMinutes(1))).isPresent();
     }
   }
@@ -518,7 +519,7 @@ class RestoreChecksTest {
         UnsafeDestroyRangeRequest.newBuilder().setEndKey(request.getEndKey()).build();
     assertThat(store.unsafeDestroyRange(unbounded).getError()).isNotEmpty();
 
-    assertThat(new GapBoard(new PdTaskBoard(source.pdClient())).since(before)).isEmpty();
+    assertThat(new GapBoard(new PdLogMetaStore(source.pdClient())).since(before)).isEmpty();
   }
 
   @Test
@@ -530,7 +531,7 @@ class RestoreChecksTest {
   /** A GC safe point cannot move backwards, so this test runs last. */
   @Test
   @Order(Integer.MAX_VALUE)
-  void incrementalBackupAndRestoreAreRefusedBelowGcSafePoint() {
+  void incrementalBackupAndRestoreAreRejectedBelowGcSafePoint() {
     write(source, "gc1", "v");
     Path full = backup("gc-full", "gc");
     write(source, "gc1", null);

@@ -32,9 +32,9 @@ class MoveCommandTest {
     server.createContext(
         "/",
         exchange -> {
-          String page = responses.get(exchange.getRequestURI().toString());
-          byte[] body = (page == null ? "\"not found\"" : page).getBytes(StandardCharsets.UTF_8);
-          exchange.sendResponseHeaders(page == null ? 404 : 200, body.length);
+          String json = responses.get(exchange.getRequestURI().toString());
+          byte[] body = (json == null ? "\"not found\"" : json).getBytes(StandardCharsets.UTF_8);
+          exchange.sendResponseHeaders(json == null ? 404 : 200, body.length);
           exchange.getResponseBody().write(body);
           exchange.close();
         });
@@ -117,13 +117,13 @@ class MoveCommandTest {
   @Test
   void unreachablePdIsReported() throws Exception {
     // Bind without listening: a released port could be taken by another process.
-    try (Socket held = new Socket()) {
-      held.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-      String silent = "127.0.0.1:" + held.getLocalPort();
-      CommandRun check = CommandRun.of("move", "--check", silent);
+    try (Socket reserved = new Socket()) {
+      reserved.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+      String unreachable = "127.0.0.1:" + reserved.getLocalPort();
+      CommandRun check = CommandRun.of("move", "--check", unreachable);
       assertThat(check.exitCode()).isOne();
       assertThat(check.err()).startsWith("rutile: cannot reach PD at");
-      assertThat(CommandRun.of("move", "--give-back", "http://" + silent).err())
+      assertThat(CommandRun.of("move", "--give-back", "http://" + unreachable).err())
           .contains("is unreachable");
     }
     assertThat(CommandRun.of("move").exitCode()).isEqualTo(2);

@@ -106,7 +106,7 @@ class PdCtlTest {
   }
 
   @Test
-  void pdRefusesARuleWithAMisspeltField() {
+  void pdRejectsARuleWithAMisspeltField() {
     try (PdHttp http = new PdHttp(pd.clientUrl(), null)) {
       Map<String, Object> rule = Map.of("group_id", "g", "id", "r", "location_label", "zone");
       assertThatThrownBy(() -> http.post("/pd/api/v1/config/rule", rule))
@@ -148,9 +148,10 @@ class PdCtlTest {
     String controller = "resource-manager config controller ";
     assertThat(run(controller + "set ltb-max-wait-duration 1m")).startsWith("Success!");
     assertThat(run(controller + "set read-base-cost 0.5")).startsWith("Success!");
-    JsonNode prices = json(controller + "show");
-    assertThat(prices.get("ltb-max-wait-duration").asString()).isEqualTo("1m0s");
-    assertThat(prices.get("request-unit").get("read-base-cost").asDouble()).isEqualTo(0.5);
+    JsonNode controllerConfig = json(controller + "show");
+    assertThat(controllerConfig.get("ltb-max-wait-duration").asString()).isEqualTo("1m0s");
+    assertThat(controllerConfig.get("request-unit").get("read-base-cost").asDouble())
+        .isEqualTo(0.5);
     assertThat(run("store weight 1 2 3")).startsWith("Success!");
     assertThat(json("store 1").get("status").get("leader_weight").asDouble()).isEqualTo(2);
     assertThat(run("store label 1 zone a")).startsWith("Success!");

@@ -62,7 +62,7 @@ class RuleFilesTest {
   }
 
   @Test
-  void aLegacyEncodingIsRefusedRatherThanGuessed() {
+  void aLegacyEncodingIsRejectedRatherThanGuessed() {
     assertThatThrownBy(() -> read(RULES, ISO_8859_1)).hasMessageContainingAll("line 2", "UTF-8");
   }
 

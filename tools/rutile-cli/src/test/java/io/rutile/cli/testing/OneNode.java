@@ -73,10 +73,10 @@ public final class OneNode implements AutoCloseable {
   /**
    * A new cluster is pre-split at the bounds of the first keyspace's raw and transactional keys.
    */
-  private static final int FIRST_REGIONS = 5;
+  private static final int INITIAL_REGIONS = 5;
 
   /** The errors that would have ended a store's process. */
-  public final ConcurrentLinkedQueue<String> fatal = new ConcurrentLinkedQueue<>();
+  public final ConcurrentLinkedQueue<String> fatalErrors = new ConcurrentLinkedQueue<>();
 
   public final PdServer pd;
   public final StoreNode store;
@@ -88,27 +88,29 @@ public final class OneNode implements AutoCloseable {
   private OneNode(PdServer pd, LiveConfig config) {
     this.pd = pd;
     this.config = config;
-    this.store = StoreNode.start(config, (reason, cause) -> fatal.add(reason + ": " + cause));
+    this.store = StoreNode.start(config, (reason, cause) -> fatalErrors.add(reason + ": " + cause));
   }
 
-  /** Starts a store with {@code items} overriding the settings of a {@link LocalStore}. */
-  public static OneNode start(Path directory, Map<String, String> items) {
+  /** Starts a store with {@code settings} overriding the settings of a {@link LocalStore}. */
+  public static OneNode start(Path directory, Map<String, String> settings) {
     return start(
-        PdServerConfig.single("pd", directory.resolve("pd"), "127.0.0.1", 0), directory, items);
+        PdServerConfig.single("pd", directory.resolve("pd"), "127.0.0.1", 0), directory, settings);
   }
 
-  public static OneNode start(PdServerConfig pdConfig, Path directory, Map<String, String> items) {
+  public static OneNode start(
+      PdServerConfig pdConfig, Path directory, Map<String, String> settings) {
     PdServer pd = PdServer.start(pdConfig);
     try {
-      return new OneNode(pd, storeConfig(pd, directory, items));
+      return new OneNode(pd, storeConfig(pd, directory, settings));
     } catch (RuntimeException e) {
       pd.close();
       throw e;
     }
   }
 
-  public static LiveConfig storeConfig(PdServer pd, Path directory, Map<String, String> items) {
-    LocalStore store = new LocalStore(directory.resolve("tikv")).pd(pd.clientUrl()).setAll(items);
+  public static LiveConfig storeConfig(PdServer pd, Path directory, Map<String, String> settings) {
+    LocalStore store =
+        new LocalStore(directory.resolve("tikv")).pd(pd.clientUrl()).setAll(settings);
     return new LiveConfig(store.config(), null, level -> {});
   }
 
@@ -342,8 +344,8 @@ public final class OneNode implements AutoCloseable {
       AtomicReference<RegionInfo> found = new AtomicReference<>();
       await()
           .until(() -> {
-            if (pdClient.scanRegions(new byte[0], new byte[0], FIRST_REGIONS).get().size()
-                < FIRST_REGIONS) {
+            if (pdClient.scanRegions(new byte[0], new byte[0], INITIAL_REGIONS).get().size()
+                < INITIAL_REGIONS) {
               return false;
             }
             pdClient.getRegion(key).get().ifPresent(found::set);

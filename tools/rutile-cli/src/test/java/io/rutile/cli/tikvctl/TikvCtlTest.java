@@ -52,12 +52,12 @@ class TikvCtlTest {
   private Path data;
 
   @BeforeEach
-  void makeStore() {
+  void createStore() {
     data = directory.resolve("store");
-    makeStoreIn(data);
+    createStoreIn(data);
   }
 
-  private void makeStoreIn(Path directory) {
+  private void createStoreIn(Path directory) {
     data = directory;
     try (KvEngine engine = RocksKvEngine.open(config().engineDir(), config().rocks());
         RaftLog log = SegmentRaftLog.open(config().raftLogDir(), config().raftLog());
@@ -101,7 +101,7 @@ class TikvCtlTest {
   }
 
   private TikvConfig config() {
-    return TikvConfig.load(null, Map.of("storage.data-dir", data.toString()), Machine.here());
+    return TikvConfig.load(null, Map.of("storage.data-dir", data.toString()), Machine.current());
   }
 
   private CommandRun run(String... words) {
@@ -113,7 +113,7 @@ class TikvCtlTest {
     return CommandRun.of(all);
   }
 
-  private String succeeds(String... words) {
+  private String runSuccessfully(String... words) {
     CommandRun run = run(words);
     assertThat(run.err()).isEmpty();
     assertThat(run.exitCode()).isZero();
@@ -122,17 +122,17 @@ class TikvCtlTest {
 
   @Test
   void recordsAndLogsArePrinted() {
-    assertThat(succeeds("show-cluster-id")).isEqualTo("cluster-id: 77\n");
-    assertThat(succeeds("store")).startsWith("store id: 1\n");
-    assertThat(succeeds("bad-regions")).isEqualTo("all regions are healthy\n");
-    assertThat(succeeds("raft", "region", "-r", "2"))
+    assertThat(runSuccessfully("show-cluster-id")).isEqualTo("cluster-id: 77\n");
+    assertThat(runSuccessfully("store")).startsWith("store id: 1\n");
+    assertThat(runSuccessfully("bad-regions")).isEqualTo("all regions are healthy\n");
+    assertThat(runSuccessfully("raft", "region", "-r", "2"))
         .contains("\"applied_index\": 5", "\"last_index\": 6", "\"store_id\": 7")
-        .isEqualTo(succeeds("raft", "region", "--all-regions"));
-    assertThat(succeeds("raft", "log", "-r", "2", "-i", "6"))
+        .isEqualTo(runSuccessfully("raft", "region", "--all-regions"));
+    assertThat(runSuccessfully("raft", "log", "-r", "2", "-i", "6"))
         .isEqualTo(
             "region id: 2\nlog index: 6\nterm: 6\ntype: EntryNormal\nmsg len: 4\n"
                 + "header {\n  region_id: 2\n}\n");
-    assertThat(succeeds("raft", "log", "-r", "2", "-i", "6", "--binary"))
+    assertThat(runSuccessfully("raft", "log", "-r", "2", "-i", "6", "--binary"))
         .endsWith("data: \\n\\002\\010\\002\n");
     assertThat(run("raft", "log", "-r", "2", "-i", "7").err())
         .isEqualTo("rutile: region 2 has no Raft log entry 7\n");
@@ -144,15 +144,17 @@ class TikvCtlTest {
   void dataIsPrinted() {
     String writes = "\twrite cf value: type: Put start_ts: 10 commit_ts: 20 short_value: value\n";
     String values = "\tdefault cf value: start_ts: 10 value: \\000x\\n\n";
-    assertThat(succeeds("mvcc", "-k", KEY)).isEqualTo("key: " + KEY + "\n" + writes + values);
-    assertThat(succeeds("scan", "-f", "z", "--limit", "5", "--show-cf", "write"))
+    assertThat(runSuccessfully("mvcc", "-k", KEY))
+        .isEqualTo("key: " + KEY + "\n" + writes + values);
+    assertThat(runSuccessfully("scan", "-f", "z", "--limit", "5", "--show-cf", "write"))
         .isEqualTo("key: " + KEY + "\n" + writes);
-    assertThat(succeeds("scan", "-f", "z", "--limit", "5", "--commit-ts", "21")).isEmpty();
+    assertThat(runSuccessfully("scan", "-f", "z", "--limit", "5", "--commit-ts", "21")).isEmpty();
     String version = KEY + KeyText.escape(KeyCodec.appendTimestamp(new byte[0], 10));
-    assertThat(succeeds("print", "-c", "default", "-k", version)).isEqualTo("value: \\000x\\n\n");
-    assertThat(succeeds("raw-scan", "--limit", "5"))
+    assertThat(runSuccessfully("print", "-c", "default", "-k", version))
+        .isEqualTo("value: \\000x\\n\n");
+    assertThat(runSuccessfully("raw-scan", "--limit", "5"))
         .isEqualTo("key: \"" + version + "\", value: \"\\000x\\n\"\nTotal scanned keys: 1\n");
-    assertThat(succeeds("size", "-r", "2", "-c", "write"))
+    assertThat(runSuccessfully("size", "-r", "2", "-c", "write"))
         .matches("region id: 2\ncf write region size: \\d+ B\n");
     assertThat(run("mvcc", "-k", "abc").err())
         .isEqualTo("rutile: --key must start with the data key prefix \"z\"\n");
@@ -179,14 +181,18 @@ class TikvCtlTest {
       batch.put(Cf.LOCK, key, Lock.builder(LockType.DELETE, VALUE, 55).build().encode());
       engine.write(batch, true);
     }
-    String lost = "write cf " + KeyText.escape(KeyCodec.appendTimestamp(key, 30));
-    String over = "lock cf " + KeyText.escape(key) + ": stale lock of a finished transaction\n";
-    assertThat(succeeds("recover-mvcc", "--all-regions", "--read-only"))
+    String missingValue = "write cf " + KeyText.escape(KeyCodec.appendTimestamp(key, 30));
+    String staleLock =
+        "lock cf " + KeyText.escape(key) + ": stale lock of a finished transaction\n";
+    assertThat(runSuccessfully("recover-mvcc", "--all-regions", "--read-only"))
         .isEqualTo(
-            lost + ": value is missing from the default CF\n" + over + "records to remove: 2\n");
-    assertThat(succeeds("recover-mvcc", "-r", "2")).endsWith("records removed: 2\n");
-    assertThat(succeeds("recover-mvcc", "-r", "2")).isEqualTo("records removed: 0\n");
-    assertThat(succeeds("region-properties", "-r", "2"))
+            missingValue
+                + ": value is missing from the default CF\n"
+                + staleLock
+                + "records to remove: 2\n");
+    assertThat(runSuccessfully("recover-mvcc", "-r", "2")).endsWith("records removed: 2\n");
+    assertThat(runSuccessfully("recover-mvcc", "-r", "2")).isEqualTo("records removed: 0\n");
+    assertThat(runSuccessfully("region-properties", "-r", "2"))
         .startsWith(
             "mvcc.min_ts: 20\nmvcc.max_ts: 60\nmvcc.num_rows: 1\nmvcc.num_puts: 2\n"
                 + "mvcc.num_deletes: 1\nmvcc.num_versions: 3\nmvcc.max_row_versions: 3\n");
@@ -198,16 +204,16 @@ class TikvCtlTest {
 
   @Test
   void replicasAreCompared() {
-    Path here = data;
+    Path firstStore = data;
     data = directory.resolve("other");
-    makeStoreIn(data);
+    createStoreIn(data);
     try (KvEngine engine = RocksKvEngine.open(config().engineDir(), config().rocks());
         WriteBatch batch = engine.newWriteBatch()) {
       byte[] key = KeyCodec.dataKey(KeyCodec.encode(new byte[] {'x'}));
       put(batch, key, 30, new Write(WriteType.DELETE, 25, null));
       engine.write(batch, true);
     }
-    CommandRun run = run("diff", "-r", "2", "--to-data-dir", here.toString());
+    CommandRun run = run("diff", "-r", "2", "--to-data-dir", firstStore.toString());
     assertThat(run.exitCode()).isEqualTo(1);
     assertThat(run.out())
         .contains(" only in this store")
@@ -220,7 +226,7 @@ class TikvCtlTest {
     try (KvEngine engine = RocksKvEngine.open(config().engineDir(), config().rocks())) {
       engine.flush();
     }
-    assertThat(succeeds("bad-ssts")).isEqualTo("no corrupt SST files found\n");
+    assertThat(runSuccessfully("bad-ssts")).isEqualTo("no corrupt SST files found\n");
     try (DirectoryStream<Path> files = Files.newDirectoryStream(config().engineDir(), "*.sst")) {
       Path file = files.iterator().next();
       byte[] bytes = Files.readAllBytes(file);
@@ -237,33 +243,35 @@ class TikvCtlTest {
     assertThat(run("unsafe-recover", "remove-fail-stores", "-s", "5,7").exitCode())
         .as("the regions must be specified")
         .isEqualTo(2);
-    assertThat(succeeds("unsafe-recover", "remove-fail-stores", "-s", "5,7", "--all-regions"))
+    assertThat(
+            runSuccessfully("unsafe-recover", "remove-fail-stores", "-s", "5,7", "--all-regions"))
         .isEqualTo(
             "region 2: [3@1 Voter, 4@5 Voter, 6@7 Voter] -> [3@1 Voter]\n"
                 + "removed the failed stores from 1 regions\n");
-    assertThat(succeeds("raft", "region", "-r", "2")).doesNotContain("\"store_id\": 7");
-    assertThat(succeeds("unsafe-recover", "drop-unapplied-raftlog", "-r", "2"))
+    assertThat(runSuccessfully("raft", "region", "-r", "2")).doesNotContain("\"store_id\": 7");
+    assertThat(runSuccessfully("unsafe-recover", "drop-unapplied-raftlog", "-r", "2"))
         .isEqualTo(
             "region 2: no unapplied Raft log entries\n"
                 + "dropped the unapplied Raft log entries of 1 regions\n");
-    assertThat(succeeds("raft", "region", "-r", "2"))
+    assertThat(runSuccessfully("raft", "region", "-r", "2"))
         .contains("\"last_index\": 5", "\"commit\": 5");
     assertThat(run("unsafe-recover", "remove-fail-stores", "-s", "1", "--all-regions").err())
         .isEqualTo("rutile: store 1 is the local store and cannot be listed as failed\n");
-    assertThat(succeeds("tombstone", "-r", "2", "--force"))
+    assertThat(runSuccessfully("tombstone", "-r", "2", "--force"))
         .isEqualTo("set 1 regions to tombstone\n");
-    assertThat(succeeds("raft", "region", "--all-regions")).contains("\"state\": \"Tombstone\"");
-    assertThat(succeeds("raft", "region", "--all-regions", "--skip-tombstone"))
+    assertThat(runSuccessfully("raft", "region", "--all-regions"))
+        .contains("\"state\": \"Tombstone\"");
+    assertThat(runSuccessfully("raft", "region", "--all-regions", "--skip-tombstone"))
         .doesNotContain("Tombstone");
-    assertThat(succeeds("raw-scan")).isEqualTo("Total scanned keys: 0\n");
+    assertThat(runSuccessfully("raw-scan")).isEqualTo("Total scanned keys: 0\n");
   }
 
   @Test
-  void aRunningStoreAndAWrongDirectoryAreRefused() {
-    try (KvEngine held = RocksKvEngine.open(config().engineDir(), config().rocks())) {
+  void aRunningStoreAndAWrongDirectoryAreRejected() {
+    try (KvEngine openEngine = RocksKvEngine.open(config().engineDir(), config().rocks())) {
       assertThat(run("bad-regions").err())
           .isEqualTo("rutile: " + data + " is open in another process: stop the store first\n");
-      assertThat(held.get(Cf.RAFT, LocalKeys.storeIdent())).isNotNull();
+      assertThat(openEngine.get(Cf.RAFT, LocalKeys.storeIdent())).isNotNull();
     }
     Path nowhere = directory.resolve("nowhere");
     CommandRun run = CommandRun.of("tikv-ctl", "--data-dir", nowhere.toString(), "bad-regions");
@@ -297,10 +305,10 @@ class TikvCtlTest {
   @Seeds(3)
   void keysOfArbitraryBytesAreFoundAndConverted(long seed) {
     Random random = new Random(seed);
-    byte[] user = new byte[1 + random.nextInt(20)];
-    random.nextBytes(user);
-    user[0] = 'z'; // The user key starts with the data key prefix.
-    byte[] encoded = KeyCodec.encode(user);
+    byte[] userKey = new byte[1 + random.nextInt(20)];
+    random.nextBytes(userKey);
+    userKey[0] = 'z'; // The user key starts with the data key prefix.
+    byte[] encoded = KeyCodec.encode(userKey);
     byte[] key = KeyCodec.dataKey(encoded);
     try (KvEngine engine = RocksKvEngine.open(config().engineDir(), config().rocks());
         WriteBatch batch = engine.newWriteBatch()) {
@@ -309,17 +317,18 @@ class TikvCtlTest {
     }
     String text = KeyText.escape(key);
     String version = KeyText.escape(KeyCodec.appendTimestamp(key, 30));
-    assertThat(succeeds("mvcc", "-k", text)).contains("commit_ts: 30");
-    assertThat(succeeds("scan", "-f", text, "--limit", "1")).startsWith("key: " + text + "\n");
-    assertThat(succeeds("print", "-c", "write", "-k", version)).contains("value");
-    assertThat(succeeds("raw-scan", "--cf", "write", "--from", text, "--limit", "1"))
+    assertThat(runSuccessfully("mvcc", "-k", text)).contains("commit_ts: 30");
+    assertThat(runSuccessfully("scan", "-f", text, "--limit", "1"))
+        .startsWith("key: " + text + "\n");
+    assertThat(runSuccessfully("print", "-c", "write", "-k", version)).contains("value");
+    assertThat(runSuccessfully("raw-scan", "--cf", "write", "--from", text, "--limit", "1"))
         .contains(version);
-    assertThat(succeeds("range-properties", "--start", HexFormat.of().formatHex(encoded)))
+    assertThat(runSuccessfully("range-properties", "--start", HexFormat.of().formatHex(encoded)))
         .contains("mvcc.num_rows: 1\n");
-    assertThat(succeeds("--encode", KeyText.escape(user)))
+    assertThat(runSuccessfully("--encode", KeyText.escape(userKey)))
         .isEqualTo(KeyText.escape(encoded) + "\n");
     for (String form : List.of(KeyText.escape(encoded), text, version)) {
-      assertThat(succeeds("--decode", form)).isEqualTo(KeyText.escape(user) + "\n");
+      assertThat(runSuccessfully("--decode", form)).isEqualTo(KeyText.escape(userKey) + "\n");
     }
   }
 }

@@ -95,14 +95,14 @@ public final class DependencyChecker {
 
   private void addRead(int node, Read read) {
     TreeMap<Long, Integer> writers = versions.getOrDefault(read.key(), new TreeMap<>());
-    Map.Entry<Long, Integer> seen = writers.floorEntry(read.timestamp());
-    if (seen != null) {
-      link(seen.getValue(), node, Dependency.WRITE_READ, read.key());
+    Map.Entry<Long, Integer> readVersion = writers.floorEntry(read.timestamp());
+    if (readVersion != null) {
+      link(readVersion.getValue(), node, Dependency.WRITE_READ, read.key());
     }
-    Map.Entry<Long, Integer> missed = writers.higherEntry(read.timestamp());
-    if (missed != null) {
+    Map.Entry<Long, Integer> nextVersion = writers.higherEntry(read.timestamp());
+    if (nextVersion != null) {
       Dependency dependency = read.found() ? Dependency.READ_WRITE : Dependency.ABSENT_WRITE;
-      link(node, missed.getValue(), dependency, read.key());
+      link(node, nextVersion.getValue(), dependency, read.key());
     }
   }
 

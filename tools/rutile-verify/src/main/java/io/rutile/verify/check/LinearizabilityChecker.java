@@ -37,9 +37,9 @@ public final class LinearizabilityChecker<S, I, O> {
    * The result of a check.
    *
    * @param steps the number of calls tried, over all partitions
-   * @param culprit the partition that is not linearizable or is undecided; empty otherwise
+   * @param failedPartition the partition that is not linearizable or is undecided; empty otherwise
    */
-  public record Result<I, O>(Verdict verdict, long steps, List<Operation<I, O>> culprit) {}
+  public record Result<I, O>(Verdict verdict, long steps, List<Operation<I, O>> failedPartition) {}
 
   private record Visited<S>(BitSet linearized, S state) {}
 
@@ -58,12 +58,12 @@ public final class LinearizabilityChecker<S, I, O> {
 
   public Result<I, O> check(List<Operation<I, O>> history) {
     long steps = 0;
-    for (List<Operation<I, O>> part : model.partition(history)) {
-      Search search = new Search(part);
+    for (List<Operation<I, O>> partition : model.partition(history)) {
+      Search search = new Search(partition);
       Verdict verdict = search.run();
       steps += search.steps;
       if (verdict != Verdict.LINEARIZABLE) {
-        return new Result<>(verdict, steps, part);
+        return new Result<>(verdict, steps, partition);
       }
     }
     return new Result<>(Verdict.LINEARIZABLE, steps, List.of());
@@ -110,22 +110,22 @@ public final class LinearizabilityChecker<S, I, O> {
 
   private final class Search {
     private final Event<I, O> head = new Event<>(-1, null, null);
-    private final int answered;
+    private final int completedCount;
     private final int size;
     private long steps;
 
     Search(List<Operation<I, O>> operations) {
       size = operations.size();
       List<TimedEvent<I, O>> timeline = new ArrayList<>(2 * size);
-      int closed = 0;
+      int completed = 0;
       for (int id = 0; id < size; id++) {
         Operation<I, O> operation = operations.get(id);
         Event<I, O> end = new Event<>(id, operation, null);
         timeline.add(new TimedEvent<>(operation.call(), false, new Event<>(id, operation, end)));
         timeline.add(new TimedEvent<>(operation.returned(), true, end));
-        closed += operation.open() ? 0 : 1;
+        completed += operation.open() ? 0 : 1;
       }
-      answered = closed;
+      completedCount = completed;
       // At equal times calls sort first, so that such operations overlap.
       timeline.sort(
           Comparator.<TimedEvent<I, O>>comparingLong(TimedEvent::time)
@@ -144,32 +144,32 @@ public final class LinearizabilityChecker<S, I, O> {
       Deque<Frame<S, I, O>> path = new ArrayDeque<>();
       BitSet linearized = new BitSet(size);
       S state = model.initial();
-      int closedDone = 0;
-      Event<I, O> at = head.next;
-      while (closedDone < answered) {
-        if (at != null && at.isCall()) {
+      int linearizedCompleted = 0;
+      Event<I, O> current = head.next;
+      while (linearizedCompleted < completedCount) {
+        if (current != null && current.isCall()) {
           if (++steps > maxSteps) {
             return Verdict.UNKNOWN;
           }
-          Operation<I, O> operation = operationOf(at);
+          Operation<I, O> operation = operationOf(current);
           Optional<S> after =
               model.step(state, operation.input(), operation.output(), operation.open());
-          if (after.isPresent() && remember(cache, linearized, at.id, after.get())) {
-            path.push(new Frame<>(at, state));
+          if (after.isPresent() && addToCache(cache, linearized, current.id, after.get())) {
+            path.push(new Frame<>(current, state));
             state = after.get();
-            linearized.set(at.id);
-            closedDone += operation.open() ? 0 : 1;
-            lift(at);
-            at = head.next;
+            linearized.set(current.id);
+            linearizedCompleted += operation.open() ? 0 : 1;
+            lift(current);
+            current = head.next;
           } else {
-            at = at.next;
+            current = current.next;
           }
           continue;
         }
         // This is the return of a call that is not linearized yet. Unless the call is open, no
         // later call may precede it, so backtrack.
-        if (at != null && operationOf(at).open()) {
-          at = at.next;
+        if (current != null && operationOf(current).open()) {
+          current = current.next;
           continue;
         }
         Frame<S, I, O> undone = path.poll();
@@ -178,17 +178,17 @@ public final class LinearizabilityChecker<S, I, O> {
         }
         state = undone.stateBefore();
         linearized.clear(undone.call().id);
-        closedDone -= operationOf(undone.call()).open() ? 0 : 1;
-        putBack(undone.call());
-        at = undone.call().next;
+        linearizedCompleted -= operationOf(undone.call()).open() ? 0 : 1;
+        unlift(undone.call());
+        current = undone.call().next;
       }
       return Verdict.LINEARIZABLE;
     }
 
-    private boolean remember(Set<Visited<S>> cache, BitSet linearized, int id, S state) {
-      BitSet with = (BitSet) linearized.clone();
-      with.set(id);
-      return cache.add(new Visited<>(with, state));
+    private boolean addToCache(Set<Visited<S>> cache, BitSet linearized, int id, S state) {
+      BitSet extended = (BitSet) linearized.clone();
+      extended.set(id);
+      return cache.add(new Visited<>(extended, state));
     }
 
     private void lift(Event<I, O> call) {
@@ -198,7 +198,7 @@ public final class LinearizabilityChecker<S, I, O> {
       }
     }
 
-    private void putBack(Event<I, O> call) {
+    private void unlift(Event<I, O> call) {
       if (call.match != null) {
         call.match.relink();
       }

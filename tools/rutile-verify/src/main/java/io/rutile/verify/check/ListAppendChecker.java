@@ -43,17 +43,18 @@ public final class ListAppendChecker {
               expected.add(attempt.element());
               appends.merge(key, 1, Integer::sum);
             }
-            List<String> last = finalLists.getOrDefault(key, List.of());
-            if (last.size() < expected.size()
-                || !last.subList(0, expected.size()).equals(expected)) {
-              anomalies.add(key + " ended as " + last + ", which contradicts " + attempt);
+            List<String> finalList = finalLists.getOrDefault(key, List.of());
+            if (finalList.size() < expected.size()
+                || !finalList.subList(0, expected.size()).equals(expected)) {
+              anomalies.add(key + " ended as " + finalList + ", which contradicts " + attempt);
             }
           });
     }
-    finalLists.forEach((key, last) -> {
+    finalLists.forEach((key, finalList) -> {
       int committed = appends.getOrDefault(key, 0);
-      if (last.size() != committed || Set.copyOf(last).size() != committed) {
-        anomalies.add(key + " ended as " + last + " after " + committed + " committed appends");
+      if (finalList.size() != committed || Set.copyOf(finalList).size() != committed) {
+        anomalies.add(
+            key + " ended as " + finalList + " after " + committed + " committed appends");
       }
     });
     return anomalies;

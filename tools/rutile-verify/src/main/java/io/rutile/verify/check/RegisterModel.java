@@ -11,7 +11,7 @@ import java.util.TreeMap;
  * strings; an absent key is {@link Optional#empty()}.
  */
 public final class RegisterModel
-    implements SequentialModel<Optional<String>, RegisterModel.Call, RegisterModel.Answer> {
+    implements SequentialModel<Optional<String>, RegisterModel.Call, RegisterModel.Response> {
   /** A call on one key. */
   public sealed interface Call {
     String key();
@@ -32,15 +32,15 @@ public final class RegisterModel
    * @param value the value that a get or a compare-and-swap read
    * @param swapped whether a compare-and-swap wrote
    */
-  public record Answer(Optional<String> value, boolean swapped) {
-    public static final Answer DONE = new Answer(Optional.empty(), false);
+  public record Response(Optional<String> value, boolean swapped) {
+    public static final Response DONE = new Response(Optional.empty(), false);
 
-    public static Answer read(Optional<String> value) {
-      return new Answer(value, false);
+    public static Response read(Optional<String> value) {
+      return new Response(value, false);
     }
 
-    public static Answer swap(boolean swapped, Optional<String> found) {
-      return new Answer(found, swapped);
+    public static Response swap(boolean swapped, Optional<String> found) {
+      return new Response(found, swapped);
     }
   }
 
@@ -51,29 +51,29 @@ public final class RegisterModel
 
   @Override
   public Optional<Optional<String>> step(
-      Optional<String> state, Call call, Answer answer, boolean open) {
+      Optional<String> state, Call call, Response response, boolean open) {
     return switch (call) {
       case Call.Get get ->
-          open || answer.value().equals(state) ? Optional.of(state) : Optional.empty();
+          open || response.value().equals(state) ? Optional.of(state) : Optional.empty();
       case Call.Put put -> Optional.of(Optional.of(put.value()));
       case Call.Delete delete -> Optional.of(Optional.empty());
-      case Call.CompareAndSwap swap -> stepSwap(state, swap, answer, open);
+      case Call.CompareAndSwap swap -> stepSwap(state, swap, response, open);
     };
   }
 
   private static Optional<Optional<String>> stepSwap(
-      Optional<String> state, Call.CompareAndSwap swap, Answer answer, boolean open) {
+      Optional<String> state, Call.CompareAndSwap swap, Response response, boolean open) {
     boolean matches = swap.expected().equals(state);
-    if (!open && (answer.swapped() != matches || !answer.value().equals(state))) {
+    if (!open && (response.swapped() != matches || !response.value().equals(state))) {
       return Optional.empty();
     }
     return Optional.of(matches ? Optional.of(swap.value()) : state);
   }
 
   @Override
-  public List<List<Operation<Call, Answer>>> partition(List<Operation<Call, Answer>> history) {
-    Map<String, List<Operation<Call, Answer>>> byKey = new TreeMap<>();
-    for (Operation<Call, Answer> operation : history) {
+  public List<List<Operation<Call, Response>>> partition(List<Operation<Call, Response>> history) {
+    Map<String, List<Operation<Call, Response>>> byKey = new TreeMap<>();
+    for (Operation<Call, Response> operation : history) {
       byKey.computeIfAbsent(operation.input().key(), key -> new ArrayList<>()).add(operation);
     }
     return List.copyOf(byKey.values());

@@ -112,14 +112,14 @@ public final class TimestampReplayChecker {
   /** Sweeps in time order, tracking the highest commit ts acknowledged so far. */
   private static void checkRealTime(List<Transaction> history, List<Violation> violations) {
     List<Transaction> byBegin = new ArrayList<>(history);
-    byBegin.sort(Comparator.comparingLong(Transaction::begunNanos));
+    byBegin.sort(Comparator.comparingLong(Transaction::beginNanos));
     List<Transaction> byEnd = new ArrayList<>(history);
-    byEnd.removeIf(t -> t.readOnly() || t.endedNanos() == Operation.OPEN);
-    byEnd.sort(Comparator.comparingLong(Transaction::endedNanos));
+    byEnd.removeIf(t -> t.readOnly() || t.endNanos() == Operation.OPEN);
+    byEnd.sort(Comparator.comparingLong(Transaction::endNanos));
     int ended = 0;
     Transaction latest = null;
     for (Transaction transaction : byBegin) {
-      while (ended < byEnd.size() && byEnd.get(ended).endedNanos() < transaction.begunNanos()) {
+      while (ended < byEnd.size() && byEnd.get(ended).endNanos() < transaction.beginNanos()) {
         Transaction candidate = byEnd.get(ended++);
         if (latest == null || Long.compareUnsigned(candidate.commitTs(), latest.commitTs()) > 0) {
           latest = candidate;

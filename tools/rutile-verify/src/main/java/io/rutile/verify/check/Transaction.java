@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
  * @param writes the values written; empty for a delete
  * @param guards keys that no other transaction may write between the given timestamp and the
  *     commit: the start ts for a written key, and the version seen for a locked key
- * @param begunNanos when it requested its start ts, on one monotonic clock for the whole history
- * @param endedNanos when its commit was acknowledged, or {@link Operation#OPEN} if it never was
+ * @param beginNanos when it requested its start ts, on one monotonic clock for the whole history
+ * @param endNanos when its commit was acknowledged, or {@link Operation#OPEN} if it never was
  */
 public record Transaction(
     long startTs,
@@ -23,24 +23,24 @@ public record Transaction(
     Map<String, Optional<String>> reads,
     Map<String, Optional<String>> writes,
     Map<String, Long> guards,
-    long begunNanos,
-    long endedNanos) {
+    long beginNanos,
+    long endNanos) {
   /** Creates a transaction that guards its written keys from its start ts. */
   public Transaction(
       long startTs,
       long commitTs,
       Map<String, Optional<String>> reads,
       Map<String, Optional<String>> writes,
-      long begunNanos,
-      long endedNanos) {
+      long beginNanos,
+      long endNanos) {
     this(
         startTs,
         commitTs,
         reads,
         writes,
         writes.keySet().stream().collect(Collectors.toMap(key -> key, key -> startTs)),
-        begunNanos,
-        endedNanos);
+        beginNanos,
+        endNanos);
   }
 
   public boolean readOnly() {

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * went down, because it can then have lost its quorum only through a conf change.
  */
 final class AvailabilityChecker {
-  static final long OUTAGE_NANOS_MAX = 60 * SimWorld.SECOND;
+  static final long MAX_OUTAGE_NANOS = 60 * SimWorld.SECOND;
 
   private static final List<String> KEYS = List.of("a-probe", "i-probe", "q-probe", "y-probe");
   private static final Comparator<Region> BY_EPOCH =
@@ -56,7 +56,7 @@ final class AvailabilityChecker {
   }
 
   private void watch(Fiber self, String key, long untilNanos) {
-    long dueSince = world.now();
+    long outageStartNanos = world.now();
     boolean hasServed = false;
     while (world.now() < untilNanos) {
       long crashesBefore = crashes;
@@ -65,9 +65,11 @@ final class AvailabilityChecker {
       Region region = regionOf(key);
       hasServed =
           crashes == crashesBefore && (hasServed || (served && hasQuorum(region, cluster::isUp)));
-      if (served || crashes != crashesBefore || !(hasServed || hasQuorum(region, this::isSound))) {
-        dueSince = world.now();
-      } else if (world.now() - dueSince > OUTAGE_NANOS_MAX) {
+      if (served
+          || crashes != crashesBefore
+          || !(hasServed || hasQuorum(region, this::isHealthy))) {
+        outageStartNanos = world.now();
+      } else if (world.now() - outageStartNanos > MAX_OUTAGE_NANOS) {
         throw new ClusterViolation(
             Texts.format(
                 "%s: %s; running stores: %s",
@@ -94,7 +96,7 @@ final class AvailabilityChecker {
         != null;
   }
 
-  private boolean isSound(int store) {
+  private boolean isHealthy(int store) {
     return cluster.isUp(store) && cluster.data(store).integrity().files().isEmpty();
   }
 

@@ -36,7 +36,7 @@ import java.util.function.LongSupplier;
 final class BackupOperator {
   static final String LOG_FOLDER = "log";
 
-  private static final long INTERVAL_NANOS_MAX = 20 * World.SECOND;
+  private static final long MAX_INTERVAL_NANOS = 20 * World.SECOND;
   private static final long BACKUP_NANOS = 30 * World.SECOND;
   private static final long CHORE_DELAY_NANOS_MAX = 60 * World.SECOND;
   private static final long CATCH_UP_NANOS = 120 * World.SECOND;
@@ -58,7 +58,7 @@ final class BackupOperator {
 
   private final TableCluster source;
   private final World world;
-  private final Judge judge;
+  private final Judge checker;
   private final SplittableRandom random;
   private final StorageBackend log;
   private final LongSupplier storedCheckpoint;
@@ -69,7 +69,7 @@ final class BackupOperator {
   private final boolean holdsBase;
 
   private long heldTs;
-  private int locations;
+  private int nextLocationId;
   private long startTs;
   private long truncatedTs;
   private boolean stopped;
@@ -80,10 +80,10 @@ final class BackupOperator {
    * @param storedCheckpoint the largest checkpoint in the log's storage, or 0
    */
   BackupOperator(
-      TableCluster source, Judge judge, LongSupplier storedCheckpoint, SplittableRandom random) {
+      TableCluster source, Judge checker, LongSupplier storedCheckpoint, SplittableRandom random) {
     this.source = source;
     this.world = source.world();
-    this.judge = judge;
+    this.checker = checker;
     this.holdsBase = random.nextInt(4) > 0 || !source.coverage.hasRefusals();
     this.stopped = !source.coverage.hasStreams();
     this.random = random;
@@ -108,7 +108,7 @@ final class BackupOperator {
     world.start(
         "backups",
         self -> {
-          while (phase.sleep(random.nextLong(INTERVAL_NANOS_MAX))) {
+          while (phase.sleep(random.nextLong(MAX_INTERVAL_NANOS))) {
             backUp(random.nextInt(3) > 0);
             backUpRawKeys();
           }
@@ -116,7 +116,7 @@ final class BackupOperator {
     if (!source.layout.hasTransactions() || stopped) {
       return;
     }
-    Runnable chore =
+    Runnable logOperation =
         switch (random.nextInt(8)) {
           case 0, 1 -> this::truncate;
           case 2, 3 -> source.coverage.hasRefusals() ? this::expireHolds : this::truncate;
@@ -127,7 +127,7 @@ final class BackupOperator {
         "log-chore",
         self -> {
           phase.sleep(random.nextLong(Math.min(phase.remainingNanos(), CHORE_DELAY_NANOS_MAX)));
-          chore.run();
+          logOperation.run();
         });
   }
 
@@ -159,11 +159,11 @@ final class BackupOperator {
     List<Taken> backups = new ArrayList<>(incremental ? chains.getLast().backups() : List.of());
     Optional<Taken> base = incremental ? Optional.of(backups.getLast()) : Optional.empty();
     View view = incremental ? View.INCREMENTAL_BACKUP : View.FULL_BACKUP;
-    long baseTs = base.map(taken -> taken.sight().readTs()).orElseGet(world::timestamp);
+    long baseTs = base.map(completed -> completed.sight().readTs()).orElseGet(world::timestamp);
     try {
-      take(spec(KeyRange.ALL, false, OptionalLong.empty(), base))
-          .ifPresent(taken -> {
-            backups.add(taken);
+      runBackup(spec(KeyRange.ALL, false, OptionalLong.empty(), base))
+          .ifPresent(completed -> {
+            backups.add(completed);
             add(new Chain(backups));
           });
     } catch (BackupException e) {
@@ -171,12 +171,12 @@ final class BackupOperator {
         // There is no GC life time here, so GC can pass a base backup, or one that waits to be
         // resumed.
         require(source.announcedSafePoint() > baseTs, "backup refused before GC: " + e);
-        judge.refused(Change.GC_PAST_READER, view);
+        checker.refused(Change.GC_PAST_READER, view);
       } else {
         require(
             incremental && e.kind() == BackupException.Kind.INCOMPATIBLE, "backup refused: " + e);
         long now = world.timestamp();
-        judge.refusedAcrossBulkChange(view, source.layout.keys(), baseTs, now, now, e.toString());
+        checker.refusedAcrossBulkChange(view, source.layout.keys(), baseTs, now, now, e.toString());
       }
     }
   }
@@ -192,8 +192,8 @@ final class BackupOperator {
 
   void backUpRawKeys() {
     for (Table table : source.layout.rawTables()) {
-      take(spec(table.range(), true, OptionalLong.empty(), Optional.empty()))
-          .ifPresent(taken -> rawBackups.put(table, taken));
+      runBackup(spec(table.range(), true, OptionalLong.empty(), Optional.empty()))
+          .ifPresent(completed -> rawBackups.put(table, completed));
     }
   }
 
@@ -204,29 +204,30 @@ final class BackupOperator {
   Optional<Taken> backUp(Table table) {
     long backupTs = world.timestamp();
     source.garbage.begin(backupTs);
-    Optional<Taken> taken =
-        take(spec(table.range(), false, OptionalLong.of(backupTs), Optional.empty()));
+    Optional<Taken> completed =
+        runBackup(spec(table.range(), false, OptionalLong.of(backupTs), Optional.empty()));
     source.garbage.end(backupTs);
-    return taken;
+    return completed;
   }
 
   /** Requests backups that must be rejected. The cluster must be healthy. */
-  void checkRefusals() {
+  void checkRejections() {
     rawBackups.forEach((table, base) -> {
-      requireRefusal(
+      requireRejection(
           "raw data has no history",
           () -> spec(table.range(), true, OptionalLong.empty(), Optional.of(base)));
-      judge.refusedRawKeys(View.INCREMENTAL_BACKUP, table.keys());
+      checker.refusedRawKeys(View.INCREMENTAL_BACKUP, table.keys());
     });
     if (source.layout.hasTransactions() && source.garbage.safePoint() > startTs) {
-      requireRefusal(
+      requireRejection(
           "GC safe point",
-          () -> take(spec(KeyRange.ALL, false, OptionalLong.of(startTs - 1), Optional.empty())));
-      judge.refused(Change.GC_PAST_READER, View.FULL_BACKUP);
+          () ->
+              runBackup(spec(KeyRange.ALL, false, OptionalLong.of(startTs - 1), Optional.empty())));
+      checker.refused(Change.GC_PAST_READER, View.FULL_BACKUP);
     }
   }
 
-  private static void requireRefusal(String reason, Runnable backup) {
+  private static void requireRejection(String reason, Runnable backup) {
     try {
       backup.run();
     } catch (BackupException e) {
@@ -236,15 +237,15 @@ final class BackupOperator {
     throw new ClusterViolation("a backup was not refused with: " + reason);
   }
 
-  private BackupSpec spec(KeyRange span, boolean raw, OptionalLong at, Optional<Taken> base) {
+  private BackupSpec spec(KeyRange span, boolean raw, OptionalLong backupTs, Optional<Taken> base) {
     var files =
         new BackupSpec.FileOptions(CompressionType.ZSTD, CipherInfo.getDefaultInstance(), 0);
-    StorageBackend location = source.location("backup-" + locations++);
-    return new BackupSpec(location, span, raw, at, base.map(Taken::location), files);
+    StorageBackend location = source.location("backup-" + nextLocationId++);
+    return new BackupSpec(location, span, raw, backupTs, base.map(Taken::location), files);
   }
 
   /** Takes a backup. Returns empty if faults outlast the retries. */
-  private Optional<Taken> take(BackupSpec spec) {
+  private Optional<Taken> runBackup(BackupSpec spec) {
     long seed = random.nextLong();
     long deadline = world.now() + BACKUP_NANOS;
     long fromTs = world.timestamp();

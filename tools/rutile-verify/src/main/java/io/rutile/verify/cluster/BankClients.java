@@ -19,41 +19,41 @@ import java.util.stream.IntStream;
 final class BankClients implements SimGarbage.Clients {
   private static final int ACCOUNTS = 6;
   private static final long START_BALANCE = 50;
-  private static final long TXN_NANOS = 40 * SimWorld.SECOND;
+  private static final long TXN_TIMEOUT_NANOS = 40 * SimWorld.SECOND;
 
   private static final List<BankCommit.Kind> KINDS = List.of(BankCommit.Kind.values());
 
   /** A transaction whose commit got no response, or whose client crashed. */
-  private record Unsettled(
+  private record UndeterminedTxn(
       String primary,
       long startTs,
       Map<String, Optional<String>> reads,
       Map<String, Optional<String>> writes,
-      long begunNanos) {}
+      long beginNanos) {}
 
   /** Makes a value too long to be inlined in its write record. */
   private static final String PADDING = ":" + "x".repeat(256);
 
   /** Roughly the duration of a prewrite. */
-  private static final long READ_PAUSE_NANOS_MAX = 20 * SimWorld.MILLI;
+  private static final long MAX_READ_PAUSE_NANOS = 20 * SimWorld.MILLI;
 
   /** The start time of a historical read, which exempts it from the real-time check. */
-  private static final long BEFORE_ALL = 0;
+  private static final long HISTORICAL_BEGIN_NANOS = 0;
 
   private final SimWorld world;
   private final SimGarbage garbage;
   private final List<Transaction> history = new ArrayList<>();
-  private final ArrayDeque<Unsettled> unsettled = new ArrayDeque<>();
-  private final List<String> wrong = new ArrayList<>();
+  private final ArrayDeque<UndeterminedTxn> undetermined = new ArrayDeque<>();
+  private final List<String> wrongSums = new ArrayList<>();
 
   /**
    * The accounts of the transfer that most recently began to commit. The racing reader clears the
    * list when it takes them.
    */
-  private List<String> committing = List.of();
+  private List<String> committingAccounts = List.of();
 
-  private int sums;
-  private long openedTs;
+  private int sumCount;
+  private long accountsCreatedTs;
 
   BankClients(SimWorld world, SimGarbage garbage) {
     this.world = world;
@@ -74,16 +74,16 @@ final class BankClients implements SimGarbage.Clients {
   }
 
   /** Returns a description of each sum that did not match the total balance. */
-  List<String> wrong() {
-    return wrong;
+  List<String> wrongSums() {
+    return wrongSums;
   }
 
-  int sums() {
-    return sums;
+  int sumCount() {
+    return sumCount;
   }
 
   /** Starts a client that creates the accounts. The cluster must be healthy. */
-  void startOpening() {
+  void startAccountCreation() {
     world.start(
         "bank-open",
         self -> {
@@ -91,7 +91,7 @@ final class BankClients implements SimGarbage.Clients {
           for (String account : keys()) {
             writes.put(account, Optional.of(Long.toString(START_BALANCE)));
           }
-          long begun = world.now();
+          long beginNanos = world.now();
           long startTs = world.placement.timestamp();
           BankCommit commit =
               new BankCommit(
@@ -99,19 +99,23 @@ final class BankClients implements SimGarbage.Clients {
                   self,
                   new SplittableRandom(startTs),
                   new BankCommit.Plan(
-                      BankCommit.Kind.TWO_PHASES, startTs, writes, begun + TXN_NANOS, false));
-          commit(commit, startTs, Map.of(), writes, begun);
-          openedTs = world.placement.timestamp();
+                      BankCommit.Kind.TWO_PHASES,
+                      startTs,
+                      writes,
+                      beginNanos + TXN_TIMEOUT_NANOS,
+                      false));
+          commit(commit, startTs, Map.of(), writes, beginNanos);
+          accountsCreatedTs = world.placement.timestamp();
         });
   }
 
-  void startMover(int id, SplittableRandom random, long untilNanos) {
+  void startTransferClient(int id, SplittableRandom random, long untilNanos) {
     world.start(
         "bank-" + id,
         self -> {
           while (world.now() < untilNanos) {
             try {
-              move(self, random);
+              transfer(self, random);
             } catch (TxnCalls.GivenUp e) {
               // The reads timed out, so nothing was written.
             }
@@ -125,8 +129,8 @@ final class BankClients implements SimGarbage.Clients {
   }
 
   /** Starts a client that sums the accounts at old timestamps, at or above the safe point. */
-  void startOldSums(SplittableRandom random, long untilNanos) {
-    startReader("bank-old-sum", random, untilNanos, self -> oldSum(self, random));
+  void startHistoricalSums(SplittableRandom random, long untilNanos) {
+    startReader("bank-old-sum", random, untilNanos, self -> historicalSum(self, random));
   }
 
   private void startReader(String name, SplittableRandom random, long untilNanos, Fiber.Body read) {
@@ -148,15 +152,15 @@ final class BankClients implements SimGarbage.Clients {
    * Starts a client that reads the accounts of a transfer during its commit. The transfer's locks
    * then exist briefly only in the leaders' memory, and follower reads must check them there.
    */
-  void startShortReads(SplittableRandom random, long untilNanos) {
+  void startRacingReader(SplittableRandom random, long untilNanos) {
     world.start(
         "bank-onlooker",
         self -> {
           while (world.now() < untilNanos) {
-            self.await(() -> !committing.isEmpty(), untilNanos);
-            List<String> accounts = committing;
-            committing = List.of();
-            self.sleep(random.nextLong(READ_PAUSE_NANOS_MAX));
+            self.await(() -> !committingAccounts.isEmpty(), untilNanos);
+            List<String> accounts = committingAccounts;
+            committingAccounts = List.of();
+            self.sleep(random.nextLong(MAX_READ_PAUSE_NANOS));
             try {
               read(self, accounts, world.placement.timestamp(), world.now());
             } catch (TxnCalls.GivenUp e) {
@@ -172,20 +176,21 @@ final class BankClients implements SimGarbage.Clients {
   }
 
   /** Starts the final sums, at the current time and at the safe point. */
-  void startLastSums() {
+  void startFinalSums() {
     world.start(
         "bank-last-sum",
         self -> {
           sum(self);
-          sumAt(self, Math.max(openedTs, garbage.safePoint()), BEFORE_ALL);
+          sumAt(self, Math.max(accountsCreatedTs, garbage.safePoint()), HISTORICAL_BEGIN_NANOS);
         });
   }
 
   @Override
   public void settle(Fiber self) {
     TxnCalls calls = new TxnCalls(world, self);
-    for (Unsettled next = unsettled.peek(); next != null; next = unsettled.peek()) {
-      long commitTs = calls.settle(next.primary(), next.startTs(), world.now() + 10 * TXN_NANOS);
+    for (UndeterminedTxn next = undetermined.peek(); next != null; next = undetermined.peek()) {
+      long commitTs =
+          calls.settle(next.primary(), next.startTs(), world.now() + 10 * TXN_TIMEOUT_NANOS);
       world.probes.hit("commit outcome settled later");
       if (commitTs > 0) {
         history.add(
@@ -194,50 +199,51 @@ final class BankClients implements SimGarbage.Clients {
                 commitTs,
                 next.reads(),
                 next.writes(),
-                next.begunNanos(),
+                next.beginNanos(),
                 Operation.OPEN));
       }
       garbage.end(next.startTs());
-      unsettled.remove();
+      undetermined.remove();
     }
   }
 
-  private void move(Fiber self, SplittableRandom random) {
-    int giver = random.nextInt(ACCOUNTS);
+  private void transfer(Fiber self, SplittableRandom random) {
+    int payer = random.nextInt(ACCOUNTS);
     BankCommit.Kind kind = KINDS.get(random.nextInt(KINDS.size()));
     // Adjacent accounts are more likely to share a region.
     int distance = kind == BankCommit.Kind.ONE_PHASE ? 1 : 1 + random.nextInt(ACCOUNTS - 1);
-    int taker = (giver + distance) % ACCOUNTS;
+    int payee = (payer + distance) % ACCOUNTS;
     long startTs = world.placement.timestamp();
     garbage.begin(startTs);
     try {
-      move(self, random, kind, account(giver), account(taker), startTs);
+      transfer(self, random, kind, account(payer), account(payee), startTs);
     } finally {
       garbage.end(startTs);
     }
   }
 
-  private void move(
+  private void transfer(
       Fiber self,
       SplittableRandom random,
       BankCommit.Kind kind,
       String from,
       String to,
       long startTs) {
-    long begun = world.now();
-    long until = begun + TXN_NANOS;
+    long beginNanos = world.now();
+    long deadlineNanos = beginNanos + TXN_TIMEOUT_NANOS;
     TxnCalls calls = new TxnCalls(world, self);
     Map<String, Optional<String>> reads = new LinkedHashMap<>();
-    reads.put(from, calls.get(from, startTs, until));
-    reads.put(to, calls.get(to, startTs, until));
-    long left = balance(reads.get(from));
-    long right = balance(reads.get(to));
-    long amount = random.nextInt(4) == 0 ? left : Math.min(left, 1 + random.nextLong(9));
+    reads.put(from, calls.get(from, startTs, deadlineNanos));
+    reads.put(to, calls.get(to, startTs, deadlineNanos));
+    long fromBalance = balance(reads.get(from));
+    long toBalance = balance(reads.get(to));
+    long amount =
+        random.nextInt(4) == 0 ? fromBalance : Math.min(fromBalance, 1 + random.nextLong(9));
     Map<String, Optional<String>> writes = new LinkedHashMap<>();
-    writes.put(from, row(random, left - amount, startTs));
-    writes.put(to, row(random, right + amount, startTs));
-    BankCommit.Plan plan = new BankCommit.Plan(kind, startTs, writes, until, true);
-    commit(new BankCommit(world, self, random, plan), startTs, reads, writes, begun);
+    writes.put(from, row(random, fromBalance - amount, startTs));
+    writes.put(to, row(random, toBalance + amount, startTs));
+    BankCommit.Plan plan = new BankCommit.Plan(kind, startTs, writes, deadlineNanos, true);
+    commit(new BankCommit(world, self, random, plan), startTs, reads, writes, beginNanos);
   }
 
   private static Optional<String> row(SplittableRandom random, long balance, long startTs) {
@@ -250,19 +256,19 @@ final class BankClients implements SimGarbage.Clients {
       long startTs,
       Map<String, Optional<String>> reads,
       Map<String, Optional<String>> writes,
-      long begun) {
+      long beginNanos) {
     long commitTs;
-    committing = List.copyOf(writes.keySet());
+    committingAccounts = List.copyOf(writes.keySet());
     try {
       commitTs = commit.decide();
     } catch (TxnCalls.GivenUp | TxnCalls.Refused | BankCommit.Died e) {
       if (commit.maybeCommitted()) {
         garbage.begin(startTs);
-        unsettled.add(new Unsettled(commit.primary(), startTs, reads, writes, begun));
+        undetermined.add(new UndeterminedTxn(commit.primary(), startTs, reads, writes, beginNanos));
       }
       return; // Other clients resolve the locks that are left behind.
     }
-    history.add(new Transaction(startTs, commitTs, reads, writes, begun, world.now()));
+    history.add(new Transaction(startTs, commitTs, reads, writes, beginNanos, world.now()));
     commit.finish(commitTs);
   }
 
@@ -271,42 +277,42 @@ final class BankClients implements SimGarbage.Clients {
   }
 
   /** Sums at an old timestamp, often the oldest that is readable. */
-  private void oldSum(Fiber self, SplittableRandom random) {
-    long oldest = Math.max(openedTs, garbage.safePoint());
+  private void historicalSum(Fiber self, SplittableRandom random) {
+    long oldest = Math.max(accountsCreatedTs, garbage.safePoint());
     if (random.nextBoolean()) {
       if (oldest == garbage.safePoint()) {
         world.probes.hit("snapshot at the safe point read");
       }
-      sumAt(self, oldest, BEFORE_ALL);
+      sumAt(self, oldest, HISTORICAL_BEGIN_NANOS);
     } else {
       long newest = world.placement.timestamp();
-      sumAt(self, oldest + random.nextLong(newest - oldest + 1), BEFORE_ALL);
+      sumAt(self, oldest + random.nextLong(newest - oldest + 1), HISTORICAL_BEGIN_NANOS);
     }
   }
 
   private Map<String, Optional<String>> read(
-      Fiber self, List<String> accounts, long timestamp, long begun) {
-    long until = world.now() + TXN_NANOS;
+      Fiber self, List<String> accounts, long timestamp, long beginNanos) {
+    long deadlineNanos = world.now() + TXN_TIMEOUT_NANOS;
     TxnCalls calls = new TxnCalls(world, self);
     Map<String, Optional<String>> reads = new LinkedHashMap<>();
     garbage.begin(timestamp);
     try {
       for (String account : accounts) {
-        reads.put(account, calls.get(account, timestamp, until));
+        reads.put(account, calls.get(account, timestamp, deadlineNanos));
       }
     } finally {
       garbage.end(timestamp);
     }
-    history.add(new Transaction(timestamp, 0, reads, Map.of(), begun, world.now()));
+    history.add(new Transaction(timestamp, 0, reads, Map.of(), beginNanos, world.now()));
     return reads;
   }
 
-  private void sumAt(Fiber self, long timestamp, long begun) {
-    Map<String, Optional<String>> reads = read(self, keys(), timestamp, begun);
+  private void sumAt(Fiber self, long timestamp, long beginNanos) {
+    Map<String, Optional<String>> reads = read(self, keys(), timestamp, beginNanos);
     long total = reads.values().stream().mapToLong(BankClients::balance).sum();
-    sums++;
+    sumCount++;
     if (total != ACCOUNTS * START_BALANCE) {
-      wrong.add("the sum at " + timestamp + " is " + total + " of " + reads);
+      wrongSums.add("the sum at " + timestamp + " is " + total + " of " + reads);
     }
   }
 

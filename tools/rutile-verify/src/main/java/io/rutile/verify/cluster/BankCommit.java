@@ -31,14 +31,14 @@ final class BankCommit {
    *
    * @param writes the values by key, empty for a deletion; the first key is the primary
    * @param untilNanos the client's deadline
-   * @param mortal whether the client may pause and crash
+   * @param injectFaults whether the client may pause and crash
    */
   record Plan(
       Kind kind,
       long startTs,
       Map<String, Optional<String>> writes,
       long untilNanos,
-      boolean mortal) {}
+      boolean injectFaults) {}
 
   /** A simulated client crash. Other clients must resolve its transaction. */
   static final class Died extends RuntimeException {
@@ -49,17 +49,20 @@ final class BankCommit {
 
   private static final long LOCK_TTL_MILLIS = 3_000;
   private static final long FINISH_NANOS = 40 * World.SECOND;
-  private static final int DIES_ONE_IN = 24;
-  private static final int PAUSES_ONE_IN = 4;
-  private static final long PAUSE_NANOS_MAX = 2 * World.SECOND;
+  private static final int CRASH_ONE_IN = 24;
+  private static final int PAUSE_ONE_IN = 4;
+  private static final long MAX_PAUSE_NANOS = 2 * World.SECOND;
 
   /** One in this many failed attempts makes the client assume that its keys were split. */
-  private static final int LEARNS_OF_SPLIT_ONE_IN = 3;
+  private static final int ASSUME_SPLIT_ONE_IN = 3;
 
-  /** One in this many commits sets a max_commit_ts, at most {@link #LIMIT_MAX} above its floor. */
-  private static final int LIMITED_ONE_IN = 5;
+  /**
+   * One in this many commits sets a max_commit_ts, at most {@link #MAX_COMMIT_TS_SLACK} above its
+   * floor.
+   */
+  private static final int MAX_COMMIT_TS_ONE_IN = 5;
 
-  private static final int LIMIT_MAX = 2_000 << 18;
+  private static final int MAX_COMMIT_TS_SLACK = 2_000 << 18;
 
   private final World world;
   private final Fiber self;
@@ -69,13 +72,13 @@ final class BankCommit {
   private final Map<String, Optional<String>> writes;
   private final String primary;
   private final long untilNanos;
-  private final boolean mortal;
+  private final boolean injectFaults;
 
   /** A lower bound for the commit ts, above every timestamp allocated before the commit began. */
   private final long floorTs;
 
   private final long maxCommitTs;
-  private final Consumer<PrewriteRequest.Builder> amend;
+  private final Consumer<PrewriteRequest.Builder> prewriteModifier;
   private final Kind plannedKind;
   private Kind kind;
   private long minCommitTs;
@@ -87,15 +90,15 @@ final class BankCommit {
   }
 
   /**
-   * @param amend modifies each prewrite request before it is sent
+   * @param prewriteModifier modifies each prewrite request before it is sent
    */
   BankCommit(
       World world,
       Fiber self,
       SplittableRandom random,
       Plan plan,
-      Consumer<PrewriteRequest.Builder> amend) {
-    this.amend = amend;
+      Consumer<PrewriteRequest.Builder> prewriteModifier) {
+    this.prewriteModifier = prewriteModifier;
     this.plannedKind = plan.kind();
     this.world = world;
     this.self = self;
@@ -106,11 +109,13 @@ final class BankCommit {
     this.writes = plan.writes();
     this.primary = writes.keySet().iterator().next();
     this.untilNanos = plan.untilNanos();
-    this.mortal = plan.mortal();
+    this.injectFaults = plan.injectFaults();
     this.floorTs = world.timestamp();
     this.minCommitTs = floorTs;
     this.maxCommitTs =
-        random.nextInt(LIMITED_ONE_IN) == 0 ? floorTs + 1 + random.nextInt(LIMIT_MAX) : 0;
+        random.nextInt(MAX_COMMIT_TS_ONE_IN) == 0
+            ? floorTs + 1 + random.nextInt(MAX_COMMIT_TS_SLACK)
+            : 0;
   }
 
   /** Whether the transaction may be committed, now or later, although the commit failed. */
@@ -135,7 +140,7 @@ final class BankCommit {
    */
   long decide() {
     if (kind == Kind.ONE_PHASE) {
-      long commitTs = onePhase();
+      long commitTs = tryOnePhaseCommit();
       if (commitTs != 0) {
         world.probes.hit("one-phase commit");
         return commitTs;
@@ -155,14 +160,14 @@ final class BankCommit {
 
   /** Runs only the prewrite phase. Fails as {@link #decide} does. */
   void prewriteAll() {
-    for (String key : order()) {
-      pauseOrDie();
+    for (String key : prewriteOrder()) {
+      maybePauseOrCrash();
       prewrite(key);
     }
   }
 
   /** Returns the keys in prewrite order. The primary comes first unless the commit is async. */
-  private List<String> order() {
+  private List<String> prewriteOrder() {
     List<String> keys = new ArrayList<>(writes.keySet());
     if (kind == Kind.ASYNC && random.nextBoolean()) {
       Collections.reverse(keys);
@@ -170,16 +175,16 @@ final class BankCommit {
     return keys;
   }
 
-  private void pauseOrDie() {
-    if (!mortal) {
+  private void maybePauseOrCrash() {
+    if (!injectFaults) {
       return;
     }
-    if (random.nextInt(DIES_ONE_IN) == 0) {
+    if (random.nextInt(CRASH_ONE_IN) == 0) {
       world.probes.hit("client died");
       throw new Died();
     }
-    if (random.nextInt(PAUSES_ONE_IN) == 0) {
-      self.sleep(random.nextLong(PAUSE_NANOS_MAX));
+    if (random.nextInt(PAUSE_ONE_IN) == 0) {
+      self.sleep(random.nextLong(MAX_PAUSE_NANOS));
     }
   }
 
@@ -187,14 +192,14 @@ final class BankCommit {
    * Tries 1PC. Returns 0 if the keys turn out to span regions, or if the store falls back to locks.
    * An attempt without a response may have committed.
    */
-  private long onePhase() {
-    pauseOrDie();
+  private long tryOnePhaseCommit() {
+    maybePauseOrCrash();
     while (calls.inOneRegion(writes.keySet())) {
       maybeCommitted = true;
       triedOnePhase = true;
       PrewriteResponse response =
           calls.tryPrewrite(request(writes.keySet()).setTryOnePc(true).build(), untilNanos);
-      if (response == null && random.nextInt(LEARNS_OF_SPLIT_ONE_IN) == 0) {
+      if (response == null && random.nextInt(ASSUME_SPLIT_ONE_IN) == 0) {
         break;
       }
       if (response == null) {
@@ -257,7 +262,7 @@ final class BankCommit {
           .setMinCommitTs(floorTs)
           .setMaxCommitTs(maxCommitTs);
     }
-    amend.accept(request);
+    prewriteModifier.accept(request);
     return request;
   }
 
@@ -266,9 +271,9 @@ final class BankCommit {
    * do not reveal, so it checks the primary's status first.
    */
   long commitPrimary() {
-    pauseOrDie();
+    maybePauseOrCrash();
     if (triedOnePhase) {
-      long committed = calls.commitOf(primary, startTs, untilNanos);
+      long committed = calls.queryCommitTs(primary, startTs, untilNanos);
       if (committed != 0) {
         world.probes.hit("one-phase commit found committed");
         return committed;
@@ -300,7 +305,7 @@ final class BankCommit {
     long until = world.now() + FINISH_NANOS;
     try {
       for (String key : writes.keySet()) {
-        pauseOrDie();
+        maybePauseOrCrash();
         KeyError error = calls.commit(key, startTs, commitTs, until);
         if (error != null) {
           throw new IllegalStateException(

@@ -17,7 +17,7 @@ import java.util.List;
 /** Checks the invariants of regions, both after every step and at the end of a run. */
 final class ClusterChecker {
   /** Far more regions than a correct run ever creates. */
-  private static final int REGIONS_EVER_MAX = 500;
+  private static final int MAX_TOTAL_REGIONS = 500;
 
   private final SimCluster cluster;
   private final SimPlacement placement;
@@ -32,7 +32,7 @@ final class ClusterChecker {
 
   /** Checks that each region has at most one lease holder, whenever time has advanced. */
   void everyStep() {
-    if (placement.everReported().size() > REGIONS_EVER_MAX) {
+    if (placement.reportedRegionIds().size() > MAX_TOTAL_REGIONS) {
       throw new ClusterViolation("too many regions: splits do not stop");
     }
     long now = cluster.clock().monotonicNanos();
@@ -40,10 +40,10 @@ final class ClusterChecker {
       return;
     }
     checkedNanos = now;
-    for (long region : placement.everReported()) {
+    for (long region : placement.reportedRegionIds()) {
       int holder = -1;
       for (int i = 0; i < cluster.size(); i++) {
-        if (cluster.leased(i, region)) {
+        if (cluster.hasLease(i, region)) {
           if (holder >= 0) {
             throw new ClusterViolation(
                 "stores " + holder + " and " + i + " both hold a lease of region " + region);
@@ -55,7 +55,7 @@ final class ClusterChecker {
   }
 
   /** Checks that the regions cover the key space without gaps or overlaps. */
-  void checkTiling() {
+  void checkKeySpaceCoverage() {
     List<RegionInfo> regions = placement.regions();
     byte[] end = new byte[0];
     for (RegionInfo region : regions) {
@@ -81,8 +81,8 @@ final class ClusterChecker {
    * Describes the first difference between replicas, or returns an empty string if there is none.
    */
   String firstDifference() {
-    for (RegionInfo known : placement.regions()) {
-      Region region = known.meta();
+    for (RegionInfo regionInfo : placement.regions()) {
+      Region region = regionInfo.meta();
       Peer first = region.getPeers(0);
       for (Peer peer : region.getPeersList()) {
         if (garbage.safePoint() != 0) {

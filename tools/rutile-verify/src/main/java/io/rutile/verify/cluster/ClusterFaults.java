@@ -27,44 +27,44 @@ final class ClusterFaults {
   private static final int MAX_REGIONS = 10;
 
   /** Longer than an election timeout, so that the other peers can elect a leader. */
-  private static final long ISOLATED_NANOS_MIN = 13 * SimWorld.SECOND;
+  private static final long MIN_ISOLATION_NANOS = 13 * SimWorld.SECOND;
 
   /** Roughly the time from a transfer's start until the target's vote request arrives. */
-  private static final long TRANSFER_NANOS_MAX = 16 * SimWorld.MILLI;
+  private static final long MAX_TRANSFER_NANOS = 16 * SimWorld.MILLI;
 
   /** The maximum time until a store detects a broken link. */
-  private static final long NOTICE_NANOS_MAX = 300 * SimWorld.MILLI;
+  private static final long MAX_DETECTION_NANOS = 300 * SimWorld.MILLI;
 
   /** The maximum time until PD has a new leader. */
-  private static final long LEADERLESS_NANOS_MAX = 8 * SimWorld.SECOND;
+  private static final long MAX_LEADERLESS_NANOS = 8 * SimWorld.SECOND;
 
-  private static final long SLOW_DISK_NANOS_MAX = 300 * SimWorld.MILLI;
+  private static final long MAX_SLOW_DISK_NANOS = 300 * SimWorld.MILLI;
 
   /** Longer than it takes to move the leaders off a hung store. */
-  private static final long HANG_NANOS_MAX = 3 * SimWorld.SECOND;
+  private static final long MAX_HANG_NANOS = 3 * SimWorld.SECOND;
 
   private final SimWorld world;
   private final SimCluster cluster;
   private final SimPlacement placement;
   private final SplittableRandom random;
-  private final UnaryOperator<byte[]> boundary;
+  private final UnaryOperator<byte[]> toSplitKey;
   private final ReplicaLayout layout;
   private final Set<Long> seenRegions = new HashSet<>();
 
   /**
-   * @param boundary maps a user key to a split key
+   * @param toSplitKey maps a user key to a split key
    */
-  ClusterFaults(SimWorld world, SplittableRandom random, UnaryOperator<byte[]> boundary) {
-    this(world, random, boundary, ReplicaLayout.DEFAULT);
+  ClusterFaults(SimWorld world, SplittableRandom random, UnaryOperator<byte[]> toSplitKey) {
+    this(world, random, toSplitKey, ReplicaLayout.DEFAULT);
   }
 
   ClusterFaults(
       SimWorld world,
       SplittableRandom random,
-      UnaryOperator<byte[]> boundary,
+      UnaryOperator<byte[]> toSplitKey,
       ReplicaLayout layout) {
     this.layout = layout;
-    this.boundary = boundary;
+    this.toSplitKey = toSplitKey;
     this.world = world;
     this.cluster = world.cluster;
     this.placement = world.placement;
@@ -80,7 +80,7 @@ final class ClusterFaults {
       } else {
         injectOne(random.nextInt(24));
       }
-      noteRegions();
+      recordRegions();
     }
     healAll();
   }
@@ -107,25 +107,28 @@ final class ClusterFaults {
         world.probes.hit("link cut one way");
         long other = anotherStore(store);
         cluster.network().cut(cluster.storeId(store), other);
-        mayNotice(store, other);
+        maybeReportUnreachable(store, other);
       }
       case 5 -> {
         world.probes.hit("link cut both ways");
         long other = anotherStore(store);
         cluster.network().cutBoth(cluster.storeId(store), other);
-        mayNotice(store, other);
-        mayNotice(cluster.indexOf(other), cluster.storeId(store));
+        maybeReportUnreachable(store, other);
+        maybeReportUnreachable(cluster.indexOf(other), cluster.storeId(store));
       }
-      case 6 -> cluster.network().disturb(random.nextDouble() / 10, random.nextDouble() / 10);
+      case 6 ->
+          cluster
+              .network()
+              .setDropAndDuplicateRates(random.nextDouble() / 10, random.nextDouble() / 10);
       case 7 -> {
         world.probes.hit("disk filled");
         cluster
             .disk(store)
-            .fill(
+            .setUsage(
                 random.nextBoolean() ? DiskSpace.Usage.ALMOST_FULL : DiskSpace.Usage.ALREADY_FULL);
       }
       case 8, 9 -> split();
-      case 10 -> placement.loseLeader(random.nextLong(LEADERLESS_NANOS_MAX));
+      case 10 -> placement.loseLeader(random.nextLong(MAX_LEADERLESS_NANOS));
       case 19 -> slowDisk(store);
       case 20 -> {
         if (cluster.isUp(store)) {
@@ -134,7 +137,7 @@ final class ClusterFaults {
         }
       }
       default -> {
-        RegionInfo region = anyRegion();
+        RegionInfo region = randomRegion();
         if (region != null) {
           injectOne(kind, region);
         }
@@ -150,7 +153,7 @@ final class ClusterFaults {
       case 15, 16 -> merge(region);
       case 21, 22 -> hangDisk(cluster.indexOf(region.leaderStoreId()));
       case 23 -> removePeer(region);
-      default -> move(region);
+      default -> movePeer(region);
     }
   }
 
@@ -158,24 +161,24 @@ final class ClusterFaults {
    * Requests a random split, merge, replica move or leader transfer, or makes PD lose its leader.
    * No store is stopped.
    */
-  void reshape() {
-    RegionInfo region = anyRegion();
+  void changeTopology() {
+    RegionInfo region = randomRegion();
     if (region == null) {
       return;
     }
     switch (random.nextInt(8)) {
-      case 0 -> placement.loseLeader(random.nextLong(LEADERLESS_NANOS_MAX));
+      case 0 -> placement.loseLeader(random.nextLong(MAX_LEADERLESS_NANOS));
       case 1 -> merge(region);
       case 2 -> transferLeader(region);
       case 3, 4 -> split();
-      default -> move(region);
+      default -> movePeer(region);
     }
   }
 
   private void slowDisk(int store) {
     world.probes.hit("disk slowed");
     Io io = Io.values()[random.nextInt(Io.values().length)];
-    cluster.latency(store).set(io, random.nextLong(SLOW_DISK_NANOS_MAX));
+    cluster.latency(store).set(io, random.nextLong(MAX_SLOW_DISK_NANOS));
   }
 
   /**
@@ -189,7 +192,7 @@ final class ClusterFaults {
       case 1 -> cluster.latency(store).set(Io.DATA, SimLatency.HUNG);
       default -> cluster.latency(store).set(Io.LOG, SimLatency.HUNG);
     }
-    world.run(world.now() + random.nextLong(HANG_NANOS_MAX));
+    world.run(world.now() + random.nextLong(MAX_HANG_NANOS));
     if (cluster.isUp(store) && random.nextBoolean()) {
       if (isAheadOfLog(store)) {
         world.probes.hit("crash with data ahead of the log");
@@ -218,25 +221,25 @@ final class ClusterFaults {
    * Isolates a leader just after it has begun a leader transfer. The target of a transfer need not
    * wait for the old leader's lease to expire.
    */
-  private void isolateDuringTransfer(RegionInfo at) {
-    if (transferLeader(at)) {
-      world.run(world.now() + random.nextLong(TRANSFER_NANOS_MAX));
+  private void isolateDuringTransfer(RegionInfo region) {
+    if (transferLeader(region)) {
+      world.run(world.now() + random.nextLong(MAX_TRANSFER_NANOS));
       world.probes.hit("leader isolated while handing over");
-      isolate(cluster.indexOf(at.leaderStoreId()), false);
+      isolate(cluster.indexOf(region.leaderStoreId()), false);
     }
   }
 
   private void isolate(int store, boolean bothWays) {
-    long self = cluster.storeId(store);
+    long storeId = cluster.storeId(store);
     for (int i = 0; i < cluster.size(); i++) {
       if (i != store) {
-        cluster.network().cut(cluster.storeId(i), self);
+        cluster.network().cut(cluster.storeId(i), storeId);
         if (bothWays) {
-          cluster.network().cut(self, cluster.storeId(i));
+          cluster.network().cut(storeId, cluster.storeId(i));
         }
       }
     }
-    world.run(world.now() + ISOLATED_NANOS_MIN + random.nextLong(ISOLATED_NANOS_MIN));
+    world.run(world.now() + MIN_ISOLATION_NANOS + random.nextLong(MIN_ISOLATION_NANOS));
     cluster.network().heal();
   }
 
@@ -250,7 +253,7 @@ final class ClusterFaults {
       world.probes.hit("store crashed");
       cluster.crash(store);
       for (int i = 0; i < cluster.size(); i++) {
-        mayNotice(i, cluster.storeId(store));
+        maybeReportUnreachable(i, cluster.storeId(store));
       }
     }
   }
@@ -259,11 +262,11 @@ final class ClusterFaults {
    * Sometimes tells the store, after a delay, that the other store is unreachable. Otherwise the
    * store merely stops receiving its messages.
    */
-  private void mayNotice(int store, long other) {
+  private void maybeReportUnreachable(int store, long other) {
     if (random.nextInt(3) == 0) {
       return;
     }
-    long delay = random.nextLong(NOTICE_NANOS_MAX);
+    long delay = random.nextLong(MAX_DETECTION_NANOS);
     world.start(
         "notice-" + store,
         self -> {
@@ -295,7 +298,7 @@ final class ClusterFaults {
     cluster.resume(store);
     cluster.latency(store).heal();
     cluster.reconnectToPd(store);
-    cluster.disk(store).fill(DiskSpace.Usage.NORMAL);
+    cluster.disk(store).setUsage(DiskSpace.Usage.NORMAL);
     if (!cluster.isUp(store)) {
       cluster.start(store);
     }
@@ -309,7 +312,7 @@ final class ClusterFaults {
       }
       world.run(world.now() + SimWorld.SECOND);
     }
-    noteRegions();
+    recordRegions();
     placement.regions().forEach(region -> seenRegions.remove(region.id()));
     if (!seenRegions.isEmpty()) {
       world.probes.hit("region merged");
@@ -340,7 +343,7 @@ final class ClusterFaults {
     return peers.stream().map(Peer::getId).toList();
   }
 
-  private void noteRegions() {
+  private void recordRegions() {
     placement.regions().forEach(region -> seenRegions.add(region.id()));
   }
 
@@ -360,7 +363,7 @@ final class ClusterFaults {
   // Admin operations.
 
   /** Returns a random region, or null if PD knows no region leader. */
-  private @Nullable RegionInfo anyRegion() {
+  private @Nullable RegionInfo randomRegion() {
     List<RegionInfo> regions = placement.regions();
     return regions.isEmpty() ? null : regions.get(random.nextInt(regions.size()));
   }
@@ -370,17 +373,18 @@ final class ClusterFaults {
       return;
     }
     byte[] key =
-        boundary.apply(new byte[] {(byte) ('a' + random.nextInt(26)), (byte) random.nextInt(128)});
-    RegionInfo where = placement.locate(key);
-    if (where == null) {
+        toSplitKey.apply(
+            new byte[] {(byte) ('a' + random.nextInt(26)), (byte) random.nextInt(128)});
+    RegionInfo region = placement.locate(key);
+    if (region == null) {
       return;
     }
-    int store = cluster.indexOf(where.leaderStoreId());
+    int store = cluster.indexOf(region.leaderStoreId());
     if (cluster.isUp(store) && !cluster.isPaused(store)) {
       cluster
           .store(store)
-          .splitRegion(where.id(), where.epoch(), List.of(key))
-          .whenComplete((parts, failure) -> {
+          .splitRegion(region.id(), region.epoch(), List.of(key))
+          .whenComplete((regions, failure) -> {
             if (failure == null) {
               world.probes.hit("region split");
             }
@@ -392,28 +396,29 @@ final class ClusterFaults {
   private void merge(RegionInfo source) {
     RegionInfo target = source.endKey().length == 0 ? null : placement.locate(source.endKey());
     if (target != null) {
-      placement.order(new AdminOperators.Merge(source.id(), target.id()));
+      placement.startAdminOperator(new AdminOperators.Merge(source.id(), target.id()));
     }
   }
 
   /** Returns whether the transfer operator was started. */
-  private boolean transferLeader(RegionInfo at) {
-    Peer target = at.peers().get(random.nextInt(at.peers().size()));
-    if (target.getRole() != PeerRole.Voter || target.getStoreId() == at.leaderStoreId()) {
+  private boolean transferLeader(RegionInfo region) {
+    Peer target = region.peers().get(random.nextInt(region.peers().size()));
+    if (target.getRole() != PeerRole.Voter || target.getStoreId() == region.leaderStoreId()) {
       return false;
     }
-    return placement.order(new AdminOperators.TransferLeader(at.id(), target.getStoreId()));
+    return placement.startAdminOperator(
+        new AdminOperators.TransferLeader(region.id(), target.getStoreId()));
   }
 
   /** Moves a replica in one joint change, or adds an extra one, which PD must remove again. */
-  private void move(RegionInfo region) {
+  private void movePeer(RegionInfo region) {
     List<Long> free = freeStores(region);
     if (free.isEmpty()) {
       return;
     }
     long to = free.get(random.nextInt(free.size()));
     long from = region.peers().get(random.nextInt(region.peers().size())).getStoreId();
-    placement.order(
+    placement.startAdminOperator(
         switch (random.nextInt(3)) {
           case 0 -> new AdminOperators.AddPeer(region.id(), to, false);
           case 1 -> new AdminOperators.AddPeer(region.id(), to, true);
@@ -427,7 +432,7 @@ final class ClusterFaults {
    */
   private void removePeer(RegionInfo region) {
     long store = region.peers().get(random.nextInt(region.peers().size())).getStoreId();
-    placement.order(new AdminOperators.RemovePeer(region.id(), store));
+    placement.startAdminOperator(new AdminOperators.RemovePeer(region.id(), store));
   }
 
   private List<Long> freeStores(RegionInfo region) {

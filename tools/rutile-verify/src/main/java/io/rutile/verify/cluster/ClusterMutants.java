@@ -3,8 +3,8 @@ package io.rutile.verify.cluster;
 import static io.rutile.base.mutant.Mutations.atStart;
 import static io.rutile.base.mutant.Mutations.beforeCall;
 import static io.rutile.base.mutant.Mutations.doNothing;
-import static io.rutile.base.mutant.Mutations.insteadOfCall;
 import static io.rutile.base.mutant.Mutations.replaceBody;
+import static io.rutile.base.mutant.Mutations.replaceCall;
 import static io.rutile.base.mutant.Mutations.returnBoolean;
 
 import io.rutile.base.mutant.Mutant;
@@ -43,18 +43,18 @@ public final class ClusterMutants {
         new Mutant(
             "leader reads without lease",
             STORE + "peer.request.PeerRequests",
-            "leased",
+            "hasValidLease",
             returnBoolean(true)),
         new Mutant(
             "split part keeps the old start key",
             STORE + "apply.SplitPlan",
             "of",
-            insteadOfCall("Region$Builder", "setStartKey", CodeBuilder::pop)),
+            replaceCall("Region$Builder", "setStartKey", CodeBuilder::pop)),
         new Mutant(
             "merge without the entries that the source misses",
             STORE + "peer.admin.MergeSource",
             "advance",
-            insteadOfCall("RaftNode", "commitIndex", code -> code.pop().ldc(Long.MAX_VALUE))),
+            replaceCall("RaftNode", "commitIndex", code -> code.pop().ldc(Long.MAX_VALUE))),
         new Mutant(
             "snapshot without the write CF",
             STORE + "snapshot.SnapshotBuilder",
@@ -77,7 +77,7 @@ public final class ClusterMutants {
             "log cut before the engine is synced",
             STORE + "loop.LogPurger",
             "compact",
-            insteadOfCall("KvEngine", "sync", CodeBuilder::pop)),
+            replaceCall("KvEngine", "sync", CodeBuilder::pop)),
         new Mutant(
             "log not restarted behind what its leader had applied",
             STORE + "SnapshotRecovery",
@@ -91,13 +91,13 @@ public final class ClusterMutants {
         new Mutant(
             "log is applied while a snapshot is installed",
             STORE + "peer.log.SnapshotReceiver",
-            "hold",
+            "deferIfInstalling",
             returnBoolean(false)),
         new Mutant(
             "heartbeats extend the lease during a leader transfer",
             "io.rutile.raft.core.LeaderLease",
             "onProgress",
-            insteadOfCall("RaftNode", "leaseRevoked", code -> code.pop().iconst_0())),
+            replaceCall("RaftNode", "leaseRevoked", code -> code.pop().iconst_0())),
         new Mutant(
             "reads pass by locks",
             "io.rutile.txn.mvcc.LockCheck",
@@ -110,14 +110,14 @@ public final class ClusterMutants {
             replaceBody(code -> code.aconst_null().areturn())),
         new Mutant(
             "compactions drop versions above the safe point",
-            "io.rutile.txn.gc.VersionFilter$Pass",
+            "io.rutile.txn.gc.VersionFilter$FilterRun",
             "needsValue",
-            insteadOfCall("SafePoints", "withinRow", code -> code.pop2().ldc(Long.MAX_VALUE))),
+            replaceCall("SafePoints", "forRow", code -> code.pop2().ldc(Long.MAX_VALUE))),
         new Mutant(
             "compactions drop a Delete that may hide what other files hold",
-            "io.rutile.txn.gc.VersionFilter$Pass",
+            "io.rutile.txn.gc.VersionFilter$FilterRun",
             "shouldDrop",
-            insteadOfCall(
+            replaceCall(
                 "WriteType",
                 "changesValue",
                 code ->
@@ -132,19 +132,19 @@ public final class ClusterMutants {
         new Mutant(
             "sweeps go beyond the safe point",
             "io.rutile.txn.gc.SafePoints",
-            "within",
+            "forRange",
             replaceBody(code -> code.ldc(Long.MAX_VALUE).lreturn())),
         new Mutant(
             "replicas are compared although one has collected more",
             STORE + "apply.ConsistencyHash",
-            "holds",
+            "isComparable",
             returnBoolean(true)),
         new Mutant("reads do not raise max_ts", CONCURRENCY, "updateMaxTs", doNothing()),
         new Mutant(
             "reads of followers do not raise the leader's max_ts",
             STORE + "peer.request.PeerRequests",
             "memoryLock",
-            insteadOfCall("TxnHooks", "raiseMaxTs", code -> code.pop2().pop())),
+            replaceCall("TxnHooks", "raiseMaxTs", code -> code.pop2().pop())),
         new Mutant(
             "follower reads do not check the leader's memory locks",
             "io.rutile.server.node.ReplicationHooks",
@@ -159,7 +159,7 @@ public final class ClusterMutants {
             "min_commit_ts not above max_ts",
             CONCURRENCY + "$Slot",
             "publish",
-            insteadOfCall("AtomicLong", "get", code -> code.pop().lconst_0())),
+            replaceCall("AtomicLong", "get", code -> code.pop().lconst_0())),
         new Mutant(
             "memory lock gone before its write is applied",
             "io.rutile.txn.command.action.TxnChanges",
@@ -171,13 +171,13 @@ public final class ClusterMutants {
         new Mutant(
             "expired async commit rolled back by its primary alone",
             "io.rutile.txn.command.CheckTxnStatus",
-            "lockExists",
-            insteadOfCall("Lock", "useAsyncCommit", code -> code.pop().iconst_0())),
+            "statusWithLock",
+            replaceCall("Lock", "useAsyncCommit", code -> code.pop().iconst_0())),
         new Mutant(
             "missing secondary not forbidden",
             "io.rutile.txn.command.action.RollbackAction",
             "forbidPrewrite",
-            insteadOfCall("RollbackAction", "putRollback", code -> code.pop2().pop2().pop2())),
+            replaceCall("RollbackAction", "putRollback", code -> code.pop2().pop2().pop2())),
         trimmedRegions());
   }
 
@@ -193,7 +193,7 @@ public final class ClusterMutants {
         "PD trims a region without changing its epoch",
         "io.rutile.pd.core.RegionImage",
         "find",
-        insteadOfCall(
+        replaceCall(
             "SupersededRegions",
             "find",
             code ->
@@ -210,7 +210,7 @@ public final class ClusterMutants {
   }
 
   /** Mutants of replication between two data centers that {@link TwoSitesSim} must detect. */
-  public static List<Mutant> ofTwoSites() {
+  public static List<Mutant> forTwoSites() {
     return List.of(
         new Mutant(
             "commits never wait for the second data center",

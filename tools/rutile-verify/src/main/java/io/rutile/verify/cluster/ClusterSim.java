@@ -9,8 +9,8 @@ import io.rutile.store.testing.SimCluster;
 import io.rutile.verify.check.LinearizabilityChecker;
 import io.rutile.verify.check.LinearizabilityChecker.Verdict;
 import io.rutile.verify.check.RegisterModel;
-import io.rutile.verify.check.RegisterModel.Answer;
 import io.rutile.verify.check.RegisterModel.Call;
+import io.rutile.verify.check.RegisterModel.Response;
 import io.rutile.verify.check.TimestampReplayChecker;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -53,13 +53,13 @@ public final class ClusterSim {
   private static final int STORE_DOWN_SECONDS = 20;
   private static final int MERGE_INTERVAL_SECONDS = 10;
   private static final int REGISTER_CLIENTS = 4;
-  private static final int MOVERS = 3;
+  private static final int TRANSFER_CLIENTS = 3;
   private static final long SHORT_LOG_ENTRIES = 10;
-  private static final double DRIFT_MAX = 0.02;
-  private static final long CALM_NANOS = 600 * SimWorld.SECOND;
+  private static final double MAX_DRIFT = 0.02;
+  private static final long RECOVERY_TIMEOUT_NANOS = 600 * SimWorld.SECOND;
 
   /** Long enough for every store to learn the safe point and run GC. */
-  private static final long COLLECTION_NANOS = 12 * SimWorld.SECOND;
+  private static final long GC_WAIT_NANOS = 12 * SimWorld.SECOND;
 
   private static final long MAX_STEPS = 5_000_000;
 
@@ -77,15 +77,15 @@ public final class ClusterSim {
       long traceHash,
       Probes probes) {}
 
-  private enum Faults {
-    TROUBLE,
+  private enum FaultMode {
+    STANDARD,
     /** The same faults, on a drawn {@link ReplicaLayout}. */
     LAYOUTS,
     ACCIDENTS,
     OVERLAPS
   }
 
-  private final Faults faults;
+  private final FaultMode faultMode;
   private final SimWorld world;
   private final @Nullable SimAccidents accidents;
   private final SimCluster cluster;
@@ -97,17 +97,17 @@ public final class ClusterSim {
   private final SplittableRandom random;
   private final Probes probes = new Probes();
 
-  private ClusterSim(long seed, Path directory, @Nullable ClusterSteps steps, Faults faults) {
-    this.faults = faults;
+  private ClusterSim(long seed, Path directory, @Nullable ClusterSteps steps, FaultMode faultMode) {
+    this.faultMode = faultMode;
     ReplicaLayout layout =
-        faults == Faults.LAYOUTS ? ReplicaLayout.draw(seed) : ReplicaLayout.DEFAULT;
+        faultMode == FaultMode.LAYOUTS ? ReplicaLayout.draw(seed) : ReplicaLayout.DEFAULT;
     int stores =
-        faults == Faults.OVERLAPS ? 3 + Math.min(2, Math.floorMod(seed, 5)) : layout.stores();
+        faultMode == FaultMode.OVERLAPS ? 3 + Math.min(2, Math.floorMod(seed, 5)) : layout.stores();
     random = new SplittableRandom(seed);
     accidents =
-        faults == Faults.ACCIDENTS ? new SimAccidents(stores, random.split(), probes) : null;
+        faultMode == FaultMode.ACCIDENTS ? new SimAccidents(stores, random.split(), probes) : null;
     garbage = new SimGarbage(random.split(), probes);
-    double drift = random.nextBoolean() ? DRIFT_MAX : 0;
+    double drift = random.nextBoolean() ? MAX_DRIFT : 0;
     long storesSeed = random.nextLong();
     RaftstoreConfig config = config(random.nextBoolean(), (int) (seed & 1), (seed & 6) == 6);
     if (seed % 3 == 0) {
@@ -149,16 +149,16 @@ public final class ClusterSim {
    *
    * @param shortLogs makes a peer need a snapshot after a few seconds of downtime
    * @param logWriters the number of log writer threads; with 0 the store loops write the log
-   * @param crowded makes every loop count as busy, so that writes are batched
+   * @param alwaysBatch makes every loop count as busy, so that writes are batched
    */
-  static RaftstoreConfig config(boolean shortLogs, int logWriters, boolean crowded) {
+  static RaftstoreConfig config(boolean shortLogs, int logWriters, boolean alwaysBatch) {
     RaftstoreConfig config =
         RaftstoreConfig.defaults()
             .with("raftstore.store-io-pool-size", logWriters)
             .with("raftstore.pd-heartbeat-tick-interval", REPORT_INTERVAL)
             .with("raftstore.consistency-check-interval", CHECK_INTERVAL)
             .with("raftstore.max-peer-down-duration", PEER_DOWN);
-    if (crowded) {
+    if (alwaysBatch) {
       config = config.with("raftstore.crowd", 1);
     }
     return shortLogs
@@ -191,7 +191,7 @@ public final class ClusterSim {
     return inDirectory(
         seed,
         directory ->
-            new ClusterSim(seed, directory, null, Faults.TROUBLE).simulate(seed, faultSeconds));
+            new ClusterSim(seed, directory, null, FaultMode.STANDARD).simulate(seed, faultSeconds));
   }
 
   /** Runs a seed, and records its traces for the TLA+ specifications. */
@@ -199,7 +199,8 @@ public final class ClusterSim {
     return inDirectory(
         seed,
         directory ->
-            new ClusterSim(seed, directory, steps, Faults.TROUBLE).simulate(seed, faultSeconds));
+            new ClusterSim(seed, directory, steps, FaultMode.STANDARD)
+                .simulate(seed, faultSeconds));
   }
 
   /** Runs a seed with clock jumps, file corruption and disks that revert to old images. */
@@ -207,7 +208,8 @@ public final class ClusterSim {
     return inDirectory(
         seed,
         directory ->
-            new ClusterSim(seed, directory, null, Faults.ACCIDENTS).simulate(seed, faultSeconds));
+            new ClusterSim(seed, directory, null, FaultMode.ACCIDENTS)
+                .simulate(seed, faultSeconds));
   }
 
   /** Runs a seed with one to seven voters, and with learners and zones. */
@@ -215,7 +217,7 @@ public final class ClusterSim {
     return inDirectory(
         seed,
         directory ->
-            new ClusterSim(seed, directory, null, Faults.LAYOUTS).simulate(seed, faultSeconds));
+            new ClusterSim(seed, directory, null, FaultMode.LAYOUTS).simulate(seed, faultSeconds));
   }
 
   /** Runs three to five stores through {@link OverlappingFaults}. */
@@ -223,18 +225,19 @@ public final class ClusterSim {
     return inDirectory(
         seed,
         directory ->
-            new ClusterSim(seed, directory, null, Faults.OVERLAPS).simulate(seed, faultSeconds));
+            new ClusterSim(seed, directory, null, FaultMode.OVERLAPS).simulate(seed, faultSeconds));
   }
 
-  private SimUpper.Extension extension(@Nullable ClusterSteps steps, int index, SimPlacement pd) {
+  private SimTxnLayer.Extension extension(
+      @Nullable ClusterSteps steps, int index, SimPlacement pd) {
     if (accidents != null) {
       return accidents.onStart(index, pd);
     }
-    return steps == null ? SimUpper.Extension.NONE : steps.new Incarnation(index);
+    return steps == null ? SimTxnLayer.Extension.NONE : steps.new Incarnation(index);
   }
 
   /** Runs a simulation in a temporary directory, and adds the seed to any failure. */
-  static <T> T inDirectory(long seed, Function<Path, T> incarnation) {
+  static <T> T inDirectory(long seed, Function<Path, T> simulation) {
     Path directory;
     try {
       directory = Files.createTempDirectory("cluster-sim-");
@@ -242,7 +245,7 @@ public final class ClusterSim {
       throw new UncheckedIOException(e);
     }
     try {
-      return incarnation.apply(directory);
+      return simulation.apply(directory);
     } catch (RuntimeException | AssertionError e) {
       throw new ClusterViolation(seed, e);
     } finally {
@@ -252,36 +255,37 @@ public final class ClusterSim {
 
   private Outcome simulate(long seed, int faultSeconds) {
     try {
-      bank.startOpening();
+      bank.startAccountCreation();
       require(
-          injector.runUntilReplicated(world.now() + CALM_NANOS), "initial replication timed out");
-      require(world.runToEnd(world.now() + CALM_NANOS), "account creation timed out");
+          injector.runUntilReplicated(world.now() + RECOVERY_TIMEOUT_NANOS),
+          "initial replication timed out");
+      require(world.runToEnd(world.now() + RECOVERY_TIMEOUT_NANOS), "account creation timed out");
       long end = world.now() + faultSeconds * SimWorld.SECOND;
       for (int i = 0; i < REGISTER_CLIENTS; i++) {
         registers.start(i, random.split(), end);
       }
-      for (int i = 0; i < MOVERS; i++) {
-        bank.startMover(i, random.split(), end);
+      for (int i = 0; i < TRANSFER_CLIENTS; i++) {
+        bank.startTransferClient(i, random.split(), end);
       }
       bank.startSums(random.split(), end);
-      bank.startOldSums(random.split(), end);
-      bank.startShortReads(random.split(), end);
-      garbage.startKeeper(world, bank, random.split(), new Phase(world, end));
-      if (faults == Faults.OVERLAPS) {
+      bank.startHistoricalSums(random.split(), end);
+      bank.startRacingReader(random.split(), end);
+      garbage.startAdvancer(world, bank, random.split(), new Phase(world, end));
+      if (faultMode == FaultMode.OVERLAPS) {
         new OverlappingFaults(world, injector, random.split()).run(end);
       } else if (accidents == null) {
         injector.run(end);
       } else {
         accidents.run(world, injector, end);
       }
-      settle();
-      judge();
+      awaitConvergence();
+      checkInvariants();
       return new Outcome(
           seed,
           world.now(),
           registers.history().size(),
           bank.history().size(),
-          bank.sums(),
+          bank.sumCount(),
           31 * cluster.network().traceHash() + registers.history().hashCode(),
           probes);
     } finally {
@@ -291,34 +295,37 @@ public final class ClusterSim {
   }
 
   /** After the faults, waits for the clients to finish and the cluster to converge. */
-  private void settle() {
-    if (!injector.runUntilReplicated(world.now() + CALM_NANOS)) {
+  private void awaitConvergence() {
+    if (!injector.runUntilReplicated(world.now() + RECOVERY_TIMEOUT_NANOS)) {
       throw new ClusterViolation("regions do not become fully replicated: " + injector.unsettled());
     }
-    require(world.runToEnd(world.now() + CALM_NANOS), "clients get no responses");
-    registers.startLastReads(REGISTER_CLIENTS);
+    require(world.runToEnd(world.now() + RECOVERY_TIMEOUT_NANOS), "clients get no responses");
+    registers.startFinalReads(REGISTER_CLIENTS);
     bank.startSettling();
-    require(world.runToEnd(world.now() + CALM_NANOS), "the final reads get no responses");
-    world.run(world.now() + COLLECTION_NANOS);
-    bank.startLastSums();
-    require(world.runToEnd(world.now() + CALM_NANOS), "the final sums get no responses");
-    long until = world.now() + CALM_NANOS;
+    require(
+        world.runToEnd(world.now() + RECOVERY_TIMEOUT_NANOS), "the final reads get no responses");
+    world.run(world.now() + GC_WAIT_NANOS);
+    bank.startFinalSums();
+    require(
+        world.runToEnd(world.now() + RECOVERY_TIMEOUT_NANOS), "the final sums get no responses");
+    long until = world.now() + RECOVERY_TIMEOUT_NANOS;
     while (!checker.replicasEqual()) {
       require(world.now() < until, checker.firstDifference());
       world.run(world.now() + SimWorld.SECOND);
     }
   }
 
-  private void judge() {
-    checker.checkTiling();
-    require(bank.wrong().isEmpty(), bank.wrong().toString());
-    List<TimestampReplayChecker.Violation> broken = TimestampReplayChecker.check(bank.history());
-    require(broken.isEmpty(), broken.toString());
-    LinearizabilityChecker.Result<Call, Answer> result =
-        new LinearizabilityChecker<Optional<String>, Call, Answer>(new RegisterModel(), MAX_STEPS)
+  private void checkInvariants() {
+    checker.checkKeySpaceCoverage();
+    require(bank.wrongSums().isEmpty(), bank.wrongSums().toString());
+    List<TimestampReplayChecker.Violation> violations =
+        TimestampReplayChecker.check(bank.history());
+    require(violations.isEmpty(), violations.toString());
+    LinearizabilityChecker.Result<Call, Response> result =
+        new LinearizabilityChecker<Optional<String>, Call, Response>(new RegisterModel(), MAX_STEPS)
             .check(registers.history());
     require(
         result.verdict() == Verdict.LINEARIZABLE,
-        "raw keys are " + result.verdict() + ": " + result.culprit());
+        "raw keys are " + result.verdict() + ": " + result.failedPartition());
   }
 }

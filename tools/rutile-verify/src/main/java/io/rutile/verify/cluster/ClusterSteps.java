@@ -8,9 +8,9 @@ import io.rutile.proto.kvrpcpb.CheckLeaderResponse;
 import io.rutile.proto.kvrpcpb.LeaderInfo;
 import io.rutile.proto.metapb.Region;
 import io.rutile.region.observe.RegionObserver;
-import io.rutile.server.resolvedts.Followers;
 import io.rutile.server.resolvedts.ResolvedTs;
 import io.rutile.server.resolvedts.ResolvedTsSettings;
+import io.rutile.server.resolvedts.ResolvedTsSubscribers;
 import io.rutile.store.Store;
 import io.rutile.store.testing.SimCluster;
 import io.rutile.verify.trace.Trace;
@@ -28,20 +28,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterSteps {
   private static final int KEYS = 6;
-  private static final long ANSWER_NANOS = 3 * SimWorld.MILLI;
+  private static final long RESPONSE_DELAY_NANOS = 3 * SimWorld.MILLI;
   private static final ResolvedTsSettings SETTINGS =
       new ResolvedTsSettings(true, Duration.ofMillis(250), 1L << 20);
 
   private final RegionSteps regions = new RegionSteps();
-  private final SafeSteps safe = new SafeSteps();
+  private final ResolvedTsSteps safe = new ResolvedTsSteps();
 
   /** The running stores, by ID. */
   private final Map<Long, Incarnation> running = new HashMap<>();
 
   private @Nullable SimCluster cluster;
 
-  void watch(SimCluster watched) {
-    cluster = watched;
+  void watch(SimCluster simCluster) {
+    cluster = simCluster;
   }
 
   /** Returns one trace for each merge that was prepared. */
@@ -51,11 +51,11 @@ public final class ClusterSteps {
 
   /** Returns the traces of the busiest keys. */
   public List<Trace> keys() {
-    return safe.busiest(KEYS);
+    return safe.longestTraces(KEYS);
   }
 
   /** One run of a store, from its start until it stops. */
-  final class Incarnation implements SimUpper.Extension {
+  final class Incarnation implements SimTxnLayer.Extension {
     private final int index;
     private final ResolvedTs resolved = new ResolvedTs(SETTINGS);
     private @Nullable Store store;
@@ -74,30 +74,30 @@ public final class ClusterSteps {
     }
 
     @Override
-    public void onOpened(SimUpper.Parts parts) {
-      store = parts.store();
-      engine = parts.engine();
+    public void onOpened(SimTxnLayer.Dependencies dependencies) {
+      store = dependencies.store();
+      engine = dependencies.engine();
       running.values().removeIf(incarnation -> incarnation.index == index);
-      running.put(parts.store().storeId(), this);
+      running.put(dependencies.store().storeId(), this);
       resolved.start(
-          new ResolvedTs.Parts(
-              parts.store(),
-              parts.storage(),
-              () -> CompletableFuture.completedFuture(parts.placement().timestamp()),
-              (to, question) -> ask(to, question, parts.timers()),
-              least -> {},
+          new ResolvedTs.Dependencies(
+              dependencies.store(),
+              dependencies.storage(),
+              () -> CompletableFuture.completedFuture(dependencies.placement().timestamp()),
+              (to, request) -> sendCheckLeader(to, request, dependencies.timers()),
+              minResolvedTs -> {},
               new Listener(),
-              parts.pool(),
-              parts.fibers(),
-              parts.timers(),
+              dependencies.pool(),
+              dependencies.fibers(),
+              dependencies.timers(),
               new MetricRegistry()));
     }
 
-    private CompletableFuture<CheckLeaderResponse> ask(
-        long to, CheckLeaderRequest question, Timers timers) {
-      CompletableFuture<CheckLeaderResponse> answer = new CompletableFuture<>();
-      timers.after(ANSWER_NANOS, () -> answer(to, question, answer));
-      return answer;
+    private CompletableFuture<CheckLeaderResponse> sendCheckLeader(
+        long to, CheckLeaderRequest request, Timers timers) {
+      CompletableFuture<CheckLeaderResponse> response = new CompletableFuture<>();
+      timers.after(RESPONSE_DELAY_NANOS, () -> handleCheckLeader(to, request, response));
+      return response;
     }
 
     private Store store() {
@@ -106,14 +106,14 @@ public final class ClusterSteps {
   }
 
   /** Listens to resolved timestamps as a change feed does, without triggering extra rounds. */
-  private final class Listener implements Followers {
+  private final class Listener implements ResolvedTsSubscribers {
     @Override
     public boolean isEmpty() {
       return true;
     }
 
     @Override
-    public boolean follows(long regionId) {
+    public boolean isSubscribed(long regionId) {
       return false;
     }
 
@@ -124,18 +124,18 @@ public final class ClusterSteps {
 
     @Override
     public void onResolved(Region region, long timestamp) {
-      safe.announced(region, timestamp);
+      safe.onResolvedTs(region, timestamp);
     }
   }
 
-  private void answer(
-      long to, CheckLeaderRequest question, CompletableFuture<CheckLeaderResponse> answer) {
-    Incarnation asked = running.get(to);
-    if (asked == null || !Objects.requireNonNull(cluster).isUp(asked.index)) {
-      answer.completeExceptionally(new IllegalStateException("store " + to + " is down"));
+  private void handleCheckLeader(
+      long to, CheckLeaderRequest request, CompletableFuture<CheckLeaderResponse> response) {
+    Incarnation target = running.get(to);
+    if (target == null || !Objects.requireNonNull(cluster).isUp(target.index)) {
+      response.completeExceptionally(new IllegalStateException("store " + to + " is down"));
       return;
     }
-    answer.complete(checkLeader(asked.store(), question));
+    response.complete(checkLeader(target.store(), request));
   }
 
   /** Handles a CheckLeader request on a store. */

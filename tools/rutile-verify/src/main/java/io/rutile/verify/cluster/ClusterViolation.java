@@ -7,9 +7,9 @@ public final class ClusterViolation extends RuntimeException {
   }
 
   /** Throws a violation with the message if the condition is false. */
-  static void require(boolean kept, String otherwise) {
-    if (!kept) {
-      throw new ClusterViolation(otherwise);
+  static void require(boolean condition, String message) {
+    if (!condition) {
+      throw new ClusterViolation(message);
     }
   }
 

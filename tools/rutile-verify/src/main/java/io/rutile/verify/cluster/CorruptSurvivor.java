@@ -24,7 +24,7 @@ final class CorruptSurvivor {
   private final int store;
   private final boolean metadata;
   private final KeyRange file;
-  private final byte[] badKey;
+  private final byte[] corruptKey;
 
   /** Randomly chooses the file to corrupt. */
   CorruptSurvivor(SimWorld world, int store, List<String> keys, SplittableRandom random) {
@@ -33,16 +33,16 @@ final class CorruptSurvivor {
     this.store = store;
     metadata = random.nextInt(4) == 0;
     boolean readable = metadata || keys.isEmpty() || random.nextInt(3) == 0;
-    badKey =
+    corruptKey =
         (readable ? "m" : keys.get(random.nextInt(keys.size()))).getBytes(StandardCharsets.UTF_8);
     file =
         new KeyRange(
-            DataKeys.of(new byte[] {(byte) (badKey[0] - random.nextInt(20))}),
-            DataKeys.of(new byte[] {(byte) (badKey[0] + random.nextInt(1, 20))}));
+            DataKeys.of(new byte[] {(byte) (corruptKey[0] - random.nextInt(20))}),
+            DataKeys.of(new byte[] {(byte) (corruptKey[0] + random.nextInt(1, 20))}));
   }
 
   boolean losesARow() {
-    return badKey.length > 1;
+    return corruptKey.length > 1;
   }
 
   /** Whether the given store's copy of the region contains the unreadable row. */
@@ -50,32 +50,32 @@ final class CorruptSurvivor {
     return holder == store
         && losesARow()
         && Bytes.inRange(
-            badKey, region.getStartKey().toByteArray(), region.getEndKey().toByteArray());
+            corruptKey, region.getStartKey().toByteArray(), region.getEndKey().toByteArray());
   }
 
   /** Corrupts the file, and makes the running store detect it. */
   void corruptFile() {
-    KeyRange block = new KeyRange(DataKeys.of(badKey), Bytes.next(DataKeys.of(badKey)));
+    KeyRange block = new KeyRange(DataKeys.of(corruptKey), Bytes.next(DataKeys.of(corruptKey)));
     var data = cluster.data(store);
     if (data.get(Cf.DEFAULT, block.start()) == null) {
       // The row is only in the log or in memory, so no file has it.
       block = new KeyRange(file.start(), file.start());
     }
     data.corruptFile(metadata ? Cf.RAFT : Cf.DEFAULT, file, block);
-    data.integrity().files().forEach(each -> data.integrity().verify(each.name()));
+    data.integrity().files().forEach(corrupt -> data.integrity().verify(corrupt.name()));
   }
 
   /**
    * Handles the store's request for a rebuild. A real rebuild would remove the store's rows before
    * the recovery can use them, so a restart is used instead.
    */
-  void watch() {
+  void handleRebuildRequest() {
     if (metadata
         && cluster.isUp(store)
         && cluster.store(store).quarantine().reopenNeeded().toCompletableFuture().isDone()) {
       probes.hit("survivor asked for a rebuild");
       require(
-          Remnants.from(cluster.engine(store), Bytes.EMPTY, 1).isEmpty(),
+          Remnants.scanFrom(cluster.engine(store), Bytes.EMPTY, 1).isEmpty(),
           "a store with remnants asks for a rebuild");
       replaceFile();
     }
@@ -87,14 +87,14 @@ final class CorruptSurvivor {
    * again. All other corruption is left to the automatic repair.
    */
   void afterRecovery(List<Integer> survivors) {
-    boolean alone =
+    boolean isOnlyCopy =
         cluster.store(store).regions().stream()
             .map(status -> status.region())
             .anyMatch(region ->
                 isCorruptIn(store, region)
                     && region.getPeersList().stream().filter(RegionImage::isVoter).count() == 1);
-    KeyRange row = new KeyRange(badKey, Bytes.next(badKey));
-    if (alone && !cluster.store(store).quarantine().isIntact(cluster.engine(store), row)) {
+    KeyRange row = new KeyRange(corruptKey, Bytes.next(corruptKey));
+    if (isOnlyCopy && !cluster.store(store).quarantine().isIntact(cluster.engine(store), row)) {
       probes.hit("only copy corrupt");
       for (int other : survivors) {
         require(

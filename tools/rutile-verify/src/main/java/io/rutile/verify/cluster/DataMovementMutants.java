@@ -2,7 +2,7 @@ package io.rutile.verify.cluster;
 
 import static io.rutile.base.mutant.Mutations.beforeCall;
 import static io.rutile.base.mutant.Mutations.doNothing;
-import static io.rutile.base.mutant.Mutations.insteadOfCall;
+import static io.rutile.base.mutant.Mutations.replaceCall;
 import static io.rutile.base.mutant.Mutations.returnBoolean;
 import static java.lang.constant.ConstantDescs.CD_Long;
 import static java.lang.constant.ConstantDescs.CD_byte;
@@ -33,7 +33,7 @@ public final class DataMovementMutants {
    * @param seed the seed that last detected it. After a change in timing, a later seed may be
    *     needed
    */
-  public record Fault(Mutant mutant, String symptom, long seed) {
+  public record MutantCase(Mutant mutant, String symptom, long seed) {
     @Override
     public String toString() {
       return mutant.name();
@@ -42,22 +42,22 @@ public final class DataMovementMutants {
 
   private DataMovementMutants() {}
 
-  public static List<Fault> all() {
+  public static List<MutantCase> all() {
     return List.of(
-        new Fault(cancelledScanIsDone(), "passed a change", 7),
-        new Fault(overflowIsDropped(), "passed a change", 7),
-        new Fault(gcIsNotHeld(), "stopped without a reason", 2),
-        new Fault(scanIgnoresGc(), "passed a change", 5),
-        new Fault(storeCheckpointIsGlobal(), "passed a change", 1),
-        new Fault(abandonedLockStays(), "does not catch up", 1),
-        new Fault(ingestIsNotRecorded(), "LOG_RESTORE", 6),
-        new Fault(flashbackIsNotOnePhase(), "COMMIT without PREWRITE", 1),
-        new Fault(overlappedRollbackIsNotSent(), "PREWRITE never matched", 1),
-        new Fault(watchPassesFlashback(), "arrived after resolved ts", 9),
-        new Fault(pipelinedValuesAreLoggedEarly(), "two values for PIPELINED", 2),
-        new Fault(recoveryIsNotInTheLog(), "LOG_RESTORE has", 1),
-        new Fault(deletionGapBeginsLate(), "no gap covers", 1),
-        new Fault(ClusterMutants.trimmedRegions(), "two ranges for one epoch", 1));
+        new MutantCase(cancelledScanIsDone(), "passed a change", 7),
+        new MutantCase(overflowIsDropped(), "passed a change", 7),
+        new MutantCase(gcIsNotHeld(), "stopped without a reason", 2),
+        new MutantCase(scanIgnoresGc(), "passed a change", 5),
+        new MutantCase(storeCheckpointIsGlobal(), "passed a change", 1),
+        new MutantCase(abandonedLockStays(), "does not catch up", 1),
+        new MutantCase(ingestIsNotRecorded(), "LOG_RESTORE", 6),
+        new MutantCase(flashbackIsNotOnePhase(), "COMMIT without PREWRITE", 1),
+        new MutantCase(overlappedRollbackIsNotSent(), "PREWRITE never matched", 1),
+        new MutantCase(watchPassesFlashback(), "arrived after resolved ts", 9),
+        new MutantCase(pipelinedValuesAreLoggedEarly(), "two values for PIPELINED", 2),
+        new MutantCase(recoveryIsNotInTheLog(), "LOG_RESTORE has", 1),
+        new MutantCase(deletionGapBeginsLate(), "no gap covers", 1),
+        new MutantCase(ClusterMutants.trimmedRegions(), "two ranges for one epoch", 1));
   }
 
   private static Mutant cancelledScanIsDone() {
@@ -66,7 +66,7 @@ public final class DataMovementMutants {
         "an initial scan that gave up is marked done",
         LOG + "InitialScanner",
         "scanRound",
-        insteadOfCall(
+        replaceCall(
             "RegionLog$Observation",
             "cancel",
             code -> code.invokevirtual(observation, "onScanned", MethodTypeDesc.of(CD_void))));
@@ -77,7 +77,7 @@ public final class DataMovementMutants {
         "changes over the memory quota are dropped while the scan stays done",
         LOG + "RegionLog",
         "onApplied",
-        insteadOfCall("RegionLog", "discard", CodeBuilder::pop));
+        replaceCall("RegionLog", "discard", CodeBuilder::pop));
   }
 
   private static Mutant gcIsNotHeld() {
@@ -100,7 +100,7 @@ public final class DataMovementMutants {
         "each store publishes its own checkpoint as the cluster's",
         LOG + "LogFlush",
         "write",
-        insteadOfCall(
+        replaceCall(
             "LogFlush",
             "writeMetadata",
             code ->
@@ -131,7 +131,7 @@ public final class DataMovementMutants {
         "a range deletion's gap ignores the checkpoint",
         LOG + "GapRecorder",
         "begin",
-        insteadOfCall("GapRecord", "forCheckpoint", CodeBuilder::pop2));
+        replaceCall("GapRecord", "forCheckpoint", CodeBuilder::pop2));
   }
 
   private static Mutant watchPassesFlashback() {
@@ -139,7 +139,7 @@ public final class DataMovementMutants {
         "a watch ignores a flashback's lock outside its range",
         "io.rutile.server.resolvedts.LedRegion",
         "resolveRanges",
-        insteadOfCall("Region", "getIsInFlashback", code -> code.pop().iconst_0()));
+        replaceCall("Region", "getIsInFlashback", code -> code.pop().iconst_0()));
   }
 
   private static Mutant pipelinedValuesAreLoggedEarly() {
@@ -147,7 +147,7 @@ public final class DataMovementMutants {
         "a pipelined transaction's values are logged as they are flushed",
         LOG + "ObservedRegions",
         "pipelinedTransactions",
-        insteadOfCall("Lock", "generation", code -> code.pop().lconst_0()));
+        replaceCall("Lock", "generation", code -> code.pop().lconst_0()));
   }
 
   private static Mutant recoveryIsNotInTheLog() {
@@ -157,7 +157,7 @@ public final class DataMovementMutants {
         "a log restore does not know of unsafe recovery",
         LOG + "LogArchive",
         "firstGap",
-        insteadOfCall(
+        replaceCall(
             "LogGap",
             "overlaps",
             code ->
@@ -186,7 +186,7 @@ public final class DataMovementMutants {
         "a rollback that overlaps a commit is not sent",
         "io.rutile.cdc.TxnRowDecoder$Entry",
         "ofWrite",
-        insteadOfCall(
+        replaceCall(
             "TxnRowDecoder",
             "rollback",
             code ->

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class EpochRangeChecker {
   private record Version(long regionId, long version) {}
 
-  private final Map<Version, RegionInfo> answered = new HashMap<>();
+  private final Map<Version, RegionInfo> firstSeen = new HashMap<>();
   private @Nullable String violation;
 
   /**
@@ -31,22 +31,22 @@ final class EpochRangeChecker {
   void check(RegionImage map) {
     checkLookups(map, Bytes.EMPTY);
     for (RegionInfo region : map.tree().overlaps(Bytes.EMPTY, Bytes.EMPTY)) {
-      checkAnswer(region);
+      checkRegion(region);
       checkLookups(map, region.endKey());
     }
   }
 
   private void checkLookups(RegionImage map, byte[] key) {
-    checkAnswer(map.find(key));
-    checkAnswer(map.findPrevious(key));
+    checkRegion(map.find(key));
+    checkRegion(map.findPrevious(key));
   }
 
-  private void checkAnswer(@Nullable RegionInfo region) {
+  private void checkRegion(@Nullable RegionInfo region) {
     if (region == null) {
       return;
     }
     RegionInfo first =
-        answered.putIfAbsent(new Version(region.id(), region.epoch().getVersion()), region);
+        firstSeen.putIfAbsent(new Version(region.id(), region.epoch().getVersion()), region);
     if (first != null && !first.hasSameRange(region)) {
       violation = "PD gave two ranges for one epoch: " + first + " and " + region;
     }

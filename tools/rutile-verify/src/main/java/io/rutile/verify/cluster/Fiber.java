@@ -26,17 +26,17 @@ final class Fiber {
   }
 
   /** How long a fiber may block on something that is not simulated, in real seconds. */
-  private static final int BLOCKED_SECONDS_MAX = 5;
+  private static final int MAX_BLOCKED_SECONDS = 5;
 
   private static final ScopedValue<Fiber> CURRENT = ScopedValue.newInstance();
 
-  private final Semaphore go = new Semaphore(0);
-  private final Semaphore back = new Semaphore(0);
+  private final Semaphore resumeSignal = new Semaphore(0);
+  private final Semaphore yieldSignal = new Semaphore(0);
   private final Clock clock;
   private final Thread thread;
-  private BooleanSupplier awaited = () -> true;
+  private BooleanSupplier wakeCondition = () -> true;
   private long wakeNanos = Long.MAX_VALUE;
-  private boolean over;
+  private boolean finished;
   private boolean abandoned;
   private volatile boolean mayBlock;
   private @Nullable Throwable failure;
@@ -53,15 +53,15 @@ final class Fiber {
   }
 
   private void runBody(Body body) {
-    go.acquireUninterruptibly();
+    resumeSignal.acquireUninterruptibly();
     try {
       requireAlive();
       body.run(this);
     } catch (Throwable e) {
       failure = e;
     } finally {
-      over = true;
-      back.release();
+      finished = true;
+      yieldSignal.release();
     }
   }
 
@@ -69,7 +69,7 @@ final class Fiber {
 
   /** Resumes the fiber if its wait is over, and returns whether it ran. */
   boolean run() {
-    if (over || (clock.monotonicNanos() < wakeNanos && !awaited.getAsBoolean())) {
+    if (finished || (clock.monotonicNanos() < wakeNanos && !wakeCondition.getAsBoolean())) {
       return false;
     }
     resume();
@@ -83,13 +83,13 @@ final class Fiber {
   }
 
   private void resume() {
-    go.release();
+    resumeSignal.release();
     try {
       int blocked = 0;
-      while (!back.tryAcquire(1, TimeUnit.SECONDS)) {
+      while (!yieldSignal.tryAcquire(1, TimeUnit.SECONDS)) {
         blocked = mayBlock || thread.getState() == Thread.State.RUNNABLE ? 0 : blocked + 1;
-        if (blocked > BLOCKED_SECONDS_MAX) {
-          over = true;
+        if (blocked > MAX_BLOCKED_SECONDS) {
+          finished = true;
           IllegalStateException stuck =
               new IllegalStateException(thread.getName() + " blocks outside the simulation");
           stuck.setStackTrace(thread.getStackTrace());
@@ -104,16 +104,16 @@ final class Fiber {
 
   /** The deadline of the fiber's current wait, by its own clock. */
   long wakeNanos() {
-    return over ? Long.MAX_VALUE : wakeNanos;
+    return finished ? Long.MAX_VALUE : wakeNanos;
   }
 
-  boolean over() {
-    return over;
+  boolean finished() {
+    return finished;
   }
 
   /** Unwinds the fiber from its current wait. All its later waits fail too. */
   void abandon() {
-    if (!over) {
+    if (!finished) {
       abandoned = true;
       resume();
     }
@@ -143,10 +143,10 @@ final class Fiber {
   /** Waits until the condition holds or the fiber's clock shows {@code untilNanos}. */
   void await(BooleanSupplier condition, long untilNanos) {
     requireAlive();
-    awaited = condition;
+    wakeCondition = condition;
     wakeNanos = untilNanos;
-    back.release();
-    go.acquireUninterruptibly();
+    yieldSignal.release();
+    resumeSignal.acquireUninterruptibly();
     requireAlive();
   }
 

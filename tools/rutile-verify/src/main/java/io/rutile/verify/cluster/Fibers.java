@@ -15,33 +15,33 @@ import org.jspecify.annotations.Nullable;
  */
 final class Fibers implements Executor, Clock {
   private final String name;
-  private final Clock time;
+  private final Clock clock;
   private final List<Fiber> fibers = new ArrayList<>();
 
   /**
    * @param name the name of the process
    */
-  Fibers(String name, Clock time) {
+  Fibers(String name, Clock clock) {
     this.name = name;
-    this.time = time;
+    this.clock = clock;
   }
 
   void start(String fiberName, Fiber.Body body) {
-    fibers.add(new Fiber(fiberName, time, body));
+    fibers.add(new Fiber(fiberName, clock, body));
   }
 
   /** Runs each runnable fiber once, and returns whether any ran. */
-  boolean turn() {
+  boolean runOnce() {
     boolean ran = false;
     for (int i = 0; i < fibers.size(); i++) { // a fiber may start others
       ran |= fibers.get(i).run();
     }
-    fibers.removeIf(Fiber::over);
+    fibers.removeIf(Fiber::finished);
     return ran;
   }
 
   /** Returns the earliest deadline of any fiber, on this clock. */
-  long nextTurnNanos() {
+  long nextRunNanos() {
     long next = Long.MAX_VALUE;
     for (Fiber fiber : fibers) {
       next = Math.min(next, fiber.wakeNanos());
@@ -67,12 +67,12 @@ final class Fibers implements Executor, Clock {
 
   @Override
   public long wallMillis() {
-    return time.wallMillis();
+    return clock.wallMillis();
   }
 
   @Override
   public long monotonicNanos() {
-    return time.monotonicNanos();
+    return clock.monotonicNanos();
   }
 
   @Override

@@ -5,7 +5,7 @@ import io.rutile.backup.coordinator.CoordinatorContext;
 import io.rutile.backup.coordinator.GrpcClusterClient;
 import io.rutile.backup.coordinator.ProgressListener;
 import io.rutile.backup.log.LogAdmin;
-import io.rutile.backup.log.PdTaskBoard;
+import io.rutile.backup.log.PdLogMetaStore;
 import io.rutile.backup.log.RemoteLogCluster;
 import io.rutile.backup.storage.StorageOpener;
 import io.rutile.base.clock.Clock;
@@ -156,7 +156,7 @@ final class GrpcCluster extends TableCluster {
     return withChannels(channels ->
         command.apply(
             new LogAdmin(
-                new PdTaskBoard(pd),
+                new PdLogMetaStore(pd),
                 new RemoteLogCluster(pd, channels, APIVersion.V1, Clock.system()),
                 StorageOpener.REAL)));
   }

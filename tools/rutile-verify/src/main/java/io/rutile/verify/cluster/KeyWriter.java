@@ -27,18 +27,18 @@ import java.util.function.Consumer;
  */
 final class KeyWriter {
   /** The suffix of a marker key, which is written after the key without the suffix is deleted. */
-  private static final String DELETED = "~";
+  private static final String DELETE_MARKER_SUFFIX = "~";
 
   private final SimWorld world;
-  private final SimUpper[] uppers;
+  private final SimTxnLayer[] uppers;
   private final SplittableRandom random;
   private final List<RegionInfo> routes = new ArrayList<>();
   private final List<String> written = new ArrayList<>();
   private final ArrayDeque<String> deleted = new ArrayDeque<>();
   private final Set<String> maybeDeleted = new TreeSet<>();
-  private int keys;
+  private int nextKeyId;
 
-  KeyWriter(SimWorld world, SimUpper[] uppers, SplittableRandom random) {
+  KeyWriter(SimWorld world, SimTxnLayer[] uppers, SplittableRandom random) {
     this.world = world;
     this.uppers = uppers;
     this.random = random;
@@ -47,12 +47,12 @@ final class KeyWriter {
   /** Sends one request. A key is added to the set when its put succeeds. */
   void send(Set<String> acknowledged) {
     if (!deleted.isEmpty()) {
-      put(deleted.remove() + DELETED, acknowledged::add);
+      put(deleted.remove() + DELETE_MARKER_SUFFIX, acknowledged::add);
     } else if (random.nextInt(4) == 0 && !written.isEmpty()) {
       delete(written.remove(random.nextInt(written.size())));
     } else {
       put(
-          (char) ('a' + random.nextInt(26)) + "-" + keys++ + ".",
+          (char) ('a' + random.nextInt(26)) + "-" + nextKeyId++ + ".",
           key -> {
             acknowledged.add(key);
             written.add(key);
@@ -61,15 +61,19 @@ final class KeyWriter {
   }
 
   /**
-   * Checks that all keys in {@code owed} are present, and that no deleted key has reappeared next
-   * to its marker.
+   * Checks that all keys in {@code requiredKeys} are present, and that no deleted key has
+   * reappeared next to its marker.
    */
-  void check(Set<String> owed, Set<String> present) {
+  void check(Set<String> requiredKeys, Set<String> present) {
     List<String> missing =
-        owed.stream().filter(key -> !present.contains(key) && !maybeDeleted.contains(key)).toList();
+        requiredKeys.stream()
+            .filter(key -> !present.contains(key) && !maybeDeleted.contains(key))
+            .toList();
     require(missing.isEmpty(), "keys are lost: " + missing);
     for (String key : maybeDeleted) {
-      require(!present.contains(key) || !present.contains(key + DELETED), key + " has reappeared");
+      require(
+          !present.contains(key) || !present.contains(key + DELETE_MARKER_SUFFIX),
+          key + " has reappeared");
     }
   }
 
@@ -79,8 +83,8 @@ final class KeyWriter {
     call(
         bytes,
         (storage, context) -> storage.raw().put(request.setContext(context).build()),
-        answer -> {
-          if (!answer.hasRegionError() && answer.getError().isEmpty()) {
+        response -> {
+          if (!response.hasRegionError() && response.getError().isEmpty()) {
             done.accept(key);
           }
         });
@@ -95,10 +99,10 @@ final class KeyWriter {
           maybeDeleted.add(key);
           return storage.raw().delete(request.setContext(context).build());
         },
-        answer -> {
-          if (!answer.hasRegionError() && answer.getError().isEmpty()) {
+        response -> {
+          if (!response.hasRegionError() && response.getError().isEmpty()) {
             deleted.add(key);
-          } else if (answer.getRegionError().hasNotLeader()) {
+          } else if (response.getRegionError().hasNotLeader()) {
             maybeDeleted.remove(key);
           }
         });

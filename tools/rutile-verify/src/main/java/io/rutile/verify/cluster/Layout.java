@@ -35,12 +35,12 @@ record Layout(APIVersion api, List<Table> txnTables, List<Table> rawTables) {
       // of TiDB's own.
       String id =
           (random.nextInt(3) == 0 ? "\200" : "\377") + "\0".repeat(6) + (char) txnTables.size();
-      txnTables.add(Table.draw(keyspace + "t" + id + "_r", false, random));
+      txnTables.add(Table.generate(keyspace + "t" + id + "_r", false, random));
     }
     return new Layout(
         api,
         List.copyOf(txnTables),
-        raw.stream().map(prefix -> Table.draw(prefix, true, random)).toList());
+        raw.stream().map(prefix -> Table.generate(prefix, true, random)).toList());
   }
 
   boolean hasTransactions() {
@@ -64,8 +64,8 @@ record Layout(APIVersion api, List<Table> txnTables, List<Table> rawTables) {
   }
 
   /** Derives a split key from random bytes: either a table key or its immediate successor. */
-  byte[] boundary(byte[] drawn) {
-    SplittableRandom random = new SplittableRandom(Arrays.hashCode(drawn));
+  byte[] boundary(byte[] randomBytes) {
+    SplittableRandom random = new SplittableRandom(Arrays.hashCode(randomBytes));
     String key = Draws.oneOf(random, Draws.oneOf(random, tables()).keys());
     return KeyCodec.encode(Latin1.bytes(random.nextBoolean() ? key : key + '\0'));
   }

@@ -68,9 +68,9 @@ public final class MajorityLossSim {
       List.of("corrupt copy passed over", "member of a working region stopped");
 
   private static final long SECOND = SimWorld.SECOND;
-  private static final long CALM_NANOS = 900 * SECOND;
+  private static final long RECOVERY_TIMEOUT_NANOS = 900 * SECOND;
   private static final long TIMEOUT_SECONDS = 300;
-  private static final long WRITE_GAP_NANOS_MAX = 300 * SimWorld.MILLI;
+  private static final long MAX_WRITE_GAP_NANOS = 300 * SimWorld.MILLI;
   private static final List<String> LIVENESS_TIMEOUTS = List.of("0s", "0s", "1s", "5s", "5s", "5s");
 
   private final SplittableRandom random;
@@ -79,11 +79,11 @@ public final class MajorityLossSim {
   private final SimCluster cluster;
   private final ClusterFaults injector;
   private final ClusterChecker checker;
-  private final List<Integer> lost = new ArrayList<>();
+  private final List<Integer> lostStores = new ArrayList<>();
   private final Set<String> acknowledged = new TreeSet<>();
-  private final Set<String> owed = new TreeSet<>();
+  private final Set<String> requiredKeys = new TreeSet<>();
   private final KeyWriter writer;
-  private @Nullable CorruptSurvivor corrupt;
+  private @Nullable CorruptSurvivor corruptSurvivor;
   private long nextWriteNanos;
 
   private MajorityLossSim(long seed, Path directory) {
@@ -98,7 +98,7 @@ public final class MajorityLossSim {
             garbage,
             random.split(),
             probes,
-            (_, _) -> SimUpper.Extension.NONE);
+            (_, _) -> SimTxnLayer.Extension.NONE);
     var config =
         ClusterSim.config(random.nextBoolean(), random.nextInt(2), false)
             .with("raftstore.consistency-check-interval", "0s");
@@ -128,16 +128,17 @@ public final class MajorityLossSim {
   private Probes simulate() {
     try {
       require(
-          injector.runUntilReplicated(world.now() + CALM_NANOS), "initial replication timed out");
+          injector.runUntilReplicated(world.now() + RECOVERY_TIMEOUT_NANOS),
+          "initial replication timed out");
       churn();
-      lose();
+      loseStores();
       recover();
-      pause(20 * SECOND);
+      runForRandomTime(20 * SECOND);
       nextWriteNanos = Long.MAX_VALUE;
       cluster.network().heal();
-      survivors().forEach(store -> cluster.disk(store).fill(DiskSpace.Usage.NORMAL));
-      refill();
-      judge();
+      survivors().forEach(store -> cluster.disk(store).setUsage(DiskSpace.Usage.NORMAL));
+      replaceLostStores();
+      checkInvariants();
       return probes;
     } finally {
       world.abandon();
@@ -150,34 +151,34 @@ public final class MajorityLossSim {
    * of a change.
    */
   private void churn() {
-    int away = random.nextInt(cluster.size());
-    int lateFrom = random.nextInt(16);
+    int downStore = random.nextInt(cluster.size());
+    int delaySnapshotsRound = random.nextInt(16);
     for (int round = 5 + random.nextInt(40); round > 0; round--) {
       if (random.nextInt(8) == 0) {
-        if (cluster.isUp(away)) {
-          injector.crash(away);
+        if (cluster.isUp(downStore)) {
+          injector.crash(downStore);
         } else {
-          cluster.start(away);
-          away = random.nextInt(cluster.size());
+          cluster.start(downStore);
+          downStore = random.nextInt(cluster.size());
         }
       }
-      if (round == lateFrom) {
+      if (round == delaySnapshotsRound) {
         cluster.network().delaySnapshots(60 * SECOND);
       }
-      injector.reshape();
-      pause(4 * SECOND);
+      injector.changeTopology();
+      runForRandomTime(4 * SECOND);
     }
     for (int i = 0; i < cluster.size(); i++) {
       Io io = random.nextBoolean() ? Io.DATA : Io.LOG;
       cluster.latency(i).set(io, random.nextLong(1L << random.nextInt(20, 29)));
     }
     for (int i = random.nextInt(1, 6); i > 0; i--) {
-      injector.reshape();
+      injector.changeTopology();
     }
     if (random.nextInt(3) == 0) {
       beginMerges();
     }
-    pause(1L << random.nextInt(22, 32));
+    runForRandomTime(1L << random.nextInt(22, 32));
   }
 
   /**
@@ -187,13 +188,13 @@ public final class MajorityLossSim {
     List<RegionInfo> regions = world.placement.regions();
     for (int i = 1; i < regions.size(); i++) {
       int side = random.nextInt(2);
-      world.placement.order(
+      world.placement.startAdminOperator(
           new AdminOperators.Merge(regions.get(i - side).id(), regions.get(i - 1 + side).id()));
     }
     long deadline = world.now() + 5 * SECOND;
     while (world.now() < deadline
         && IntStream.range(0, cluster.size()).noneMatch(this::isMerging)) {
-      pause(50 * SimWorld.MILLI);
+      runForRandomTime(50 * SimWorld.MILLI);
     }
   }
 
@@ -202,15 +203,16 @@ public final class MajorityLossSim {
         .anyMatch(state -> state.getState() == PeerState.Merging);
   }
 
-  private void lose() {
-    List<Integer> order = new ArrayList<>(IntStream.range(0, cluster.size()).boxed().toList());
-    Collections.shuffle(order, random);
+  private void loseStores() {
+    List<Integer> shuffledStores =
+        new ArrayList<>(IntStream.range(0, cluster.size()).boxed().toList());
+    Collections.shuffle(shuffledStores, random);
     int count = random.nextInt(8) == 0 ? 1 : random.nextInt(2, cluster.size());
-    lost.addAll(order.subList(0, count));
-    lost.forEach(injector::crash);
+    lostStores.addAll(shuffledStores.subList(0, count));
+    lostStores.forEach(injector::crash);
     if (random.nextInt(5) < 2) {
-      int store = order.getLast();
-      corrupt =
+      int store = shuffledStores.getLast();
+      corruptSurvivor =
           new CorruptSurvivor(
               world,
               store,
@@ -218,7 +220,7 @@ public final class MajorityLossSim {
               random.split());
     }
     for (int store : survivors()) {
-      noteCopies(store);
+      recordSurvivingKeys(store);
       cluster.latency(store).heal();
       if (random.nextInt(3) == 0) {
         injector.crash(store);
@@ -227,22 +229,22 @@ public final class MajorityLossSim {
     if (random.nextBoolean()) {
       world.placement.loseLeader(SECOND);
     }
-    pause(5 * SECOND);
+    runForRandomTime(5 * SECOND);
     survivors().stream().filter(store -> !cluster.isUp(store)).forEach(cluster::start);
-    if (corrupt != null) {
-      corrupt.corruptFile();
+    if (corruptSurvivor != null) {
+      corruptSurvivor.corruptFile();
     }
     if (random.nextInt(6) == 0) {
-      cluster.disk(order.get(count)).fill(DiskSpace.Usage.ALMOST_FULL);
+      cluster.disk(shuffledStores.get(count)).setUsage(DiskSpace.Usage.ALMOST_FULL);
     }
-    pause(60 * SECOND);
+    runForRandomTime(60 * SECOND);
   }
 
   /**
    * Records the keys that a survivor's peers hold, which must survive the recovery. Rows that a
    * power cut removes from the engine count too, if the Raft log has them.
    */
-  private void noteCopies(int store) {
+  private void recordSurvivingKeys(int store) {
     KvEngine engine = cluster.engine(store);
     for (RegionLocalState state : LocalRecords.regionStates(engine)) {
       if (state.getState() == PeerState.Merging) {
@@ -253,16 +255,16 @@ public final class MajorityLossSim {
         RaftApplyState applied =
             Objects.requireNonNull(LocalRecords.applyState(engine, region.getId()));
         if (ApplyStates.durableIndex(applied) == applied.getAppliedIndex()
-            && (corrupt == null || !corrupt.isCorruptIn(store, region))) {
-          owed.addAll(keys(engine, region));
+            && (corruptSurvivor == null || !corruptSurvivor.isCorruptIn(store, region))) {
+          requiredKeys.addAll(keys(engine, region));
         }
       }
     }
   }
 
   private void recover() {
-    Set<Long> ids = lost.stream().map(cluster::storeId).collect(Collectors.toSet());
-    await(() -> begin(ids), () -> "the recovery does not begin");
+    Set<Long> ids = lostStores.stream().map(cluster::storeId).collect(Collectors.toSet());
+    await(() -> tryBeginRecovery(ids), () -> "the recovery does not begin");
     if (survivors().stream().anyMatch(this::hasRemnants)) {
       probes.hit("remnant before recovery");
     }
@@ -270,39 +272,41 @@ public final class MajorityLossSim {
       probes.hit("uninitialized peer before recovery");
     }
     if (random.nextInt(3) == 0) {
-      pause(40 * SECOND);
+      runForRandomTime(40 * SECOND);
       int store = survivors().get(random.nextInt(survivors().size()));
       injector.crash(store);
       cluster.start(store);
     }
     if (random.nextInt(3) == 0) {
-      pause(40 * SECOND);
+      runForRandomTime(40 * SECOND);
       if (recovery().isRunning()) {
         probes.hit("recovery interrupted");
         world.placement.loseLeader(SECOND);
-        pause(30 * SECOND);
-        await(() -> begin(ids), () -> "the recovery does not begin again");
+        runForRandomTime(30 * SECOND);
+        await(() -> tryBeginRecovery(ids), () -> "the recovery does not begin again");
       }
     }
     await(() -> !recovery().isRunning(), () -> "the recovery does not end");
     while (recovery().show().getLast().info().contains("older copies would replace")) {
-      require(corrupt != null && corrupt.losesARow(), "an intact copy was reported as corrupt");
-      require(begin(ids), "the recovery does not begin after its warning");
+      require(
+          corruptSurvivor != null && corruptSurvivor.losesARow(),
+          "an intact copy was reported as corrupt");
+      require(tryBeginRecovery(ids), "the recovery does not begin after its warning");
       await(() -> !recovery().isRunning(), () -> "the recovery does not end");
     }
-    List<RecoveryOutput> shown = recovery().show();
-    require(shown.getLast().info().equals("Unsafe recovery finished"), shown.toString());
-    if (shown.toString().contains("check copies")) {
+    List<RecoveryOutput> output = recovery().show();
+    require(output.getLast().info().equals("Unsafe recovery finished"), output.toString());
+    if (output.toString().contains("check copies")) {
       probes.hit("copy checked");
     }
-    if (shown.toString().contains("is corrupt")) {
+    if (output.toString().contains("is corrupt")) {
       probes.hit("corrupt copy passed over");
     }
     if (world.placement.regions().stream().anyMatch(this::hasStoppedMember)) {
       probes.hit("member of a working region stopped");
     }
-    if (corrupt != null) {
-      corrupt.afterRecovery(survivors());
+    if (corruptSurvivor != null) {
+      corruptSurvivor.afterRecovery(survivors());
     }
   }
 
@@ -316,30 +320,30 @@ public final class MajorityLossSim {
   }
 
   private boolean hasUninitializedPeer(int store) {
-    return world.placement.everReported().stream()
+    return world.placement.reportedRegionIds().stream()
         .anyMatch(id -> cluster.hasPeer(store, id) && cluster.store(store).region(id).isEmpty());
   }
 
   private UnsafeRecovery recovery() {
-    return world.placement.lead().cluster().recovery();
+    return world.placement.ensureLeader().cluster().recovery();
   }
 
-  private boolean begin(Set<Long> ids) {
+  private boolean tryBeginRecovery(Set<Long> ids) {
     try {
       recovery().begin(ids, TIMEOUT_SECONDS, false);
       return true;
-    } catch (RecoveryException stillConnected) {
+    } catch (RecoveryException e) {
       return false;
     }
   }
 
-  private void refill() {
-    for (int store : lost) {
+  private void replaceLostStores() {
+    for (int store : lostStores) {
       cluster.wipe(store);
       cluster.start(store);
     }
     await(
-        () -> corrupt == null || corrupt.isRepaired(),
+        () -> corruptSurvivor == null || corruptSurvivor.isRepaired(),
         () -> "the corrupt file is not repaired: " + injector.unsettled());
     await(
         () ->
@@ -369,23 +373,23 @@ public final class MajorityLossSim {
         .allMatch(peer -> cluster.storeId(cluster.indexOf(peer.getStoreId())) == peer.getStoreId());
   }
 
-  private void judge() {
-    checker.checkTiling();
+  private void checkInvariants() {
+    checker.checkKeySpaceCoverage();
     Set<String> present = new TreeSet<>();
     for (RegionInfo region : world.placement.regions()) {
       present.addAll(keys(cluster.engine(cluster.indexOf(region.leaderStoreId())), region.meta()));
     }
-    if (lost.size() == 1 && (corrupt == null || !corrupt.losesARow())) {
-      owed.addAll(acknowledged);
+    if (lostStores.size() == 1 && (corruptSurvivor == null || !corruptSurvivor.losesARow())) {
+      requiredKeys.addAll(acknowledged);
     }
-    writer.check(owed, present);
+    writer.check(requiredKeys, present);
     await(
         () -> IntStream.range(0, cluster.size()).noneMatch(this::hasRemnants),
         () -> "remnants are never deleted");
   }
 
   private boolean hasRemnants(int store) {
-    return !Remnants.from(cluster.engine(store), Bytes.EMPTY, 1).isEmpty();
+    return !Remnants.scanFrom(cluster.engine(store), Bytes.EMPTY, 1).isEmpty();
   }
 
   private static List<String> keys(KvEngine engine, Region region) {
@@ -401,10 +405,10 @@ public final class MajorityLossSim {
   }
 
   private List<Integer> survivors() {
-    return IntStream.range(0, cluster.size()).filter(i -> !lost.contains(i)).boxed().toList();
+    return IntStream.range(0, cluster.size()).filter(i -> !lostStores.contains(i)).boxed().toList();
   }
 
-  private void pause(long maxNanos) {
+  private void runForRandomTime(long maxNanos) {
     runFor(random.nextLong(maxNanos));
   }
 
@@ -412,21 +416,21 @@ public final class MajorityLossSim {
     long end = world.now() + nanos;
     while (world.now() < end) {
       if (world.now() >= nextWriteNanos) {
-        writer.send(lost.isEmpty() ? acknowledged : owed);
-        nextWriteNanos = world.now() + random.nextLong(WRITE_GAP_NANOS_MAX);
+        writer.send(lostStores.isEmpty() ? acknowledged : requiredKeys);
+        nextWriteNanos = world.now() + random.nextLong(MAX_WRITE_GAP_NANOS);
       }
       world.run(Math.min(end, nextWriteNanos));
-      if (corrupt != null) {
-        corrupt.watch();
+      if (corruptSurvivor != null) {
+        corruptSurvivor.handleRebuildRequest();
       }
     }
   }
 
-  private void await(BooleanSupplier condition, Supplier<String> otherwise) {
-    long deadline = world.now() + CALM_NANOS;
+  private void await(BooleanSupplier condition, Supplier<String> failureMessage) {
+    long deadline = world.now() + RECOVERY_TIMEOUT_NANOS;
     while (!condition.getAsBoolean()) {
       if (world.now() >= deadline) {
-        throw new ClusterViolation(otherwise.get());
+        throw new ClusterViolation(failureMessage.get());
       }
       runFor(SECOND);
     }

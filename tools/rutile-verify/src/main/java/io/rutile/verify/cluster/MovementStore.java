@@ -28,10 +28,10 @@ import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.metapb.Region;
 import io.rutile.region.observe.ImportedFiles;
 import io.rutile.region.observe.RegionObserver;
-import io.rutile.server.resolvedts.Followers;
 import io.rutile.server.resolvedts.LateCommitCheck;
 import io.rutile.server.resolvedts.ResolvedTs;
 import io.rutile.server.resolvedts.ResolvedTsSettings;
+import io.rutile.server.resolvedts.ResolvedTsSubscribers;
 import io.rutile.server.service.RangeDeletions;
 import io.rutile.store.Store;
 import io.rutile.store.testing.SimDisk;
@@ -55,11 +55,11 @@ import org.jspecify.annotations.Nullable;
  * production classes, wired as the server wires them, with fibers in place of threads and {@link
  * SimRpc} in place of gRPC.
  */
-final class MovementStore implements SimUpper.Extension {
+final class MovementStore implements SimTxnLayer.Extension {
   private static final Duration RESOLVE_INTERVAL = Duration.ofSeconds(1);
   private static final long CHECK_LEADER_NANOS = 5 * SimWorld.SECOND;
   private static final long UPLOAD_NANOS = 10 * SimWorld.SECOND;
-  private static final Coprocessor.Settings QUERIES =
+  private static final Coprocessor.Settings COPROCESSOR_SETTINGS =
       ConfigRecords.defaults(Coprocessor.Settings.class);
   private static final ResolvedTsSettings RESOLVED_TS =
       new ResolvedTsSettings(true, Duration.ofSeconds(5), 1L << 20);
@@ -93,7 +93,7 @@ final class MovementStore implements SimUpper.Extension {
   private final StoredFiles files;
   private final Settings settings;
   private final MemoryQuota memory;
-  private SimUpper.@Nullable Parts parts;
+  private SimTxnLayer.@Nullable Dependencies parts;
   private @Nullable Importer importer;
   private @Nullable RangeDeletions deletions;
   private @Nullable Coprocessor coprocessor;
@@ -118,7 +118,7 @@ final class MovementStore implements SimUpper.Extension {
 
   @Override
   public void onEarlyRead() {
-    resolvedTs.hurry();
+    resolvedTs.requestEarlyRound();
   }
 
   @Override
@@ -132,55 +132,61 @@ final class MovementStore implements SimUpper.Extension {
   }
 
   @Override
-  public void onOpened(SimUpper.Parts with) {
-    parts = with;
-    startResolvedTs(with);
-    LogCluster others = new SimLogCluster(cluster, id());
+  public void onOpened(SimTxnLayer.Dependencies dependencies) {
+    parts = dependencies;
+    startResolvedTs(dependencies);
+    LogCluster logCluster = new SimLogCluster(cluster, id());
     GapRecorder gaps =
-        new GapRecorder(cluster.pd, others, with.fibers(), with.fibers(), feeds::onGap);
-    startFeeds(with, gaps);
-    startLog(with, others);
+        new GapRecorder(
+            cluster.pd, logCluster, dependencies.fibers(), dependencies.fibers(), feeds::onGap);
+    startFeeds(dependencies, gaps);
+    startLog(dependencies, logCluster);
     lateCommits.start(
         new LateCommitCheck.Parts(
-            with.store().readProgress(),
-            with.engine(),
+            dependencies.store().readProgress(),
+            dependencies.engine(),
             gaps::onLateCommit,
-            with.fibers(),
+            dependencies.fibers(),
             new MetricRegistry()));
-    importer = newImporter(with, gaps);
-    deletions = new RangeDeletions(with.storage().txn(), gaps);
-    coprocessor = new Coprocessor(with.storage(), with.fibers(), Randoms.seeded(index), QUERIES);
-    backups = newBackupEndpoint(with);
+    importer = newImporter(dependencies, gaps);
+    deletions = new RangeDeletions(dependencies.storage().txn(), gaps);
+    coprocessor =
+        new Coprocessor(
+            dependencies.storage(),
+            dependencies.fibers(),
+            Randoms.seeded(index),
+            COPROCESSOR_SETTINGS);
+    backups = newBackupEndpoint(dependencies);
   }
 
-  private Importer newImporter(SimUpper.Parts with, GapRecorder gaps) {
+  private Importer newImporter(SimTxnLayer.Dependencies dependencies, GapRecorder gaps) {
     return new Importer(
-        new Importer.Parts(
-            with.store(),
-            with.engine(),
+        new Importer.Dependencies(
+            dependencies.store(),
+            dependencies.engine(),
             files,
             this::replicate,
             gaps,
             new SimDisk(),
             api(),
-            with.fibers(),
+            dependencies.fibers(),
             cluster.bucket.opener(index),
             memory),
         ConfigRecords.defaults(ImportSettings.class));
   }
 
-  private BackupEndpoint newBackupEndpoint(SimUpper.Parts with) {
+  private BackupEndpoint newBackupEndpoint(SimTxnLayer.Dependencies dependencies) {
     return new BackupEndpoint(
-        new BackupEndpoint.Parts(
-            with.store(),
-            with.engine(),
-            with.storage().concurrency(),
-            with.storage().retention(),
-            with.storage().resourceGroups().quota(),
+        new BackupEndpoint.Dependencies(
+            dependencies.store(),
+            dependencies.engine(),
+            dependencies.storage().concurrency(),
+            dependencies.storage().retention(),
+            dependencies.storage().resourceGroups().quota(),
             api(),
             directory.resolve("backup"),
-            with.fibers(),
-            with.fibers(),
+            dependencies.fibers(),
+            dependencies.fibers(),
             cluster.bucket.opener(index),
             memory),
         settings.backup());
@@ -191,58 +197,58 @@ final class MovementStore implements SimUpper.Extension {
     return importer().admission().mode() == SwitchMode.Import;
   }
 
-  private void startFeeds(SimUpper.Parts with, GapRecorder gaps) {
+  private void startFeeds(SimTxnLayer.Dependencies dependencies, GapRecorder gaps) {
     feeds.start(
-        new ChangeFeeds.Parts(
-            with.store(),
-            with.engine(),
+        new ChangeFeeds.Dependencies(
+            dependencies.store(),
+            dependencies.engine(),
             api(),
-            with.storage()::resolveRaw,
-            () -> CompletableFuture.completedFuture(cluster.garbage.inForce()),
+            dependencies.storage()::resolveRaw,
+            () -> CompletableFuture.completedFuture(cluster.garbage.currentSafePoints()),
             gaps::since,
-            with.hooks()::collectedUpTo,
-            with.pool(),
-            with.pool(),
-            with.fibers(),
-            with.timers()),
-        resolvedTs::onFollowed,
+            dependencies.hooks()::gcSafePoint,
+            dependencies.pool(),
+            dependencies.pool(),
+            dependencies.fibers(),
+            dependencies.timers()),
+        resolvedTs::onSubscribed,
         resolvedTs::resolveNow);
   }
 
-  private void startLog(SimUpper.Parts with, LogCluster others) {
+  private void startLog(SimTxnLayer.Dependencies dependencies, LogCluster logCluster) {
     log.start(
-        new LogBackup.Parts(
+        new LogBackup.Dependencies(
             id(),
-            with.store(),
+            dependencies.store(),
             api(),
             cluster.pd,
-            others,
+            logCluster,
             cluster.bucket.opener(index),
-            with.fibers(),
-            with.fibers(),
-            resolvedTs::onFollowed,
+            dependencies.fibers(),
+            dependencies.fibers(),
+            resolvedTs::onSubscribed,
             resolvedTs::advanceNow));
     log.subscribe(cluster::announce); // Subscribing does not block, since there is no task yet.
   }
 
-  private void startResolvedTs(SimUpper.Parts with) {
+  private void startResolvedTs(SimTxnLayer.Dependencies dependencies) {
     resolvedTs.start(
-        new ResolvedTs.Parts(
-            with.store(),
-            with.storage(),
-            () -> CompletableFuture.completedFuture(with.placement().timestamp()),
+        new ResolvedTs.Dependencies(
+            dependencies.store(),
+            dependencies.storage(),
+            () -> CompletableFuture.completedFuture(dependencies.placement().timestamp()),
             (to, request) ->
                 cluster.rpc.send(
                     id(),
                     to,
-                    with.timers(),
+                    dependencies.timers(),
                     CHECK_LEADER_NANOS,
                     peer -> ClusterSteps.checkLeader(peer.store(), request)),
-            least -> {},
+            minResolvedTs -> {},
             new Subscribers(),
-            with.pool(),
-            with.fibers(),
-            with.timers(),
+            dependencies.pool(),
+            dependencies.fibers(),
+            dependencies.timers(),
             new MetricRegistry()));
   }
 
@@ -288,18 +294,19 @@ final class MovementStore implements SimUpper.Extension {
     if (!cluster.hasLostStores && lateCommits.recent().isPresent()) {
       throw new ClusterViolation("store " + id() + " saw " + lateCommits.recent().get());
     }
-    within("CDC", feeds.memoryBytes(), feeds.memoryLimitBytes());
-    within("log backup", log.heldBytes(), log.quotaBytes());
-    if (log.heldBytes() >= settings.log().bytesMax()) {
+    checkQuota("CDC", feeds.memoryBytes(), feeds.memoryLimitBytes());
+    checkQuota("log backup", log.heldBytes(), log.quotaBytes());
+    if (log.heldBytes() >= settings.log().maxBytes()) {
       cluster.world.probes.hit("log memory full");
     }
-    within("backup and import", memory.usedBytes(), memory.limitBytes());
+    checkQuota("backup and import", memory.usedBytes(), memory.limitBytes());
   }
 
-  private void within(String what, long bytes, long quota) {
+  private void checkQuota(String component, long bytes, long quota) {
     if (bytes < 0 || bytes > quota) {
       throw new ClusterViolation(
-          Texts.format("%s on store %d holds %d bytes of a quota of %d", what, id(), bytes, quota));
+          Texts.format(
+              "%s on store %d holds %d bytes of a quota of %d", component, id(), bytes, quota));
     }
   }
 
@@ -347,19 +354,19 @@ final class MovementStore implements SimUpper.Extension {
     return Objects.requireNonNull(backups);
   }
 
-  private SimUpper.Parts parts() {
+  private SimTxnLayer.Dependencies parts() {
     return Objects.requireNonNull(parts);
   }
 
-  private final class Subscribers implements Followers {
+  private final class Subscribers implements ResolvedTsSubscribers {
     @Override
     public boolean isEmpty() {
       return feeds.isEmpty() && log.isEmpty();
     }
 
     @Override
-    public boolean follows(long regionId) {
-      return feeds.follows(regionId) || log.follows(regionId);
+    public boolean isSubscribed(long regionId) {
+      return feeds.hasSubscriptions(regionId) || log.isObserving(regionId);
     }
 
     @Override

@@ -20,9 +20,9 @@ final class OverlappingFaults {
       List.of(
           "rebuild beside a dead store", "corruption beside a dead store", "removed peer returned");
 
-  private static final int DOWN_MAX = 2;
-  private static final long BRIEF_NANOS_MAX = 8 * SimWorld.SECOND;
-  private static final long LONG_NANOS_MAX = 2 * AvailabilityChecker.OUTAGE_NANOS_MAX;
+  private static final int MAX_DOWN_STORES = 2;
+  private static final long MAX_SHORT_PAUSE_NANOS = 8 * SimWorld.SECOND;
+  private static final long MAX_LONG_PAUSE_NANOS = 2 * AvailabilityChecker.MAX_OUTAGE_NANOS;
   private static final long REPAIR_NANOS = 600 * SimWorld.SECOND;
 
   private final SimWorld world;
@@ -31,7 +31,7 @@ final class OverlappingFaults {
   private final SplittableRandom random;
   private final AvailabilityChecker availability;
   private final SimCorruption corruption;
-  private final List<Integer> down = new ArrayList<>();
+  private final List<Integer> downStores = new ArrayList<>();
   private @Nullable SimRebuild rebuild;
 
   OverlappingFaults(SimWorld world, ClusterFaults injector, SplittableRandom random) {
@@ -56,12 +56,13 @@ final class OverlappingFaults {
         default -> corrupt();
       }
       if (random.nextBoolean()) {
-        injector.reshape();
+        injector.changeTopology();
       }
-      long pause = random.nextLong(random.nextInt(4) == 0 ? LONG_NANOS_MAX : BRIEF_NANOS_MAX);
+      long pause =
+          random.nextLong(random.nextInt(4) == 0 ? MAX_LONG_PAUSE_NANOS : MAX_SHORT_PAUSE_NANOS);
       world.run(Math.min(untilNanos, world.now() + pause));
     }
-    while (!down.isEmpty()) {
+    while (!downStores.isEmpty()) {
       restartOldest();
     }
     long deadline = world.now() + REPAIR_NANOS;
@@ -78,18 +79,19 @@ final class OverlappingFaults {
     if (cluster.isUp(store)) {
       availability.beforeCrash();
       injector.crash(store);
-      down.add(store);
-      if (down.size() > DOWN_MAX || (down.size() == DOWN_MAX && random.nextBoolean())) {
+      downStores.add(store);
+      if (downStores.size() > MAX_DOWN_STORES
+          || (downStores.size() == MAX_DOWN_STORES && random.nextBoolean())) {
         restartOldest();
       }
     }
   }
 
   private void restartOldest() {
-    if (down.isEmpty()) {
+    if (downStores.isEmpty()) {
       return;
     }
-    int store = down.removeFirst();
+    int store = downStores.removeFirst();
     cluster.start(store);
     long id = cluster.storeId(store);
     if (world.placement.regions().stream()
@@ -101,7 +103,7 @@ final class OverlappingFaults {
 
   private void rebuild(int store) {
     if (cluster.isUp(store) && mayLoseData(store)) {
-      if (!down.isEmpty()) {
+      if (!downStores.isEmpty()) {
         world.probes.hit("rebuild beside a dead store");
       }
       availability.beforeCrash();
@@ -112,7 +114,7 @@ final class OverlappingFaults {
 
   private void corrupt() {
     if (cluster.isUp(corruption.store()) && mayLoseData(corruption.store())) {
-      if (!down.isEmpty()) {
+      if (!downStores.isEmpty()) {
         world.probes.hit("corruption beside a dead store");
       }
       corruption.corruptFile(cluster);

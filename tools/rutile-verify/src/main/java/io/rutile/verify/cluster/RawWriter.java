@@ -31,13 +31,13 @@ import java.util.function.Function;
  * {@link History} knows the order of a key's values.
  */
 final class RawWriter {
-  private static final long PAUSE_NANOS_MAX = 2 * World.SECOND;
+  private static final long MAX_PAUSE_NANOS = 2 * World.SECOND;
   private static final List<Long> TTL_SECONDS = List.of(0L, 0L, 3L, 10L, 3600L);
 
   /** Stores count TTLs in whole seconds. */
   private static final long ROUNDING_MILLIS = 1_000;
 
-  private static final int KEYS_MAX = 3;
+  private static final int MAX_KEYS = 3;
 
   /** A planned write. */
   private record Write(Change change, SortedMap<String, Optional<String>> values, long ttl) {
@@ -56,8 +56,8 @@ final class RawWriter {
   private final Table table;
   private final SplittableRandom random;
   private final APIVersion api;
-  private final boolean ingesting;
-  private long ingests;
+  private final boolean ingestsEnabled;
+  private long ingestCount;
 
   RawWriter(TableCluster cluster, History history, Table table, SplittableRandom random) {
     this.cluster = cluster;
@@ -66,15 +66,15 @@ final class RawWriter {
     this.table = table;
     this.random = random;
     this.api = cluster.layout.api();
-    this.ingesting = random.nextInt(3) == 0;
+    this.ingestsEnabled = random.nextInt(3) == 0;
   }
 
   void start(Phase phase) {
     world.start(
         "raw-writer",
         self -> {
-          while (phase.sleep(random.nextLong(PAUSE_NANOS_MAX))) {
-            switch (random.nextInt(ingesting ? 0 : 1, 16)) {
+          while (phase.sleep(random.nextLong(MAX_PAUSE_NANOS))) {
+            switch (random.nextInt(ingestsEnabled ? 0 : 1, 16)) {
               case 0 -> ingest();
               case 1 -> deleteRange();
               case 2, 3 -> write(plan(false), this::delete);
@@ -86,10 +86,12 @@ final class RawWriter {
 
   private Write plan(boolean puts) {
     SortedMap<String, Optional<String>> values = new TreeMap<>();
-    for (String key : Draws.someOf(random, table.keys(), KEYS_MAX)) {
+    for (String key : Draws.someOf(random, table.keys(), MAX_KEYS)) {
       values.put(
           key,
-          puts ? Optional.of(Table.anyRow(random, key, random.nextBoolean())) : Optional.empty());
+          puts
+              ? Optional.of(Table.randomRow(random, key, random.nextBoolean()))
+              : Optional.empty());
     }
     long ttl = puts && api != APIVersion.V1 ? Draws.oneOf(random, TTL_SECONDS) : 0;
     if (api == APIVersion.V2) {
@@ -206,7 +208,7 @@ final class RawWriter {
     if (api == APIVersion.V2) {
       deleteRange();
     }
-    long versionTs = ++ingests;
+    long versionTs = ++ingestCount;
     Write planned = plan(true);
     write(
         new Write(Change.RAW_INGEST, planned.values(), planned.ttl()),

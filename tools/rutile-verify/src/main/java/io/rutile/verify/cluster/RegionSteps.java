@@ -76,12 +76,12 @@ final class RegionSteps {
   /** Returns one trace for each merge that was prepared. */
   List<Trace> merges() {
     List<Trace> merges = new ArrayList<>();
-    Set<String> known = new HashSet<>();
+    Set<String> seenMerges = new HashSet<>();
     for (Event event : events) {
       Region target = event.target();
       if (target != null
           && event.region().getPeersCount() == MEMBERS
-          && known.add(event.region().getId() + "@" + order(event.region()))) {
+          && seenMerges.add(event.region().getId() + "@" + epochOrder(event.region()))) {
         merges.add(new Merge(event.region(), target).toTrace());
       }
     }
@@ -92,7 +92,7 @@ final class RegionSteps {
    * Returns a number that orders a region's epochs. The sum works because both components only
    * increase.
    */
-  private static long order(Region region) {
+  private static long epochOrder(Region region) {
     RegionEpoch epoch = region.getRegionEpoch();
     return epoch.getVersion() + epoch.getConfVer();
   }
@@ -103,11 +103,11 @@ final class RegionSteps {
     private final Region target;
     private final Map<Long, Integer> stores = new HashMap<>();
     private final TreeMap<Long, String> log = new TreeMap<>();
-    private final Map<Long, Integer> reached = new HashMap<>();
-    private final Set<Long> gone = new HashSet<>();
-    private final Set<Long> over = new HashSet<>();
+    private final Map<Long, Integer> appliedPosition = new HashMap<>();
+    private final Set<Long> removedTargets = new HashSet<>();
+    private final Set<Long> finishedStores = new HashSet<>();
     private final Trace trace = new Trace();
-    private int grown;
+    private int tracedEntries;
 
     Merge(Region source, Region target) {
       this.source = source;
@@ -117,13 +117,14 @@ final class RegionSteps {
       }
       for (Event event : events) {
         if (isTarget(event) && !event.removed()) {
-          log.merge(order(event.region()), entry(event.region()), (a, b) -> a);
+          log.merge(epochOrder(event.region()), entry(event.region()), (a, b) -> a);
         }
       }
     }
 
     private boolean isTarget(Event event) {
-      return event.region().getId() == target.getId() && order(event.region()) > order(target);
+      return event.region().getId() == target.getId()
+          && epochOrder(event.region()) > epochOrder(target);
     }
 
     /**
@@ -131,12 +132,12 @@ final class RegionSteps {
      * otherwise. Only the first such epoch is the merge itself.
      */
     private String entry(Region region) {
-      boolean before = source.getEndKey().equals(target.getStartKey());
-      boolean has =
-          before
+      boolean sourceIsLeft = source.getEndKey().equals(target.getStartKey());
+      boolean coversSource =
+          sourceIsLeft
               ? region.getStartKey().equals(source.getStartKey())
               : region.getEndKey().equals(source.getEndKey());
-      return has ? "merge" : "change";
+      return coversSource ? "merge" : "change";
     }
 
     Trace toTrace() {
@@ -149,30 +150,30 @@ final class RegionSteps {
       }
       for (Event event : events) {
         Integer store = stores.get(event.store());
-        if (store != null && !over.contains(event.store())) {
+        if (store != null && !finishedStores.contains(event.store())) {
           if (event.region().getId() == source.getId()) {
-            ofSource(event, store);
+            onSourceEvent(event, store);
           } else if (event.region().getId() == target.getId()) {
-            ofTarget(event, store);
+            onTargetEvent(event, store);
           }
         }
       }
       return trace;
     }
 
-    private void ofSource(Event event, int store) {
-      long distance = order(event.region()) - order(source);
+    private void onSourceEvent(Event event, int store) {
+      long distance = epochOrder(event.region()) - epochOrder(source);
       if (distance < 0) {
         return;
       }
       if (event.removed()) {
         trace.step("leave", "store", store);
-        over.add(event.store());
+        finishedStores.add(event.store());
       } else if (distance == 0 && event.target() != null) {
         trace.step("source", "store", store, "entry", "prepare");
       } else if (distance > 0) {
         trace.step("source", "store", store, "entry", "rollback");
-        over.add(event.store());
+        finishedStores.add(event.store());
       }
     }
 
@@ -180,32 +181,32 @@ final class RegionSteps {
      * Whether the event is about an earlier peer of the target region, which the store may have had
      * and lost before this merge.
      */
-    private boolean isOfEarlierPeer(Event event) {
+    private boolean isForEarlierPeer(Event event) {
       return !isTarget(event)
           && target.getPeersList().stream()
               .filter(peer -> peer.getStoreId() == event.store())
               .noneMatch(peer ->
                   event.region().getPeersList().stream()
-                      .anyMatch(had -> had.getId() == peer.getId()));
+                      .anyMatch(eventPeer -> eventPeer.getId() == peer.getId()));
     }
 
-    private void ofTarget(Event event, int store) {
+    private void onTargetEvent(Event event, int store) {
       if (event.removed()) {
-        if (!isOfEarlierPeer(event) && gone.add(event.store())) {
+        if (!isForEarlierPeer(event) && removedTargets.add(event.store())) {
           trace.step("remove", "store", store);
         }
         return;
       }
-      int place = log.headMap(order(event.region()), true).size();
-      if (!isTarget(event) || place <= reached.getOrDefault(event.store(), 0)) {
+      int position = log.headMap(epochOrder(event.region()), true).size();
+      if (!isTarget(event) || position <= appliedPosition.getOrDefault(event.store(), 0)) {
         return;
       }
       List<String> entries = List.copyOf(log.values());
-      for (; grown < place; grown++) {
-        trace.step("grow", "entry", entries.get(grown));
+      for (; tracedEntries < position; tracedEntries++) {
+        trace.step("grow", "entry", entries.get(tracedEntries));
       }
-      reached.put(event.store(), place);
-      trace.step("target", "store", store, "place", place);
+      appliedPosition.put(event.store(), position);
+      trace.step("target", "store", store, "place", position);
     }
   }
 }

@@ -10,8 +10,8 @@ import io.rutile.proto.kvrpcpb.RawGetRequest;
 import io.rutile.proto.kvrpcpb.RawPutRequest;
 import io.rutile.txn.storage.TxnStorage;
 import io.rutile.verify.check.Operation;
-import io.rutile.verify.check.RegisterModel.Answer;
 import io.rutile.verify.check.RegisterModel.Call;
+import io.rutile.verify.check.RegisterModel.Response;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -26,12 +26,12 @@ final class RegisterClients {
   static final int KEYS = 6;
 
   /** One in this many calls of a client uses its own key. */
-  private static final int OWN_ONE_IN = 3;
+  private static final int OWN_KEY_ONE_IN = 3;
 
   private static final long CALL_NANOS = 30 * SimWorld.SECOND;
 
   private final SimWorld world;
-  private final List<Operation<Call, Answer>> history = new ArrayList<>();
+  private final List<Operation<Call, Response>> history = new ArrayList<>();
 
   RegisterClients(SimWorld world) {
     this.world = world;
@@ -49,7 +49,7 @@ final class RegisterClients {
     return (char) ('b' + 4 * client) + "-own";
   }
 
-  List<Operation<Call, Answer>> history() {
+  List<Operation<Call, Response>> history() {
     return history;
   }
 
@@ -58,21 +58,21 @@ final class RegisterClients {
     world.start(
         "register-" + id,
         self -> {
-          int values = 0;
+          int nextValue = 0;
           String own = ownKey(id);
-          Optional<String> seen = Optional.empty();
+          Optional<String> lastValue = Optional.empty();
           while (world.now() < untilNanos) {
-            String key = random.nextInt(OWN_ONE_IN) == 0 ? own : key(random.nextInt(KEYS));
-            int dice = random.nextInt(100);
-            if (dice < 45) {
-              seen = call(self, id, new Call.Get(key));
-            } else if (dice < 80) {
-              call(self, id, new Call.Put(key, id + "." + values++));
-            } else if (dice < 85) {
+            String key = random.nextInt(OWN_KEY_ONE_IN) == 0 ? own : key(random.nextInt(KEYS));
+            int roll = random.nextInt(100);
+            if (roll < 45) {
+              lastValue = call(self, id, new Call.Get(key));
+            } else if (roll < 80) {
+              call(self, id, new Call.Put(key, id + "." + nextValue++));
+            } else if (roll < 85) {
               call(self, id, new Call.Delete(key));
             } else {
-              seen = call(self, id, new Call.Get(key));
-              call(self, id, new Call.CompareAndSwap(key, seen, id + "." + values++));
+              lastValue = call(self, id, new Call.Get(key));
+              call(self, id, new Call.CompareAndSwap(key, lastValue, id + "." + nextValue++));
             }
             self.sleep(random.nextLong(700 * SimWorld.MILLI));
           }
@@ -80,7 +80,7 @@ final class RegisterClients {
   }
 
   /** Reads every key once. */
-  void startLastReads(int id) {
+  void startFinalReads(int id) {
     world.start(
         "register-last",
         self -> {
@@ -94,25 +94,25 @@ final class RegisterClients {
   }
 
   private Optional<String> call(Fiber self, int id, Call call) {
-    long from = world.now();
-    boolean changes = !(call instanceof Call.Get);
-    SimWorld.Outcome<Answer> outcome = ask(self, call);
-    Answer answer = outcome.answer();
-    if (answer != null) {
-      history.add(new Operation<>(id, call, from, answer, world.now()));
-      return answer.value();
+    long startNanos = world.now();
+    boolean isWrite = !(call instanceof Call.Get);
+    SimWorld.Outcome<Response> outcome = send(self, call);
+    Response response = outcome.answer();
+    if (response != null) {
+      history.add(new Operation<>(id, call, startNanos, response, world.now()));
+      return response.value();
     }
-    if (changes && outcome.mayHaveHappened()) {
-      history.add(new Operation<>(id, call, from, Answer.DONE, Operation.OPEN));
+    if (isWrite && outcome.mayHaveExecuted()) {
+      history.add(new Operation<>(id, call, startNanos, Response.DONE, Operation.OPEN));
     }
     return Optional.empty();
   }
 
-  private SimWorld.Outcome<Answer> ask(Fiber self, Call call) {
+  private SimWorld.Outcome<Response> send(Fiber self, Call call) {
     ByteString key = ByteString.copyFromUtf8(call.key());
     return switch (call) {
       case Call.Get get ->
-          ask(
+          send(
               self,
               call,
               (storage, context) ->
@@ -121,12 +121,12 @@ final class RegisterClients {
                       .get(RawGetRequest.newBuilder().setContext(context).setKey(key).build()),
               a -> a.hasRegionError() ? a.getRegionError() : null,
               a ->
-                  Answer.read(
+                  Response.read(
                       a.getNotFound()
                           ? Optional.empty()
                           : Optional.of(a.getValue().toStringUtf8())));
       case Call.Put put ->
-          ask(
+          send(
               self,
               call,
               (storage, context) ->
@@ -140,9 +140,9 @@ final class RegisterClients {
                               .setForCas(true)
                               .build()),
               a -> a.hasRegionError() ? a.getRegionError() : null,
-              a -> Answer.DONE);
+              a -> Response.DONE);
       case Call.Delete delete ->
-          ask(
+          send(
               self,
               call,
               (storage, context) ->
@@ -155,14 +155,14 @@ final class RegisterClients {
                               .setForCas(true)
                               .build()),
               a -> a.hasRegionError() ? a.getRegionError() : null,
-              a -> Answer.DONE);
+              a -> Response.DONE);
       case Call.CompareAndSwap swap ->
-          ask(
+          send(
               self,
               call,
               (storage, context) -> storage.raw().compareAndSwap(request(swap, key, context)),
               a -> a.hasRegionError() ? a.getRegionError() : null,
-              this::swapped);
+              this::toCasResponse);
     };
   }
 
@@ -176,23 +176,23 @@ final class RegisterClients {
         .build();
   }
 
-  private Answer swapped(RawCASResponse response) {
+  private Response toCasResponse(RawCASResponse response) {
     if (!response.getSucceed()) {
       world.probes.hit("swap refused");
     }
-    return Answer.swap(
+    return Response.swap(
         response.getSucceed(),
         response.getPreviousNotExist()
             ? Optional.empty()
             : Optional.of(response.getPreviousValue().toStringUtf8()));
   }
 
-  private <A> SimWorld.Outcome<Answer> ask(
+  private <A> SimWorld.Outcome<Response> send(
       Fiber self,
       Call call,
       BiFunction<TxnStorage, Context, CompletionStage<A>> request,
       Function<A, @Nullable Error> regionError,
-      Function<A, Answer> answer) {
+      Function<A, Response> toResponse) {
     SimWorld.Outcome<A> outcome =
         world.call(
             self,
@@ -201,8 +201,8 @@ final class RegisterClients {
             call instanceof Call.Get,
             request,
             regionError);
-    A got = outcome.answer();
+    A response = outcome.answer();
     return new SimWorld.Outcome<>(
-        got == null ? null : answer.apply(got), outcome.mayHaveHappened());
+        response == null ? null : toResponse.apply(response), outcome.mayHaveExecuted());
   }
 }

@@ -54,7 +54,7 @@ record ReplicaLayout(int voters, int learners, int zones) {
   void apply(SimCluster cluster, SimPlacement placement) {
     for (int i = 0; zones > 0 && i < cluster.size(); i++) {
       StoreLabel zone = StoreLabel.newBuilder().setKey(ZONE).setValue("z" + i % zones).build();
-      placement.lead().cluster().setStoreLabels(cluster.storeId(i), List.of(zone), false);
+      placement.ensureLeader().cluster().setStoreLabels(cluster.storeId(i), List.of(zone), false);
     }
     if (learners > 0) {
       PlacementRule rule =
@@ -70,7 +70,7 @@ record ReplicaLayout(int voters, int learners, int zones) {
               List.of(),
               List.of(),
               "");
-      placement.lead().changeRules(rules -> rules.put(rule));
+      placement.ensureLeader().changeRules(rules -> rules.put(rule));
     }
   }
 }

@@ -7,7 +7,7 @@ import io.rutile.pd.core.ClusterException;
 import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.server.identity.DiskGeneration;
 import io.rutile.server.identity.PdKeys;
-import io.rutile.store.StoreRefusedException;
+import io.rutile.store.StoreIdentityException;
 import io.rutile.store.testing.SimCluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * own disk must never be rejected.
  */
 final class SimAccidents {
-  private static final long STRETCH_NANOS = 10 * SimWorld.SECOND;
-  private static final List<Duration> JUMPS =
+  private static final long FAULT_PERIOD_NANOS = 10 * SimWorld.SECOND;
+  private static final List<Duration> CLOCK_JUMPS =
       List.of(Duration.ofSeconds(2), Duration.ofMinutes(2), Duration.ofDays(365));
   private static final long REPAIR_NANOS = 600 * SimWorld.SECOND;
   private static final int CORRUPTION_ONE_IN = 3;
@@ -67,7 +67,7 @@ final class SimAccidents {
       if (random.nextInt(CORRUPTION_ONE_IN) == 0) {
         corruption.corruptFile(cluster);
       }
-      injector.run(Math.min(untilNanos, world.now() + random.nextLong(2 * STRETCH_NANOS)));
+      injector.run(Math.min(untilNanos, world.now() + random.nextLong(2 * FAULT_PERIOD_NANOS)));
       // The disk may be one generation ahead of PD, so a more recent image may go undetected.
       if (disks.get(store).generation > generation + 1) {
         rollBack(cluster, store, image, generation);
@@ -77,7 +77,7 @@ final class SimAccidents {
   }
 
   private void jumpClock(SimWorld world) {
-    long millis = JUMPS.get(random.nextInt(JUMPS.size())).toMillis();
+    long millis = CLOCK_JUMPS.get(random.nextInt(CLOCK_JUMPS.size())).toMillis();
     long offset = random.nextInt(3) == 0 ? 0 : random.nextBoolean() ? millis : -millis;
     if (random.nextBoolean()) {
       probes.hit("clock of PD jumped");
@@ -91,30 +91,31 @@ final class SimAccidents {
   private void rollBack(SimCluster cluster, int store, SimCluster.Image image, long generation) {
     Disk disk = disks.get(store);
     cluster.crash(store);
-    SimCluster.Image own = cluster.image(store);
-    long ownGeneration = disk.generation;
+    SimCluster.Image currentImage = cluster.image(store);
+    long currentGeneration = disk.generation;
     cluster.replaceDisks(store, image);
     disk.generation = generation;
     try {
       cluster.start(store);
       throw new ClusterViolation("store " + disk.storeId + " started from an old image");
-    } catch (StoreRefusedException e) {
+    } catch (StoreIdentityException e) {
       probes.hit("old image refused");
     }
-    cluster.replaceDisks(store, own);
-    disk.generation = ownGeneration;
+    cluster.replaceDisks(store, currentImage);
+    disk.generation = currentGeneration;
     cluster.start(store);
   }
 
   /** Called at each start of a store, before its peers are loaded. */
-  SimUpper.Extension onStart(int index, SimPlacement placement) {
+  SimTxnLayer.Extension onStart(int index, SimPlacement placement) {
     Disk disk = disks.get(index);
     Incarnation checked = disk.storeId == 0 ? null : new Incarnation(disk, placement);
-    return new SimUpper.Extension() {
+    return new SimTxnLayer.Extension() {
       @Override
-      public void onOpened(SimUpper.Parts parts) {
-        disk.storeId = parts.store().storeId();
-        (checked == null ? new Incarnation(disk, placement) : checked).countLater(parts.timers());
+      public void onOpened(SimTxnLayer.Dependencies dependencies) {
+        disk.storeId = dependencies.store().storeId();
+        (checked == null ? new Incarnation(disk, placement) : checked)
+            .scheduleAdvance(dependencies.timers());
       }
     };
   }
@@ -156,23 +157,23 @@ final class SimAccidents {
       started = true;
     }
 
-    void countLater(Timers timers) {
+    void scheduleAdvance(Timers timers) {
       timers.after(
           DiskGeneration.INTERVAL.toNanos(),
           () -> {
             try {
               generation.advance(true);
-            } catch (IOException | StoreRefusedException e) {
+            } catch (IOException | StoreIdentityException e) {
               throw new ClusterViolation("a store was mistaken for a clone: " + e.getMessage());
             } catch (RutileException e) {
               probes.hit("generation not recorded");
             }
-            countLater(timers);
+            scheduleAdvance(timers);
           });
     }
 
     private MetaKv meta() {
-      return (started ? placement.leading() : placement.lead()).meta();
+      return (started ? placement.currentLeader() : placement.ensureLeader()).meta();
     }
 
     @Override

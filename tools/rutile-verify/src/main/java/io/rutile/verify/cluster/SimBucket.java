@@ -29,9 +29,9 @@ final class SimBucket {
   static final int CLIENT = -1;
 
   private static final int ALL_CALLERS = -2;
-  private static final long LATENCY_NANOS_MAX = 20 * SimWorld.MILLI;
-  private static final long SLOW_NANOS_MAX = 6 * SimWorld.SECOND;
-  private static final long OUTAGE_NANOS_MAX = 25 * SimWorld.SECOND;
+  private static final long MAX_LATENCY_NANOS = 20 * SimWorld.MILLI;
+  private static final long MAX_SLOW_LATENCY_NANOS = 6 * SimWorld.SECOND;
+  private static final long MAX_OUTAGE_NANOS = 25 * SimWorld.SECOND;
 
   private enum Health {
     HEALTHY,
@@ -45,7 +45,7 @@ final class SimBucket {
   private final Probes probes;
   private BiConsumer<String, byte[]> onStored = (name, content) -> {};
   private Health health = Health.HEALTHY;
-  private int affected = ALL_CALLERS;
+  private int affectedCaller = ALL_CALLERS;
   private boolean unreachable;
   private long traceHash;
 
@@ -90,8 +90,9 @@ final class SimBucket {
         self -> {
           while (world.now() < untilNanos) {
             health = random.nextBoolean() ? Health.HEALTHY : Health.values()[random.nextInt(1, 4)];
-            affected = random.nextBoolean() ? ALL_CALLERS : random.nextInt(world.cluster.size());
-            self.sleepBefore(random.nextLong(OUTAGE_NANOS_MAX), untilNanos);
+            affectedCaller =
+                random.nextBoolean() ? ALL_CALLERS : random.nextInt(world.cluster.size());
+            self.sleepBefore(random.nextLong(MAX_OUTAGE_NANOS), untilNanos);
           }
           health = Health.HEALTHY;
         });
@@ -105,13 +106,19 @@ final class SimBucket {
   }
 
   /** Simulates the delay, and possibly the failure, of a request or its response. */
-  private void travel(int caller, String name) {
-    Health now = affected == ALL_CALLERS || affected == caller ? health : Health.HEALTHY;
-    if (now == Health.SLOW) {
+  private void simulateTransit(int caller, String name) {
+    Health callerHealth =
+        affectedCaller == ALL_CALLERS || affectedCaller == caller ? health : Health.HEALTHY;
+    if (callerHealth == Health.SLOW) {
       probes.hit("storage slow");
     }
-    Fiber.current().sleep(random.nextLong(now == Health.SLOW ? SLOW_NANOS_MAX : LATENCY_NANOS_MAX));
-    if (unreachable || now == Health.DOWN || (now == Health.FLAKY && random.nextInt(4) == 0)) {
+    Fiber.current()
+        .sleep(
+            random.nextLong(
+                callerHealth == Health.SLOW ? MAX_SLOW_LATENCY_NANOS : MAX_LATENCY_NANOS));
+    if (unreachable
+        || callerHealth == Health.DOWN
+        || (callerHealth == Health.FLAKY && random.nextInt(4) == 0)) {
       probes.hit("storage failed");
       throw StorageException.transientFailure(
           name + " timed out", new IOException("simulated outage"));
@@ -138,11 +145,11 @@ final class SimBucket {
 
     @Override
     public void write(String name, byte[] content) {
-      travel(caller, name);
+      simulateTransit(caller, name);
       objects.put(prefix + name, content);
       traceHash = 31 * traceHash + name.hashCode();
       onStored.accept(prefix + name, content);
-      travel(caller, name);
+      simulateTransit(caller, name);
     }
 
     @Override
@@ -153,7 +160,7 @@ final class SimBucket {
 
     @Override
     public byte[] read(String name) {
-      travel(caller, name);
+      simulateTransit(caller, name);
       byte[] content = objects.get(prefix + name);
       if (content == null) {
         throw StorageException.notFound(name, new NoSuchFileException(prefix + name));
@@ -168,13 +175,13 @@ final class SimBucket {
 
     @Override
     public boolean exists(String name) {
-      travel(caller, name);
+      simulateTransit(caller, name);
       return objects.containsKey(prefix + name);
     }
 
     @Override
     public List<String> list(String start) {
-      travel(caller, start);
+      simulateTransit(caller, start);
       return objects.tailMap(prefix + start).keySet().stream()
           .takeWhile(name -> name.startsWith(prefix + start))
           .map(name -> name.substring(prefix.length()))
@@ -183,9 +190,9 @@ final class SimBucket {
 
     @Override
     public void delete(String name) {
-      travel(caller, name);
+      simulateTransit(caller, name);
       objects.remove(prefix + name);
-      travel(caller, name);
+      simulateTransit(caller, name);
     }
 
     @Override

@@ -40,7 +40,7 @@ import java.util.function.Supplier;
  */
 record SimClusterClient(MovementCluster cluster) implements ClusterClient {
   /** Long enough for slow object storage. */
-  private static final long BULK_NANOS = 60 * SimWorld.SECOND;
+  private static final long LONG_TIMEOUT_NANOS = 60 * SimWorld.SECOND;
 
   private static final long RETRY_NANOS = 2 * SimWorld.SECOND;
 
@@ -70,13 +70,13 @@ record SimClusterClient(MovementCluster cluster) implements ClusterClient {
   }
 
   private static boolean isTransient(RutileException failure) {
-    return failure instanceof BackupException refusal
-        ? refusal.kind() == BackupException.Kind.FAILED
+    return failure instanceof BackupException backupFailure
+        ? backupFailure.kind() == BackupException.Kind.FAILED
         : failure.category() == ErrorCategory.RETRY_LATER;
   }
 
-  private <A> A bulk(long storeId, Function<MovementStore, A> handler) {
-    return cluster.rpc.call(SimRpc.CLIENT, storeId, BULK_NANOS, handler);
+  private <A> A callWithLongTimeout(long storeId, Function<MovementStore, A> handler) {
+    return cluster.rpc.call(SimRpc.CLIENT, storeId, LONG_TIMEOUT_NANOS, handler);
   }
 
   @Override
@@ -139,7 +139,7 @@ record SimClusterClient(MovementCluster cluster) implements ClusterClient {
   public void backup(long storeId, BackupRequest request, Consumer<BackupResponse> responses) {
     List<BackupResponse> sent = new ArrayList<>();
     try {
-      bulk(
+      callWithLongTimeout(
           storeId,
           store -> {
             store.backups().run(request, sent::add);
@@ -160,7 +160,7 @@ record SimClusterClient(MovementCluster cluster) implements ClusterClient {
 
   @Override
   public DownloadResponse download(long storeId, DownloadRequest request) {
-    return bulk(
+    return callWithLongTimeout(
         storeId,
         store -> {
           DownloadResponse.Builder response = DownloadResponse.newBuilder();
@@ -185,7 +185,7 @@ record SimClusterClient(MovementCluster cluster) implements ClusterClient {
 
   @Override
   public io.rutile.proto.importsstpb.Error apply(ApplyRequest request) {
-    return bulk(
+    return callWithLongTimeout(
         request.getContext().getPeer().getStoreId(),
         store -> {
           try {
@@ -221,7 +221,7 @@ record SimClusterClient(MovementCluster cluster) implements ClusterClient {
                     store
                         .store()
                         .splitRegion(context.getRegionId(), context.getRegionEpoch(), keys)
-                        .handle((regions, refusal) -> refusal == null)));
+                        .handle((regions, failure) -> failure == null)));
   }
 
   @Override

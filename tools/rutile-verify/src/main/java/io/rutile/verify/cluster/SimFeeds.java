@@ -26,8 +26,8 @@ final class SimFeeds implements Feeds {
   private static final long PAUSE_NANOS = 200 * World.MILLI;
 
   /** Thrown when a store ends a watch permanently. */
-  static final class Refusal extends RuntimeException {
-    Refusal(String message) {
+  static final class WatchRejected extends RuntimeException {
+    WatchRejected(String message) {
       super(message, null, false, false);
     }
   }
@@ -36,7 +36,7 @@ final class SimFeeds implements Feeds {
 
   private record StoreStream(long storeId, FeedStream client, Map<Id, Listener> listeners) {}
 
-  private record Timer(long atNanos, Runnable task) {}
+  private record Timer(long dueNanos, Runnable task) {}
 
   private final TableCluster cluster;
   private final World world;
@@ -70,7 +70,7 @@ final class SimFeeds implements Feeds {
 
   /** Runs due timers, and delivers the events that the stores have sent. */
   void poll() {
-    while (!timers.isEmpty() && timers.element().atNanos() <= world.now()) {
+    while (!timers.isEmpty() && timers.element().dueNanos() <= world.now()) {
       timers.remove().task().run();
     }
     for (StoreStream stream : List.copyOf(streams.values())) {
@@ -107,8 +107,8 @@ final class SimFeeds implements Feeds {
 
   private static void onError(Listener listener, Error error) {
     if (error.hasCompatibility()) {
-      Refusal refusal = new Refusal(error.getCompatibility().getRequiredVersion());
-      listener.onEnded(() -> CompletableFuture.failedFuture(refusal));
+      WatchRejected rejection = new WatchRejected(error.getCompatibility().getRequiredVersion());
+      listener.onEnded(() -> CompletableFuture.failedFuture(rejection));
     } else {
       retry(listener);
     }

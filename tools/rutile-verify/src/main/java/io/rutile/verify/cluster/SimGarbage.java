@@ -14,10 +14,11 @@ import java.util.TreeMap;
  * mix, or not at all.
  */
 final class SimGarbage {
-  private static final long CALLS_NANOS = 60 * World.SECOND;
+  private static final long CALL_TIMEOUT_NANOS = 60 * World.SECOND;
 
   /** Thresholds at which any garbage triggers a compaction. */
-  private static final GcSettings.CompactAt AT_ONCE = new GcSettings.CompactAt(1, 1, 1);
+  private static final GcSettings.CompactionThresholds ALWAYS_COMPACT =
+      new GcSettings.CompactionThresholds(1, 1, 1);
 
   private static final int BATCH_KEYS = 2;
 
@@ -38,9 +39,9 @@ final class SimGarbage {
   interface Registry {
     Registry NONE = new Registry() {};
 
-    /** Returns the highest permitted safe point, up to {@code wanted}. */
-    default long limit(long wanted) {
-      return wanted;
+    /** Returns the highest permitted safe point, up to {@code requested}. */
+    default long limit(long requested) {
+      return requested;
     }
 
     /** Publishes a safe point, and returns whether that succeeded. */
@@ -56,7 +57,7 @@ final class SimGarbage {
     MIXED
   }
 
-  private final TreeMap<Long, Integer> open = new TreeMap<>();
+  private final TreeMap<Long, Integer> holds = new TreeMap<>();
   private final Mode mode;
   private final Duration pollInterval;
   private final Probes probes;
@@ -72,8 +73,8 @@ final class SimGarbage {
   }
 
   /** Sets the registry that limits and publishes later safe points. */
-  void use(Registry given) {
-    registry = given;
+  void use(Registry newRegistry) {
+    registry = newRegistry;
   }
 
   /** Sets {@code gc.retention}, so that stores reject reads below the safe point. */
@@ -90,23 +91,24 @@ final class SimGarbage {
     onDropped = listener;
   }
 
-  boolean isCollected() {
+  boolean isEnabled() {
     return mode != Mode.DISABLED;
   }
 
   /** The GC settings of a store. */
   GcSettings settings(int store) {
     boolean filter = mode == Mode.COMPACTIONS || (mode == Mode.MIXED && store % 2 == 0);
-    return new GcSettings(BATCH_KEYS, 3, 0, filter, 1.1, false, false, AT_ONCE, pollInterval);
+    return new GcSettings(
+        BATCH_KEYS, 3, 0, filter, 1.1, false, false, ALWAYS_COMPACT, pollInterval);
   }
 
-  SafePoints inForce() {
+  SafePoints currentSafePoints() {
     return SafePoints.ofCluster(safePoint).withRetention(retention);
   }
 
   /** Returns safe points just below the oldest timestamp that a client still uses. */
-  SafePoints belowHolds() {
-    return SafePoints.ofCluster(oldestOpen() - 1);
+  SafePoints safePointsBelowHolds() {
+    return SafePoints.ofCluster(oldestHold() - 1);
   }
 
   /** The current safe point; 0 until GC first advances it. */
@@ -116,11 +118,11 @@ final class SimGarbage {
 
   /** Holds the safe point below this timestamp until {@link #end}. */
   void begin(long timestamp) {
-    open.merge(timestamp, 1, Integer::sum);
+    holds.merge(timestamp, 1, Integer::sum);
   }
 
   void end(long timestamp) {
-    open.computeIfPresent(timestamp, (any, count) -> count == 1 ? null : count - 1);
+    holds.computeIfPresent(timestamp, (any, count) -> count == 1 ? null : count - 1);
   }
 
   /** Records that a compaction on one store has dropped versions. */
@@ -132,8 +134,8 @@ final class SimGarbage {
   }
 
   /** Starts a client that advances the safe point periodically. */
-  void startKeeper(World world, Clients clients, SplittableRandom random, Phase phase) {
-    if (!isCollected()) {
+  void startAdvancer(World world, Clients clients, SplittableRandom random, Phase phase) {
+    if (!isEnabled()) {
       return;
     }
     world.start(
@@ -158,21 +160,21 @@ final class SimGarbage {
    */
   void advance(World world, Fiber self, Clients clients) {
     clients.settle(self);
-    long point = registry.limit(Math.min(oldestOpen(), world.timestamp()) - 1);
-    if (!isCollected() || point <= safePoint) {
+    long candidate = registry.limit(Math.min(oldestHold(), world.timestamp()) - 1);
+    if (!isEnabled() || candidate <= safePoint) {
       return;
     }
     TxnCalls calls = new TxnCalls(world, self);
     for (String key : clients.keys()) {
-      calls.resolveAll(key, point, world.now() + CALLS_NANOS);
+      calls.resolveAll(key, candidate, world.now() + CALL_TIMEOUT_NANOS);
     }
-    if (oldestOpen() > point && registry.publish(point)) {
-      safePoint = point;
+    if (oldestHold() > candidate && registry.publish(candidate)) {
+      safePoint = candidate;
       probes.hit("safe point moved");
     }
   }
 
-  private long oldestOpen() {
-    return open.isEmpty() ? Long.MAX_VALUE : open.firstKey();
+  private long oldestHold() {
+    return holds.isEmpty() ? Long.MAX_VALUE : holds.firstKey();
   }
 }

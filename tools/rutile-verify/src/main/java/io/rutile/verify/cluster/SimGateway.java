@@ -4,7 +4,7 @@ import io.rutile.base.error.RutileException;
 import io.rutile.pd.cluster.ClusterCommand;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.RegionInfo;
-import io.rutile.pd.heartbeat.OrderSink;
+import io.rutile.pd.heartbeat.HeartbeatSink;
 import io.rutile.pd.service.SplitCalls;
 import io.rutile.pd.service.StoreCalls;
 import io.rutile.proto.metapb.Buckets;
@@ -36,10 +36,10 @@ import org.jspecify.annotations.Nullable;
  * A store incarnation's connection to the simulated PD, which calls PD's services directly. Startup
  * calls wait for a PD leader; all others fail while there is none.
  */
-final class SimGateway implements PdGateway, OrderSink {
+final class SimGateway implements PdGateway, HeartbeatSink {
   private final SimPlacement placement;
   private final long clusterId;
-  private @Nullable Consumer<RegionHeartbeatResponse> orders;
+  private @Nullable Consumer<RegionHeartbeatResponse> commandListener;
   private @Nullable Runnable onReconnected;
 
   SimGateway(SimPlacement placement, long clusterId) {
@@ -48,7 +48,7 @@ final class SimGateway implements PdGateway, OrderSink {
   }
 
   /** Called when PD has a leader again. */
-  void reconnected() {
+  void notifyReconnected() {
     if (onReconnected != null) {
       onReconnected.run();
     }
@@ -56,21 +56,21 @@ final class SimGateway implements PdGateway, OrderSink {
 
   private <T> CompletionStage<T> call(LeaderSession session, Function<LeaderSession, T> call) {
     try {
-      T answer = call.apply(session);
-      placement.settle(session);
-      return CompletableFuture.completedFuture(answer);
+      T response = call.apply(session);
+      placement.runLoop(session);
+      return CompletableFuture.completedFuture(response);
     } catch (RutileException e) {
       return CompletableFuture.failedFuture(e);
     }
   }
 
-  private <T> CompletionStage<T> atStart(Function<LeaderSession, T> call) {
-    return call(placement.lead(), call);
+  private <T> CompletionStage<T> callAtStartup(Function<LeaderSession, T> call) {
+    return call(placement.ensureLeader(), call);
   }
 
-  private <T> CompletionStage<T> later(Function<LeaderSession, T> call) {
+  private <T> CompletionStage<T> callLeader(Function<LeaderSession, T> call) {
     try {
-      return call(placement.leading(), call);
+      return call(placement.currentLeader(), call);
     } catch (RutileException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -83,17 +83,17 @@ final class SimGateway implements PdGateway, OrderSink {
 
   @Override
   public CompletionStage<Boolean> isBootstrapped() {
-    return atStart(LeaderSession::isBootstrapped);
+    return callAtStartup(LeaderSession::isBootstrapped);
   }
 
   @Override
   public CompletionStage<Long> allocId() {
-    return atStart(session -> session.ids().allocate(1));
+    return callAtStartup(session -> session.ids().allocate(1));
   }
 
   @Override
   public CompletionStage<Boolean> bootstrap(Store store, Region region) {
-    return atStart(session -> {
+    return callAtStartup(session -> {
       if (session.isBootstrapped()) {
         return false;
       }
@@ -104,14 +104,14 @@ final class SimGateway implements PdGateway, OrderSink {
 
   @Override
   public CompletionStage<ReplicationStatus> putStore(Store store) {
-    return atStart(session ->
+    return callAtStartup(session ->
         StoreCalls.put(session, PutStoreRequest.newBuilder().setStore(store).build())
             .getReplicationStatus());
   }
 
   @Override
   public CompletionStage<Store> store(long storeId) {
-    return atStart(session ->
+    return callAtStartup(session ->
         StoreCalls.get(session, GetStoreRequest.newBuilder().setStoreId(storeId).build())
             .getStore());
   }
@@ -119,12 +119,12 @@ final class SimGateway implements PdGateway, OrderSink {
   @Override
   public CompletionStage<List<Store>> allStores() {
     GetAllStoresRequest request = GetAllStoresRequest.getDefaultInstance();
-    return atStart(session -> StoreCalls.all(session, request).getStoresList());
+    return callAtStartup(session -> StoreCalls.all(session, request).getStoresList());
   }
 
   @Override
   public CompletionStage<StoreHeartbeatResponse> storeHeartbeat(StoreHeartbeatRequest report) {
-    return later(session -> StoreCalls.heartbeat(session, report));
+    return callLeader(session -> StoreCalls.heartbeat(session, report));
   }
 
   @Override
@@ -133,17 +133,17 @@ final class SimGateway implements PdGateway, OrderSink {
   }
 
   @Override
-  public boolean offer(RegionHeartbeatResponse order) {
-    if (orders == null) {
+  public boolean offer(RegionHeartbeatResponse command) {
+    if (commandListener == null) {
       return false;
     }
-    placement.send(order, orders);
+    placement.send(command, commandListener);
     return true;
   }
 
   @Override
-  public void onRegionOrders(Consumer<RegionHeartbeatResponse> listener) {
-    orders = listener;
+  public void setOperatorListener(Consumer<RegionHeartbeatResponse> listener) {
+    commandListener = listener;
   }
 
   @Override
@@ -160,26 +160,27 @@ final class SimGateway implements PdGateway, OrderSink {
             .setSplitCount(count)
             .setReason(reason)
             .build();
-    return later(session -> SplitCalls.askBatch(session, request).getIdsList());
+    return callLeader(session -> SplitCalls.askBatch(session, request).getIdsList());
   }
 
   @Override
   public CompletionStage<Void> reportBatchSplit(List<Region> regions) {
     ReportBatchSplitRequest request =
         ReportBatchSplitRequest.newBuilder().addAllRegions(regions).build();
-    return later(session -> SplitCalls.reportBatch(session, request)).thenAccept(answer -> {});
+    return callLeader(session -> SplitCalls.reportBatch(session, request))
+        .thenAccept(response -> {});
   }
 
   @Override
   public CompletionStage<Optional<Region>> regionById(long regionId) {
-    return atStart(session ->
+    return callAtStartup(session ->
         Optional.ofNullable(session.cluster().image().regions().region(regionId))
             .map(RegionInfo::meta));
   }
 
   @Override
   public CompletionStage<Optional<Region>> regionByKey(byte[] key) {
-    return atStart(session ->
+    return callAtStartup(session ->
         Optional.ofNullable(session.cluster().image().regions().find(key)).map(RegionInfo::meta));
   }
 

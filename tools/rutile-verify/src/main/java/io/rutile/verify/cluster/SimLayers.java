@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Creates a simulated cluster's PD and upper layers, while the cluster itself is being constructed.
  */
-final class SimLayers implements SimCluster.Uppers, Function<Clock, SimDriver> {
+final class SimLayers implements SimCluster.UpperLayerFactory, Function<Clock, SimDriver> {
   private final PdConfig config;
   private final Path directory;
   private final SimGarbage garbage;
   private final SplittableRandom random;
   private final Probes probes;
-  private final SimUpper[] uppers;
-  private final BiFunction<Integer, SimPlacement, SimUpper.Extension> extensions;
+  private final SimTxnLayer[] uppers;
+  private final BiFunction<Integer, SimPlacement, SimTxnLayer.Extension> extensions;
   private @Nullable SimPlacement placement;
 
   SimLayers(
@@ -31,22 +31,22 @@ final class SimLayers implements SimCluster.Uppers, Function<Clock, SimDriver> {
       SimGarbage garbage,
       SplittableRandom random,
       Probes probes,
-      BiFunction<Integer, SimPlacement, SimUpper.Extension> extensions) {
+      BiFunction<Integer, SimPlacement, SimTxnLayer.Extension> extensions) {
     this.config = config;
     this.directory = directory;
     this.garbage = garbage;
     this.random = random;
     this.probes = probes;
-    this.uppers = new SimUpper[stores];
+    this.uppers = new SimTxnLayer[stores];
     this.extensions = extensions;
   }
 
   @Override
   public SimDriver apply(Clock clock) {
-    SimPlacement made =
+    SimPlacement created =
         new SimPlacement(clock, config, directory.resolve("hot"), random.split(), probes);
-    placement = made;
-    return made;
+    placement = created;
+    return created;
   }
 
   SimPlacement placement() {
@@ -54,17 +54,17 @@ final class SimLayers implements SimCluster.Uppers, Function<Clock, SimDriver> {
   }
 
   /** The current incarnation of each store's upper layer. */
-  SimUpper[] uppers() {
+  SimTxnLayer[] uppers() {
     return uppers;
   }
 
   @Override
-  public SimCluster.Upper create(int index, Clock clock) {
+  public SimCluster.UpperLayer create(int index, Clock clock) {
     if (uppers[index] != null) {
       uppers[index].abandon();
     }
-    SimUpper upper =
-        new SimUpper(
+    SimTxnLayer upper =
+        new SimTxnLayer(
             index,
             placement(),
             clock,

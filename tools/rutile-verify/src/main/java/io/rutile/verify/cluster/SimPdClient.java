@@ -27,46 +27,47 @@ import java.util.function.Supplier;
  * GcStates}. The keys of log backup are in PD's own store.
  */
 final class SimPdClient implements TaskBoard {
-  private static final long LATENCY_NANOS_MAX = 5 * SimWorld.MILLI;
+  private static final long MAX_LATENCY_NANOS = 5 * SimWorld.MILLI;
 
   /** The real client retries for a while before it gives up. */
   private static final long TIMEOUT_NANOS = 3 * SimWorld.SECOND;
 
-  private final Supplier<SimPlacement> driver;
+  private final Supplier<SimPlacement> placementSupplier;
   private final SplittableRandom random;
 
   private BiConsumer<String, ByteString> onPut = (key, value) -> {};
 
   /**
-   * @param driver supplies PD lazily, because stores receive this client while they start
+   * @param placementSupplier supplies PD lazily, because stores receive this client while they
+   *     start
    */
-  SimPdClient(Supplier<SimPlacement> driver, SplittableRandom random) {
-    this.driver = driver;
+  SimPdClient(Supplier<SimPlacement> placementSupplier, SplittableRandom random) {
+    this.placementSupplier = placementSupplier;
     this.random = random;
   }
 
   private <T> T call(Function<LeaderSession, T> request) {
-    SimPlacement placement = driver.get();
+    SimPlacement placement = placementSupplier.get();
     Fiber self = Fiber.current();
-    self.sleep(random.nextLong(LATENCY_NANOS_MAX));
+    self.sleep(random.nextLong(MAX_LATENCY_NANOS));
     if (!placement.hasLeader()) {
       self.awaitAtMost(placement::hasLeader, TIMEOUT_NANOS);
     }
     requireLeader();
-    T response = request.apply(placement.leading());
-    self.sleep(random.nextLong(LATENCY_NANOS_MAX));
+    T response = request.apply(placement.currentLeader());
+    self.sleep(random.nextLong(MAX_LATENCY_NANOS));
     requireLeader();
     return response;
   }
 
   private void requireLeader() {
-    if (!driver.get().hasLeader()) {
+    if (!placementSupplier.get().hasLeader()) {
       throw new SimRpc.Unavailable("PD");
     }
   }
 
   long timestamp() {
-    return call(session -> driver.get().timestamp());
+    return call(session -> placementSupplier.get().timestamp());
   }
 
   List<KeyspaceMeta> keyspaces() {
@@ -102,7 +103,8 @@ final class SimPdClient implements TaskBoard {
   List<RegionInfo> scanRegions(byte[] start, byte[] end, int limit) {
     return call(session ->
         session.cluster().image().regions().tree().scan(start, end, limit).stream()
-            .map(known -> new RegionInfo(known.meta(), known.leader(), List.of(), List.of(), null))
+            .map(region ->
+                new RegionInfo(region.meta(), region.leader(), List.of(), List.of(), null))
             .toList());
   }
 
@@ -113,12 +115,12 @@ final class SimPdClient implements TaskBoard {
 
   @Override
   public SortedMap<String, ByteString> get(String prefix) {
-    return call(session -> under(prefix));
+    return call(session -> scanPrefix(prefix));
   }
 
-  private SortedMap<String, ByteString> under(String prefix) {
+  private SortedMap<String, ByteString> scanPrefix(String prefix) {
     SortedMap<String, ByteString> found = new TreeMap<>();
-    driver
+    placementSupplier
         .get()
         .meta()
         .prefix(prefix)
@@ -129,25 +131,27 @@ final class SimPdClient implements TaskBoard {
   @Override
   public boolean commit(List<Condition> conditions, List<Edit> edits) {
     return call(session -> {
-      boolean holds =
+      boolean satisfied =
           conditions.stream()
-              .allMatch(one -> Objects.equals(under(one.key()).get(one.key()), one.value()));
-      if (holds) {
+              .allMatch(condition ->
+                  Objects.equals(
+                      scanPrefix(condition.key()).get(condition.key()), condition.value()));
+      if (satisfied) {
         edits.forEach(this::apply);
       }
-      return holds;
+      return satisfied;
     });
   }
 
   private void apply(Edit edit) {
-    MetaKv meta = driver.get().meta();
+    MetaKv meta = placementSupplier.get().meta();
     switch (edit) {
       case Put(String key, ByteString value) -> {
         meta.put(key, value.toByteArray());
         onPut.accept(key, value);
       }
       case Delete(String key) -> meta.delete(key);
-      case DeletePrefix(String prefix) -> under(prefix).keySet().forEach(meta::delete);
+      case DeletePrefix(String prefix) -> scanPrefix(prefix).keySet().forEach(meta::delete);
     }
   }
 }

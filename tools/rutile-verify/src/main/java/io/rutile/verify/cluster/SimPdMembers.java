@@ -21,7 +21,7 @@ final class SimPdMembers {
   private final SplittableRandom random;
   private final Probes probes;
   private Member leader = new Member();
-  private Member prompt = new Member();
+  private Member upToDate = new Member();
   private Member lagging = new Member();
 
   private static final class Member {
@@ -48,7 +48,7 @@ final class SimPdMembers {
 
   /** Runs one round of region sync. */
   void sync(RegionImage leaderMap) {
-    prompt.receive(leaderMap);
+    upToDate.receive(leaderMap);
     if (random.nextInt(LAG_ROUNDS) == 0) {
       lagging.receive(leaderMap);
     }
@@ -60,8 +60,8 @@ final class SimPdMembers {
     switch (random.nextInt(4)) {
       case 0 -> {
         probes.hit("PD leader with a synced map");
-        leader = prompt;
-        prompt = old;
+        leader = upToDate;
+        upToDate = old;
       }
       case 1 -> {
         probes.hit("PD leader with a lagging map");
@@ -74,6 +74,6 @@ final class SimPdMembers {
       }
       default -> probes.hit("PD leader re-elected");
     }
-    List.of(prompt, lagging).forEach(follower -> follower.feed = new RegionFeed());
+    List.of(upToDate, lagging).forEach(follower -> follower.feed = new RegionFeed());
   }
 }

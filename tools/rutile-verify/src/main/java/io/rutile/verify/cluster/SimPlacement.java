@@ -16,7 +16,7 @@ import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.LongTree;
 import io.rutile.pd.core.RegionImage;
 import io.rutile.pd.core.RegionInfo;
-import io.rutile.pd.heartbeat.OrderSink;
+import io.rutile.pd.heartbeat.HeartbeatSink;
 import io.rutile.pd.meta.MetaPaths;
 import io.rutile.pd.schedule.AdminOperators;
 import io.rutile.pd.schedule.hot.HotHistory;
@@ -53,7 +53,7 @@ final class SimPlacement implements SimDriver {
   private static final long TSO_WINDOW_MILLIS = 5_000;
 
   /** The interval at which PD's loop runs when there are no requests. */
-  private static final long TURN_NANOS = 100 * SimWorld.MILLI;
+  private static final long LOOP_INTERVAL_NANOS = 100 * SimWorld.MILLI;
 
   private static final long HOUSEKEEPING_NANOS = SimWorld.SECOND;
 
@@ -77,7 +77,7 @@ final class SimPlacement implements SimDriver {
   private final EpochRangeChecker ranges = new EpochRangeChecker();
   private final LeaderEnvironment environment;
   private final List<SimGateway> gateways = new ArrayList<>();
-  private final SortedSet<Long> everReported = new TreeSet<>();
+  private final SortedSet<Long> reportedRegionIds = new TreeSet<>();
   private TimestampOracle oracle;
   private long term;
   private long clockOffsetMillis;
@@ -88,17 +88,17 @@ final class SimPlacement implements SimDriver {
   private long nextHousekeepingNanos;
 
   SimPlacement(
-      Clock truth, PdConfig config, Path hotHistory, SplittableRandom random, Probes probes) {
+      Clock trueClock, PdConfig config, Path hotHistory, SplittableRandom random, Probes probes) {
     this.clock =
         new Clock() {
           @Override
           public long wallMillis() {
-            return truth.wallMillis() + clockOffsetMillis;
+            return trueClock.wallMillis() + clockOffsetMillis;
           }
 
           @Override
           public long monotonicNanos() {
-            return truth.monotonicNanos();
+            return trueClock.monotonicNanos();
           }
         };
     this.config = config;
@@ -122,13 +122,13 @@ final class SimPlacement implements SimDriver {
   }
 
   private TimestampOracle beginTerm() {
-    term = store.lead();
+    term = store.startNextTerm();
     TimestampOracle next =
         new TimestampOracle(
             clock,
             new StoredWindow(new MetaKv(store).inTerm(term), new MetaPaths(CLUSTER_ID).timestamp()),
             TSO_WINDOW_MILLIS,
-            asked -> asked == store.leadership().term(),
+            requestedTerm -> requestedTerm == store.leadership().term(),
             new TsoMetrics(new MetricRegistry(), clock));
     next.start(term);
     return next;
@@ -143,14 +143,14 @@ final class SimPlacement implements SimDriver {
 
   /** Drops the leader. A new one starts serving after the outage. */
   void loseLeader(long outageNanos) {
-    LeaderSession lost = session;
-    if (lost == null || !lost.isBootstrapped()) {
+    LeaderSession oldSession = session;
+    if (oldSession == null || !oldSession.isBootstrapped()) {
       return;
     }
     probes.hit("placement leader lost");
-    lastImage = lost.cluster().image();
+    lastImage = oldSession.cluster().image();
     session = null;
-    lost.close();
+    oldSession.close();
     members.elect();
     oracle.stop();
     oracle = beginTerm();
@@ -172,15 +172,15 @@ final class SimPlacement implements SimDriver {
   }
 
   /** Returns the leader's session, electing a leader immediately if there is none. */
-  LeaderSession lead() {
-    LeaderSession now = session;
-    if (now == null) {
-      now = newSession();
-      session = now;
+  LeaderSession ensureLeader() {
+    LeaderSession current = session;
+    if (current == null) {
+      current = newSession();
+      session = current;
       ranges.check(image().regions());
-      gateways.forEach(SimGateway::reconnected);
+      gateways.forEach(SimGateway::notifyReconnected);
     }
-    return now;
+    return current;
   }
 
   boolean hasLeader() {
@@ -188,29 +188,31 @@ final class SimPlacement implements SimDriver {
   }
 
   /** Returns the leader's session, or throws if there is no leader. */
-  LeaderSession leading() {
-    LeaderSession now = session;
-    if (now == null) {
+  LeaderSession currentLeader() {
+    LeaderSession current = session;
+    if (current == null) {
       throw ClusterException.unknown("not leader");
     }
-    return now;
+    return current;
   }
 
   /** Starts an admin operator, and returns whether PD accepted it. */
-  boolean order(AdminOperators.Request order) {
-    LeaderSession now = session;
-    return now != null
-        && now.isBootstrapped()
-        && now.cluster()
+  boolean startAdminOperator(AdminOperators.Request request) {
+    LeaderSession current = session;
+    return current != null
+        && current.isBootstrapped()
+        && current
+            .cluster()
             .schedule(scheduling ->
-                Optional.ofNullable(AdminOperators.start(scheduling, now.cluster().image(), order)))
+                Optional.ofNullable(
+                    AdminOperators.start(scheduling, current.cluster().image(), request)))
             .isEmpty();
   }
 
   /** Moves timestamps past those of another cluster, as an operator does before a restore. */
-  void raiseTimestamps(long past) {
-    if (timestamp() <= past) {
-      oracle.reset(past + 1, Long.MAX_VALUE);
+  void raiseTimestamps(long foreignTs) {
+    if (timestamp() <= foreignTs) {
+      oracle.reset(foreignTs + 1, Long.MAX_VALUE);
     }
   }
 
@@ -219,25 +221,25 @@ final class SimPlacement implements SimDriver {
   /** Allocates a timestamp. */
   long timestamp() {
     oracle.update();
-    long given = oracle.allocate(1);
-    while (given == TimestampOracle.RETRY) {
+    long timestamp = oracle.allocate(1);
+    while (timestamp == TimestampOracle.RETRY) {
       oracle.update();
-      given = oracle.allocate(1);
+      timestamp = oracle.allocate(1);
     }
-    return given;
+    return timestamp;
   }
 
   /** Describes the running operators. */
   List<String> runningOperators() {
-    return lead()
+    return ensureLeader()
         .cluster()
         .schedule(
             scheduling -> scheduling.operators().all().stream().map(Operator::toString).toList());
   }
 
   /** Returns the IDs of all regions that were ever reported. */
-  SortedSet<Long> everReported() {
-    return everReported;
+  SortedSet<Long> reportedRegionIds() {
+    return reportedRegionIds;
   }
 
   /**
@@ -245,13 +247,13 @@ final class SimPlacement implements SimDriver {
    * known state.
    */
   List<RegionInfo> regions() {
-    List<RegionInfo> known = new ArrayList<>();
+    List<RegionInfo> result = new ArrayList<>();
     for (RegionInfo region : image().regions().tree().scan(new byte[0], new byte[0], 0)) {
       if (region.leader() != null) {
-        known.add(region);
+        result.add(region);
       }
     }
-    return known;
+    return result;
   }
 
   /** Returns what GetRegion would for {@code key}, or null if there is no region or no leader. */
@@ -263,8 +265,8 @@ final class SimPlacement implements SimDriver {
   }
 
   private ClusterImage image() {
-    LeaderSession now = session;
-    return now != null && now.isBootstrapped() ? now.cluster().image() : lastImage;
+    LeaderSession current = session;
+    return current != null && current.isBootstrapped() ? current.cluster().image() : lastImage;
   }
 
   // Methods called by the simulated cluster.
@@ -277,19 +279,19 @@ final class SimPlacement implements SimDriver {
   }
 
   @Override
-  public boolean turn() {
+  public boolean runOnce() {
     ranges.throwIfViolated();
     long now = clock.monotonicNanos();
     if (session == null && now >= nextLeaderNanos) {
-      lead();
+      ensureLeader();
       return true;
     }
     LeaderSession leading = session;
     if (leading == null || !leading.isBootstrapped() || now < nextTurnNanos) {
       return false;
     }
-    nextTurnNanos = now + TURN_NANOS;
-    settle(leading);
+    nextTurnNanos = now + LOOP_INTERVAL_NANOS;
+    runLoop(leading);
     members.sync(image().regions());
     if (now >= nextHousekeepingNanos) {
       nextHousekeepingNanos = now + HOUSEKEEPING_NANOS;
@@ -299,35 +301,35 @@ final class SimPlacement implements SimDriver {
   }
 
   @Override
-  public long nextTurnNanos() {
+  public long nextRunNanos() {
     return session == null ? nextLeaderNanos : nextTurnNanos;
   }
 
   /**
    * Handles a region heartbeat, and sends the resulting commands. Dropped while there is no leader.
    */
-  void report(RegionHeartbeatRequest report, OrderSink sink) {
-    LeaderSession now = session;
-    if (now == null || !now.isBootstrapped()) {
+  void report(RegionHeartbeatRequest report, HeartbeatSink sink) {
+    LeaderSession current = session;
+    if (current == null || !current.isBootstrapped()) {
       return;
     }
-    everReported.add(report.getRegion().getId());
-    now.cluster().streams().bind(report.getLeader().getStoreId(), sink);
-    now.cluster().loop().offer(new ClusterCommand.RegionReport(report, sink, () -> {}));
-    settle(now);
+    reportedRegionIds.add(report.getRegion().getId());
+    current.cluster().streams().bind(report.getLeader().getStoreId(), sink);
+    current.cluster().loop().offer(new ClusterCommand.RegionReport(report, sink, () -> {}));
+    runLoop(current);
   }
 
   /** Sends a command to PD's loop. Dropped while there is no leader. */
   void submit(ClusterCommand command) {
-    LeaderSession now = session;
-    if (now != null && now.isBootstrapped()) {
-      now.cluster().loop().offer(command);
-      settle(now);
+    LeaderSession current = session;
+    if (current != null && current.isBootstrapped()) {
+      current.cluster().loop().offer(command);
+      runLoop(current);
     }
   }
 
   /** Runs one iteration of PD's loop, and checks the resulting region map. */
-  void settle(LeaderSession leading) {
+  void runLoop(LeaderSession leading) {
     if (leading.isBootstrapped()) {
       RegionImage before = leading.cluster().image().regions();
       leading.cluster().loop().runOnce();
@@ -339,8 +341,8 @@ final class SimPlacement implements SimDriver {
   }
 
   /** Forwards a scheduling command to a store, and counts it. */
-  void send(RegionHeartbeatResponse order, Consumer<RegionHeartbeatResponse> store) {
-    OrderProbes.note(order, probes);
-    store.accept(order);
+  void send(RegionHeartbeatResponse command, Consumer<RegionHeartbeatResponse> store) {
+    SchedulingProbes.record(command, probes);
+    store.accept(command);
   }
 }

@@ -62,9 +62,9 @@ final class SimRebuild implements ReplicaRetirement.Pd {
   private <T> T call(Function<LeaderSession, T> request) {
     Fiber.current().sleep(SimWorld.MILLI);
     Fiber.current().await(world.placement::hasLeader);
-    LeaderSession session = world.placement.leading();
+    LeaderSession session = world.placement.currentLeader();
     T response = request.apply(session);
-    world.placement.settle(session);
+    world.placement.runLoop(session);
     if (world.chance(CRASH_ONE_IN)) {
       throw new Crash();
     }
@@ -81,8 +81,8 @@ final class SimRebuild implements ReplicaRetirement.Pd {
   public List<RegionInfo> scanRegions(byte[] from, int limit) {
     return call(session ->
         session.cluster().image().regions().tree().scan(from, new byte[0], limit).stream()
-            .map(known ->
-                new RegionInfo(known.meta(), known.leaderHint(), List.of(), List.of(), null))
+            .map(region ->
+                new RegionInfo(region.meta(), region.leaderHint(), List.of(), List.of(), null))
             .toList());
   }
 

@@ -23,8 +23,8 @@ final class SimRpc {
 
   /** Thrown when a call gets no response. */
   static final class Unavailable extends RutileException {
-    Unavailable(String what) {
-      super("KV:Unknown", ErrorCategory.RETRY_LATER, what + " is unavailable");
+    Unavailable(String target) {
+      super("KV:Unknown", ErrorCategory.RETRY_LATER, target + " is unavailable");
     }
   }
 
@@ -48,7 +48,7 @@ final class SimRpc {
    */
   <A> A call(long from, long to, long timeoutNanos, Function<MovementStore, A> handler) {
     int index = cluster.indexOf(to);
-    int incarnation = cluster.starts(index);
+    int incarnation = cluster.startCount(index);
     CompletableFuture<Reply<A>> reply = new CompletableFuture<>();
     deliver(
         from,
@@ -58,11 +58,11 @@ final class SimRpc {
                 .fibers()
                 .execute(() -> {
                   Reply<A> handled = handle(store, handler);
-                  cluster.network().fly(to, from, () -> reply.complete(handled), () -> {});
+                  cluster.network().schedule(to, from, () -> reply.complete(handled), () -> {});
                 }));
     Fiber self = Fiber.current();
     self.awaitAtMost(
-        () -> reply.isDone() || !cluster.isUp(index) || cluster.starts(index) != incarnation,
+        () -> reply.isDone() || !cluster.isUp(index) || cluster.startCount(index) != incarnation,
         timeoutNanos);
     if (!reply.isDone()) {
       self.sleep(RESET_NANOS);
@@ -94,7 +94,7 @@ final class SimRpc {
     Timers.Timeout timeout =
         timers.after(
             timeoutNanos, () -> reply.completeExceptionally(new Unavailable("store " + to)));
-    Consumer<A> arrive =
+    Consumer<A> onResponse =
         response -> {
           timeout.cancel();
           timers.after(0, () -> reply.complete(response));
@@ -109,7 +109,9 @@ final class SimRpc {
                     0,
                     () -> {
                       A response = handler.apply(store);
-                      cluster.network().fly(to, from, () -> arrive.accept(response), () -> {});
+                      cluster
+                          .network()
+                          .schedule(to, from, () -> onResponse.accept(response), () -> {});
                     }));
     return reply;
   }
@@ -117,6 +119,6 @@ final class SimRpc {
   private void deliver(long from, long to, Consumer<MovementStore> request) {
     MovementStore incarnation = stores.apply(cluster.indexOf(to));
     // A stopped incarnation never runs again, so a request to it is lost.
-    cluster.network().fly(from, to, () -> request.accept(incarnation), () -> {});
+    cluster.network().schedule(from, to, () -> request.accept(incarnation), () -> {});
   }
 }

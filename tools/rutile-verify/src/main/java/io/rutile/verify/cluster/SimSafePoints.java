@@ -27,19 +27,19 @@ final class SimSafePoints implements SimGarbage.Registry {
   }
 
   @Override
-  public long limit(long wanted) {
+  public long limit(long requested) {
     if (!placement.hasLeader()) {
       return 0;
     }
-    GcStates gc = placement.leading().gc();
+    GcStates gc = placement.currentLeader().gc();
     if (holdsExpired) {
       gc.barriers(GcScope.of(GcScope.UNIFIED))
           .forEach(barrier -> gc.deleteBarrier(GcScope.UNIFIED, barrier.id()));
     }
     long allowed =
         Math.min(
-            wanted,
-            gc.updateService(GcScope.UNIFIED, GcStates.GC_WORKER, Long.MAX_VALUE, wanted)
+            requested,
+            gc.updateService(GcScope.UNIFIED, GcStates.GC_WORKER, Long.MAX_VALUE, requested)
                 .minSafePoint());
     announced = Math.max(announced, allowed);
     return allowed;
@@ -48,6 +48,7 @@ final class SimSafePoints implements SimGarbage.Registry {
   @Override
   public boolean publish(long safePoint) {
     return placement.hasLeader()
-        && placement.leading().gc().updateGcSafePoint(GcScope.UNIFIED, safePoint) == safePoint;
+        && placement.currentLeader().gc().updateGcSafePoint(GcScope.UNIFIED, safePoint)
+            == safePoint;
   }
 }

@@ -43,9 +43,9 @@ final class SimWorld extends World {
   private static final int MISROUTED_WRITE_ONE_IN = 20;
 
   /** One in this many attempts uses stale region metadata. */
-  private static final int OUTDATED_ONE_IN = 8;
+  private static final int STALE_ROUTE_ONE_IN = 8;
 
-  private static final int REMEMBERED = 32;
+  private static final int MAX_CACHED_ROUTES = 32;
 
   private static final long MAX_DELAY_NANOS = 5 * MILLI;
 
@@ -53,32 +53,32 @@ final class SimWorld extends World {
    * The outcome of a call.
    *
    * @param answer the response, or null if there was none
-   * @param mayHaveHappened whether a call without a response may have taken effect, now or later
+   * @param mayHaveExecuted whether a call without a response may have taken effect, now or later
    */
-  record Outcome<A>(@Nullable A answer, boolean mayHaveHappened) {}
+  record Outcome<A>(@Nullable A answer, boolean mayHaveExecuted) {}
 
   final SimCluster cluster;
   final SimPlacement placement;
 
-  private final SimUpper[] uppers;
+  private final SimTxnLayer[] uppers;
 
-  private final double lostCalls;
-  private final ArrayDeque<RegionInfo> remembered = new ArrayDeque<>();
+  private final double callLossRate;
+  private final ArrayDeque<RegionInfo> cachedRoutes = new ArrayDeque<>();
   private Runnable onStep = () -> {};
 
   SimWorld(
       SimCluster cluster,
       SimPlacement placement,
-      SimUpper[] uppers,
+      SimTxnLayer[] uppers,
       SplittableRandom random,
-      double lostCalls,
+      double callLossRate,
       Probes probes) {
     super(cluster.clock(), random, probes);
     this.cluster = cluster;
     this.placement = placement;
     this.uppers = uppers;
 
-    this.lostCalls = lostCalls;
+    this.callLossRate = callLossRate;
   }
 
   /** Sets a check that runs after every step of the simulation. */
@@ -111,12 +111,12 @@ final class SimWorld extends World {
   @Override
   void abandon() {
     super.abandon();
-    Arrays.stream(uppers).forEach(SimUpper::abandon);
+    Arrays.stream(uppers).forEach(SimTxnLayer::abandon);
   }
 
   /**
    * Calls the leader of a key's region until it gets a response without a region error, or until
-   * the deadline. A call that may have taken effect is retried only if {@code repeatable}.
+   * the deadline. A call that may have taken effect is retried only if {@code idempotent}.
    *
    * @param key the key in the encoding of region bounds
    */
@@ -124,22 +124,22 @@ final class SimWorld extends World {
       Fiber self,
       byte[] key,
       long untilNanos,
-      boolean repeatable,
+      boolean idempotent,
       BiFunction<TxnStorage, Context, CompletionStage<A>> request,
       Function<A, @Nullable Error> regionError) {
-    boolean mayHave = false;
+    boolean mayHaveExecuted = false;
     while (now() < untilNanos) {
-      Outcome<A> outcome = attempt(self, key, repeatable, request, regionError);
+      Outcome<A> outcome = attempt(self, key, idempotent, request, regionError);
       if (outcome.answer() != null) {
-        return new Outcome<>(outcome.answer(), mayHave);
+        return new Outcome<>(outcome.answer(), mayHaveExecuted);
       }
-      mayHave |= outcome.mayHaveHappened();
-      if (mayHave && !repeatable) {
+      mayHaveExecuted |= outcome.mayHaveExecuted();
+      if (mayHaveExecuted && !idempotent) {
         break;
       }
       backOff(self);
     }
-    return new Outcome<>(null, mayHave);
+    return new Outcome<>(null, mayHaveExecuted);
   }
 
   /** Makes one attempt. On failure, backs off and returns null. */
@@ -168,22 +168,22 @@ final class SimWorld extends World {
   private <A> Outcome<A> attempt(
       Fiber self,
       byte[] key,
-      boolean repeatable,
+      boolean idempotent,
       BiFunction<TxnStorage, Context, CompletionStage<A>> request,
       Function<A, @Nullable Error> regionError) {
-    RegionInfo where = route(key);
-    Peer leader = where == null ? null : where.leader();
-    if (where == null || leader == null || random.nextDouble() < lostCalls) {
+    RegionInfo region = route(key);
+    Peer leader = region == null ? null : region.leader();
+    if (region == null || leader == null || random.nextDouble() < callLossRate) {
       return new Outcome<>(null, false);
     }
-    Peer asked = choosePeer(where, leader, repeatable);
-    int store = cluster.indexOf(asked.getStoreId());
+    Peer target = choosePeer(region, leader, idempotent);
+    int store = cluster.indexOf(target.getStoreId());
     self.sleep(random.nextLong(MAX_DELAY_NANOS));
     if (!cluster.isUp(store)) {
       return new Outcome<>(null, false);
     }
-    int incarnation = cluster.starts(store);
-    Context context = context(where, asked, key);
+    int incarnation = cluster.startCount(store);
+    Context context = context(region, target, key);
     List<CompletionStage<A>> submitted = new ArrayList<>(1);
     RequestScope.run(
         () -> false,
@@ -192,15 +192,15 @@ final class SimWorld extends World {
         () -> submitted.add(request.apply(uppers[store].storage(), context)));
     CompletableFuture<A> answer = submitted.getFirst().toCompletableFuture();
     self.awaitAtMost(
-        () -> answer.isDone() || !cluster.isUp(store) || cluster.starts(store) != incarnation,
+        () -> answer.isDone() || !cluster.isUp(store) || cluster.startCount(store) != incarnation,
         random.nextInt(LONG_ATTEMPT_ONE_IN) == 0 ? LONG_ATTEMPT_NANOS : ATTEMPT_NANOS);
-    if (!answer.isDone() || random.nextDouble() < lostCalls) {
+    if (!answer.isDone() || random.nextDouble() < callLossRate) {
       return new Outcome<>(null, true);
     }
-    A done = answer.join();
-    Error error = regionError.apply(done);
+    A result = answer.join();
+    Error error = regionError.apply(result);
     if (error == null) {
-      return new Outcome<>(done, false);
+      return new Outcome<>(result, false);
     }
     probes.hit(errorName(error));
     return new Outcome<>(null, error.hasUndeterminedResult());
@@ -209,28 +209,28 @@ final class SimWorld extends World {
   /** The key's region, from PD or from a stale cache; null if unknown. */
   private @Nullable RegionInfo route(byte[] key) {
     RegionInfo now = placement.locate(key);
-    if (now != null && now != remembered.peekLast()) {
-      remembered.add(now);
-      if (remembered.size() > REMEMBERED) {
-        remembered.remove();
+    if (now != null && now != cachedRoutes.peekLast()) {
+      cachedRoutes.add(now);
+      if (cachedRoutes.size() > MAX_CACHED_ROUTES) {
+        cachedRoutes.remove();
       }
     }
-    if (random.nextInt(OUTDATED_ONE_IN) != 0) {
+    if (random.nextInt(STALE_ROUTE_ONE_IN) != 0) {
       return now;
     }
-    for (RegionInfo before : remembered) {
-      if (before.contains(key)) {
-        return before;
+    for (RegionInfo cached : cachedRoutes) {
+      if (cached.contains(key)) {
+        return cached;
       }
     }
     return now;
   }
 
-  private Peer choosePeer(RegionInfo where, Peer leader, boolean repeatable) {
-    if (random.nextInt(repeatable ? MISROUTED_READ_ONE_IN : MISROUTED_WRITE_ONE_IN) != 0) {
+  private Peer choosePeer(RegionInfo region, Peer leader, boolean idempotent) {
+    if (random.nextInt(idempotent ? MISROUTED_READ_ONE_IN : MISROUTED_WRITE_ONE_IN) != 0) {
       return leader;
     }
-    List<Peer> peers = where.peers();
+    List<Peer> peers = region.peers();
     return peers.get(random.nextInt(peers.size()));
   }
 

@@ -49,14 +49,14 @@ record SliceReads(
   private static final int DAG = 103;
   private static final int CHECKSUM = 105;
   private static final int COLUMN = 2;
-  private static final int LIMIT_MAX = 10;
+  private static final int MAX_LIMIT = 10;
 
   /** Thrown when a read returns an error instead of rows. */
-  static final class Failed extends RuntimeException {
+  static final class ReadFailure extends RuntimeException {
     /** The key error, or the default instance for a region error. */
     final transient KeyError error;
 
-    Failed(KeyError error) {
+    ReadFailure(KeyError error) {
       super(null, null, false, false);
       this.error = error;
     }
@@ -69,11 +69,11 @@ record SliceReads(
     private record Entry(long startTs, Response response) {}
 
     private final Map<Key, Entry> entries = new HashMap<>();
-    private long offers;
+    private long conditionalQueries;
 
     /** Returns the number of queries sent with the version of a cached result. */
-    long offers() {
-      return offers;
+    long conditionalQueries() {
+      return conditionalQueries;
     }
   }
 
@@ -119,7 +119,7 @@ record SliceReads(
   /** Scans in pages, forward or backward. */
   Map<String, String> scan() {
     boolean reverse = random.nextBoolean();
-    int limit = 2 + random.nextInt(LIMIT_MAX);
+    int limit = 2 + random.nextInt(MAX_LIMIT);
     ByteString bound = ByteString.copyFrom(reverse ? slice.start() : slice.end());
     ByteString from = ByteString.copyFrom(reverse ? slice.end() : slice.start());
     List<KvPair> pairs = new ArrayList<>();
@@ -157,16 +157,16 @@ record SliceReads(
   /** Runs a paged table scan. Each page reports the range that it covered. */
   Map<String, String> pagedQuery() {
     ByteString datums = ByteString.EMPTY;
-    Request.Builder request = tableScan().setPagingSize(1 + random.nextInt(LIMIT_MAX));
+    Request.Builder request = tableScan().setPagingSize(1 + random.nextInt(MAX_LIMIT));
     request.setPagingSizeBytes(random.nextBoolean() ? 0 : 1 + random.nextInt(1000));
     while (true) {
       Response page = serve(request);
       datums = datums.concat(datumsOf(page));
-      ByteString reached = page.getRange().getEnd();
-      if (!page.hasRange() || reached.equals(request.getRanges(0).getEnd())) {
-        return Table.rowsOf(datums);
+      ByteString pageEnd = page.getRange().getEnd();
+      if (!page.hasRange() || pageEnd.equals(request.getRanges(0).getEnd())) {
+        return Table.decodeRows(datums);
       }
-      request.getRangesBuilder(0).setStart(reached);
+      request.getRangesBuilder(0).setStart(pageEnd);
     }
   }
 
@@ -176,7 +176,7 @@ record SliceReads(
     QueryCache.Entry cached = cache.entries.get(key);
     if (cached != null && cached.startTs() <= readTs) {
       request.setCacheIfMatchVersion(cached.response().getCacheLastVersion());
-      cache.offers++;
+      cache.conditionalQueries++;
     }
     Response response = serve(request);
     if (response.getIsCacheHit()) {
@@ -185,7 +185,7 @@ record SliceReads(
     } else if (response.getCanBeCached() && response.getCacheLastVersion() > 0) {
       cache.entries.put(key, new QueryCache.Entry(readTs, response));
     }
-    return Table.rowsOf(datumsOf(response));
+    return Table.decodeRows(datumsOf(response));
   }
 
   Checksum checksum() {
@@ -272,7 +272,7 @@ record SliceReads(
 
   private static void failOn(boolean failed, KeyError error) {
     if (failed) {
-      throw new Failed(error);
+      throw new ReadFailure(error);
     }
   }
 }

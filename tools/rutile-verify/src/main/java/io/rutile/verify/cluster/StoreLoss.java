@@ -42,21 +42,21 @@ final class StoreLoss {
     if (!stores.isUp(survivor)) {
       stores.start(survivor);
     }
-    cluster.runUntil(() -> begin(lost), () -> "unsafe recovery does not begin");
+    cluster.runUntil(() -> tryBeginRecovery(lost), () -> "unsafe recovery does not begin");
     cluster.runUntil(() -> !recovery().isRunning(), () -> "unsafe recovery does not end");
-    List<RecoveryOutput> shown = recovery().show();
-    require(shown.getLast().info().equals("Unsafe recovery finished"), shown.toString());
+    List<RecoveryOutput> output = recovery().show();
+    require(output.getLast().info().equals("Unsafe recovery finished"), output.toString());
   }
 
   private UnsafeRecovery recovery() {
-    return world.placement.lead().cluster().recovery();
+    return world.placement.ensureLeader().cluster().recovery();
   }
 
-  private boolean begin(Set<Long> lost) {
+  private boolean tryBeginRecovery(Set<Long> lost) {
     try {
       recovery().begin(lost, TIMEOUT_SECONDS, false);
       return true;
-    } catch (RecoveryException stillConnected) {
+    } catch (RecoveryException e) {
       return false;
     }
   }

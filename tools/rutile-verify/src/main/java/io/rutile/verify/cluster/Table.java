@@ -24,16 +24,16 @@ import java.util.TreeSet;
  */
 record Table(String prefix, boolean raw, List<String> keys) {
   /** Key suffixes that exercise the boundaries of the memcomparable encoding and of the table. */
-  private static final List<String> AWKWARD =
+  private static final List<String> EDGE_CASE_SUFFIXES =
       List.of("", "\0", "\0\0", "\0".repeat(7), "\0".repeat(8), "\377", "\377".repeat(8), "\200/%");
 
   private static final int KEYS = 8;
-  private static final int SUFFIX_BYTES_MAX = 12;
+  private static final int MAX_SUFFIX_BYTES = 12;
 
   /** Long values are stored in the default CF, separately from their write records. */
-  private static final int LONG_VALUE_BYTES_MIN = 230;
+  private static final int MIN_LONG_VALUE_BYTES = 230;
 
-  private static final int LONG_VALUE_BYTES_MAX = 900;
+  private static final int MAX_LONG_VALUE_BYTES = 900;
 
   /**
    * The prefix of a row: the ID of its only column, followed by the type of that column's datum.
@@ -42,13 +42,16 @@ record Table(String prefix, boolean raw, List<String> keys) {
 
   private static final char COMPACT_BYTES = 2;
 
-  static Table draw(String prefix, boolean raw, SplittableRandom random) {
+  static Table generate(String prefix, boolean raw, SplittableRandom random) {
     SortedSet<String> keys = new TreeSet<>();
     while (keys.size() < KEYS) {
-      byte[] suffix = new byte[random.nextInt(SUFFIX_BYTES_MAX)];
+      byte[] suffix = new byte[random.nextInt(MAX_SUFFIX_BYTES)];
       random.nextBytes(suffix);
       keys.add(
-          prefix + (random.nextBoolean() ? Draws.oneOf(random, AWKWARD) : Latin1.text(suffix)));
+          prefix
+              + (random.nextBoolean()
+                  ? Draws.oneOf(random, EDGE_CASE_SUFFIXES)
+                  : Latin1.text(suffix)));
     }
     return new Table(prefix, raw, List.copyOf(keys));
   }
@@ -72,12 +75,12 @@ record Table(String prefix, boolean raw, List<String> keys) {
   }
 
   static Optional<String> anyValue(SplittableRandom random, String key, boolean isLong) {
-    return random.nextInt(5) == 0 ? Optional.empty() : Optional.of(anyRow(random, key, isLong));
+    return random.nextInt(5) == 0 ? Optional.empty() : Optional.of(randomRow(random, key, isLong));
   }
 
   /** Returns a unique single-column row whose value contains its key. */
-  static String anyRow(SplittableRandom random, String key, boolean isLong) {
-    int padding = isLong ? random.nextInt(LONG_VALUE_BYTES_MIN, LONG_VALUE_BYTES_MAX) : 0;
+  static String randomRow(SplittableRandom random, String key, boolean isLong) {
+    int padding = isLong ? random.nextInt(MIN_LONG_VALUE_BYTES, MAX_LONG_VALUE_BYTES) : 0;
     String text = Long.toHexString(random.nextLong()) + "x".repeat(padding) + ":" + key;
     return row(Latin1.bytes(text));
   }
@@ -89,7 +92,7 @@ record Table(String prefix, boolean raw, List<String> keys) {
   }
 
   /** Decodes the datums that a query returned into rows by key. */
-  static Map<String, String> rowsOf(ByteString datums) {
+  static Map<String, String> decodeRows(ByteString datums) {
     Map<String, String> rows = new TreeMap<>();
     ByteReader reader = new ByteReader(datums.toByteArray());
     while (reader.hasRemaining()) {

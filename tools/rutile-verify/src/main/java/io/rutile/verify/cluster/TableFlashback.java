@@ -22,7 +22,7 @@ import java.util.TreeMap;
  * them. Each request is retried through faults until it succeeds.
  */
 final class TableFlashback {
-  private static final long PAUSE_NANOS_MAX = 2 * World.SECOND;
+  private static final long MAX_PAUSE_NANOS = 2 * World.SECOND;
 
   private final TableCluster cluster;
   private final World world;
@@ -38,12 +38,12 @@ final class TableFlashback {
    * Flashes the table back to a random version. The caller must have exclusive use of the table.
    */
   void run(Table table, SplittableRandom random) {
-    long version = anyVersion(table, random);
+    long version = randomVersion(table, random);
     cluster.garbage.begin(version);
     long startTs = world.timestamp();
     cluster.forEachRegion(table, slice -> prepare(slice, version, startTs));
     long commitTs = world.timestamp();
-    Fiber.current().sleep(random.nextLong(PAUSE_NANOS_MAX));
+    Fiber.current().sleep(random.nextLong(MAX_PAUSE_NANOS));
     cluster.forEachRegion(table, slice -> finish(slice, version, startTs, commitTs));
     Map<String, Optional<String>> writes = new TreeMap<>();
     table.keys().forEach(key -> writes.put(key, history.valueAt(key, version)));
@@ -56,18 +56,18 @@ final class TableFlashback {
    * Picks a flashback version: not before the safe point, nor before the table's last range
    * deletion.
    */
-  private long anyVersion(Table table, SplittableRandom random) {
-    List<Long> times = new ArrayList<>();
+  private long randomVersion(Table table, SplittableRandom random) {
+    List<Long> candidates = new ArrayList<>();
     for (Version version :
         history.versions(Draws.oneOf(random, table.keys())).descendingMap().values()) {
-      times.add(Math.max(version.doneTs(), cluster.garbage.safePoint()));
+      candidates.add(Math.max(version.doneTs(), cluster.garbage.safePoint()));
       if (version.change().erases() || version.change() == Change.RESTORE) {
         break;
       }
     }
-    return times.isEmpty()
+    return candidates.isEmpty()
         ? world.timestamp()
-        : Math.min(world.timestamp(), Draws.oneOf(random, times));
+        : Math.min(world.timestamp(), Draws.oneOf(random, candidates));
   }
 
   private boolean prepare(Slice slice, long version, long startTs) {

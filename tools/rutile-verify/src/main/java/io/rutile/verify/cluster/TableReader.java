@@ -27,21 +27,21 @@ final class TableReader {
   private static final List<View> VIEWS =
       Stream.concat(RPCS.stream(), Stream.of(View.FOLLOWER_READ, View.STALE_READ)).toList();
 
-  private static final long PAUSE_NANOS_MAX = 600 * World.MILLI;
+  private static final long MAX_PAUSE_NANOS = 600 * World.MILLI;
   private static final long READ_NANOS = 5 * World.SECOND;
 
   private final TableCluster cluster;
   private final World world;
   private final History history;
-  private final Judge judge;
+  private final Judge checker;
   private final SplittableRandom random;
   private final SliceReads.QueryCache cache = new SliceReads.QueryCache();
 
-  TableReader(TableCluster cluster, History history, Judge judge, SplittableRandom random) {
+  TableReader(TableCluster cluster, History history, Judge checker, SplittableRandom random) {
     this.cluster = cluster;
     this.world = cluster.world();
     this.history = history;
-    this.judge = judge;
+    this.checker = checker;
     this.random = random;
   }
 
@@ -49,9 +49,9 @@ final class TableReader {
     world.start(
         "reader",
         self -> {
-          while (phase.sleep(random.nextLong(PAUSE_NANOS_MAX))) {
+          while (phase.sleep(random.nextLong(MAX_PAUSE_NANOS))) {
             Table table = Draws.oneOf(random, cluster.layout.tables());
-            read(Draws.oneOf(random, VIEWS), table, anyTimestamp(table));
+            read(Draws.oneOf(random, VIEWS), table, randomTimestamp(table));
           }
         });
   }
@@ -65,7 +65,7 @@ final class TableReader {
   }
 
   /** Reads a table through each view at a timestamp that GC has passed. */
-  void readTooLate(Table table, long readTs) {
+  void readBelowSafePoint(Table table, long readTs) {
     VIEWS.forEach(view -> read(view, table, readTs));
   }
 
@@ -80,7 +80,7 @@ final class TableReader {
     long fromMillis = world.wallMillis();
     Map<String, String> rows = rows(table, readTs);
     long doneTs = world.timestamp();
-    judge.sawRows(
+    checker.sawRows(
         new Sight(View.SCAN, readTs, doneTs, fromMillis, world.wallMillis()), table.keys(), rows);
   }
 
@@ -88,7 +88,7 @@ final class TableReader {
    * Picks the current timestamp, or one at or just before a change. It is below the safe point only
    * with {@code gc.retention}.
    */
-  private long anyTimestamp(Table table) {
+  private long randomTimestamp(Table table) {
     long now = world.timestamp();
     SimGarbage garbage = cluster.garbage;
     long oldest = garbage.hasRetention() && random.nextInt(4) == 0 ? 0 : garbage.safePoint();
@@ -121,12 +121,12 @@ final class TableReader {
           try {
             readSlice(view, rpc, new SliceReads(cluster, slice, context.build(), readTs, random));
             return true;
-          } catch (SliceReads.Failed failed) {
-            if (!held && failed.error.getAbort().contains("below the GC safe point")) {
-              judge.refused(Change.GC_PAST_READER, view);
+          } catch (SliceReads.ReadFailure e) {
+            if (!held && e.error.getAbort().contains("below the GC safe point")) {
+              checker.refused(Change.GC_PAST_READER, view);
               return true;
             }
-            resolveConflict(failed.error, held ? readTs : 0, pushed);
+            resolveConflict(e.error, held ? readTs : 0, pushed);
             return false;
           }
         });
@@ -155,14 +155,15 @@ final class TableReader {
     }
     long readTs = reads.slice().table().raw() ? world.timestamp() : reads.readTs();
     long fromMillis = world.wallMillis();
-    Function<View, Sight> sight =
-        seen -> new Sight(seen, readTs, world.timestamp(), fromMillis, world.wallMillis());
+    Function<View, Sight> observationFor =
+        observedView ->
+            new Sight(observedView, readTs, world.timestamp(), fromMillis, world.wallMillis());
     if (rpc == View.CHECKSUM) {
       Checksum sum = reads.checksum();
-      judge.sawChecksum(sight.apply(view), keys, sum);
+      checker.sawChecksum(observationFor.apply(view), keys, sum);
       return;
     }
-    long offers = cache.offers();
+    long queriesBefore = cache.conditionalQueries();
     Map<String, String> rows =
         switch (rpc) {
           case GET -> reads.gets();
@@ -170,8 +171,11 @@ final class TableReader {
           case QUERY -> reads.pagedQuery();
           default -> reads.cachedQuery(cache);
         };
-    View seen = cache.offers() > offers ? rpc : view == View.CACHED_QUERY ? View.QUERY : view;
-    judge.sawRows(sight.apply(seen), keys, rows);
+    View observedView =
+        cache.conditionalQueries() > queriesBefore
+            ? rpc
+            : view == View.CACHED_QUERY ? View.QUERY : view;
+    checker.sawRows(observationFor.apply(observedView), keys, rows);
   }
 
   /**
@@ -203,12 +207,12 @@ final class TableReader {
           try {
             var rows = view == View.QUERY ? reads.pagedQuery() : reads.cachedQuery(cache);
             throw new ClusterViolation("a query of raw keys has returned " + rows.size() + " rows");
-          } catch (SliceReads.Failed failed) {
-            boolean refused = !failed.error.getAbort().isEmpty();
-            if (refused) {
-              judge.refusedRawKeys(view, slice.keys());
+          } catch (SliceReads.ReadFailure e) {
+            boolean rejected = !e.error.getAbort().isEmpty();
+            if (rejected) {
+              checker.refusedRawKeys(view, slice.keys());
             }
-            return refused;
+            return rejected;
           }
         });
   }
@@ -222,8 +226,8 @@ final class TableReader {
           try {
             rows.putAll(new SliceReads(cluster, slice, slice.context(), readTs, random).scan());
             return true;
-          } catch (SliceReads.Failed failed) {
-            resolveConflict(failed.error, 0, new ArrayList<>());
+          } catch (SliceReads.ReadFailure e) {
+            resolveConflict(e.error, 0, new ArrayList<>());
             return false;
           }
         });

@@ -27,12 +27,12 @@ import org.jspecify.annotations.Nullable;
  * and one on a part of each table. When a watch ends with an error, its application starts over.
  */
 final class TableWatchers {
-  private static final long POLL_NANOS_MAX = 400 * World.MILLI;
-  private static final long RESTART_NANOS_MAX = 4 * World.SECOND;
+  private static final long MAX_POLL_NANOS = 400 * World.MILLI;
+  private static final long MAX_RESTART_NANOS = 4 * World.SECOND;
 
   private final TableCluster cluster;
   private final World world;
-  private final Judge judge;
+  private final Judge checker;
   private final SplittableRandom random;
   private final SimFeeds feeds;
   private final Queue<Runnable> tasks = new ArrayDeque<>();
@@ -40,10 +40,10 @@ final class TableWatchers {
   private final List<Watcher> watchers = new ArrayList<>();
   private boolean closed;
 
-  TableWatchers(TableCluster cluster, Judge judge, SplittableRandom random) {
+  TableWatchers(TableCluster cluster, Judge checker, SplittableRandom random) {
     this.cluster = cluster;
     this.world = cluster.world();
-    this.judge = judge;
+    this.checker = checker;
     this.random = random;
     this.feeds = new SimFeeds(cluster);
     this.group = new WatchGroup(feeds, tasks::add, 4 * MovementStore.Settings.quota(random));
@@ -70,7 +70,7 @@ final class TableWatchers {
             while (!tasks.isEmpty()) {
               tasks.remove().run();
             }
-            self.sleep(random.nextLong(POLL_NANOS_MAX));
+            self.sleep(random.nextLong(MAX_POLL_NANOS));
           }
         });
   }
@@ -83,9 +83,10 @@ final class TableWatchers {
   }
 
   /** Whether every watch has either delivered all changes up to the timestamp or ended. */
-  boolean havePassed(long timestamp) {
+  boolean haveReached(long timestamp) {
     return watchers.stream()
-        .allMatch(one -> one.watch == null || one.watch.buffer().checkpoint() >= timestamp);
+        .allMatch(
+            watcher -> watcher.watch == null || watcher.watch.buffer().checkpoint() >= timestamp);
   }
 
   void close() {
@@ -134,7 +135,7 @@ final class TableWatchers {
           onChange(next.version());
         }
         hold(buffer.checkpoint());
-      } catch (SimFeeds.Refusal | RequestException e) {
+      } catch (SimFeeds.WatchRejected | RequestException e) {
         onError(String.valueOf(e.getMessage()), buffer.checkpoint());
       }
     }
@@ -164,24 +165,24 @@ final class TableWatchers {
     private void onError(String error, long checkpoint) {
       if (!cluster.layout.hasTransactions()) {
         require(error.contains("no transactional keys"), "a watch was refused: " + error);
-        judge.refusedRawKeys(View.WATCH, tableKeys);
+        checker.refusedRawKeys(View.WATCH, tableKeys);
       } else if (error.contains("GC safe point")) {
         require(cluster.garbage.safePoint() > checkpoint, "a watch ended early: " + error);
-        judge.refused(Change.GC_PAST_READER, View.WATCH);
+        checker.refused(Change.GC_PAST_READER, View.WATCH);
       } else {
         long now = world.timestamp();
-        judge.refusedAcrossBulkChange(View.WATCH, tableKeys, checkpoint, now, now, error);
+        checker.refusedAcrossBulkChange(View.WATCH, tableKeys, checkpoint, now, now, error);
       }
       end();
-      restartNanos = world.now() + random.nextLong(RESTART_NANOS_MAX);
+      restartNanos = world.now() + random.nextLong(MAX_RESTART_NANOS);
     }
 
     void end() {
       if (watch != null) {
         long checkpoint = watch.buffer().checkpoint();
-        judge.sawChanges(
+        checker.sawChanges(
             View.WATCH, inRange(cluster.layout.txnKeys()), fromTs, checkpoint, delivered);
-        judge.sawNoRawKeys(View.WATCH, inRange(cluster.layout.rawKeys()), fromTs, checkpoint);
+        checker.sawNoRawKeys(View.WATCH, inRange(cluster.layout.rawKeys()), fromTs, checkpoint);
         group.remove(watch);
         watch.buffer().close();
         watch = null;

@@ -104,7 +104,7 @@ final class TableWorkload {
     if (layout.hasTransactions() && source.coverage.hasTableChanges()) {
       admin.start(phase);
     }
-    source.garbage.startKeeper(world, writers, random.split(), phase);
+    source.garbage.startAdvancer(world, writers, random.split(), phase);
   }
 
   /**
@@ -201,7 +201,7 @@ final class TableWorkload {
           if (layout.rawTables().stream().anyMatch(table -> backups.rawBackup(table).isEmpty())) {
             backups.backUpRawKeys();
           }
-          backups.checkRefusals();
+          backups.checkRejections();
         });
     if (layout.api() != APIVersion.V2 && !layout.rawTables().isEmpty()) {
       requireRefusedFeed(KvAPI.RawKV, world.timestamp());
@@ -215,7 +215,8 @@ final class TableWorkload {
       }
       if (layout.hasTransactions() && source.garbage.hasRetention() && !source.hasLostStores) {
         source.run(
-            "a late reader", _ -> reader.readTooLate(layout.txnTables().getFirst(), firstTs));
+            "a late reader",
+            _ -> reader.readBelowSafePoint(layout.txnTables().getFirst(), firstTs));
       }
     }
   }
@@ -243,7 +244,7 @@ final class TableWorkload {
     long settledTs = world.timestamp();
     source.run("the last reads", _ -> layout.tables().forEach(reader::verify));
     feeds.forEach(feed -> feed.catchUp(settledTs));
-    source.runUntil(() -> watchers.havePassed(settledTs), () -> "a watch does not catch up");
+    source.runUntil(() -> watchers.haveReached(settledTs), () -> "a watch does not catch up");
     feeds.forEach(FeedConsumer::close);
     watchers.close();
   }

@@ -37,24 +37,28 @@ import java.util.function.BooleanSupplier;
 public final class TwoSitesSim {
   private static final String LABEL = "zone";
   private static final int WRITERS = 3;
-  private static final byte[] MIDDLE = {'m'};
+  private static final byte[] SPLIT_KEY = {'m'};
   private static final int TIMEOUT_SECONDS = 25;
-  private static final long CALM_NANOS = 600 * SimWorld.SECOND;
+  private static final long RECOVERY_TIMEOUT_NANOS = 600 * SimWorld.SECOND;
 
   /** PD changes no state until it has been the leader for this long. */
   private static final long SETTLE_NANOS = 60 * SimWorld.SECOND;
 
-  private static final long CUT_NANOS_MAX = 6 * SimWorld.SECOND;
+  private static final long MAX_PARTITION_NANOS = 6 * SimWorld.SECOND;
 
   /**
    * The statistics of a run.
    *
-   * @param seen the replication states that PD went through
+   * @param seenStates the replication states that PD went through
    * @param end the state in which the primary data center was lost
-   * @param promised the number of writes that were guaranteed to survive
+   * @param guaranteed the number of writes that were guaranteed to survive
    */
   public record Outcome(
-      long seed, Set<DRAutoSyncState> seen, DRAutoSyncState end, int writes, int promised) {}
+      long seed,
+      Set<DRAutoSyncState> seenStates,
+      DRAutoSyncState end,
+      int writes,
+      int guaranteed) {}
 
   private final SplittableRandom random;
   private final SimCluster cluster;
@@ -62,13 +66,13 @@ public final class TwoSitesSim {
   private final SimWorld world;
 
   /** The number of stores in the primary data center, which have the lowest indexes. */
-  private final int east;
+  private final int primaryStores;
 
   /** The acknowledged keys of each client, in order. */
   private final List<List<String>> acknowledged = new ArrayList<>();
 
-  private final Set<String> promised = new HashSet<>();
-  private final Set<DRAutoSyncState> seen = EnumSet.noneOf(DRAutoSyncState.class);
+  private final Set<String> guaranteed = new HashSet<>();
+  private final Set<DRAutoSyncState> seenStates = EnumSet.noneOf(DRAutoSyncState.class);
   private DRAutoSyncState state = DRAutoSyncState.SYNC;
 
   /** False from the start of a catch-up until one completes. */
@@ -76,23 +80,23 @@ public final class TwoSitesSim {
 
   private TwoSitesSim(long seed, Path directory) {
     random = new SplittableRandom(seed);
-    int west = 1 + random.nextInt(2);
-    east = west + 1;
+    int drStores = 1 + random.nextInt(2);
+    primaryStores = drStores + 1;
     Probes probes = new Probes();
     SimGarbage garbage = new SimGarbage(random.split(), probes);
     SimLayers layers =
         new SimLayers(
-            east + west,
-            config(east, west),
+            primaryStores + drStores,
+            config(primaryStores, drStores),
             directory,
             garbage,
             random.split(),
             probes,
-            (_, _) -> SimUpper.Extension.NONE);
+            (_, _) -> SimTxnLayer.Extension.NONE);
     cluster =
         new SimCluster(
             random.nextLong(),
-            east + west,
+            primaryStores + drStores,
             0,
             RaftstoreConfig.defaults(),
             directory,
@@ -102,12 +106,15 @@ public final class TwoSitesSim {
     world = new SimWorld(cluster, placement, layers.uppers(), random.split(), 0, probes);
     for (int i = 0; i < cluster.size(); i++) {
       StoreLabel site =
-          StoreLabel.newBuilder().setKey(LABEL).setValue(i < east ? "east" : "west").build();
-      placement.lead().cluster().setStoreLabels(cluster.storeId(i), List.of(site), false);
+          StoreLabel.newBuilder()
+              .setKey(LABEL)
+              .setValue(i < primaryStores ? "east" : "west")
+              .build();
+      placement.ensureLeader().cluster().setStoreLabels(cluster.storeId(i), List.of(site), false);
     }
   }
 
-  private static PdConfig config(int east, int west) {
+  private static PdConfig config(int primaryStores, int drStores) {
     Map<String, Object> sync =
         Map.of(
             "label-key",
@@ -117,15 +124,15 @@ public final class TwoSitesSim {
             "dr",
             "west",
             "primary-replicas",
-            east,
+            primaryStores,
             "dr-replicas",
-            west,
+            drStores,
             "wait-store-timeout",
             TIMEOUT_SECONDS + "s");
     return PdConfig.DEFAULT.with(
         Map.of(
             "replication",
-            Map.of("max-replicas", east + west),
+            Map.of("max-replicas", primaryStores + drStores),
             "replication-mode",
             Map.of("replication-mode", "dr-auto-sync", "dr-auto-sync", sync)));
   }
@@ -146,7 +153,7 @@ public final class TwoSitesSim {
       require(runUntil(this::isReplicated), "regions do not become fully replicated");
       split();
       require(runUntil(() -> placement.regions().size() > 1), "the region does not split");
-      world.onStep(this::watch);
+      world.onStep(this::trackState);
       long end = world.now() + SETTLE_NANOS + random.nextLong(faultSeconds * SimWorld.SECOND);
       for (int i = 0; i < WRITERS; i++) {
         startWriter(i);
@@ -155,12 +162,12 @@ public final class TwoSitesSim {
         world.run(world.now() + random.nextLong(4 * SimWorld.SECOND));
         injectOne(random.nextInt(12));
       }
-      loseEast();
+      losePrimarySite();
       DRAutoSyncState last = state;
-      recoverWest();
-      judge(last);
+      recoverDrSite();
+      checkInvariants(last);
       int writes = acknowledged.stream().mapToInt(List::size).sum();
-      return new Outcome(seed, seen, last, writes, promised.size());
+      return new Outcome(seed, seenStates, last, writes, guaranteed.size());
     } finally {
       world.abandon();
       cluster.close();
@@ -168,7 +175,7 @@ public final class TwoSitesSim {
   }
 
   private boolean runUntil(BooleanSupplier condition) {
-    long until = world.now() + CALM_NANOS;
+    long until = world.now() + RECOVERY_TIMEOUT_NANOS;
     while (!condition.getAsBoolean()) {
       if (world.now() >= until) {
         return false;
@@ -192,26 +199,26 @@ public final class TwoSitesSim {
     RegionInfo region = placement.regions().getFirst();
     cluster
         .store(cluster.indexOf(region.leaderStoreId()))
-        .splitRegion(region.id(), region.epoch(), List.of(MIDDLE));
+        .splitRegion(region.id(), region.epoch(), List.of(SPLIT_KEY));
   }
 
   /** Tracks PD's replication state after each step of the simulation. */
-  private void watch() {
-    DRAutoSyncState now =
-        placement.lead().cluster().replicationMode().status().getDrAutoSync().getState();
-    if (now != state && now == DRAutoSyncState.SYNC) {
-      acknowledged.forEach(promised::addAll);
+  private void trackState() {
+    DRAutoSyncState current =
+        placement.ensureLeader().cluster().replicationMode().status().getDrAutoSync().getState();
+    if (current != state && current == DRAutoSyncState.SYNC) {
+      acknowledged.forEach(guaranteed::addAll);
       caughtUp = true;
     }
-    caughtUp &= now != DRAutoSyncState.SYNC_RECOVER;
-    state = now;
-    seen.add(now);
+    caughtUp &= current != DRAutoSyncState.SYNC_RECOVER;
+    state = current;
+    seenStates.add(current);
   }
 
   /** Starts a client that alternates between both regions, and writes each key once. */
   private void startWriter(int id) {
-    List<String> mine = new ArrayList<>();
-    acknowledged.add(mine);
+    List<String> clientKeys = new ArrayList<>();
+    acknowledged.add(clientKeys);
     world.start(
         "writer-" + id,
         self -> {
@@ -220,9 +227,9 @@ public final class TwoSitesSim {
             while (!put(self, key)) {
               self.sleep(SimWorld.MILLI);
             }
-            mine.add(key);
+            clientKeys.add(key);
             if (state == DRAutoSyncState.SYNC || state == DRAutoSyncState.ASYNC_WAIT) {
-              promised.add(key);
+              guaranteed.add(key);
             }
             self.sleep(random.nextLong(2 * SimWorld.SECOND));
           }
@@ -235,7 +242,7 @@ public final class TwoSitesSim {
             .call(
                 self,
                 bytes.toByteArray(),
-                world.now() + CALM_NANOS,
+                world.now() + RECOVERY_TIMEOUT_NANOS,
                 true,
                 (storage, context) ->
                     storage
@@ -246,7 +253,7 @@ public final class TwoSitesSim {
                                 .setKey(bytes)
                                 .setValue(bytes)
                                 .build()),
-                answer -> answer.hasRegionError() ? answer.getRegionError() : null)
+                response -> response.hasRegionError() ? response.getRegionError() : null)
             .answer()
         != null;
   }
@@ -263,7 +270,7 @@ public final class TwoSitesSim {
       }
       case 1 -> cutSites();
       case 2 -> {
-        for (int i = east; i < cluster.size(); i++) {
+        for (int i = primaryStores; i < cluster.size(); i++) {
           if (cluster.isUp(i)) {
             cluster.crash(i);
           }
@@ -287,8 +294,8 @@ public final class TwoSitesSim {
   }
 
   private void cutSites() {
-    for (int i = 0; i < east; i++) {
-      for (int j = east; j < cluster.size(); j++) {
+    for (int i = 0; i < primaryStores; i++) {
+      for (int j = primaryStores; j < cluster.size(); j++) {
         cluster.network().cutBoth(cluster.storeId(i), cluster.storeId(j));
       }
     }
@@ -299,38 +306,38 @@ public final class TwoSitesSim {
     if (!regions.isEmpty()) {
       long to = cluster.storeId(random.nextInt(cluster.size()));
       RegionInfo region = regions.get(random.nextInt(regions.size()));
-      placement.order(new AdminOperators.TransferLeader(region.id(), to));
+      placement.startAdminOperator(new AdminOperators.TransferLeader(region.id(), to));
     }
   }
 
   /** Loses the primary data center, often after cutting it off for its last seconds. */
-  private void loseEast() {
+  private void losePrimarySite() {
     if (random.nextBoolean()) {
       cutSites();
       transferLeader();
-      world.run(world.now() + random.nextLong(CUT_NANOS_MAX));
+      world.run(world.now() + random.nextLong(MAX_PARTITION_NANOS));
     }
     world.abandon();
     for (int i = 0; i < cluster.size(); i++) {
-      if (cluster.isUp(i) && (i < east || random.nextBoolean())) {
+      if (cluster.isUp(i) && (i < primaryStores || random.nextBoolean())) {
         cluster.crash(i);
       }
     }
     cluster.network().heal();
-    startAll(east);
+    startAll(primaryStores);
   }
 
   // Recovery and checks.
 
-  private void recoverWest() {
+  private void recoverDrSite() {
     Set<Long> lost = new TreeSet<>();
-    for (int i = 0; i < east; i++) {
+    for (int i = 0; i < primaryStores; i++) {
       lost.add(cluster.storeId(i));
     }
     world.onStep(() -> {});
     world.run(world.now() + 2 * TIMEOUT_SECONDS * SimWorld.SECOND);
-    var recovery = placement.lead().cluster().recovery();
-    recovery.begin(lost, CALM_NANOS / SimWorld.SECOND, false);
+    var recovery = placement.ensureLeader().cluster().recovery();
+    recovery.begin(lost, RECOVERY_TIMEOUT_NANOS / SimWorld.SECOND, false);
     require(runUntil(() -> !recovery.isRunning()), "the recovery does not end");
     require(
         runUntil(() ->
@@ -339,24 +346,25 @@ public final class TwoSitesSim {
         "regions of the second data center have no leader");
   }
 
-  private void judge(DRAutoSyncState last) {
-    List<String> wrong = new ArrayList<>();
+  private void checkInvariants(DRAutoSyncState last) {
+    List<String> violations = new ArrayList<>();
     for (List<String> writes : acknowledged) {
-      world.start("reader", self -> read(self, writes, wrong));
+      world.start("reader", self -> read(self, writes, violations));
     }
-    require(world.runToEnd(world.now() + CALM_NANOS), "the final reads get no responses");
-    require(wrong.isEmpty(), "lost in state " + last + ": " + wrong);
+    require(
+        world.runToEnd(world.now() + RECOVERY_TIMEOUT_NANOS), "the final reads get no responses");
+    require(violations.isEmpty(), "lost in state " + last + ": " + violations);
   }
 
-  private void read(Fiber self, List<String> writes, List<String> wrong) {
+  private void read(Fiber self, List<String> writes, List<String> violations) {
     String missing = null;
     for (String key : writes) {
       boolean found = exists(self, key);
-      if (!found && promised.contains(key)) {
-        wrong.add(key);
+      if (!found && guaranteed.contains(key)) {
+        violations.add(key);
       }
       if (found && missing != null && caughtUp) {
-        wrong.add(missing + ", but not " + key);
+        violations.add(missing + ", but not " + key);
       }
       missing = found ? missing : key;
     }
@@ -364,21 +372,21 @@ public final class TwoSitesSim {
 
   private boolean exists(Fiber self, String key) {
     ByteString bytes = ByteString.copyFromUtf8(key);
-    var answer =
+    var result =
         world
             .call(
                 self,
                 bytes.toByteArray(),
-                world.now() + CALM_NANOS,
+                world.now() + RECOVERY_TIMEOUT_NANOS,
                 true,
                 (storage, context) ->
                     storage
                         .raw()
                         .get(RawGetRequest.newBuilder().setContext(context).setKey(bytes).build()),
-                got -> got.hasRegionError() ? got.getRegionError() : null)
+                response -> response.hasRegionError() ? response.getRegionError() : null)
             .answer();
-    require(answer != null, "no response for " + key);
-    return answer != null
-        && Bytes.compare(answer.getValue().toByteArray(), bytes.toByteArray()) == 0;
+    require(result != null, "no response for " + key);
+    return result != null
+        && Bytes.compare(result.getValue().toByteArray(), bytes.toByteArray()) == 0;
   }
 }

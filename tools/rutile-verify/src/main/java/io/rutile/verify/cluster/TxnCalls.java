@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 /** The RPCs with which a simulated client commits transactions and resolves locks. */
 final class TxnCalls {
   private static final long LOCK_WAIT_NANOS = 500 * World.MILLI;
-  private static final int NEWEST_ONE_IN = 12;
+  private static final int MAX_TS_READ_ONE_IN = 12;
 
   /** Thrown when the client times out and does not know the outcome. */
   static final class GivenUp extends RuntimeException {
@@ -66,7 +66,7 @@ final class TxnCalls {
 
   /** Reads a key, often by replica read, and sometimes after a read at the maximum timestamp. */
   Optional<String> get(String key, long timestamp, long untilNanos) {
-    if (world.chance(NEWEST_ONE_IN)) {
+    if (world.chance(MAX_TS_READ_ONE_IN)) {
       read(key, TimeStamp.MAX, true, untilNanos);
     }
     boolean anyReplica = world.chance(2);
@@ -107,11 +107,11 @@ final class TxnCalls {
   boolean inOneRegion(Collection<String> keys) {
     Set<Long> regions = new HashSet<>();
     for (String key : keys) {
-      RegionInfo where = world.locate(regionKey(key));
-      if (where == null) {
+      RegionInfo region = world.locate(regionKey(key));
+      if (region == null) {
         return false;
       }
-      regions.add(where.id());
+      regions.add(region.id());
     }
     return regions.size() == 1;
   }
@@ -181,15 +181,15 @@ final class TxnCalls {
   }
 
   /** Returns a transaction's commit ts according to its primary, or 0. Has no side effects. */
-  long commitOf(String primary, long startTs, long untilNanos) {
-    CheckTxnStatusResponse status = check(checkOf(primary, startTs), untilNanos);
+  long queryCommitTs(String primary, long startTs, long untilNanos) {
+    CheckTxnStatusResponse status = checkTxnStatus(statusRequest(primary, startTs), untilNanos);
     return status.hasError() ? 0 : status.getCommitVersion();
   }
 
   /** Resolves every lock on a key that is not newer than {@code maxTs}. */
   void resolveAll(String key, long maxTs, long untilNanos) {
     while (true) {
-      ScanLockResponse found =
+      ScanLockResponse response =
           ask(
               key,
               untilNanos,
@@ -202,12 +202,12 @@ final class TxnCalls {
                           .setEndKey(Latin1.wire(key + '\0'))
                           .build()),
               a -> a.hasRegionError() ? a.getRegionError() : null);
-      if (found.hasError()) {
-        resolve(found.getError().getLocked(), untilNanos);
-      } else if (found.getLocksCount() == 0) {
+      if (response.hasError()) {
+        resolve(response.getError().getLocked(), untilNanos);
+      } else if (response.getLocksCount() == 0) {
         return;
       } else {
-        resolve(found.getLocks(0), untilNanos);
+        resolve(response.getLocks(0), untilNanos);
       }
     }
   }
@@ -219,17 +219,18 @@ final class TxnCalls {
       if (status.getLockTtl() == 0) {
         return status.getCommitVersion();
       }
-      decideBySecondaries(status.getLockInfo(), untilNanos);
+      resolveAsyncCommit(status.getLockInfo(), untilNanos);
     }
   }
 
-  private static CheckTxnStatusRequest.Builder checkOf(String primary, long startTs) {
+  private static CheckTxnStatusRequest.Builder statusRequest(String primary, long startTs) {
     return CheckTxnStatusRequest.newBuilder()
         .setPrimaryKey(Latin1.wire(primary))
         .setLockTs(startTs);
   }
 
-  private CheckTxnStatusResponse check(CheckTxnStatusRequest.Builder request, long untilNanos) {
+  private CheckTxnStatusResponse checkTxnStatus(
+      CheckTxnStatusRequest.Builder request, long untilNanos) {
     return ask(
         Latin1.text(request.getPrimaryKey()),
         untilNanos,
@@ -238,12 +239,12 @@ final class TxnCalls {
   }
 
   private CheckTxnStatusResponse status(
-      String primary, long startTs, long currentTs, boolean twoPhases, long untilNanos) {
+      String primary, long startTs, long currentTs, boolean forceSyncCommit, long untilNanos) {
     CheckTxnStatusResponse response =
-        check(
-            checkOf(primary, startTs)
+        checkTxnStatus(
+            statusRequest(primary, startTs)
                 .setCurrentTs(currentTs)
-                .setForceSyncCommit(twoPhases)
+                .setForceSyncCommit(forceSyncCommit)
                 .setRollbackIfNotExist(true),
             untilNanos);
     if (response.hasError()) {
@@ -260,25 +261,25 @@ final class TxnCalls {
       throw new GivenUp();
     }
     if (lock.getSharedLockInfosCount() > 0) {
-      return lock.getSharedLockInfosList().stream().allMatch(one -> resolve(one, untilNanos));
+      return lock.getSharedLockInfosList().stream().allMatch(holder -> resolve(holder, untilNanos));
     }
     long current = world.timestamp();
     String primary = Latin1.text(lock.getPrimaryLock());
     CheckTxnStatusResponse status =
         status(primary, lock.getLockVersion(), current, false, untilNanos);
     if (status.getLockTtl() == 0 && lock.getLockType() == Op.PessimisticLock) {
-      unlock(lock, untilNanos);
+      pessimisticRollback(lock, untilNanos);
       return true;
     }
     if (status.getLockTtl() == 0) {
-      finish(lock, status.getCommitVersion(), untilNanos);
+      resolveLock(lock, status.getCommitVersion(), untilNanos);
       return true;
     }
     boolean expired =
         TimeStamp.physicalMillis(lock.getLockVersion()) + status.getLockTtl()
             < TimeStamp.physicalMillis(current);
     if (expired && status.getLockInfo().getUseAsyncCommit()) {
-      decideBySecondaries(status.getLockInfo(), untilNanos);
+      resolveAsyncCommit(status.getLockInfo(), untilNanos);
       return true;
     }
     self.sleep(LOCK_WAIT_NANOS);
@@ -306,15 +307,15 @@ final class TxnCalls {
    */
   boolean push(LockInfo lock, long readTs, long untilNanos) {
     CheckTxnStatusRequest.Builder request =
-        checkOf(Latin1.text(lock.getPrimaryLock()), lock.getLockVersion())
+        statusRequest(Latin1.text(lock.getPrimaryLock()), lock.getLockVersion())
             .setCallerStartTs(readTs)
             .setCurrentTs(world.timestamp());
     return lock.getMinCommitTs() != 0
         && !lock.getUseAsyncCommit()
-        && check(request, untilNanos).getAction() == Action.MinCommitTSPushed;
+        && checkTxnStatus(request, untilNanos).getAction() == Action.MinCommitTSPushed;
   }
 
-  private void unlock(LockInfo lock, long untilNanos) {
+  private void pessimisticRollback(LockInfo lock, long untilNanos) {
     PessimisticRollbackRequest.Builder request =
         PessimisticRollbackRequest.newBuilder()
             .setStartVersion(lock.getLockVersion())
@@ -331,11 +332,11 @@ final class TxnCalls {
    * Resolves an abandoned async commit, which is committed if all its locks exist. A key without a
    * lock is rolled back. If a lock shows a fallback to 2PC, the primary decides instead.
    */
-  private void decideBySecondaries(LockInfo primary, long untilNanos) {
+  private void resolveAsyncCommit(LockInfo primary, long untilNanos) {
     long startTs = primary.getLockVersion();
     long commitTs = primary.getMinCommitTs();
     for (ByteString key : primary.getSecondariesList()) {
-      CheckSecondaryLocksResponse found =
+      CheckSecondaryLocksResponse response =
           ask(
               Latin1.text(key),
               untilNanos,
@@ -347,24 +348,24 @@ final class TxnCalls {
                           .setStartVersion(startTs)
                           .build()),
               a -> a.hasRegionError() ? a.getRegionError() : null);
-      if (found.hasError()) {
-        throw new IllegalStateException("cannot check a secondary: " + found);
+      if (response.hasError()) {
+        throw new IllegalStateException("cannot check a secondary: " + response);
       }
-      if (found.getLocksCount() == 0) {
-        commitTs = found.getCommitTs();
+      if (response.getLocksCount() == 0) {
+        commitTs = response.getCommitTs();
         break;
       }
-      if (!found.getLocks(0).getUseAsyncCommit()) {
+      if (!response.getLocks(0).getUseAsyncCommit()) {
         status(Latin1.text(primary.getKey()), startTs, TimeStamp.MAX, true, untilNanos);
         return;
       }
-      commitTs = Math.max(commitTs, found.getLocks(0).getMinCommitTs());
+      commitTs = Math.max(commitTs, response.getLocks(0).getMinCommitTs());
     }
     world.probes.hit(
         commitTs > 0 ? "async commit found committed" : "async commit found incomplete");
-    finish(primary, commitTs, untilNanos);
+    resolveLock(primary, commitTs, untilNanos);
     for (ByteString key : primary.getSecondariesList()) {
-      finish(primary.toBuilder().setKey(key).build(), commitTs, untilNanos);
+      resolveLock(primary.toBuilder().setKey(key).build(), commitTs, untilNanos);
     }
   }
 
@@ -375,7 +376,7 @@ final class TxnCalls {
    * was a deletion that GC has since removed, the client infers the wrong outcome, or finds neither
    * lock nor commit. Its request then fails, and it reads again.
    */
-  private void finish(LockInfo lock, long commitTs, long untilNanos) {
+  private void resolveLock(LockInfo lock, long commitTs, long untilNanos) {
     world.probes.hit(commitTs > 0 ? "lock resolved by commit" : "lock resolved by rollback");
     ResolveLockResponse resolved =
         ask(
@@ -391,9 +392,9 @@ final class TxnCalls {
                         .build()),
             a -> a.hasRegionError() ? a.getRegionError() : null);
     KeyError error = resolved.getError();
-    boolean late =
+    boolean alreadyResolved =
         commitTs == 0 ? error.getAbort().startsWith("Committed") : error.hasTxnLockNotFound();
-    if (resolved.hasError() && !late) {
+    if (resolved.hasError() && !alreadyResolved) {
       throw new IllegalStateException("a lock could not be resolved: " + resolved);
     }
   }

@@ -111,9 +111,9 @@ abstract class World {
   }
 
   private void stepOnce(long latestNanos) {
-    boolean ran = clients.turn();
-    ran |= daemons.turn();
-    long wake = Math.min(clients.nextTurnNanos(), daemons.nextTurnNanos());
+    boolean ran = clients.runOnce();
+    ran |= daemons.runOnce();
+    long wake = Math.min(clients.nextRunNanos(), daemons.nextRunNanos());
     advance(ran ? now() : Math.min(latestNanos, wake));
   }
 

@@ -18,13 +18,14 @@ public final class PairCounts {
    *
    * @throws AssertionError if the table does not allow that outcome
    */
-  void note(Change change, View view, Verdict found, Object evidence) {
+  void note(Change change, View view, Verdict observed, Object evidence) {
     Pair pair = new Pair(change, view);
     Verdict allowed = PairTable.verdict(pair);
-    if (found != allowed && found != Verdict.CHECKED) {
-      throw new AssertionError(pair + " must be " + allowed + ", not " + found + ": " + evidence);
+    if (observed != allowed && observed != Verdict.CHECKED) {
+      throw new AssertionError(
+          pair + " must be " + allowed + ", not " + observed + ": " + evidence);
     }
-    if (allowed != Verdict.REFUSED || found == Verdict.REFUSED) {
+    if (allowed != Verdict.REFUSED || observed == Verdict.REFUSED) {
       counts.merge(pair, 1L, Long::sum);
     }
   }

@@ -152,7 +152,7 @@ public final class ChaosProxy implements AutoCloseable {
         OutputStream out = sink.getOutputStream();
         int read = in.read(chunk);
         while (read >= 0) {
-          hold();
+          applyLinkFaults();
           out.write(chunk, 0, read);
           read = in.read(chunk);
         }
@@ -163,7 +163,7 @@ public final class ChaosProxy implements AutoCloseable {
       }
     }
 
-    private void hold() {
+    private void applyLinkFaults() {
       long delay = links.delayMillis(from, server);
       if (delay > 0) {
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(delay));

@@ -32,13 +32,13 @@ final class ClassArchive {
             distribution.resolveSibling("classes.lock"),
             StandardOpenOption.CREATE,
             StandardOpenOption.WRITE)) {
-      if (isOlder(archive, distribution.resolve("lib"))) {
+      if (isOutdated(archive, distribution.resolve("lib"))) {
         // The lock lasts until the channel is closed.
         if (channel.tryLock() == null) {
           return ""; // Another JVM is writing the archive. Starting without it is faster than
           // waiting.
         }
-        make(archive);
+        create(archive);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -55,14 +55,14 @@ final class ClassArchive {
   }
 
   /** Whether the archive is missing or older than a jar. */
-  private static boolean isOlder(Path archive, Path jars) {
-    long made = archive.toFile().lastModified();
+  private static boolean isOutdated(Path archive, Path jars) {
+    long archiveMillis = archive.toFile().lastModified();
     File[] files = jars.toFile().listFiles();
     if (files == null) {
       throw new IllegalStateException("the distribution is not built: " + jars);
     }
     for (File jar : files) {
-      if (jar.lastModified() > made) {
+      if (jar.lastModified() > archiveMillis) {
         return true;
       }
     }
@@ -70,15 +70,15 @@ final class ClassArchive {
   }
 
   /** Runs a playground, whose JVM writes the archive at exit. */
-  private static void make(Path archive) throws IOException {
-    Path written = archive.resolveSibling("classes.new");
+  private static void create(Path archive) throws IOException {
+    Path tempArchive = archive.resolveSibling("classes.new");
     Map<String, String> options =
         Map.of(
             RutileProcess.JAVA_OPTIONS,
-            "-XX:ArchiveClassesAtExit=" + relative(written) + " -Xlog:cds*=off");
+            "-XX:ArchiveClassesAtExit=" + relative(tempArchive) + " -Xlog:cds*=off");
     try (Playground playground = Playground.start(Files.createTempDirectory("classes"), options)) {
       playground.process().stop(Duration.ofMinutes(3)); // writing the archive takes a while
     }
-    Files.move(written, archive, StandardCopyOption.REPLACE_EXISTING);
+    Files.move(tempArchive, archive, StandardCopyOption.REPLACE_EXISTING);
   }
 }

@@ -27,11 +27,11 @@ import java.util.stream.Stream;
 public final class ClusterProcesses implements AutoCloseable {
   public static final long ELECTION_MILLIS = 1_000;
 
-  private static final Duration START_MAX = Duration.ofMinutes(5);
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
   private static final String PD = "pd";
   private static final Pattern NAME = Pattern.compile("\"name\"\\s*:\\s*\"([^\"]+)\"");
   private static final ServerJvm JVM =
-      new ServerJvm("256m", "-XX:+UseSerialGC" + RutileProcess.compiler());
+      new ServerJvm("256m", "-XX:+UseSerialGC" + RutileProcess.compilerOptions());
   private static final String CONFIG =
       """
       [storage]
@@ -264,9 +264,9 @@ public final class ClusterProcesses implements AutoCloseable {
         "PD has a leader",
         () -> {
           for (ServerProcess member : pds) {
-            Matcher name = NAME.matcher(page(member, "/pd/api/v1/leader"));
+            Matcher name = NAME.matcher(fetchBody(member, "/pd/api/v1/leader"));
             if (name.find()) {
-              found[0] = pds.stream().map(each -> each.name).toList().indexOf(name.group(1));
+              found[0] = pds.stream().map(server -> server.name).toList().indexOf(name.group(1));
               return pds.get(found[0]).isAlive();
             }
           }
@@ -275,7 +275,7 @@ public final class ClusterProcesses implements AutoCloseable {
     return found[0];
   }
 
-  private String page(ServerProcess member, String path) {
+  private String fetchBody(ServerProcess member, String path) {
     try {
       return http.fetch("GET", member.httpAddress(), path).body();
     } catch (IOException e) {
@@ -343,7 +343,7 @@ public final class ClusterProcesses implements AutoCloseable {
   public void awaitPd(int member) {
     await(
         pds.get(member).name + " reports a leader",
-        () -> NAME.matcher(page(pds.get(member), "/pd/api/v1/leader")).find());
+        () -> NAME.matcher(fetchBody(pds.get(member), "/pd/api/v1/leader")).find());
   }
 
   private void awaitServing(int index) {
@@ -366,16 +366,16 @@ public final class ClusterProcesses implements AutoCloseable {
     }
   }
 
-  public void await(String what, BooleanSupplier condition) {
-    await(what, START_MAX, condition);
+  public void await(String description, BooleanSupplier condition) {
+    await(description, START_TIMEOUT, condition);
   }
 
-  public void await(String what, Duration timeout, BooleanSupplier condition) {
+  public void await(String description, Duration timeout, BooleanSupplier condition) {
     long deadline = System.nanoTime() + timeout.toNanos();
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - deadline > 0) {
         throw new IllegalStateException(
-            "timed out waiting until: " + what + "; logs in " + directory);
+            "timed out waiting until: " + description + "; logs in " + directory);
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
     }

@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
 public final class Playground implements AutoCloseable {
 
   /** Long enough that only a hang reaches it, however busy the machine is. */
-  private static final Duration START_MAX = Duration.ofMinutes(5);
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
 
   private static final Pattern UP = Pattern.compile("\"state_name\"\\s*:\\s*\"Up\"");
 
@@ -58,12 +58,13 @@ public final class Playground implements AutoCloseable {
    * command.
    */
   public static Playground start(Path directory, int stores, String... options) {
-    return served(new Playground(directory, stores, List.of(options), RutileProcess::start));
+    return awaitServingOrClose(
+        new Playground(directory, stores, List.of(options), RutileProcess::start));
   }
 
   /** Starts a playground with one store, without the default JVM options of tests. */
   static Playground start(Path directory, Map<String, String> environment) {
-    return served(
+    return awaitServingOrClose(
         new Playground(
             directory,
             1,
@@ -71,7 +72,7 @@ public final class Playground implements AutoCloseable {
             (log, arguments) -> RutileProcess.launch(log, arguments, environment)));
   }
 
-  private static Playground served(Playground playground) {
+  private static Playground awaitServingOrClose(Playground playground) {
     try {
       playground.awaitServing();
     } catch (RuntimeException e) {
@@ -109,15 +110,15 @@ public final class Playground implements AutoCloseable {
     stores().forEach(store -> RutileProcess.signal(store.pid(), "QUIT"));
   }
 
-  public void await(String what, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + START_MAX.toNanos();
+  public void await(String description, BooleanSupplier condition) {
+    long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
     while (!condition.getAsBoolean()) {
       if (!process.alive()) {
         throw new IllegalStateException("playground ended:\n" + process.output());
       }
       if (System.nanoTime() - deadline > 0) {
         throw new IllegalStateException(
-            "timed out waiting until: " + what + "\n" + process.output());
+            "timed out waiting until: " + description + "\n" + process.output());
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
     }
@@ -143,10 +144,10 @@ public final class Playground implements AutoCloseable {
 
   /** Waits until PD and all stores serve. */
   public void awaitServing() {
-    await("all stores serve", this::serving);
+    await("all stores serve", this::isServing);
   }
 
-  private boolean serving() {
+  private boolean isServing() {
     try {
       HttpResponse<String> stores = http.fetch("GET", pdEndpoint(), "/pd/api/v1/stores");
       if (stores.statusCode() != 200 || UP.matcher(stores.body()).results().count() < this.stores) {

@@ -33,15 +33,16 @@ public final class RutileProcess implements AutoCloseable {
 
   /** Starts {@code rutile} with {@code arguments}; its output is appended to {@code log}. */
   public static RutileProcess start(Path log, List<String> arguments) {
-    return start(log, arguments, Map.of(JAVA_OPTIONS, compiler()));
+    return start(log, arguments, Map.of(JAVA_OPTIONS, compilerOptions()));
   }
 
   /** Starts a process with extra environment variables, which also select its JIT compilers. */
   public static RutileProcess start(
       Path log, List<String> arguments, Map<String, String> environment) {
-    Map<String, String> all = new HashMap<>(environment);
-    all.merge(JAVA_OPTIONS, ClassArchive.options(Distribution.home()), RutileProcess::join);
-    return launch(log, arguments, all);
+    Map<String, String> mergedEnvironment = new HashMap<>(environment);
+    mergedEnvironment.merge(
+        JAVA_OPTIONS, ClassArchive.options(Distribution.home()), RutileProcess::join);
+    return launch(log, arguments, mergedEnvironment);
   }
 
   /** Starts a process without adding any JVM options. */
@@ -71,7 +72,7 @@ public final class RutileProcess implements AutoCloseable {
    * Returns the JIT options for a server, which follow those of the test's JVM. In CI's short
    * nightly run a server lives only for seconds, so C2 would take much of its CPU time.
    */
-  static String compiler() {
+  static String compilerOptions() {
     if (Long.getLong("rutile.night.seconds", 1) == 0) {
       return " -XX:TieredStopAtLevel=1";
     }
@@ -81,8 +82,8 @@ public final class RutileProcess implements AutoCloseable {
         .collect(Collectors.joining());
   }
 
-  private static String join(String options, String more) {
-    return options + " " + more;
+  private static String join(String options, String extraOptions) {
+    return options + " " + extraOptions;
   }
 
   /** The launcher of the assembled distribution. */

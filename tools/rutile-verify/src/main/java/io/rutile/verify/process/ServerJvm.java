@@ -10,19 +10,19 @@ import java.util.Map;
  */
 public record ServerJvm(String heap, String options) {
   /** Uses the launcher's default options: tuned G1 and both compilers. */
-  public static ServerJvm shipped(String heap) {
+  public static ServerJvm production(String heap) {
     return new ServerJvm(heap, "");
   }
 
   /**
    * Uses Serial GC and C1, which take the least CPU time in a server that lives only for seconds.
    */
-  public static ServerJvm cheap(String heap) {
+  public static ServerJvm lightweight(String heap) {
     return new ServerJvm(heap, "-XX:+UseSerialGC -XX:TieredStopAtLevel=1");
   }
 
-  public ServerJvm with(String more) {
-    return new ServerJvm(heap, options + " " + more);
+  public ServerJvm with(String extraOptions) {
+    return new ServerJvm(heap, options + " " + extraOptions);
   }
 
   Map<String, String> environment() {

@@ -27,7 +27,7 @@ public final class SocketOwners {
     try {
       for (String inode : inodes(port)) {
         for (Map.Entry<String, Long> process : pids.entrySet()) {
-          if (holds(process.getValue(), "socket:[" + inode + "]")) {
+          if (ownsSocket(process.getValue(), "socket:[" + inode + "]")) {
             return process.getKey();
           }
         }
@@ -55,7 +55,7 @@ public final class SocketOwners {
     return found;
   }
 
-  private static boolean holds(long pid, String socket) {
+  private static boolean ownsSocket(long pid, String socket) {
     try (DirectoryStream<Path> descriptors =
         Files.newDirectoryStream(Path.of("/proc/" + pid + "/fd"))) {
       for (Path descriptor : descriptors) {

@@ -13,16 +13,16 @@ import java.util.random.RandomGenerator;
 
 /** Injects random faults and admin operations into a {@link RaftSim}. */
 final class FaultInjector {
-  private static final int DOWN_TICKS_MAX = 60;
+  private static final int MAX_DOWN_TICKS = 60;
   private static final int QUICK_RESTART_TICKS = 2;
-  private static final int CUT_TICKS_MAX = 60;
-  private static final int PAUSE_TICKS_MAX = 30;
-  private static final int HANG_TICKS_MAX = 20;
+  private static final int MAX_PARTITION_TICKS = 60;
+  private static final int MAX_PAUSE_TICKS = 30;
+  private static final int MAX_HANG_TICKS = 20;
 
   private final RaftSim sim;
   private final SimOptions options;
   private final RandomGenerator random;
-  private boolean over;
+  private boolean stopped;
   private long crashes;
   private long confChanges;
   private long transfers;
@@ -45,7 +45,7 @@ final class FaultInjector {
     return transfers;
   }
 
-  void begin() {
+  void start() {
     List<Runnable> kinds = new ArrayList<>();
     add(kinds, options.crashes(), this::crash);
     add(kinds, options.crashes(), this::restartAllButOne);
@@ -57,7 +57,7 @@ final class FaultInjector {
     add(kinds, options.compaction(), this::compact);
     add(kinds, options.compaction(), this::delaySnapshots);
     kinds.add(this::hangDisk);
-    kinds.add(this::coolCache);
+    kinds.add(this::toggleColdCache);
     kinds.add(this::campaign);
     schedule(kinds);
   }
@@ -72,18 +72,18 @@ final class FaultInjector {
     sim.clock.after(
         1 + random.nextInt(12 * SimOptions.TICK),
         () -> {
-          if (!over) {
+          if (!stopped) {
             kinds.get(random.nextInt(kinds.size())).run();
             schedule(kinds);
           }
         });
   }
 
-  void end() {
-    over = true;
+  void stop() {
+    stopped = true;
   }
 
-  private SimNode anyNode() {
+  private SimNode randomNode() {
     return sim.nodes.get(random.nextInt(sim.nodes.size()));
   }
 
@@ -92,10 +92,10 @@ final class FaultInjector {
   }
 
   private void crash() {
-    crash(anyNode(), random.nextBoolean() ? QUICK_RESTART_TICKS : DOWN_TICKS_MAX);
+    crash(randomNode(), random.nextBoolean() ? QUICK_RESTART_TICKS : MAX_DOWN_TICKS);
   }
 
-  private void crash(SimNode node, int downTicksMax) {
+  private void crash(SimNode node, int maxDownTicks) {
     if (!node.isUp()) {
       return;
     }
@@ -103,7 +103,7 @@ final class FaultInjector {
     crashes++;
     node.crash();
     sim.clock.after(
-        (long) random.nextInt(downTicksMax) * SimOptions.TICK + 1,
+        (long) random.nextInt(maxDownTicks) * SimOptions.TICK + 1,
         () -> {
           if (!node.isUp()) {
             node.pausedUntil = 0;
@@ -115,9 +115,9 @@ final class FaultInjector {
 
   /** Quickly restarts all nodes but one, then makes a random node campaign. */
   private void restartAllButOne() {
-    long spared = anyNode().id;
+    long survivorId = randomNode().id;
     for (SimNode node : sim.nodes) {
-      if (node.id != spared) {
+      if (node.id != survivorId) {
         crash(node, 1);
       }
     }
@@ -127,8 +127,8 @@ final class FaultInjector {
   /** Cuts one link one way, or isolates a node, or splits the group. */
   private void partition() {
     int kind = random.nextInt(3);
-    long a = anyNode().id;
-    long b = anyNode().id;
+    long a = randomNode().id;
+    long b = randomNode().id;
     int side = random.nextInt(1 << sim.nodes.size());
     for (SimNode from : sim.nodes) {
       for (SimNode to : sim.nodes) {
@@ -145,39 +145,39 @@ final class FaultInjector {
     }
     sim.trace(11, kind);
     sim.clock.after(
-        (long) random.nextInt(CUT_TICKS_MAX) * SimOptions.TICK, () -> sim.network.heal());
+        (long) random.nextInt(MAX_PARTITION_TICKS) * SimOptions.TICK, () -> sim.network.heal());
   }
 
   private void pause() {
-    SimNode node = anyNode();
-    node.pausedUntil = sim.clock.now() + (long) random.nextInt(PAUSE_TICKS_MAX) * SimOptions.TICK;
+    SimNode node = randomNode();
+    node.pausedUntil = sim.clock.now() + (long) random.nextInt(MAX_PAUSE_TICKS) * SimOptions.TICK;
     sim.trace(12, node.id);
   }
 
   /** Stalls the log writes of a node, usually the leader, and may crash it during the stall. */
   private void hangDisk() {
     SimNode leader = sim.leader();
-    SimNode node = leader == null || random.nextInt(4) == 0 ? anyNode() : leader;
-    int length = 1 + random.nextInt(HANG_TICKS_MAX * SimOptions.TICK);
+    SimNode node = leader == null || random.nextInt(4) == 0 ? randomNode() : leader;
+    int length = 1 + random.nextInt(MAX_HANG_TICKS * SimOptions.TICK);
     node.diskHangsUntil = sim.clock.now() + length;
     sim.trace(14, node.id);
     if (options.crashes() && random.nextBoolean()) {
       sim.clock.after(
           random.nextInt(length),
           () -> {
-            if (!over) {
+            if (!stopped) {
               crash(node, QUICK_RESTART_TICKS);
             }
           });
     }
   }
 
-  private void coolCache() {
-    anyNode().disk.setCold(random.nextBoolean());
+  private void toggleColdCache() {
+    randomNode().disk.setCold(random.nextBoolean());
   }
 
   private void changeMembers() {
-    SimNode node = anyNode();
+    SimNode node = randomNode();
     if (!isRunning(node) || !node.raft().isLeader()) {
       return;
     }
@@ -196,10 +196,10 @@ final class FaultInjector {
     try {
       raft.proposeConfChange(ByteString.EMPTY, change.build());
       confChanges++;
-    } catch (ProposalDroppedException dropped) {
-      sim.trace(13, dropped.reason().ordinal());
+    } catch (ProposalDroppedException e) {
+      sim.trace(13, e.reason().ordinal());
     }
-    sim.pump(node);
+    sim.processReadys(node);
   }
 
   private ConfChangeSingle randomChange() {
@@ -209,15 +209,15 @@ final class FaultInjector {
           case 1 -> ConfChangeType.AddLearnerNode;
           default -> ConfChangeType.AddNode;
         };
-    return ConfChangeSingle.newBuilder().setChangeType(type).setNodeId(anyNode().id).build();
+    return ConfChangeSingle.newBuilder().setChangeType(type).setNodeId(randomNode().id).build();
   }
 
   private void transfer() {
-    SimNode node = anyNode();
+    SimNode node = randomNode();
     if (isRunning(node)) {
       transfers++;
-      node.raft().transferLeader(anyNode().id);
-      sim.pump(node);
+      node.raft().transferLeader(randomNode().id);
+      sim.processReadys(node);
     }
   }
 
@@ -232,14 +232,14 @@ final class FaultInjector {
   }
 
   private void delaySnapshots() {
-    anyNode().disk.setSnapshotReady(random.nextBoolean());
+    randomNode().disk.setSnapshotReady(random.nextBoolean());
   }
 
   private void campaign() {
-    SimNode node = anyNode();
+    SimNode node = randomNode();
     if (isRunning(node)) {
       node.raft().campaign();
-      sim.pump(node);
+      sim.processReadys(node);
     }
   }
 }

@@ -2,9 +2,9 @@ package io.rutile.verify.raft;
 
 import static io.rutile.base.mutant.Mutations.doNothing;
 import static io.rutile.base.mutant.Mutations.dropAssignment;
-import static io.rutile.base.mutant.Mutations.insteadOfMin;
 import static io.rutile.base.mutant.Mutations.readAsZero;
 import static io.rutile.base.mutant.Mutations.replaceBody;
+import static io.rutile.base.mutant.Mutations.replaceMinWithOperand;
 import static io.rutile.base.mutant.Mutations.returnBoolean;
 
 import io.rutile.base.mutant.Mutant;
@@ -59,7 +59,7 @@ public final class RaftMutants {
         new Mutant(
             "restart forgets the leader's lease",
             CORE + "RaftConfig$Builder",
-            "mayOweLease",
+            "mayBeBoundByLease",
             replaceBody(code -> code.aload(0).areturn())),
         new Mutant(
             "joint commitment counted as simple",
@@ -85,14 +85,14 @@ public final class RaftMutants {
         new Mutant("second vote in a term", CORE + "Elections", "mayVoteFor", returnBoolean(true)),
         new Mutant(
             "commit index from beyond the append",
-            CORE + "Following",
+            CORE + "FollowerReplication",
             "onAppend",
-            insteadOfMin(true)),
+            replaceMinWithOperand(true)),
         new Mutant(
             "heartbeat carries a commit index beyond the match",
             CORE + "Reads",
             "sendHeartbeat",
-            insteadOfMin(false)),
+            replaceMinWithOperand(false)),
         new Mutant(
             "read before the first commit of the term",
             CORE + "PeerState",
@@ -100,7 +100,7 @@ public final class RaftMutants {
             returnBoolean(true)),
         new Mutant(
             "snapshot without its members",
-            CORE + "Following",
+            CORE + "FollowerReplication",
             "restore",
             dropAssignment("configuration")),
         new Mutant(

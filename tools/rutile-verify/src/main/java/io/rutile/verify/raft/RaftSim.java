@@ -41,8 +41,8 @@ public final class RaftSim {
       long electionTicks) {}
 
   private static final int LEADER_WITHIN_ELECTION_TIMEOUTS = 20;
-  private static final int CALM_WORK_TICKS = 50;
-  private static final int AGREEMENT_TICKS_MAX = 300;
+  private static final int FAULT_FREE_TICKS = 50;
+  private static final int MAX_CONVERGENCE_TICKS = 300;
 
   final SimClock clock = new SimClock();
   final SimOptions options;
@@ -56,7 +56,7 @@ public final class RaftSim {
   private long traceHash;
   private long requests;
   private long snapshots;
-  private boolean calm;
+  private boolean faultsStopped;
   private boolean clientsStopped;
 
   private RaftSim(long seed) {
@@ -64,7 +64,8 @@ public final class RaftSim {
     SplittableRandom source = new SplittableRandom(seed);
     this.options = SimOptions.random(source);
     this.random = source.split();
-    this.network = new SimNetwork(clock, options, source.split(), this::receive, this::lost);
+    this.network =
+        new SimNetwork(clock, options, source.split(), this::receive, this::onMessageLost);
     ConfState.Builder members = ConfState.newBuilder();
     for (long id = 1; id <= options.voters(); id++) {
       members.addVoters(id);
@@ -91,17 +92,17 @@ public final class RaftSim {
       return sim.run(faultTicks);
     } catch (SimViolation violation) {
       throw new SimViolation(sim.describe(violation), violation);
-    } catch (RuntimeException broken) {
-      throw new SimViolation(sim.describe(broken), broken);
+    } catch (RuntimeException e) {
+      throw new SimViolation(sim.describe(e), e);
     }
   }
 
-  private String describe(Throwable broken) {
+  private String describe(Throwable failure) {
     StringBuilder text =
         new StringBuilder(
             Texts.format(
                 "seed %d, event %d, virtual time %d, %s: %s",
-                seed, events, clock.now(), options, broken));
+                seed, events, clock.now(), options, failure));
     for (SimNode node : nodes) {
       text.append(System.lineSeparator())
           .append(node.isUp() ? node.raft().status().toString().replace('\n', ' ') : "down");
@@ -111,8 +112,8 @@ public final class RaftSim {
 
   private Result run(int faultTicks) {
     nodes.forEach(node -> clock.after(random.nextInt(node.tickInterval), () -> tick(node)));
-    faults.begin();
-    clock.after(1, this::client);
+    faults.start();
+    clock.after(1, this::runClient);
     runUntil(clock.now() + (long) faultTicks * SimOptions.TICK);
     long electionTicks = stopFaultsAndElect();
     awaitConvergence();
@@ -136,23 +137,23 @@ public final class RaftSim {
     }
   }
 
-  void trace(long kind, long what) {
+  void trace(long kind, long value) {
     traceHash = (traceHash ^ kind) * 0x9E3779B97F4A7C15L;
-    traceHash = Long.rotateLeft(traceHash ^ what ^ clock.now(), 23) * 0xBF58476D1CE4E5B9L;
+    traceHash = Long.rotateLeft(traceHash ^ value ^ clock.now(), 23) * 0xBF58476D1CE4E5B9L;
   }
 
   /** Stops all faults and waits for a leader. */
   private long stopFaultsAndElect() {
-    calm = true;
-    faults.end();
-    network.calm();
+    faultsStopped = true;
+    faults.stop();
+    network.stopFaults();
     for (SimNode node : nodes) {
       node.pausedUntil = 0;
       node.disk.setSnapshotReady(true);
       if (!node.isUp()) {
         restart(node);
       }
-      pump(node);
+      processReadys(node);
     }
     long start = clock.now();
     // The timeout is randomized between one and two times the configured ticks.
@@ -180,13 +181,13 @@ public final class RaftSim {
 
   /** Waits until every member has applied all committed entries. */
   private void awaitConvergence() {
-    runUntil(clock.now() + (long) CALM_WORK_TICKS * SimOptions.TICK);
+    runUntil(clock.now() + (long) FAULT_FREE_TICKS * SimOptions.TICK);
     clientsStopped = true;
     long start = clock.now();
     while (!hasConverged()) {
       runUntil(clock.now() + SimOptions.TICK);
       SimChecker.require(
-          clock.now() - start < (long) AGREEMENT_TICKS_MAX * SimOptions.TICK,
+          clock.now() - start < (long) MAX_CONVERGENCE_TICKS * SimOptions.TICK,
           "members do not catch up");
     }
   }
@@ -220,7 +221,7 @@ public final class RaftSim {
     }
     trace(1, node.id);
     node.raft().tick();
-    pump(node);
+    processReadys(node);
   }
 
   private boolean isPaused(SimNode node) {
@@ -247,7 +248,7 @@ public final class RaftSim {
   }
 
   /** Handles the node's Readys, either now or after a short delay. */
-  void pump(SimNode node) {
+  void processReadys(SimNode node) {
     checker.onStep(node);
     node.updateLease(clock.now());
     checker.checkLeases(clock.now());
@@ -272,7 +273,7 @@ public final class RaftSim {
       if (!ready.committedEntries().isEmpty()) {
         scheduleApply(node);
       }
-      if (node.disk.takeSnapshotWanted()) {
+      if (node.disk.takeSnapshotRequested()) {
         node.disk.flush(node.machine());
       }
       if (node.disk.isFetching()) {
@@ -287,14 +288,17 @@ public final class RaftSim {
     if (node.disk.isFetching()) {
       node.disk.finishFetches();
       node.raft().replication().onEntriesFetched();
-      pump(node);
+      processReadys(node);
     }
   }
 
   private void scheduleWrite(SimNode node) {
     int incarnation = node.incarnation;
     boolean slow = node.nextWrite().hasWrites();
-    int max = calm ? Math.min(options.diskDelayMax(), SimOptions.TICK / 4) : options.diskDelayMax();
+    int max =
+        faultsStopped
+            ? Math.min(options.maxDiskDelay(), SimOptions.TICK / 4)
+            : options.maxDiskDelay();
     long delay = slow ? Math.max(1 + random.nextInt(max), node.diskHangsUntil - clock.now()) : 0;
     clock.after(delay, () -> onNode(node, incarnation, () -> write(node)));
   }
@@ -318,14 +322,14 @@ public final class RaftSim {
         node.raft().advanceApplied(written.snapshot().getMetadata().getIndex());
         checker.onApplied(node);
         reportSnapshot(node.id, true);
-        pump(node);
+        processReadys(node);
       }
     }
   }
 
   private void reportWritten(SimNode node, long number) {
     node.raft().onPersisted(number);
-    pump(node);
+    processReadys(node);
   }
 
   private void scheduleApply(SimNode node) {
@@ -344,7 +348,7 @@ public final class RaftSim {
     if (node.isApplying()) {
       scheduleApply(node);
     }
-    pump(node);
+    processReadys(node);
   }
 
   // Messages.
@@ -360,7 +364,7 @@ public final class RaftSim {
   private void receive(Message message) {
     SimNode node = nodes.get((int) message.getTo() - 1);
     if (!node.isUp()) {
-      lost(message);
+      onMessageLost(message);
       return;
     }
     onNode(
@@ -372,7 +376,7 @@ public final class RaftSim {
           if (message.getMsgType() == MessageType.MsgSnapshot) {
             clock.after(20L * SimOptions.TICK, () -> reportSnapshot(node.id, false));
           }
-          pump(node);
+          processReadys(node);
         });
   }
 
@@ -388,7 +392,7 @@ public final class RaftSim {
     return hash * 31 + (m.getReject() ? 1 : 0);
   }
 
-  private void lost(Message message) {
+  private void onMessageLost(Message message) {
     if (message.getMsgType() == MessageType.MsgSnapshot) {
       clock.after(2L * SimOptions.TICK, () -> reportSnapshot(message.getTo(), false));
     } else if (random.nextInt(10) == 0) {
@@ -411,8 +415,8 @@ public final class RaftSim {
 
   // Clients.
 
-  private void client() {
-    clock.after(1 + random.nextInt(calm ? 5 * SimOptions.TICK : 600), this::client);
+  private void runClient() {
+    clock.after(1 + random.nextInt(faultsStopped ? 5 * SimOptions.TICK : 600), this::runClient);
     SimNode node = nodes.get(random.nextInt(nodes.size()));
     if (!node.isUp() || isPaused(node) || clientsStopped) {
       return;
@@ -437,13 +441,13 @@ public final class RaftSim {
         trace(6, dropped.reason().ordinal());
       }
     }
-    pump(node);
+    processReadys(node);
   }
 
   void restart(SimNode node) {
     node.start(true);
     checker.onStart(node);
     trace(7, node.id);
-    pump(node);
+    processReadys(node);
   }
 }

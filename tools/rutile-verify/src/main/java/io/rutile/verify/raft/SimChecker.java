@@ -97,9 +97,10 @@ final class SimChecker {
   void onStep(SimNode node) {
     RaftNode raft = node.raft();
     if (raft.isLeader()) {
-      Long known = leaderOfTerm.putIfAbsent(raft.term(), node.id);
-      require(known == null || known == node.id, "two leaders in a term", raft.term(), node.id);
-      if (known == null) {
+      Long existing = leaderOfTerm.putIfAbsent(raft.term(), node.id);
+      require(
+          existing == null || existing == node.id, "two leaders in a term", raft.term(), node.id);
+      if (existing == null) {
         checkElected(node);
         checkLeaderIsComplete(node);
       }
@@ -116,14 +117,14 @@ final class SimChecker {
         leader.id,
         term);
     require(
-        elected(members.getVotersList(), term, leader.id)
-            && elected(members.getVotersOutgoingList(), term, leader.id),
+        hasVoteQuorum(members.getVotersList(), term, leader.id)
+            && hasVoteQuorum(members.getVotersOutgoingList(), term, leader.id),
         "leader without the votes of a quorum",
         leader.id,
         term);
   }
 
-  private boolean elected(List<Long> voters, long term, long candidate) {
+  private boolean hasVoteQuorum(List<Long> voters, long term, long candidate) {
     long granted =
         voters.stream()
             .filter(voter -> voter == candidate || votedFor(candidate, term, voter))
@@ -136,15 +137,15 @@ final class SimChecker {
   }
 
   private void checkLeaderIsComplete(SimNode leader) {
-    for (Map.Entry<Long, Committed> each :
+    for (Map.Entry<Long, Committed> entry :
         committed.tailMap(highestCommit - COMPLETENESS_WINDOW).entrySet()) {
       require(
-          each.getValue().term() >= leader.raft().term()
-              || leader.disk.holds(each.getKey(), each.getValue().term()),
+          entry.getValue().term() >= leader.raft().term()
+              || leader.disk.contains(entry.getKey(), entry.getValue().term()),
           "leader lacks a committed entry",
           leader.id,
           leader.raft().term(),
-          each.getKey());
+          entry.getKey());
     }
   }
 
@@ -169,18 +170,18 @@ final class SimChecker {
     long term = log.terms().get(slot);
     require(term == raft.term(), "committed an older term by counting", leader, term, index);
     require(
-        durableOn(members.getVotersList(), index, term)
-            && durableOn(members.getVotersOutgoingList(), index, term),
+        isDurableOnQuorum(members.getVotersList(), index, term)
+            && isDurableOnQuorum(members.getVotersOutgoingList(), index, term),
         "committed without being durable on a quorum",
         leader,
         term,
         index);
   }
 
-  private boolean durableOn(List<Long> voters, long index, long term) {
+  private boolean isDurableOnQuorum(List<Long> voters, long index, long term) {
     int holders = 0;
     for (SimNode node : nodes) {
-      holders += voters.contains(node.id) && node.disk.holds(index, term) ? 1 : 0;
+      holders += voters.contains(node.id) && node.disk.contains(index, term) ? 1 : 0;
     }
     return voters.isEmpty() || 2 * holders > voters.size();
   }
@@ -195,10 +196,10 @@ final class SimChecker {
       checkLogMatching(node, entry);
     }
     for (Entry entry : ready.committedEntries()) {
-      Committed mine = new Committed(entry.getTerm(), entry.getData());
-      Committed known = committed.putIfAbsent(entry.getIndex(), mine);
+      Committed actual = new Committed(entry.getTerm(), entry.getData());
+      Committed existing = committed.putIfAbsent(entry.getIndex(), actual);
       require(
-          known == null || known.equals(mine),
+          existing == null || existing.equals(actual),
           "two entries committed at one index",
           entry.getIndex(),
           node.id);
@@ -212,7 +213,7 @@ final class SimChecker {
   /** Only a leader may apply an entry before persisting it, and never a conf change. */
   private static void checkApplicable(SimNode node, Entry entry) {
     require(
-        node.disk.holds(entry.getIndex(), entry.getTerm())
+        node.disk.contains(entry.getIndex(), entry.getTerm())
             || (node.raft().isLeader() && entry.getEntryType() == EntryType.EntryNormal),
         "applied before it was durable",
         node.id,
@@ -225,10 +226,11 @@ final class SimChecker {
    */
   private void checkLogMatching(SimNode node, Entry entry) {
     long previousTerm = logOf(node.id).put(entry.getIndex(), entry.getTerm());
-    Contents mine = new Contents(previousTerm, entry.getData(), entry.getEntryTypeValue());
-    Contents known = entries.putIfAbsent(new Position(entry.getTerm(), entry.getIndex()), mine);
+    Contents actual = new Contents(previousTerm, entry.getData(), entry.getEntryTypeValue());
+    Contents existing =
+        entries.putIfAbsent(new Position(entry.getTerm(), entry.getIndex()), actual);
     require(
-        known == null || known.equals(mine),
+        existing == null || existing.equals(actual),
         "logs do not match",
         node.id,
         entry.getTerm(),
@@ -280,9 +282,9 @@ final class SimChecker {
 
   /** Checks that state machines at the same index are equal. */
   void onApplied(SimNode node) {
-    Long known = machineHashes.putIfAbsent(node.machine().index(), node.machine().hash());
+    Long existing = machineHashes.putIfAbsent(node.machine().index(), node.machine().hash());
     require(
-        known == null || known == node.machine().hash(),
+        existing == null || existing == node.machine().hash(),
         "state machines differ",
         node.id,
         node.machine().index());

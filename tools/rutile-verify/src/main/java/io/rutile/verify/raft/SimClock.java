@@ -12,14 +12,14 @@ final class SimClock {
       new PriorityQueue<>(Comparator.comparingLong(Event::time).thenComparingLong(Event::number));
 
   private long now;
-  private long numbers;
+  private long nextSequence;
 
   long now() {
     return now;
   }
 
   void after(long delay, Runnable action) {
-    events.add(new Event(now + delay, numbers++, action));
+    events.add(new Event(now + delay, nextSequence++, action));
   }
 
   /**

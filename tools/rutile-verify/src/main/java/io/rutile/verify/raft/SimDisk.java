@@ -28,7 +28,7 @@ final class SimDisk implements RaftStorage {
    *
    * @param hash a hash over all applied entries
    */
-  record Machine(long index, long term, long hash, ConfState confState) {}
+  record StateMachine(long index, long term, long hash, ConfState confState) {}
 
   static final long INITIAL_INDEX = 5;
   private static final long INITIAL_TERM = 5;
@@ -38,16 +38,16 @@ final class SimDisk implements RaftStorage {
   private long truncatedTerm;
   private HardState hardState = HardState.getDefaultInstance();
   private HardState syncedHardState = HardState.getDefaultInstance();
-  private Machine machine;
+  private StateMachine machine;
   private boolean snapshotReady = true;
-  private boolean snapshotWanted;
+  private boolean snapshotRequested;
   private boolean cold;
   private final Set<Long> fetching = new HashSet<>();
   private final Set<Long> fetched = new HashSet<>();
 
   /** Creates an empty disk, whose node needs a snapshot. */
   SimDisk() {
-    this.machine = new Machine(0, 0, 0, ConfState.getDefaultInstance());
+    this.machine = new StateMachine(0, 0, 0, ConfState.getDefaultInstance());
   }
 
   /**
@@ -58,7 +58,7 @@ final class SimDisk implements RaftStorage {
     SimDisk disk = new SimDisk();
     disk.truncatedIndex = INITIAL_INDEX;
     disk.truncatedTerm = INITIAL_TERM;
-    disk.machine = new Machine(INITIAL_INDEX, INITIAL_TERM, INITIAL_INDEX, members);
+    disk.machine = new StateMachine(INITIAL_INDEX, INITIAL_TERM, INITIAL_INDEX, members);
     disk.hardState = HardState.newBuilder().setTerm(INITIAL_TERM).setCommit(INITIAL_INDEX).build();
     disk.syncedHardState = disk.hardState;
     return disk;
@@ -68,7 +68,7 @@ final class SimDisk implements RaftStorage {
   void write(Ready ready) {
     Snapshot snapshot = ready.snapshot();
     if (snapshot != null) {
-      machine = machineIn(snapshot);
+      machine = decodeStateMachine(snapshot);
       restartLog();
     }
     if (!ready.entries().isEmpty()) {
@@ -98,30 +98,30 @@ final class SimDisk implements RaftStorage {
     fetching.clear();
   }
 
-  private void append(List<Entry> added) {
-    long keep = added.getFirst().getIndex() - firstIndex();
+  private void append(List<Entry> newEntries) {
+    long keep = newEntries.getFirst().getIndex() - firstIndex();
     if (keep < 0 || keep > entries.size()) {
-      throw new SimViolation("write at " + added.getFirst().getIndex() + " leaves a hole");
+      throw new SimViolation("write at " + newEntries.getFirst().getIndex() + " leaves a hole");
     }
     entries.subList((int) keep, entries.size()).clear();
-    entries.addAll(added);
+    entries.addAll(newEntries);
   }
 
-  static Machine machineIn(Snapshot snapshot) {
-    return new Machine(
+  static StateMachine decodeStateMachine(Snapshot snapshot) {
+    return new StateMachine(
         snapshot.getMetadata().getIndex(),
         snapshot.getMetadata().getTerm(),
         snapshot.getData().asReadOnlyByteBuffer().getLong(),
         snapshot.getMetadata().getConfState());
   }
 
-  void flush(Machine applied) {
+  void flush(StateMachine applied) {
     if (applied.index() > machine.index()) {
       machine = applied;
     }
   }
 
-  Machine machine() {
+  StateMachine machine() {
     return machine;
   }
 
@@ -147,10 +147,10 @@ final class SimDisk implements RaftStorage {
   }
 
   /** Returns whether a snapshot request is waiting for a newer flush, and clears that flag. */
-  boolean takeSnapshotWanted() {
-    boolean wanted = snapshotWanted;
-    snapshotWanted = false;
-    return wanted;
+  boolean takeSnapshotRequested() {
+    boolean requested = snapshotRequested;
+    snapshotRequested = false;
+    return requested;
   }
 
   void setSnapshotReady(boolean ready) {
@@ -182,7 +182,7 @@ final class SimDisk implements RaftStorage {
   }
 
   /** Whether the entry is durable here, in the log or in the state machine. */
-  boolean holds(long index, long entryTerm) {
+  boolean contains(long index, long entryTerm) {
     return index <= truncatedIndex || (index <= lastIndex() && term(index) == entryTerm);
   }
 
@@ -239,7 +239,7 @@ final class SimDisk implements RaftStorage {
   @Override
   public Snapshot snapshot(long requestIndex, long to) {
     if (!snapshotReady || machine.index() < requestIndex || machine.index() == 0) {
-      snapshotWanted = true;
+      snapshotRequested = true;
       throw new SnapshotTemporarilyUnavailableException("for " + to);
     }
     ByteBuffer state = ByteBuffer.allocate(Long.BYTES).putLong(0, machine.hash());

@@ -9,7 +9,7 @@ import java.util.random.RandomGenerator;
 
 /** A network that delays, reorders, drops and duplicates messages, with one-way partitions. */
 final class SimNetwork {
-  private static final int CALM_DELAY_MAX = 200;
+  private static final int MAX_FAULT_FREE_DELAY = 200;
 
   private record Link(long from, long to) {}
 
@@ -17,7 +17,7 @@ final class SimNetwork {
   private final SimOptions options;
   private final RandomGenerator random;
   private final Consumer<Message> receiver;
-  private final Consumer<Message> lost;
+  private final Consumer<Message> onLost;
   private final Set<Link> cut = new HashSet<>();
   private boolean calm;
 
@@ -26,16 +26,16 @@ final class SimNetwork {
       SimOptions options,
       RandomGenerator random,
       Consumer<Message> receiver,
-      Consumer<Message> lost) {
+      Consumer<Message> onLost) {
     this.clock = clock;
     this.options = options;
     this.random = random;
     this.receiver = receiver;
-    this.lost = lost;
+    this.onLost = onLost;
   }
 
   /** Stops the faults: from now on nothing is lost, and delays are short. */
-  void calm() {
+  void stopFaults() {
     calm = true;
     cut.clear();
   }
@@ -51,7 +51,7 @@ final class SimNetwork {
   void send(Message message) {
     boolean drop = !calm && random.nextInt(100) < options.dropPercent();
     if (drop || cut.contains(new Link(message.getFrom(), message.getTo()))) {
-      lost.accept(message);
+      onLost.accept(message);
       return;
     }
     clock.after(delay(), () -> receiver.accept(message));
@@ -63,6 +63,6 @@ final class SimNetwork {
   }
 
   private long delay() {
-    return 1L + random.nextInt(calm ? CALM_DELAY_MAX : options.networkDelayMax());
+    return 1L + random.nextInt(calm ? MAX_FAULT_FREE_DELAY : options.maxNetworkDelay());
   }
 }

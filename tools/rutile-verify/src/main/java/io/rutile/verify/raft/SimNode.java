@@ -31,9 +31,9 @@ final class SimNode {
   long diskHangsUntil;
   int missedTicks;
   private @Nullable RaftNode raft;
-  private final ArrayDeque<Ready> writing = new ArrayDeque<>();
-  private final ArrayDeque<Entry> applying = new ArrayDeque<>();
-  private SimDisk.Machine machine;
+  private final ArrayDeque<Ready> pendingWrites = new ArrayDeque<>();
+  private final ArrayDeque<Entry> unapplied = new ArrayDeque<>();
+  private SimDisk.StateMachine machine;
   private LeaderLease lease = new LeaderLease(0, 0);
 
   /** This node's proposals in the lease's term that are not known to be committed. */
@@ -63,7 +63,7 @@ final class SimNode {
     return running;
   }
 
-  SimDisk.Machine machine() {
+  SimDisk.StateMachine machine() {
     return machine;
   }
 
@@ -78,7 +78,7 @@ final class SimNode {
             .preVote(options.preVote())
             .checkQuorum(options.checkQuorum())
             .skipBroadcastCommit(options.skipBroadcastCommit())
-            .mayOweLease(ranBefore);
+            .mayBeBoundByLease(ranBefore);
     if (options.smallLimits()) {
       config
           .maxInflightMessages(2)
@@ -94,13 +94,13 @@ final class SimNode {
    * Discards all in-memory state, a suffix of the in-flight writes, and possibly unsynced state.
    */
   void crash() {
-    int reached = random.nextInt(writing.size() + 1);
-    for (int i = 0; i < reached; i++) {
-      disk.write(writing.remove());
+    int persistedCount = random.nextInt(pendingWrites.size() + 1);
+    for (int i = 0; i < persistedCount; i++) {
+      disk.write(pendingWrites.remove());
     }
     disk.crash(random.nextBoolean());
-    writing.clear();
-    applying.clear();
+    pendingWrites.clear();
+    unapplied.clear();
     proposals.clear();
     lease.revoke();
     raft = null;
@@ -113,8 +113,8 @@ final class SimNode {
     if (ready.heartbeatRound() != 0) {
       lease.onRoundSent(ready.heartbeatRound(), localTime(now));
     }
-    writing.add(ready);
-    applying.addAll(ready.committedEntries());
+    pendingWrites.add(ready);
+    unapplied.addAll(ready.committedEntries());
     return ready;
   }
 
@@ -159,39 +159,39 @@ final class SimNode {
   }
 
   boolean isWriting() {
-    return !writing.isEmpty();
+    return !pendingWrites.isEmpty();
   }
 
   Ready nextWrite() {
-    return writing.getFirst();
+    return pendingWrites.getFirst();
   }
 
   /** Persists the oldest Ready, and returns the messages that were waiting for it. */
   List<Message> finishWrite() {
-    Ready ready = writing.remove();
+    Ready ready = pendingWrites.remove();
     disk.write(ready);
     if (ready.snapshot() != null) {
       machine = disk.machine();
-      applying.removeIf(entry -> entry.getIndex() <= machine.index());
+      unapplied.removeIf(entry -> entry.getIndex() <= machine.index());
     }
     return ready.persistedMessages();
   }
 
   boolean isApplying() {
-    return !applying.isEmpty();
+    return !unapplied.isEmpty();
   }
 
   /** Applies up to {@code count} entries and returns them. */
   List<Entry> apply(int count) {
     List<Entry> applied = new ArrayList<>();
-    while (applied.size() < count && !applying.isEmpty()) {
-      Entry entry = applying.remove();
+    while (applied.size() < count && !unapplied.isEmpty()) {
+      Entry entry = unapplied.remove();
       ConfState members = machine.confState();
       if (entry.getEntryType() != EntryType.EntryNormal) {
-        members = raft().applyConfChange(changeIn(entry));
+        members = raft().applyConfChange(parseConfChange(entry));
       }
       machine =
-          new SimDisk.Machine(
+          new SimDisk.StateMachine(
               entry.getIndex(), entry.getTerm(), hashAfter(machine.hash(), entry), members);
       raft().advanceApplied(entry.getIndex());
       applied.add(entry);
@@ -205,7 +205,7 @@ final class SimNode {
     return mixed * 31 + entry.getData().hashCode();
   }
 
-  private static ConfChangeV2 changeIn(Entry entry) {
+  private static ConfChangeV2 parseConfChange(Entry entry) {
     try {
       return ConfChangeV2.parseFrom(entry.getData());
     } catch (com.google.protobuf.InvalidProtocolBufferException e) {

@@ -10,8 +10,8 @@ import java.util.random.RandomGenerator;
  * @param spares extra nodes that conf changes may add
  * @param dropPercent the share of messages that are lost
  * @param duplicatePercent the share of messages that arrive twice
- * @param networkDelayMax the maximum network delay in virtual microseconds; a tick is {@link #TICK}
- * @param diskDelayMax the maximum latency of a write
+ * @param maxNetworkDelay the maximum network delay in virtual microseconds; a tick is {@link #TICK}
+ * @param maxDiskDelay the maximum latency of a write
  * @param applyAhead entries that a leader may apply beyond its durable log
  * @param crashes whether nodes crash and lose unsynced writes
  * @param compaction whether logs are compacted, so that snapshots are needed
@@ -22,8 +22,8 @@ record SimOptions(
     int spares,
     int dropPercent,
     int duplicatePercent,
-    int networkDelayMax,
-    int diskDelayMax,
+    int maxNetworkDelay,
+    int maxDiskDelay,
     int applyAhead,
     boolean crashes,
     boolean partitions,

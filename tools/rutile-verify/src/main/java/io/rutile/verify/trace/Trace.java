@@ -74,7 +74,7 @@ public final class Trace {
   private static String text(Object value, Map<Long, Integer> ranks) {
     return switch (value) {
       case Time time -> String.valueOf(ranks.get(time.value()));
-      case Boolean truth -> truth ? "TRUE" : "FALSE";
+      case Boolean flag -> flag ? "TRUE" : "FALSE";
       case Number number -> number.toString();
       case Map<?, ?> fields ->
           fields.entrySet().stream()

@@ -28,7 +28,7 @@ final class Committer {
     ONE_PHASE
   }
 
-  private static final int TRIES = 8;
+  private static final int MAX_RETRIES = 8;
 
   private final TxnRun txn;
   private final TxnSim sim;
@@ -43,32 +43,33 @@ final class Committer {
   Committer(TxnRun txn) {
     this.txn = txn;
     this.sim = txn.sim;
-    int dice = sim.random.nextInt(6);
+    int roll = sim.random.nextInt(6);
     this.kind =
-        dice < 2 || !txn.shared.isEmpty()
+        roll < 2 || !txn.shared.isEmpty()
             ? Kind.TWO_PHASES
-            : dice < 4 ? Kind.ASYNC : Kind.ONE_PHASE;
+            : roll < 4 ? Kind.ASYNC : Kind.ONE_PHASE;
     this.floorTs = sim.oracle.next() + 1;
     this.maxCommitTs =
         sim.random.nextInt(4) == 0 ? sim.oracle.last() + 1 + sim.random.nextInt(8) : 0;
   }
 
   CompletableFuture<Void> run() {
-    txn.intend();
+    txn.recordIntent();
     List<List<ByteString>> groups =
         sim.byRegion(txn.changes.stream().map(Change::keyBytes).toList());
     if (kind == Kind.ONE_PHASE && groups.size() > 1) {
       kind = Kind.ASYNC;
     }
-    boolean checks = txn.changes.stream().anyMatch(change -> change.op() == Op.CheckNotExists);
-    if (checks && groups.size() > 1) {
+    boolean hasExistenceCheck =
+        txn.changes.stream().anyMatch(change -> change.op() == Op.CheckNotExists);
+    if (hasExistenceCheck && groups.size() > 1) {
       // An existence check leaves no lock, so an async commit resolver could not tell that it
       // failed.
       kind = Kind.TWO_PHASES;
     }
     Kind requested = kind;
     return txn.session
-        .forAll(groups, group -> prewrite(group, TRIES))
+        .forAll(groups, group -> prewrite(group, MAX_RETRIES))
         .thenCompose(done -> txn.maybeStall())
         .thenCompose(done ->
             switch (kind) {
@@ -84,7 +85,7 @@ final class Committer {
               }
               case TWO_PHASES -> {
                 sim.fallBacks += requested == kind ? 0 : 1;
-                yield commitPrimary(sim.oracle.next(), TRIES)
+                yield commitPrimary(sim.oracle.next(), MAX_RETRIES)
                     .thenCompose(commitTs -> commitAll(groups, commitTs));
               }
             });
@@ -92,35 +93,35 @@ final class Committer {
 
   /** Commits a transaction whose locks are already flushed: the primary, then the secondaries. */
   CompletableFuture<Void> commitFlushed() {
-    txn.intend();
+    txn.recordIntent();
     List<List<ByteString>> groups =
         sim.byRegion(txn.changes.stream().map(Change::keyBytes).toList());
-    return commitPrimary(sim.oracle.next(), TRIES)
+    return commitPrimary(sim.oracle.next(), MAX_RETRIES)
         .thenCompose(commitTs -> commitAll(groups, commitTs));
   }
 
   private void acknowledge(long commitTs) {
     sim.history.acknowledge(txn.startTs, commitTs, sim.timers.monotonicNanos());
-    sim.steps.acknowledged(txn.startTs, commitTs);
+    sim.steps.onAcknowledged(txn.startTs, commitTs);
   }
 
   // Prewrite.
 
   private CompletableFuture<Void> prewrite(List<ByteString> keys, int tries) {
     return txn.maybeStall()
-        .thenCompose(awake ->
+        .thenCompose(ignored ->
             txn.session.<PrewriteResponse>call(
-                prewriteOf(keys), keys.getFirst().toStringUtf8(), txn.startTs))
+                prewriteRequest(keys), keys.getFirst().toStringUtf8(), txn.startTs))
         .thenCompose(response -> {
           if (response.getErrorsCount() == 0) {
             onPrewritten(response);
             return CompletableFuture.completedFuture(null);
           }
           response.getErrorsList().forEach(this::checkMode);
-          CompletableFuture<Void> cleared =
+          CompletableFuture<Void> resolution =
               tries == 0 ? null : txn.resolve(response.getErrorsList());
-          if (cleared != null) {
-            return cleared.thenCompose(done -> prewrite(keys, tries - 1));
+          if (resolution != null) {
+            return resolution.thenCompose(done -> prewrite(keys, tries - 1));
           }
           return kind != Kind.TWO_PHASES
                   && response.getErrorsList().stream().allMatch(Committer::isBlockedByLock)
@@ -139,23 +140,23 @@ final class Committer {
 
   /** Checks that a key that this transaction has locked exclusively has not become shared. */
   private void checkMode(KeyError error) {
-    if (error.getAbort().contains("shared mode") && txn.keepsLocks()) {
+    if (error.getAbort().contains("shared mode") && txn.mustStillHoldLocks()) {
       sim.history.violation(txn.startTs + " lost an exclusive lock to a shared lock: " + error);
     }
   }
 
   private void onPrewritten(PrewriteResponse response) {
-    long lowest =
+    long responseTs =
         response.getOnePcCommitTs() != 0 ? response.getOnePcCommitTs() : response.getMinCommitTs();
-    if (lowest == 0) {
+    if (responseTs == 0) {
       kind = Kind.TWO_PHASES;
     } else if (response.getOnePcCommitTs() == 0 && kind == Kind.ONE_PHASE) {
       kind = Kind.ASYNC;
     }
-    minCommitTs = Math.max(minCommitTs, lowest);
+    minCommitTs = Math.max(minCommitTs, responseTs);
   }
 
-  private PrewriteRequest prewriteOf(List<ByteString> keys) {
+  private PrewriteRequest prewriteRequest(List<ByteString> keys) {
     PrewriteRequest.Builder request =
         PrewriteRequest.newBuilder()
             .setStartVersion(txn.startTs)
@@ -185,8 +186,8 @@ final class Committer {
   }
 
   private void add(PrewriteRequest.Builder request, Change change) {
-    Long seen = txn.lockedAt.get(change.key());
-    boolean locked = seen != null;
+    Long lockedTs = txn.lockedAt.get(change.key());
+    boolean locked = lockedTs != null;
     Op op = change.op() == Op.Insert && locked ? Op.Put : change.op();
     if (txn.shared.contains(change.key())) {
       op = Op.SharedLock;
@@ -194,11 +195,11 @@ final class Committer {
     if (txn.forUpdateTs != 0) {
       request.addPessimisticActions(
           locked ? PessimisticAction.DO_PESSIMISTIC_CHECK : PessimisticAction.DO_CONSTRAINT_CHECK);
-      if (seen != null && (txn.forced.contains(change.key()) || sim.random.nextInt(3) == 0)) {
+      if (lockedTs != null && (txn.forced.contains(change.key()) || sim.random.nextInt(3) == 0)) {
         request.addForUpdateTsConstraints(
             ForUpdateTSConstraint.newBuilder()
                 .setIndex(request.getMutationsCount())
-                .setExpectedForUpdateTs(seen));
+                .setExpectedForUpdateTs(lockedTs));
       }
     }
     request.addMutations(
@@ -221,7 +222,7 @@ final class Committer {
             return commitPrimary(sim.oracle.next(), tries - 1);
           }
           if (response.getError().hasTxnLockNotFound()) {
-            sim.history.verdict(txn.startTs, 0);
+            sim.history.recordOutcome(txn.startTs, 0);
           } else {
             sim.history.violation("commit of a primary: " + response);
           }
@@ -273,19 +274,19 @@ final class Committer {
     return rollBackAfter(List.of());
   }
 
-  /** Rolls back after the prewrite of the {@code refused} keys has failed. */
-  private CompletableFuture<Void> rollBackAfter(List<ByteString> refused) {
-    sim.steps.quits(txn.startTs, refused);
+  /** Rolls back after the prewrite of the {@code failedKeys} keys has failed. */
+  private CompletableFuture<Void> rollBackAfter(List<ByteString> failedKeys) {
+    sim.steps.onAbort(txn.startTs, failedKeys);
     List<List<ByteString>> groups =
         sim.byRegion(txn.changes.stream().map(Change::keyBytes).toList());
     return txn.session
-        .forAll(groups, this::dropPessimistic)
+        .forAll(groups, this::pessimisticRollback)
         .thenCompose(done -> cleanUpPrimary())
         .thenCompose(done -> txn.session.forAll(groups, this::rollBack))
-        .thenRun(() -> sim.history.verdict(txn.startTs, 0));
+        .thenRun(() -> sim.history.recordOutcome(txn.startTs, 0));
   }
 
-  private CompletableFuture<Void> dropPessimistic(List<ByteString> keys) {
+  private CompletableFuture<Void> pessimisticRollback(List<ByteString> keys) {
     if (txn.forUpdateTs == 0 || sim.random.nextBoolean()) {
       return CompletableFuture.completedFuture(null);
     }

@@ -23,7 +23,7 @@ final class GarbageCollector {
   /** The start ts of a request that belongs to no transaction, and so does not hold back GC. */
   private static final long NO_TXN = Long.MAX_VALUE;
 
-  private static final int SCANS_MAX = 6;
+  private static final int MAX_SCANS = 6;
 
   private final TxnSim sim;
   private boolean running;
@@ -42,16 +42,16 @@ final class GarbageCollector {
     return removed;
   }
 
-  CompletableFuture<Void> round() {
-    long point = Math.min(sim.open.oldest().orElse(NO_TXN) - 1, sim.oracle.last());
-    if (point <= sim.safePoint) {
+  CompletableFuture<Void> runRound() {
+    long safePoint = Math.min(sim.openTimestamps.oldest().orElse(NO_TXN) - 1, sim.oracle.last());
+    if (safePoint <= sim.safePoint) {
       return CompletableFuture.completedFuture(null);
     }
     running = true;
     Session session = new Session(sim, 0, () -> {});
     return Session.sequentially(
-            sim.regions(), region -> resolveLocks(session, region, point, SCANS_MAX))
-        .thenRun(() -> collectUpTo(point))
+            sim.regions(), region -> resolveLocks(session, region, safePoint, MAX_SCANS))
+        .thenRun(() -> collectUpTo(safePoint))
         .whenComplete((done, failure) -> {
           session.end();
           running = false;
@@ -59,37 +59,37 @@ final class GarbageCollector {
   }
 
   private CompletableFuture<Void> resolveLocks(
-      Session session, SimRegion region, long point, int scansLeft) {
+      Session session, SimRegion region, long safePoint, int scansLeft) {
     if (scansLeft == 0) {
-      return CompletableFuture.failedFuture(new Unanswered("locks remain after the last scan"));
+      return CompletableFuture.failedFuture(new TxnAbandoned("locks remain after the last scan"));
     }
     LockResolver resolver = new LockResolver(sim, session);
     return session
         .<ScanLockResponse>call(
-            ScanLockRequest.newBuilder().setMaxVersion(point).build(), region, NO_TXN)
-        .thenCompose(found -> {
-          if (!found.hasError() && found.getLocksCount() == 0) {
+            ScanLockRequest.newBuilder().setMaxVersion(safePoint).build(), region, NO_TXN)
+        .thenCompose(response -> {
+          if (!response.hasError() && response.getLocksCount() == 0) {
             return CompletableFuture.completedFuture(null);
           }
-          return Session.sequentially(found.getLocksList(), lock -> end(resolver, lock))
+          return Session.sequentially(response.getLocksList(), lock -> resolveLock(resolver, lock))
               .thenCompose(done -> session.pause())
-              .thenCompose(done -> resolveLocks(session, region, point, scansLeft - 1));
+              .thenCompose(done -> resolveLocks(session, region, safePoint, scansLeft - 1));
         });
   }
 
-  private static CompletableFuture<Void> end(LockResolver resolver, LockInfo lock) {
+  private static CompletableFuture<Void> resolveLock(LockResolver resolver, LockInfo lock) {
     return resolver.resolve(lock, 0, -1).thenApply(outcome -> null);
   }
 
-  private void collectUpTo(long point) {
-    if (sim.isCalm() || sim.open.oldest().orElse(NO_TXN) <= point) {
+  private void collectUpTo(long safePoint) {
+    if (sim.areFaultsStopped() || sim.openTimestamps.oldest().orElse(NO_TXN) <= safePoint) {
       return;
     }
-    sim.safePoint = point;
-    sim.regions().forEach(region -> collect(region, point));
+    sim.safePoint = safePoint;
+    sim.regions().forEach(region -> collect(region, safePoint));
   }
 
-  private void collect(SimRegion region, long point) {
+  private void collect(SimRegion region, long safePoint) {
     SimStore leader = region.leader();
     if (leader == null) {
       return;
@@ -100,7 +100,7 @@ final class GarbageCollector {
       RecordInvariants.forEach(
           snapshot, Cf.WRITE, (key, value) -> keys.add(KeyCodec.truncateTimestamp(key)));
       for (byte[] key : keys) {
-        removed += GcAction.collect(changes, snapshot, key, point, Long.MAX_VALUE).deleted();
+        removed += GcAction.collect(changes, snapshot, key, safePoint, Long.MAX_VALUE).deleted();
       }
     }
     if (!changes.modifies().isEmpty()) {

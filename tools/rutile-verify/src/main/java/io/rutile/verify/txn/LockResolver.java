@@ -29,7 +29,7 @@ final class LockResolver {
      * The transaction will commit above the caller's start ts or not at all, so a reader may bypass
      * the lock.
      */
-    record Passable() implements TxnStatus {}
+    record Bypassable() implements TxnStatus {}
 
     /** Rolled back; the lock is resolved, or is being resolved. */
     record RolledBack() implements TxnStatus {}
@@ -52,34 +52,34 @@ final class LockResolver {
   /**
    * Resolves a lock.
    *
-   * @param caller the start_ts of the blocked transaction, or 0
-   * @param current the timestamp for the TTL check; the maximum timestamp expires every lock
+   * @param callerStartTs the start_ts of the blocked transaction, or 0
+   * @param currentTs the timestamp for the TTL check; the maximum timestamp expires every lock
    */
-  CompletableFuture<TxnStatus> resolve(LockInfo lock, long caller, long current) {
+  CompletableFuture<TxnStatus> resolve(LockInfo lock, long callerStartTs, long currentTs) {
     if (lock.getSharedLockInfosCount() > 0) {
       return Session.sequentially(
               lock.getSharedLockInfosList(),
-              sharer -> resolve(sharer, caller, current).thenApply(outcome -> null))
+              sharer -> resolve(sharer, callerStartTs, currentTs).thenApply(outcome -> null))
           .thenApply(done -> ALIVE);
     }
     long startTs = lock.getLockVersion();
-    if (startTs <= sim.safePoint && !sim.isCalm()) {
+    if (startTs <= sim.safePoint && !sim.areFaultsStopped()) {
       return CompletableFuture.completedFuture(ALIVE);
     }
     session.open(startTs);
-    return resolve(lock, caller, current, false)
+    return resolve(lock, callerStartTs, currentTs, false)
         .whenComplete((outcome, failure) -> session.close(startTs));
   }
 
   private CompletableFuture<TxnStatus> resolve(
-      LockInfo lock, long caller, long current, boolean forceSync) {
+      LockInfo lock, long callerStartTs, long currentTs, boolean forceSync) {
     CheckTxnStatusRequest request =
         CheckTxnStatusRequest.newBuilder()
             .setPrimaryKey(lock.getPrimaryLock())
             .setLockTs(lock.getLockVersion())
-            .setCallerStartTs(caller)
-            .setCurrentTs(current)
-            .setRollbackIfNotExist(isExpired(lock, current))
+            .setCallerStartTs(callerStartTs)
+            .setCurrentTs(currentTs)
+            .setRollbackIfNotExist(isExpired(lock, currentTs))
             .setForceSyncCommit(forceSync)
             .setResolvingPessimisticLock(lock.getLockType() == Op.PessimisticLock)
             .setVerifyIsPrimary(true)
@@ -90,10 +90,10 @@ final class LockResolver {
         .thenCompose(status -> onStatus(lock, request, status));
   }
 
-  static boolean isExpired(LockInfo lock, long current) {
-    return TimeStamp.isMax(current)
+  static boolean isExpired(LockInfo lock, long currentTs) {
+    return TimeStamp.isMax(currentTs)
         || TimeStamp.physicalMillis(lock.getLockVersion()) + lock.getLockTtl()
-            < TimeStamp.physicalMillis(current);
+            < TimeStamp.physicalMillis(currentTs);
   }
 
   private CompletableFuture<TxnStatus> onStatus(
@@ -115,15 +115,15 @@ final class LockResolver {
       }
       TxnStatus outcome =
           status.getAction() == Action.MinCommitTSPushed
-              ? new TxnStatus.Passable()
+              ? new TxnStatus.Bypassable()
               : new TxnStatus.Alive();
       return decidedBySecondaries
-          ? dropPessimistic(lock)
+          ? pessimisticRollback(lock)
           : CompletableFuture.completedFuture(outcome);
     }
     sim.history.onStatus(lock, request, status);
     return lock.getLockType() == Op.PessimisticLock
-        ? dropPessimistic(lock)
+        ? pessimisticRollback(lock)
         : finish(lock, List.of(lock.getKey()), status.getCommitVersion());
   }
 
@@ -131,35 +131,38 @@ final class LockResolver {
   private CompletableFuture<TxnStatus> checkSecondaries(
       LockInfo lock, LockInfo primary, CheckTxnStatusRequest request) {
     sim.asyncResolved++;
-    Verdict verdict = new Verdict(primary.getMinCommitTs());
+    SecondaryStatus secondaries = new SecondaryStatus(primary.getMinCommitTs());
     return session
         .forAll(
             sim.byRegion(primary.getSecondariesList()),
-            keys -> checkSecondaries(keys, lock.getLockVersion(), verdict))
+            keys -> checkSecondaries(keys, lock.getLockVersion(), secondaries))
         .thenCompose(all -> {
-          if (verdict.notAsync && verdict.decided == null) {
+          if (secondaries.notAsync && secondaries.finalCommitTs == null) {
             return resolve(lock, request.getCallerStartTs(), request.getCurrentTs(), true);
           }
-          long commitTs = verdict.decided == null ? verdict.minCommitTs : verdict.decided;
-          sim.history.verdict(lock.getLockVersion(), commitTs);
+          long commitTs =
+              secondaries.finalCommitTs == null
+                  ? secondaries.minCommitTs
+                  : secondaries.finalCommitTs;
+          sim.history.recordOutcome(lock.getLockVersion(), commitTs);
           List<ByteString> keys = new ArrayList<>(primary.getSecondariesList());
           keys.add(primary.getPrimaryLock());
           return finish(lock, keys, commitTs);
         });
   }
 
-  private static final class Verdict {
+  private static final class SecondaryStatus {
     private long minCommitTs;
     private boolean notAsync;
-    private @Nullable Long decided;
+    private @Nullable Long finalCommitTs;
 
-    Verdict(long minCommitTs) {
+    SecondaryStatus(long minCommitTs) {
       this.minCommitTs = minCommitTs;
     }
   }
 
   private CompletableFuture<Void> checkSecondaries(
-      List<ByteString> keys, long startTs, Verdict verdict) {
+      List<ByteString> keys, long startTs, SecondaryStatus secondaries) {
     return session
         .<CheckSecondaryLocksResponse>call(
             CheckSecondaryLocksRequest.newBuilder()
@@ -168,16 +171,16 @@ final class LockResolver {
                 .build(),
             keys.getFirst().toStringUtf8(),
             startTs)
-        .thenAccept(found -> {
-          if (found.hasError()) {
-            sim.history.violation("secondaries of " + startTs + ": " + found);
+        .thenAccept(response -> {
+          if (response.hasError()) {
+            sim.history.violation("secondaries of " + startTs + ": " + response);
           }
-          if (found.getLocksCount() < keys.size()) {
-            verdict.decided = found.getCommitTs();
+          if (response.getLocksCount() < keys.size()) {
+            secondaries.finalCommitTs = response.getCommitTs();
           }
-          for (LockInfo secondary : found.getLocksList()) {
-            verdict.notAsync |= !secondary.getUseAsyncCommit();
-            verdict.minCommitTs = Math.max(verdict.minCommitTs, secondary.getMinCommitTs());
+          for (LockInfo secondary : response.getLocksList()) {
+            secondaries.notAsync |= !secondary.getUseAsyncCommit();
+            secondaries.minCommitTs = Math.max(secondaries.minCommitTs, secondary.getMinCommitTs());
           }
         });
   }
@@ -215,7 +218,7 @@ final class LockResolver {
         });
   }
 
-  private CompletableFuture<TxnStatus> dropPessimistic(LockInfo lock) {
+  private CompletableFuture<TxnStatus> pessimisticRollback(LockInfo lock) {
     return session
         .<PessimisticRollbackResponse>call(
             PessimisticRollbackRequest.newBuilder()
@@ -225,9 +228,9 @@ final class LockResolver {
                 .build(),
             lock.getKey().toStringUtf8(),
             lock.getLockVersion())
-        .thenApply(dropped -> {
-          if (dropped.getErrorsCount() > 0) {
-            sim.history.violation("pessimistic rollback of " + lock + ": " + dropped);
+        .thenApply(response -> {
+          if (response.getErrorsCount() > 0) {
+            sim.history.violation("pessimistic rollback of " + lock + ": " + response);
           }
           return ALIVE;
         });

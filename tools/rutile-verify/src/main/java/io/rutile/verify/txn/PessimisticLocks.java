@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
  * takes shared locks on some that it only needs to stay unchanged.
  */
 final class PessimisticLocks {
-  private static final int TRIES = 6;
+  private static final int MAX_RETRIES = 6;
 
   private final TxnRun txn;
   private final TxnSim sim;
@@ -48,8 +48,8 @@ final class PessimisticLocks {
     return Session.sequentially(
         locked,
         change ->
-            lock(change, TRIES)
-                .thenCompose(done -> share(change))
+            lock(change, MAX_RETRIES)
+                .thenCompose(done -> maybeRequestSharedLock(change))
                 .thenCompose(done -> keepAlive()));
   }
 
@@ -57,14 +57,14 @@ final class PessimisticLocks {
    * Sometimes requests a shared lock on a key that the transaction already holds exclusively, which
    * has no effect.
    */
-  private CompletableFuture<Void> share(Change change) {
+  private CompletableFuture<Void> maybeRequestSharedLock(Change change) {
     if (txn.shared.contains(change.key())
         || change.key().equals(txn.primary)
         || sim.random.nextInt(6) > 0) {
       return CompletableFuture.completedFuture(null);
     }
-    long at = sim.oracle.next();
-    txn.forUpdateTs = at;
+    long forUpdateTs = sim.oracle.next();
+    txn.forUpdateTs = forUpdateTs;
     return txn.session
         .<PessimisticLockResponse>call(
             PessimisticLockRequest.newBuilder()
@@ -72,7 +72,7 @@ final class PessimisticLocks {
                     Mutation.newBuilder().setOp(Op.SharedPessimisticLock).setKey(change.keyBytes()))
                 .setPrimaryLock(ByteString.copyFromUtf8(txn.primary))
                 .setStartVersion(txn.startTs)
-                .setForUpdateTs(at)
+                .setForUpdateTs(forUpdateTs)
                 .setLockTtl(txn.lockTtlMillis)
                 .setWaitTimeout(-1)
                 .build(),
@@ -80,7 +80,7 @@ final class PessimisticLocks {
             txn.startTs)
         .thenAccept(response -> {
           if (response.getErrorsCount() == 0) {
-            txn.lockedAt.put(change.key(), at);
+            txn.lockedAt.put(change.key(), forUpdateTs);
           }
         });
   }
@@ -90,7 +90,7 @@ final class PessimisticLocks {
     boolean force = !shared && sim.random.nextInt(3) == 0;
     // An insert asserts that the key is absent; other locks return the value.
     boolean absent = change.op() == Op.Insert;
-    long at = txn.forUpdateTs;
+    long forUpdateTs = txn.forUpdateTs;
     if (force) {
       txn.forced.add(change.key());
     }
@@ -103,9 +103,9 @@ final class PessimisticLocks {
                     .setAssertion(absent ? Assertion.NotExist : Assertion.None))
             .setPrimaryLock(ByteString.copyFromUtf8(txn.primary))
             .setStartVersion(txn.startTs)
-            .setForUpdateTs(at)
+            .setForUpdateTs(forUpdateTs)
             .setLockTtl(txn.lockTtlMillis)
-            .setMinCommitTs(at + 1)
+            .setMinCommitTs(forUpdateTs + 1)
             .setIsFirstLock(txn.lockedAt.isEmpty())
             .setWaitTimeout(sim.random.nextInt(3) == 0 ? -1 : 0)
             .setReturnValues(!absent)
@@ -118,49 +118,49 @@ final class PessimisticLocks {
         .<PessimisticLockResponse>call(request, change.key(), txn.startTs)
         .thenCompose(response -> {
           if (response.getErrorsCount() > 0) {
-            return refused(response.getErrorsList(), change, tries);
+            return onLockFailed(response.getErrorsList(), change, tries);
           }
           sim.shared += shared ? 1 : 0;
           if (force) {
-            acquired(change, at, response.getResults(0));
+            onAcquired(change, forUpdateTs, response.getResults(0));
           } else {
-            boolean none = absent || response.getNotFounds(0);
-            acquired(
+            boolean notFound = absent || response.getNotFounds(0);
+            onAcquired(
                 change,
-                at,
-                none ? Optional.empty() : Optional.of(response.getValues(0).toStringUtf8()));
+                forUpdateTs,
+                notFound ? Optional.empty() : Optional.of(response.getValues(0).toStringUtf8()));
           }
           return CompletableFuture.completedFuture(null);
         });
   }
 
-  private void acquired(Change change, long at, PessimisticLockKeyResult result) {
+  private void onAcquired(Change change, long forUpdateTs, PessimisticLockKeyResult result) {
     boolean withConflict =
         result.getType() == PessimisticLockKeyResultType.LockResultLockedWithConflict;
-    long seen = withConflict ? result.getLockedWithConflictTs() : at;
+    long lockedTs = withConflict ? result.getLockedWithConflictTs() : forUpdateTs;
     if (withConflict) {
-      txn.forUpdateTs = Math.max(txn.forUpdateTs, seen);
+      txn.forUpdateTs = Math.max(txn.forUpdateTs, lockedTs);
     }
-    acquired(
+    onAcquired(
         change,
-        seen,
+        lockedTs,
         result.getExistence() ? Optional.of(result.getValue().toStringUtf8()) : Optional.empty());
   }
 
-  private void acquired(Change change, long seen, Optional<String> value) {
-    txn.lockedAt.put(change.key(), seen);
-    sim.history.read(seen, Map.of(change.key(), value));
+  private void onAcquired(Change change, long lockedTs, Optional<String> value) {
+    txn.lockedAt.put(change.key(), lockedTs);
+    sim.history.read(lockedTs, Map.of(change.key(), value));
   }
 
-  private CompletableFuture<Void> refused(List<KeyError> errors, Change change, int tries) {
+  private CompletableFuture<Void> onLockFailed(List<KeyError> errors, Change change, int tries) {
     KeyError error = errors.getFirst();
-    boolean again = error.hasConflict() || error.hasLocked();
-    if (!again || tries == 0) {
+    boolean retryable = error.hasConflict() || error.hasLocked();
+    if (!retryable || tries == 0) {
       return new Committer(txn).rollBack().thenCompose(done -> TxnRun.giveUp("not locked"));
     }
-    CompletableFuture<Void> cleared = txn.resolve(errors);
+    CompletableFuture<Void> resolution = txn.resolve(errors);
     CompletableFuture<Void> ready =
-        cleared == null ? CompletableFuture.completedFuture(null) : cleared;
+        resolution == null ? CompletableFuture.completedFuture(null) : resolution;
     return ready.thenCompose(done -> {
       txn.forUpdateTs = Math.max(txn.forUpdateTs, sim.oracle.next());
       return lock(change, tries - 1);

@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 
 /** A pipelined transaction, which flushes its buffer several times and then commits with 2PC. */
 final class PipelinedWrites {
-  private static final int TRIES = 6;
+  private static final int MAX_RETRIES = 6;
 
   private final TxnRun txn;
   private final TxnSim sim;
@@ -67,7 +67,7 @@ final class PipelinedWrites {
     txn.changes.addAll(flushed.values());
     return Session.sequentially(
         sim.byRegion(keys.stream().sorted().map(ByteString::copyFromUtf8).toList()),
-        group -> flush(group, generation, TRIES));
+        group -> flush(group, generation, MAX_RETRIES));
   }
 
   private CompletableFuture<Void> flush(List<ByteString> keys, long generation, int tries) {
@@ -93,11 +93,11 @@ final class PipelinedWrites {
           if (response.getErrorsCount() == 0) {
             return CompletableFuture.completedFuture(null);
           }
-          CompletableFuture<Void> cleared =
+          CompletableFuture<Void> resolution =
               tries == 0 ? null : txn.resolve(response.getErrorsList());
-          return cleared == null
+          return resolution == null
               ? new Committer(txn).rollBack().thenCompose(done -> TxnRun.giveUp("not flushed"))
-              : cleared.thenCompose(done -> flush(keys, generation, tries - 1));
+              : resolution.thenCompose(done -> flush(keys, generation, tries - 1));
         });
   }
 

@@ -29,7 +29,7 @@ final class RecordInvariants {
 
   static List<String> check(SimRegion region) {
     List<String> violations = new ArrayList<>();
-    TreeSet<byte[]> wanted = new TreeSet<>(Bytes.ORDER);
+    TreeSet<byte[]> referencedValues = new TreeSet<>(Bytes.ORDER);
     try (RegionSnapshot snapshot = region.machineSnapshot()) {
       forEach(
           snapshot,
@@ -47,19 +47,19 @@ final class RecordInvariants {
               violations.add(Records.version(key) + ": " + write);
             }
             if (write.type() == WriteType.PUT && write.shortValue() == null) {
-              wanted.add(KeyCodec.appendTimestamp(encoded, write.startTs()));
+              referencedValues.add(KeyCodec.appendTimestamp(encoded, write.startTs()));
             }
           });
       forEach(
           snapshot,
           Cf.DEFAULT,
           (key, value) -> {
-            if (!wanted.remove(key)) {
+            if (!referencedValues.remove(key)) {
               violations.add("no record has the value of " + Records.version(key));
             }
           });
     }
-    for (byte[] key : wanted) {
+    for (byte[] key : referencedValues) {
       violations.add("no value for the record of " + Records.version(key));
     }
     return violations;

@@ -16,44 +16,44 @@ final class Session {
   private static final int ATTEMPTS = 5;
 
   private final TxnSim sim;
-  private final int deathPerMille;
-  private final Runnable onDeath;
-  private final List<Long> opened = new ArrayList<>();
-  private boolean over;
+  private final int crashPerMille;
+  private final Runnable onCrash;
+  private final List<Long> heldTimestamps = new ArrayList<>();
+  private boolean ended;
 
-  Session(TxnSim sim, int deathPerMille, Runnable onDeath) {
+  Session(TxnSim sim, int crashPerMille, Runnable onCrash) {
     this.sim = sim;
-    this.deathPerMille = deathPerMille;
-    this.onDeath = onDeath;
+    this.crashPerMille = crashPerMille;
+    this.onCrash = onCrash;
   }
 
   /** Holds the GC safe point below {@code startTs} while this session lives. */
   void open(long startTs) {
-    opened.add(startTs);
-    sim.open.begin(startTs);
+    heldTimestamps.add(startTs);
+    sim.openTimestamps.begin(startTs);
   }
 
   void close(long startTs) {
-    if (opened.remove(startTs)) {
-      sim.open.end(startTs);
+    if (heldTimestamps.remove(startTs)) {
+      sim.openTimestamps.end(startTs);
     }
   }
 
   /** Ends the session and releases its timestamps. */
   void end() {
-    over = true;
-    opened.forEach(sim.open::end);
-    opened.clear();
+    ended = true;
+    heldTimestamps.forEach(sim.openTimestamps::end);
+    heldTimestamps.clear();
   }
 
-  private boolean dies() {
-    if (over) {
+  private boolean maybeCrash() {
+    if (ended) {
       return true;
     }
-    if (!sim.isCalm() && sim.random.nextInt(1000) < deathPerMille) {
+    if (!sim.areFaultsStopped() && sim.random.nextInt(1000) < crashPerMille) {
       end();
       sim.deaths++;
-      onDeath.run();
+      onCrash.run();
       return true;
     }
     return false;
@@ -62,7 +62,7 @@ final class Session {
   /**
    * Sends a request to the region of {@code key}, with retries.
    *
-   * @return fails with {@link Unanswered} if no attempt succeeds
+   * @return fails with {@link TxnAbandoned} if no attempt succeeds
    */
   <R extends Message> CompletableFuture<R> call(Message request, String key, long startTs) {
     return call(request, sim.regionOf(key), startTs);
@@ -76,22 +76,22 @@ final class Session {
 
   private <R extends Message> void attempt(
       Message request, SimRegion region, long startTs, int number, CompletableFuture<R> result) {
-    boolean sends = !dies();
-    if (!sends && sim.random.nextBoolean()) {
+    boolean alive = !maybeCrash();
+    if (!alive && sim.random.nextBoolean()) {
       return;
     }
-    CompletableFuture<Message> answer = sim.network.send(request, region, startTs, number > 1);
-    if (sends) {
-      answer.whenComplete((response, failure) -> {
-        if (!dies()) {
-          onAnswer(request, region, startTs, number, result, response);
+    CompletableFuture<Message> reply = sim.network.send(request, region, startTs, number > 1);
+    if (alive) {
+      reply.whenComplete((response, failure) -> {
+        if (!maybeCrash()) {
+          onResponse(request, region, startTs, number, result, response);
         }
       });
     }
   }
 
   @SuppressWarnings("unchecked") // The response type always matches the request type.
-  private <R extends Message> void onAnswer(
+  private <R extends Message> void onResponse(
       Message request,
       SimRegion region,
       long startTs,
@@ -100,8 +100,8 @@ final class Session {
       @Nullable Message response) {
     if (response != null && !hasRegionError(response)) {
       result.complete((R) response);
-    } else if (number == ATTEMPTS && !sim.isCalm()) {
-      result.completeExceptionally(new Unanswered("no response"));
+    } else if (number == ATTEMPTS && !sim.areFaultsStopped()) {
+      result.completeExceptionally(new TxnAbandoned("no response"));
     } else {
       long pause = (5 + sim.random.nextInt(20)) * SimOptions.MILLI;
       sim.after(pause, () -> attempt(request, region, startTs, number + 1, result));
@@ -122,7 +122,7 @@ final class Session {
     sim.after(
         nanos,
         () -> {
-          if (!over) {
+          if (!ended) {
             done.complete(null);
           }
         });

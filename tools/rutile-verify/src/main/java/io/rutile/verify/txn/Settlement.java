@@ -28,7 +28,7 @@ final class Settlement {
   }
 
   void begin() {
-    Session.sequentially(sim.regions(), this::endLocks)
+    Session.sequentially(sim.regions(), this::resolveLocks)
         .thenCompose(ended -> readAll())
         .whenComplete((all, failure) -> {
           done = true;
@@ -38,21 +38,21 @@ final class Settlement {
         });
   }
 
-  private CompletableFuture<Void> endLocks(SimRegion region) {
+  private CompletableFuture<Void> resolveLocks(SimRegion region) {
     return session
         .<ScanLockResponse>call(
             ScanLockRequest.newBuilder().setMaxVersion(-1).build(), region, Long.MAX_VALUE)
-        .thenCompose(found -> {
-          if (!found.hasError() && found.getLocksCount() == 0) {
+        .thenCompose(response -> {
+          if (!response.hasError() && response.getLocksCount() == 0) {
             return CompletableFuture.completedFuture(null);
           }
-          return Session.sequentially(found.getLocksList(), this::end)
+          return Session.sequentially(response.getLocksList(), this::resolveLock)
               .thenCompose(ended -> session.pause())
-              .thenCompose(ended -> endLocks(region));
+              .thenCompose(ended -> resolveLocks(region));
         });
   }
 
-  private CompletableFuture<Void> end(LockInfo lock) {
+  private CompletableFuture<Void> resolveLock(LockInfo lock) {
     return resolver.resolve(lock, 0, -1).thenApply(outcome -> null);
   }
 

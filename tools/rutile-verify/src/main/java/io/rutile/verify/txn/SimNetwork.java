@@ -35,7 +35,7 @@ final class SimNetwork {
   /** Longer than any request may wait in a store. */
   static final long TIMEOUT_NANOS = 400 * SimOptions.MILLI;
 
-  private static final long LATE_MAX_NANOS = 200 * SimOptions.MILLI;
+  private static final long MAX_DUPLICATE_DELAY_NANOS = 200 * SimOptions.MILLI;
 
   private record Call(SimStore store, Message request, long startTs) {}
 
@@ -55,7 +55,7 @@ final class SimNetwork {
     return calls.isEmpty();
   }
 
-  String unanswered() {
+  String describePending() {
     return calls.toString().replace('\n', ' ');
   }
 
@@ -63,25 +63,25 @@ final class SimNetwork {
    * Sends a request once.
    *
    * @param startTs the start ts of the request's transaction
-   * @return fails with {@link Unanswered} on a timeout
+   * @return fails with {@link TxnAbandoned} on a timeout
    */
   CompletableFuture<Message> send(Message request, SimRegion region, long startTs, boolean retry) {
-    CompletableFuture<Message> answer = new CompletableFuture<>();
-    Message addressed = addressed(request, region, retry);
+    CompletableFuture<Message> reply = new CompletableFuture<>();
+    Message addressed = withContext(request, region, retry);
     requests++;
-    if (!lost()) {
-      deliverLater(addressed, region, startTs, sim.delay(), answer);
+    if (!shouldDrop()) {
+      deliverLater(addressed, region, startTs, sim.delay(), reply);
     }
-    if (!sim.isCalm() && sim.random.nextInt(100) < sim.options.latePercent()) {
-      long late = sim.random.nextLong(LATE_MAX_NANOS);
-      deliverLater(addressed, region, startTs, late, new CompletableFuture<>());
+    if (!sim.areFaultsStopped() && sim.random.nextInt(100) < sim.options.duplicatePercent()) {
+      long delayNanos = sim.random.nextLong(MAX_DUPLICATE_DELAY_NANOS);
+      deliverLater(addressed, region, startTs, delayNanos, new CompletableFuture<>());
     }
-    sim.after(TIMEOUT_NANOS, () -> answer.completeExceptionally(new Unanswered("timed out")));
-    return answer;
+    sim.after(TIMEOUT_NANOS, () -> reply.completeExceptionally(new TxnAbandoned("timed out")));
+    return reply;
   }
 
-  private boolean lost() {
-    return !sim.isCalm() && sim.random.nextInt(100) < sim.options.lossPercent();
+  private boolean shouldDrop() {
+    return !sim.areFaultsStopped() && sim.random.nextInt(100) < sim.options.lossPercent();
   }
 
   /** Holds the GC safe point below the transaction while its message is in flight. */
@@ -90,35 +90,35 @@ final class SimNetwork {
       SimRegion region,
       long startTs,
       long delayNanos,
-      CompletableFuture<Message> answer) {
-    sim.open.begin(startTs);
+      CompletableFuture<Message> reply) {
+    sim.openTimestamps.begin(startTs);
     sim.after(
         delayNanos,
         () -> {
-          deliver(request, region, startTs, answer);
-          sim.open.end(startTs);
+          deliver(request, region, startTs, reply);
+          sim.openTimestamps.end(startTs);
         });
   }
 
   private void deliver(
-      Message request, SimRegion region, long startTs, CompletableFuture<Message> answer) {
+      Message request, SimRegion region, long startTs, CompletableFuture<Message> reply) {
     SimStore leader = region.leader();
-    SimStore store = leader == null || sim.random.nextInt(50) == 0 ? sim.anyStore() : leader;
+    SimStore store = leader == null || sim.random.nextInt(50) == 0 ? sim.randomStore() : leader;
     Call call = new Call(store, request, startTs);
     calls.add(call);
-    sim.note(() -> "request " + request);
-    sim.open.begin(startTs);
+    sim.log(() -> "request " + request);
+    sim.openTimestamps.begin(startTs);
     dispatch(store.storage().txn(), request)
         .whenComplete((response, failure) -> {
-          sim.note(() -> "response " + response + " to " + request);
+          sim.log(() -> "response " + response + " to " + request);
           if (calls.remove(call)) {
-            sim.open.end(startTs);
+            sim.openTimestamps.end(startTs);
           }
           if (failure != null) {
             sim.history.violation("request failed: " + request + " " + failure);
-          } else if (store.isAlive() && !lost()) {
+          } else if (store.isAlive() && !shouldDrop()) {
             sim.trace(response);
-            sim.after(sim.delay(), () -> answer.complete(response));
+            sim.after(sim.delay(), () -> reply.complete(response));
           }
         });
   }
@@ -126,15 +126,15 @@ final class SimNetwork {
   /** Forgets the requests pending in a crashed store, which are never answered. */
   void onCrash(SimStore store) {
     calls.removeIf(call -> {
-      boolean gone = call.store() == store;
-      if (gone) {
-        sim.open.end(call.startTs());
+      boolean onCrashedStore = call.store() == store;
+      if (onCrashedStore) {
+        sim.openTimestamps.end(call.startTs());
       }
-      return gone;
+      return onCrashedStore;
     });
   }
 
-  private static Message addressed(Message request, SimRegion region, boolean retry) {
+  private static Message withContext(Message request, SimRegion region, boolean retry) {
     FieldDescriptor field = request.getDescriptorForType().findFieldByName("context");
     Context context =
         ((Context) request.getField(field))
@@ -143,15 +143,15 @@ final class SimNetwork {
   }
 
   /** Sends a get through the batch path, which may serve it from the row cache. */
-  private static CompletableFuture<GetResponse> framed(TxnKv txn, GetRequest request) {
-    CompletableFuture<GetResponse> answer = new CompletableFuture<>();
-    txn.getAll(List.of(request), (indexes, responses) -> answer.complete(responses.getFirst()));
-    return answer;
+  private static CompletableFuture<GetResponse> batchedGet(TxnKv txn, GetRequest request) {
+    CompletableFuture<GetResponse> reply = new CompletableFuture<>();
+    txn.getAll(List.of(request), (indexes, responses) -> reply.complete(responses.getFirst()));
+    return reply;
   }
 
   private CompletionStage<? extends Message> dispatch(TxnKv txn, Message request) {
     return switch (request) {
-      case GetRequest r -> sim.random.nextBoolean() ? txn.get(r) : framed(txn, r);
+      case GetRequest r -> sim.random.nextBoolean() ? txn.get(r) : batchedGet(txn, r);
       case BatchGetRequest r -> txn.batchGet(r);
       case ScanRequest r -> txn.scan(r);
       case ScanLockRequest r -> txn.scanLock(r);

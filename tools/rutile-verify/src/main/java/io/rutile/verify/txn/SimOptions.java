@@ -6,15 +6,15 @@ import java.util.random.RandomGenerator;
 /**
  * The parameters of one run, drawn from its seed.
  *
- * @param delayMaxNanos the maximum latency of a message, a task or a write
+ * @param maxDelayNanos the maximum latency of a message, a task or a write
  * @param lossPercent the share of requests, and of responses, that are lost
- * @param latePercent the share of requests with a delayed duplicate
- * @param deathPerMille the chance that a client crashes at a request
+ * @param duplicatePercent the share of requests with a delayed duplicate
+ * @param crashPerMille the chance that a client crashes at a request
  * @param lockTtlMillis the minimum lock TTL
  * @param faultIntervalNanos the mean time between leader changes or crashes; 0 for none
  * @param slowPercent how often a client sleeps beyond its lock TTL
  * @param oracleStepMillis the granularity of the TSO's physical time
- * @param collectNanos the GC interval
+ * @param gcIntervalNanos the GC interval
  * @param pipelinedLocks whether pessimistic locks are acknowledged before they are applied
  * @param lockTableBytes a region's capacity for in-memory locks: none, about two locks, or plenty
  */
@@ -23,15 +23,15 @@ record SimOptions(
     int keys,
     int regions,
     int stores,
-    long delayMaxNanos,
+    long maxDelayNanos,
     int lossPercent,
-    int latePercent,
-    int deathPerMille,
+    int duplicatePercent,
+    int crashPerMille,
     int lockTtlMillis,
     long faultIntervalNanos,
     int slowPercent,
     long oracleStepMillis,
-    long collectNanos,
+    long gcIntervalNanos,
     boolean pipelinedLocks,
     long lockTableBytes) {
   static final long MILLI = 1_000_000;

@@ -7,7 +7,7 @@ import io.rutile.txn.pool.TaskPool;
 record SimPool(TxnSim sim) implements TaskPool {
   @Override
   public boolean offer(Priority priority, Runnable task) {
-    if (sim.random.nextInt(500) == 0 && !sim.isCalm()) {
+    if (sim.random.nextInt(500) == 0 && !sim.areFaultsStopped()) {
       return false;
     }
     resume(priority, task);

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class SimRegion {
   private record Entry(WriteBatchData data, CompletableFuture<Applied> reply) {}
 
-  private static final long LEADERLESS_MAX_NANOS = 30 * SimOptions.MILLI;
+  private static final long MAX_LEADERLESS_NANOS = 30 * SimOptions.MILLI;
 
   private final TxnSim sim;
   private final SingleEngineKv machine;
@@ -70,17 +70,17 @@ final class SimRegion {
     if (sim.random.nextInt(4) > 0) {
       return CompletableFuture.completedFuture(machineSnapshot());
     }
-    CompletableFuture<RegionSnapshot> later = new CompletableFuture<>();
+    CompletableFuture<RegionSnapshot> future = new CompletableFuture<>();
     sim.after(
         sim.delay(),
         () -> {
           if (store == leader) {
-            later.complete(machineSnapshot());
+            future.complete(machineSnapshot());
           } else {
-            later.completeExceptionally(RegionErrors.notLeader(id, null));
+            future.completeExceptionally(RegionErrors.notLeader(id, null));
           }
         });
-    return later;
+    return future;
   }
 
   RegionSnapshot machineSnapshot() {
@@ -103,12 +103,12 @@ final class SimRegion {
     if (context.term() != 0 && context.term() != machine.term()) {
       return CompletableFuture.failedFuture(RegionErrors.staleCommand());
     }
-    if (sim.random.nextInt(200) == 0 && !sim.isCalm()) {
+    if (sim.random.nextInt(200) == 0 && !sim.areFaultsStopped()) {
       return CompletableFuture.failedFuture(RegionErrors.serverIsBusy("raftstore is busy"));
     }
     Entry entry = new Entry(data, new CompletableFuture<>());
     log.add(entry);
-    sim.steps.proposed(this, data);
+    sim.steps.onProposed(this, data);
     onProposed.run();
     sim.after(sim.delay(), () -> commitUpTo(entry));
     return entry.reply();
@@ -117,42 +117,45 @@ final class SimRegion {
   private void commitUpTo(Entry entry) {
     while (log.contains(entry)) {
       Entry first = log.remove();
-      Applied where = apply(first);
-      sim.after(sim.delay(), () -> first.reply().complete(where));
+      Applied applied = apply(first);
+      sim.after(sim.delay(), () -> first.reply().complete(applied));
     }
   }
 
   private Applied apply(Entry entry) {
     traceLockTable();
-    Applied where = machine.apply(entry.data());
-    sim.note(() -> "region " + id + " applies " + Records.describe(entry.data()));
-    sim.history.applied(entry.data());
-    sim.steps.applied(entry.data());
-    return where;
+    Applied applied = machine.apply(entry.data());
+    sim.log(() -> "region " + id + " applies " + Records.describe(entry.data()));
+    sim.history.onApplied(entry.data());
+    sim.steps.onApplied(entry.data());
+    return applied;
   }
 
   /** Traces changes to the in-memory locks, which appear in no write. */
   void traceLockTable() {
     SortedTree<byte[]> before = tracedLocks;
-    SortedTree<byte[]> now =
+    SortedTree<byte[]> current =
         leader == null ? SortedTree.empty() : leader.storage().lockTables().locks(id);
-    if (now == before) {
+    if (current == before) {
       return;
     }
-    tracedLocks = now;
+    tracedLocks = current;
     try (RegionSnapshot stored = machineSnapshot()) {
-      for (SortedTree.Node<byte[]> at = before.first();
-          at != null;
-          at = before.higherEntry(at.key)) {
-        if (now.get(at.key) == null && stored.get(Cf.LOCK, at.key) == null) {
-          sim.steps.applied(WriteBatchData.of(List.of(new Modify.Delete(Cf.LOCK, at.key))));
+      for (SortedTree.Node<byte[]> node = before.first();
+          node != null;
+          node = before.higherEntry(node.key)) {
+        if (current.get(node.key) == null && stored.get(Cf.LOCK, node.key) == null) {
+          sim.steps.onApplied(WriteBatchData.of(List.of(new Modify.Delete(Cf.LOCK, node.key))));
         }
       }
     }
-    for (SortedTree.Node<byte[]> at = now.first(); at != null; at = now.higherEntry(at.key)) {
-      if (!Arrays.equals(before.get(at.key), at.value)) {
+    for (SortedTree.Node<byte[]> node = current.first();
+        node != null;
+        node = current.higherEntry(node.key)) {
+      if (!Arrays.equals(before.get(node.key), node.value)) {
         sim.inMemoryLocks++;
-        sim.steps.applied(WriteBatchData.of(List.of(new Modify.Put(Cf.LOCK, at.key, at.value))));
+        sim.steps.onApplied(
+            WriteBatchData.of(List.of(new Modify.Put(Cf.LOCK, node.key, node.value))));
       }
     }
   }
@@ -162,7 +165,7 @@ final class SimRegion {
     SimStore from = leader;
     if (from != null) {
       from.storage()
-          .handOverLocks(id)
+          .replicatePessimisticLocks(id)
           .thenRun(() -> sim.after(sim.delay(), () -> changeLeader(next)));
     }
   }
@@ -170,7 +173,7 @@ final class SimRegion {
   /** Deposes the leader, and elects {@code next}, which may be the same store, after a delay. */
   void changeLeader(SimStore next) {
     traceLockTable();
-    sim.note(() -> "region " + id + " loses its leader");
+    sim.log(() -> "region " + id + " loses its leader");
     settleLog();
     SimStore before = leader;
     leader = null;
@@ -179,14 +182,14 @@ final class SimRegion {
     machine.nextTerm();
     machine.setMaxTsSynced(false);
     if (before != null) {
-      onLost(before);
+      onLeadershipLost(before);
     }
     long term = machine.term();
     sim.after(
-        sim.random.nextLong(LEADERLESS_MAX_NANOS),
+        sim.random.nextLong(MAX_LEADERLESS_NANOS),
         () -> {
           if (machine.term() == term) {
-            lead(next);
+            electLeader(next);
           }
         });
   }
@@ -196,28 +199,28 @@ final class SimRegion {
     int kept = sim.random.nextInt(log.size() + 1);
     while (!log.isEmpty()) {
       Entry entry = log.remove();
-      RegionErrorException unknown = RegionErrors.undeterminedResult("the leader changed");
+      RegionErrorException error = RegionErrors.undeterminedResult("the leader changed");
       if (kept-- > 0) {
-        Applied where = apply(entry);
+        Applied applied = apply(entry);
         if (sim.random.nextBoolean()) {
-          sim.after(sim.delay(), () -> entry.reply().complete(where));
+          sim.after(sim.delay(), () -> entry.reply().complete(applied));
           continue;
         }
       } else {
-        sim.steps.lost(entry.data());
+        sim.steps.onProposalLost(entry.data());
         if (sim.random.nextBoolean()) {
-          unknown = RegionErrors.staleCommand();
+          error = RegionErrors.staleCommand();
         }
       }
-      RegionErrorException failure = unknown;
+      RegionErrorException failure = error;
       sim.after(sim.delay(), () -> entry.reply().completeExceptionally(failure));
     }
   }
 
-  void lead(SimStore next) {
-    SimStore live = next.isAlive() ? next : sim.anyStore();
+  void electLeader(SimStore next) {
+    SimStore live = next.isAlive() ? next : sim.randomStore();
     leader = live;
-    onLeading(live);
+    onLeaderElected(live);
     long term = machine.term();
     sim.after(
         sim.delay(),
@@ -225,19 +228,19 @@ final class SimRegion {
           if (machine.term() == term) {
             live.storage().concurrency().raiseMaxTs(sim.oracle.next());
             machine.setMaxTsSynced(true);
-            sim.steps.synced(this);
+            sim.steps.onMaxTsSynced(this);
           }
         });
   }
 
   /** Makes the leader of the first region run the deadlock detector. */
-  private void onLeading(SimStore store) {
+  private void onLeaderElected(SimStore store) {
     if (start.length == 0) {
       store.storage().deadlockDetector().setLeader(true);
     }
   }
 
-  private void onLost(SimStore store) {
+  private void onLeadershipLost(SimStore store) {
     if (start.length == 0) {
       store.storage().deadlockDetector().setLeader(false);
     }

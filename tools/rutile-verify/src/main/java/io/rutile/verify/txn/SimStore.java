@@ -79,14 +79,16 @@ final class SimStore implements RaftKv {
   @Override
   public CompletionStage<RegionSnapshot> snapshot(RegionContext context, ReadGuard guard) {
     SimRegion region = sim.region(context.regionId());
-    return region == null ? unknown(context) : region.snapshot(this);
+    return region == null ? regionNotFound(context) : region.snapshot(this);
   }
 
   @Override
   public CompletionStage<Applied> propose(
       RegionContext context, WriteBatchData data, Runnable onProposed) {
     SimRegion region = sim.region(context.regionId());
-    return region == null ? unknown(context) : region.propose(this, context, data, onProposed);
+    return region == null
+        ? regionNotFound(context)
+        : region.propose(this, context, data, onProposed);
   }
 
   @Override
@@ -95,7 +97,8 @@ final class SimStore implements RaftKv {
     return region == null ? null : region.rowCacheReader(this, context);
   }
 
-  private static <T extends @Nullable Object> CompletableFuture<T> unknown(RegionContext context) {
+  private static <T extends @Nullable Object> CompletableFuture<T> regionNotFound(
+      RegionContext context) {
     return CompletableFuture.failedFuture(RegionErrors.regionNotFound(context.regionId()));
   }
 }

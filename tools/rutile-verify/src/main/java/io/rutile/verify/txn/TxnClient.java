@@ -7,15 +7,15 @@ import java.util.concurrent.CompletionException;
  * Runs transactions sequentially. After a client crash, the next transaction runs in a new session.
  */
 final class TxnClient {
-  private static final int PAUSE_MAX_MILLIS = 20;
+  private static final int MAX_PAUSE_MILLIS = 20;
 
   private final TxnSim sim;
-  private int left;
+  private int remaining;
   private boolean done;
 
   TxnClient(TxnSim sim, int transactions) {
     this.sim = sim;
-    this.left = transactions;
+    this.remaining = transactions;
   }
 
   boolean isDone() {
@@ -23,17 +23,17 @@ final class TxnClient {
   }
 
   void begin() {
-    if (left-- == 0) {
+    if (remaining-- == 0) {
       done = true;
       return;
     }
-    Session session = new Session(sim, sim.options.deathPerMille(), this::beginLater);
+    Session session = new Session(sim, sim.options.crashPerMille(), this::beginLater);
     new TxnRun(sim, session)
         .run()
         .whenComplete((ended, failure) -> {
           session.end();
           Throwable cause = failure instanceof CompletionException e ? e.getCause() : failure;
-          if (cause != null && !(cause instanceof Unanswered)) {
+          if (cause != null && !(cause instanceof TxnAbandoned)) {
             sim.history.violation("client failed: " + cause + " " + List.of(cause.getStackTrace()));
           }
           beginLater();
@@ -41,6 +41,6 @@ final class TxnClient {
   }
 
   private void beginLater() {
-    sim.after(sim.random.nextInt(PAUSE_MAX_MILLIS) * SimOptions.MILLI, this::begin);
+    sim.after(sim.random.nextInt(MAX_PAUSE_MILLIS) * SimOptions.MILLI, this::begin);
   }
 }

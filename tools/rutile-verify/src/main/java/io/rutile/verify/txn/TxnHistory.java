@@ -46,7 +46,7 @@ final class TxnHistory {
       Set<String> absent,
       Set<String> written) {}
 
-  private record Answer(long commitTs, long atNanos) {}
+  private record Acknowledgement(long commitTs, long atNanos) {}
 
   private record Version(String key, long timestamp) {}
 
@@ -55,8 +55,8 @@ final class TxnHistory {
   private final Map<Long, Long> minTtlMillis = new HashMap<>();
   private final Map<Long, Long> committed = new HashMap<>();
   private final Map<Long, Set<String>> committedKeys = new HashMap<>();
-  private final Map<Long, Answer> acknowledged = new HashMap<>();
-  private final Map<Long, Long> verdicts = new HashMap<>();
+  private final Map<Long, Acknowledgement> acknowledged = new HashMap<>();
+  private final Map<Long, Long> outcomes = new HashMap<>();
   private final Map<Version, Write> records = new HashMap<>();
   private final List<Transaction> reads = new ArrayList<>();
   private final List<String> violations = new ArrayList<>();
@@ -70,12 +70,12 @@ final class TxnHistory {
     violations.add(text.replace('\n', ' '));
   }
 
-  void intend(Intent intent) {
+  void recordIntent(Intent intent) {
     intents.put(intent.startTs(), intent);
   }
 
   /** Records the minimum TTL of a transaction's locks. */
-  void begun(long startTs, long ttlMillis) {
+  void recordBegin(long startTs, long ttlMillis) {
     minTtlMillis.put(startTs, ttlMillis);
   }
 
@@ -91,16 +91,16 @@ final class TxnHistory {
   }
 
   void acknowledge(long startTs, long commitTs, long nowNanos) {
-    acknowledged.put(startTs, new Answer(commitTs, nowNanos));
-    verdict(startTs, commitTs);
+    acknowledged.put(startTs, new Acknowledgement(commitTs, nowNanos));
+    recordOutcome(startTs, commitTs);
   }
 
   /**
    * Records a reported outcome: the commit ts, or 0 for a rollback. A transaction's outcome must
    * never change.
    */
-  void verdict(long startTs, long commitTs) {
-    Long before = verdicts.putIfAbsent(startTs, commitTs);
+  void recordOutcome(long startTs, long commitTs) {
+    Long before = outcomes.putIfAbsent(startTs, commitTs);
     if (before != null && before != commitTs) {
       violation(startTs + " was committed at " + before + " and then at " + commitTs);
     }
@@ -119,25 +119,25 @@ final class TxnHistory {
         && TimeStamp.physicalMillis(startTs) + ttl >= TimeStamp.physicalMillis(current)) {
       violation(startTs + " was rolled back before its TTL expired: " + request);
     }
-    boolean open =
+    boolean undecided =
         lock.getLockType() == Op.PessimisticLock
             && (status.getAction() == Action.TTLExpirePessimisticRollback
                 || status.getAction() == Action.LockNotExistDoNothing);
-    if (!open) {
-      verdict(startTs, status.getCommitVersion());
+    if (!undecided) {
+      recordOutcome(startTs, status.getCommitVersion());
     }
   }
 
   // Applied writes.
 
-  void applied(WriteBatchData data) {
+  void onApplied(WriteBatchData data) {
     for (Modify modify : data.modifies()) {
       if (modify instanceof Modify.Put put && put.cf() == Cf.WRITE) {
         Version version =
             new Version(
                 Records.rawKey(KeyCodec.truncateTimestamp(put.key())),
                 KeyCodec.timestamp(put.key()));
-        applied(version, WriteCodec.decode(put.value()));
+        onApplied(version, WriteCodec.decode(put.value()));
       } else if (modify instanceof Modify.Delete delete && delete.cf() == Cf.WRITE) {
         records.remove(
             new Version(
@@ -147,7 +147,7 @@ final class TxnHistory {
     }
   }
 
-  private void applied(Version version, Write write) {
+  private void onApplied(Version version, Write write) {
     Write before = records.put(version, write);
     if (write.hasOverlappedRollback()) {
       overlaps++;
@@ -197,8 +197,9 @@ final class TxnHistory {
 
   /** Returns all violations. */
   List<String> check() {
-    acknowledged.forEach((startTs, answer) -> checkAnswer(startTs, answer.commitTs()));
-    verdicts.forEach(this::checkAnswer);
+    acknowledged.forEach(
+        (startTs, acknowledgement) -> checkOutcome(startTs, acknowledgement.commitTs()));
+    outcomes.forEach(this::checkOutcome);
     List<Transaction> history = new ArrayList<>(reads);
     committed.forEach((startTs, commitTs) -> {
       Transaction transaction = committedTxn(startTs, commitTs);
@@ -212,17 +213,17 @@ final class TxnHistory {
     return violations;
   }
 
-  private void checkAnswer(long startTs, long commitTs) {
-    long truth = committed.getOrDefault(startTs, 0L);
+  private void checkOutcome(long startTs, long commitTs) {
+    long actualCommitTs = committed.getOrDefault(startTs, 0L);
     Intent intent = intents.get(startTs);
     boolean wrote = intent != null && !intent.written().isEmpty();
-    if (truth != commitTs && (wrote || truth != 0)) {
+    if (actualCommitTs != commitTs && (wrote || actualCommitTs != 0)) {
       violation(
           startTs
               + " was reported as committed at "
               + commitTs
               + ", but its commit ts is "
-              + truth);
+              + actualCommitTs);
     }
   }
 
@@ -235,7 +236,7 @@ final class TxnHistory {
     }
     Map<String, Optional<String>> absent = new HashMap<>();
     intent.absent().forEach(key -> absent.put(key, Optional.empty()));
-    Answer answer = acknowledged.get(startTs);
+    Acknowledgement acknowledgement = acknowledged.get(startTs);
     return new Transaction(
         startTs,
         commitTs,
@@ -243,6 +244,6 @@ final class TxnHistory {
         intent.writes(),
         intent.guards(),
         oracle.allocatedAtNanos(startTs),
-        answer == null ? Operation.OPEN : answer.atNanos());
+        acknowledgement == null ? Operation.OPEN : acknowledgement.atNanos());
   }
 }

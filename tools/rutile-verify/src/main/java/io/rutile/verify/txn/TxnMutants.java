@@ -4,8 +4,8 @@ import static io.rutile.base.mutant.Mutations.atStart;
 import static io.rutile.base.mutant.Mutations.beforeCall;
 import static io.rutile.base.mutant.Mutations.doNothing;
 import static io.rutile.base.mutant.Mutations.dropAssignment;
-import static io.rutile.base.mutant.Mutations.insteadOfCall;
 import static io.rutile.base.mutant.Mutations.replaceBody;
+import static io.rutile.base.mutant.Mutations.replaceCall;
 import static io.rutile.base.mutant.Mutations.returnBoolean;
 import static java.lang.constant.ConstantDescs.CD_long;
 import static java.lang.constant.ConstantDescs.CD_void;
@@ -29,7 +29,7 @@ public final class TxnMutants {
   private static final String CONCURRENCY = "io.rutile.txn.concurrency.ConcurrencyManager";
   private static final ClassDesc GUARD =
       ClassDesc.of("io.rutile.txn.concurrency.ConcurrencyView$Guard");
-  private static final ClassDesc LATCH_HOLD = ClassDesc.of("io.rutile.txn.latch.LatchHold");
+  private static final ClassDesc LATCH_HOLD = ClassDesc.of("io.rutile.txn.latch.LatchRequest");
   private static final ClassDesc COMMAND_RUN = ClassDesc.of("io.rutile.txn.scheduler.CommandRun");
   private static final ClassDesc NO_LOCK = ClassDesc.of(ACTION + "PrewriteAction$LockStatus$None");
 
@@ -56,7 +56,7 @@ public final class TxnMutants {
             "pessimistic lock over a newer version",
             ACTION + "PessimisticLockAction",
             "acquireNew",
-            insteadOfCall("PessimisticLockAction$Spec", "allowConflict", pushed(true))),
+            replaceCall("PessimisticLockAction$Spec", "allowConflict", constantResult(true))),
         mutant(
             "lost pessimistic lock amended without a check",
             ACTION + "PrewriteAction",
@@ -81,7 +81,7 @@ public final class TxnMutants {
             "own rollback overlooked",
             ACTION + "PrewriteAction",
             "checkVersion",
-            insteadOfCall("Write", "type", code -> code.pop().aconst_null())),
+            replaceCall("Write", "type", code -> code.pop().aconst_null())),
         mutant(
             "overlapped rollback overlooked",
             RECORD + "Write",
@@ -100,19 +100,19 @@ public final class TxnMutants {
         mutant(
             "rollbacks in the lock forgotten by its commit",
             ACTION + "CommitAction",
-            "write",
-            insteadOfCall(
+            "toWrite",
+            replaceCall(
                 "Lock", "rollbackTs", code -> code.pop().iconst_0().newarray(TypeKind.LONG))),
         mutant(
             "protected rollbacks collapsed",
             ACTION + "RollbackAction",
             "collapsePrevious",
-            insteadOfCall("Write", "isProtectedRollback", pushed(false))),
+            replaceCall("Write", "isProtectedRollback", constantResult(false))),
         mutant(
             "rollback of a primary not protected",
             ACTION + "RollbackAction",
             "rollBackLock",
-            insteadOfCall("Lock", "isPrimary", code -> code.pop2().iconst_0())),
+            replaceCall("Lock", "isPrimary", code -> code.pop2().iconst_0())),
         mutant(
             "rolled back transaction locks again",
             ACTION + "PessimisticLockAction",
@@ -122,7 +122,7 @@ public final class TxnMutants {
             "missing secondary not forbidden",
             ACTION + "RollbackAction",
             "forbidPrewrite",
-            insteadOfCall("RollbackAction", "putRollback", code -> code.pop2().pop2().pop2())),
+            replaceCall("RollbackAction", "putRollback", code -> code.pop2().pop2().pop2())),
         mutant(
             "fence of a rewritten record ignored",
             RECORD + "WriteRef",
@@ -141,7 +141,7 @@ public final class TxnMutants {
             "min_commit_ts ignored by commits",
             ACTION + "CommitAction",
             "commit",
-            insteadOfCall("Lock", "minCommitTs", code -> code.pop().lconst_0())),
+            replaceCall("Lock", "minCommitTs", code -> code.pop().lconst_0())),
         mutant(
             "memory lock not published", CONCURRENCY + "$Slot", "publish", dropAssignment("lock")),
         mutant(
@@ -159,12 +159,12 @@ public final class TxnMutants {
             "min_commit_ts not above max_ts",
             CONCURRENCY + "$Slot",
             "publish",
-            insteadOfCall("AtomicLong", "get", code -> code.pop().lconst_0())),
+            replaceCall("AtomicLong", "get", code -> code.pop().lconst_0())),
         mutant(
             "new leader does not wait for max_ts",
             COMMAND + "Prewrite",
             "process",
-            insteadOfCall("RegionSnapshot", "maxTsSynced", pushed(true))),
+            replaceCall("RegionSnapshot", "maxTsSynced", constantResult(true))),
         mutant(
             "lock that fell back keeps its async flag",
             RECORD + "Lock$Builder",
@@ -173,13 +173,13 @@ public final class TxnMutants {
         mutant(
             "expired async commit rolled back by its primary alone",
             COMMAND + "CheckTxnStatus",
-            "lockExists",
-            insteadOfCall("Lock", "useAsyncCommit", pushed(false))),
+            "statusWithLock",
+            replaceCall("Lock", "useAsyncCommit", constantResult(false))),
         mutant(
             "reader's push not written",
             COMMAND + "CheckTxnStatus",
-            "push",
-            insteadOfCall("TxnChanges", "putLock", code -> code.pop2().pop())));
+            "pushMinCommitTs",
+            replaceCall("TxnChanges", "putLock", code -> code.pop2().pop())));
   }
 
   /** Mutants of write staging. */
@@ -190,14 +190,14 @@ public final class TxnMutants {
             "release of a stored lock is dropped",
             STAGING + "StagedEngine",
             "mayBeStored",
-            insteadOfCall("StoredLocks", "mayContain", code -> code.pop2().iconst_0())));
+            replaceCall("StoredLocks", "mayContain", code -> code.pop2().iconst_0())));
   }
 
   private static List<Mutant> locks() {
     return List.of(
         mutant(
             "commands on one key at the same time",
-            "io.rutile.txn.latch.LatchHold",
+            "io.rutile.txn.latch.LatchRequest",
             "of",
             replaceBody(code ->
                 code.new_(LATCH_HOLD)
@@ -214,7 +214,7 @@ public final class TxnMutants {
             "latches released before the write is applied",
             "io.rutile.txn.scheduler.CommandRun",
             "propose",
-            insteadOfCall(
+            replaceCall(
                 "Async",
                 "whenComplete",
                 code ->
@@ -224,7 +224,7 @@ public final class TxnMutants {
                         .aconst_null()
                         .invokevirtual(
                             COMMAND_RUN,
-                            "applied",
+                            "onApplied",
                             MethodTypeDesc.of(
                                 CD_void,
                                 ClassDesc.of(COMMAND + "WriteResult"),
@@ -244,13 +244,13 @@ public final class TxnMutants {
         mutant(
             "primary not verified",
             COMMAND + "CheckTxnStatus",
-            "lockExists",
-            insteadOfCall("Lock", "isPrimary", code -> code.pop2().iconst_1())),
+            "statusWithLock",
+            replaceCall("Lock", "isPrimary", code -> code.pop2().iconst_1())),
         mutant(
             "readers pass every lock",
             "io.rutile.txn.mvcc.LockCheck",
             "checkSnapshot",
-            insteadOfCall("TxnError$KeyIsLocked", "exception", code -> code.pop().aconst_null())));
+            replaceCall("TxnError$KeyIsLocked", "exception", code -> code.pop().aconst_null())));
   }
 
   private static List<Mutant> records() {
@@ -264,7 +264,7 @@ public final class TxnMutants {
             "garbage collection takes the newest value",
             ACTION + "GcAction",
             "collect",
-            insteadOfCall("WriteType", "changesValue", pushed(false))),
+            replaceCall("WriteType", "changesValue", constantResult(false))),
         mutant(
             "value of a rolled back write left behind",
             ACTION + "TxnChanges",
@@ -279,7 +279,7 @@ public final class TxnMutants {
   }
 
   /** Replaces a call to a boolean method without arguments by a constant. */
-  private static Consumer<CodeBuilder> pushed(boolean value) {
+  private static Consumer<CodeBuilder> constantResult(boolean value) {
     return code -> code.pop().loadConstant(value ? 1 : 0);
   }
 

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The snapshot reads of one transaction. */
 final class TxnReader {
-  private static final int TRIES = 8;
+  private static final int MAX_RETRIES = 8;
 
   private final TxnSim sim;
   private final Session session;
@@ -30,10 +30,10 @@ final class TxnReader {
   private final long startTs;
 
   /** Transactions that cannot commit at or below {@link #startTs}, whose locks are bypassed. */
-  private final List<Long> passable = new ArrayList<>();
+  private final List<Long> bypassedLocks = new ArrayList<>();
 
   /** Transactions that committed at or below {@link #startTs}, whose locks are read through. */
-  private final List<Long> readThrough = new ArrayList<>();
+  private final List<Long> committedLocks = new ArrayList<>();
 
   TxnReader(TxnSim sim, Session session, long startTs) {
     this.sim = sim;
@@ -55,19 +55,19 @@ final class TxnReader {
             .mapToObj(sim::key)
             .toList();
     return switch (sim.random.nextInt(4)) {
-      case 0 -> Session.sequentially(sim.regions(), region -> scan(region, TRIES));
+      case 0 -> Session.sequentially(sim.regions(), region -> scan(region, MAX_RETRIES));
       case 1 ->
           session.forAll(
               sim.byRegion(keys.stream().map(ByteString::copyFromUtf8).toList()),
-              group -> batchGet(group, TRIES));
-      default -> session.forAll(keys, key -> get(key, TRIES));
+              group -> batchGet(group, MAX_RETRIES));
+      default -> session.forAll(keys, key -> get(key, MAX_RETRIES));
     };
   }
 
   private Context context() {
     return Context.newBuilder()
-        .addAllResolvedLocks(passable)
-        .addAllCommittedLocks(readThrough)
+        .addAllResolvedLocks(bypassedLocks)
+        .addAllCommittedLocks(committedLocks)
         .build();
   }
 
@@ -82,9 +82,9 @@ final class TxnReader {
         .<GetResponse>call(request, key, startTs)
         .thenCompose(response -> {
           if (response.hasError()) {
-            return afterLock(response.getError(), tries, () -> get(key, tries - 1));
+            return resolveAndRetry(response.getError(), tries, () -> get(key, tries - 1));
           }
-          found(Map.of(key, value(response)));
+          recordValues(Map.of(key, value(response)));
           return CompletableFuture.completedFuture(null);
         });
   }
@@ -102,7 +102,7 @@ final class TxnReader {
           KeyError error =
               response.hasError() ? response.getError() : firstError(response.getPairsList());
           if (error != null) {
-            return afterLock(error, tries, () -> batchGet(keys, tries - 1));
+            return resolveAndRetry(error, tries, () -> batchGet(keys, tries - 1));
           }
           record(keys.stream().map(ByteString::toStringUtf8).toList(), response.getPairsList());
           return CompletableFuture.completedFuture(null);
@@ -136,7 +136,7 @@ final class TxnReader {
           KeyError error =
               response.hasError() ? response.getError() : firstError(response.getPairsList());
           if (error != null) {
-            return afterLock(error, tries, () -> scan(region, tries - 1));
+            return resolveAndRetry(error, tries, () -> scan(region, tries - 1));
           }
           record(keys, response.getPairsList());
           return CompletableFuture.completedFuture(null);
@@ -158,22 +158,22 @@ final class TxnReader {
     for (KvPair pair : found) {
       values.put(pair.getKey().toStringUtf8(), Optional.of(pair.getValue().toStringUtf8()));
     }
-    found(values);
+    recordValues(values);
   }
 
-  private void found(Map<String, Optional<String>> values) {
+  private void recordValues(Map<String, Optional<String>> values) {
     sim.history.read(startTs, values);
     values.forEach((key, value) ->
-        sim.steps.reads(sim.regionOf(key), key, startTs, value.map(TxnRun::writer).orElse(0L)));
+        sim.steps.onRead(sim.regionOf(key), key, startTs, value.map(TxnRun::writer).orElse(0L)));
   }
 
-  private CompletableFuture<Void> afterLock(
-      KeyError error, int tries, Supplier<CompletableFuture<Void>> again) {
+  private CompletableFuture<Void> resolveAndRetry(
+      KeyError error, int tries, Supplier<CompletableFuture<Void>> retry) {
     if (!error.hasLocked()) {
       sim.history.violation("read failed: " + error);
     }
     if (tries == 0 || !error.hasLocked()) {
-      return CompletableFuture.failedFuture(new Unanswered("locked"));
+      return CompletableFuture.failedFuture(new TxnAbandoned("locked"));
     }
     return resolver
         .resolve(error.getLocked(), startTs, sim.oracle.next())
@@ -181,24 +181,26 @@ final class TxnReader {
           long lock = error.getLocked().getLockVersion();
           return switch (outcome) {
             case LockResolver.TxnStatus.Alive _ -> session.pause();
-            case LockResolver.TxnStatus.Passable _ -> note(passable, lock);
-            case LockResolver.TxnStatus.RolledBack _ -> maybeNote(passable, lock);
+            case LockResolver.TxnStatus.Bypassable _ -> addLock(bypassedLocks, lock);
+            case LockResolver.TxnStatus.RolledBack _ -> maybeAddLock(bypassedLocks, lock);
             case LockResolver.TxnStatus.Committed(long commitTs) ->
-                maybeNote(commitTs <= startTs ? readThrough : passable, lock);
+                maybeAddLock(commitTs <= startTs ? committedLocks : bypassedLocks, lock);
           };
         })
-        .thenCompose(done -> again.get());
+        .thenCompose(done -> retry.get());
   }
 
   /**
    * Remembers the lock only sometimes, because the read must return the same result whether or not
    * the lock is already gone.
    */
-  private CompletableFuture<Void> maybeNote(List<Long> locks, long lock) {
-    return sim.random.nextBoolean() ? note(locks, lock) : CompletableFuture.completedFuture(null);
+  private CompletableFuture<Void> maybeAddLock(List<Long> locks, long lock) {
+    return sim.random.nextBoolean()
+        ? addLock(locks, lock)
+        : CompletableFuture.completedFuture(null);
   }
 
-  private static CompletableFuture<Void> note(List<Long> locks, long lock) {
+  private static CompletableFuture<Void> addLock(List<Long> locks, long lock) {
     locks.add(lock);
     return CompletableFuture.completedFuture(null);
   }

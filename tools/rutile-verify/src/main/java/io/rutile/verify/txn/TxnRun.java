@@ -32,7 +32,7 @@ final class TxnRun {
     }
   }
 
-  private static final int LONG_VALUE = 300;
+  private static final int LONG_VALUE_BYTES = 300;
 
   final TxnSim sim;
   final Session session;
@@ -63,8 +63,8 @@ final class TxnRun {
     this.startTs = sim.oracle.next();
     this.lockTtlMillis = (long) sim.options.lockTtlMillis() + sim.random.nextInt(20);
     session.open(startTs);
-    sim.history.begun(startTs, lockTtlMillis);
-    sim.steps.begins(startTs);
+    sim.history.recordBegin(startTs, lockTtlMillis);
+    sim.steps.onBegin(startTs);
   }
 
   CompletableFuture<Void> run() {
@@ -104,20 +104,20 @@ final class TxnRun {
   }
 
   private Change change(String key, boolean locks) {
-    int dice = sim.random.nextInt(20);
+    int roll = sim.random.nextInt(20);
     Op op =
-        dice < 12
+        roll < 12
             ? Op.Put
-            : dice < 15
+            : roll < 15
                 ? Op.Del
-                : dice < 17 ? Op.Insert : dice < 19 || locks ? Op.Lock : Op.CheckNotExists;
+                : roll < 17 ? Op.Insert : roll < 19 || locks ? Op.Lock : Op.CheckNotExists;
     boolean hasValue = op == Op.Put || op == Op.Insert;
     return new Change(key, op, hasValue ? Optional.of(newValue(key)) : Optional.empty());
   }
 
   String newValue(String key) {
     String value = startTs + key + sim.random.nextInt(10);
-    return sim.random.nextInt(4) == 0 ? value + "-".repeat(LONG_VALUE) : value;
+    return sim.random.nextInt(4) == 0 ? value + "-".repeat(LONG_VALUE_BYTES) : value;
   }
 
   /** The start_ts of the transaction that wrote a value. */
@@ -129,14 +129,14 @@ final class TxnRun {
    * Whether the transaction's locks must still exist: their TTL has not expired, and none can have
    * been lost.
    */
-  boolean keepsLocks() {
+  boolean mustStillHoldLocks() {
     return !sim.options.pipelinedLocks()
         && TimeStamp.physicalMillis(sim.oracle.next())
             <= TimeStamp.physicalMillis(startTs) + lockTtlMillis;
   }
 
   /** Records in the history what the transaction will write if it commits. */
-  void intend() {
+  void recordIntent() {
     Map<String, Optional<String>> writes = new LinkedHashMap<>();
     Map<String, Long> guards = new HashMap<>();
     Set<String> absent = new HashSet<>();
@@ -155,8 +155,8 @@ final class TxnRun {
       }
     }
     TxnHistory.Intent intent = new TxnHistory.Intent(startTs, writes, guards, absent, written);
-    sim.history.intend(intent);
-    sim.steps.intends(intent);
+    sim.history.recordIntent(intent);
+    sim.steps.onIntent(intent);
   }
 
   /**
@@ -187,7 +187,7 @@ final class TxnRun {
         : CompletableFuture.completedFuture(null);
   }
 
-  static <T> CompletableFuture<T> giveUp(String why) {
-    return CompletableFuture.failedFuture(new Unanswered(why));
+  static <T> CompletableFuture<T> giveUp(String reason) {
+    return CompletableFuture.failedFuture(new TxnAbandoned(reason));
   }
 }

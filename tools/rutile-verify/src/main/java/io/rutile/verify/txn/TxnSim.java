@@ -59,12 +59,12 @@ public final class TxnSim {
       List<String> violations) {}
 
   private static final long START_MILLIS = 1_700_000_000_000L;
-  private static final long FAULT_PHASE_MAX_NANOS = 120_000 * SimOptions.MILLI;
-  private static final long CALM_MAX_NANOS = 60_000 * SimOptions.MILLI;
+  private static final long MAX_FAULT_PHASE_NANOS = 120_000 * SimOptions.MILLI;
+  private static final long MAX_SETTLE_NANOS = 60_000 * SimOptions.MILLI;
 
   final ManualTimers timers = new ManualTimers(START_MILLIS);
   final KvEngine engine;
-  final OpenTimestamps open = new OpenTimestamps();
+  final OpenTimestamps openTimestamps = new OpenTimestamps();
   final SimOracle oracle;
   final TxnHistory history;
   final TxnTrace steps;
@@ -77,7 +77,7 @@ public final class TxnSim {
   private final List<SimRegion> regions = new ArrayList<>();
   private final List<TxnClient> clients = new ArrayList<>();
   private final GarbageCollector collector = new GarbageCollector(this);
-  private boolean calm;
+  private boolean faultsStopped;
   private long traceHash;
   long safePoint;
   long deaths;
@@ -97,7 +97,7 @@ public final class TxnSim {
       long seed, int transactions, @Nullable Consumer<String> listener, @Nullable Trace trace) {
     this.seed = seed;
     this.listener = listener;
-    engine = IndexedEngine.over(new ErraticEngine(new MemoryKvEngine(), seed), IndexOptions.SMALL);
+    engine = IndexedEngine.wrap(new ErraticEngine(new MemoryKvEngine(), seed), IndexOptions.SMALL);
     SplittableRandom source = new SplittableRandom(seed);
     this.options = SimOptions.random(source);
     this.oracle = new SimOracle(timers, options.oracleStepMillis());
@@ -112,7 +112,7 @@ public final class TxnSim {
       byte[] end = i == options.regions() - 1 ? Bytes.EMPTY : boundary(i + 1);
       SimRegion region = new SimRegion(this, engine, i + 1, start, end);
       regions.add(region);
-      region.lead(anyStore());
+      region.electLeader(randomStore());
     }
     for (int i = 0; i < options.clients(); i++) {
       clients.add(new TxnClient(this, transactions));
@@ -152,8 +152,8 @@ public final class TxnSim {
     try {
       runWithFaults();
       settle();
-    } catch (RuntimeException broken) {
-      history.violation("simulation failed: " + broken + " " + List.of(broken.getStackTrace()));
+    } catch (RuntimeException e) {
+      history.violation("simulation failed: " + e + " " + List.of(e.getStackTrace()));
     }
     List<String> violations = new ArrayList<>(history.check());
     if (violations.isEmpty()) {
@@ -189,8 +189,8 @@ public final class TxnSim {
     if (options.faultIntervalNanos() > 0) {
       after(random.nextLong(2 * options.faultIntervalNanos()), this::injectFault);
     }
-    after(options.collectNanos(), this::collect);
-    long deadline = timers.monotonicNanos() + FAULT_PHASE_MAX_NANOS;
+    after(options.gcIntervalNanos(), this::collect);
+    long deadline = timers.monotonicNanos() + MAX_FAULT_PHASE_NANOS;
     while (clients.stream().anyMatch(client -> !client.isDone())) {
       advance(deadline, "clients make no progress");
     }
@@ -199,12 +199,12 @@ public final class TxnSim {
   private void advance(long deadline, String timeoutMessage) {
     timers.advanceNanos(SimOptions.MILLI);
     if (timers.monotonicNanos() > deadline) {
-      throw new IllegalStateException(timeoutMessage + ": " + network.unanswered());
+      throw new IllegalStateException(timeoutMessage + ": " + network.describePending());
     }
   }
 
   private void injectFault() {
-    if (calm) {
+    if (faultsStopped) {
       return;
     }
     after(random.nextLong(2 * options.faultIntervalNanos()), this::injectFault);
@@ -214,9 +214,9 @@ public final class TxnSim {
       leaderChanges++;
       SimRegion region = regions.get(random.nextInt(regions.size()));
       if (random.nextBoolean()) {
-        region.transferLeader(anyStore());
+        region.transferLeader(randomStore());
       } else {
-        region.changeLeader(anyStore());
+        region.changeLeader(randomStore());
       }
     }
   }
@@ -229,23 +229,23 @@ public final class TxnSim {
     network.onCrash(dead);
     for (SimRegion region : regions) {
       if (region.leader() == dead) {
-        region.changeLeader(anyStore());
+        region.changeLeader(randomStore());
       }
     }
   }
 
   private void collect() {
-    if (!calm) {
+    if (!faultsStopped) {
       collector
-          .round()
-          .whenComplete((done, failure) -> after(options.collectNanos(), this::collect));
+          .runRound()
+          .whenComplete((done, failure) -> after(options.gcIntervalNanos(), this::collect));
     }
   }
 
   /** Stops all faults, and waits for pending requests and locks to be settled. */
   private void settle() {
-    calm = true;
-    long deadline = timers.monotonicNanos() + CALM_MAX_NANOS;
+    faultsStopped = true;
+    long deadline = timers.monotonicNanos() + MAX_SETTLE_NANOS;
     while (!network.isIdle() || collector.isRunning()) {
       advance(deadline, "unanswered requests");
     }
@@ -265,18 +265,18 @@ public final class TxnSim {
   }
 
   long delay() {
-    return random.nextLong(options.delayMaxNanos());
+    return random.nextLong(options.maxDelayNanos());
   }
 
-  boolean isCalm() {
-    return calm;
+  boolean areFaultsStopped() {
+    return faultsStopped;
   }
 
   String key(int number) {
     return "k" + (char) ('a' + number);
   }
 
-  SimStore anyStore() {
+  SimStore randomStore() {
     return stores.get(random.nextInt(stores.size()));
   }
 
@@ -307,16 +307,17 @@ public final class TxnSim {
     return new ArrayList<>(new LinkedHashMap<>(groups).values());
   }
 
-  void note(Supplier<String> what) {
+  void log(Supplier<String> message) {
     if (listener != null) {
-      String text = what.get().replaceAll("\\s+", " ");
+      String text = message.get().replaceAll("\\s+", " ");
       listener.accept(timers.monotonicNanos() / 1000 + " us: " + text);
     }
   }
 
   void trace(@Nullable Message response) {
-    long what = response == null ? 0 : response.toByteString().hashCode();
+    long responseHash = response == null ? 0 : response.toByteString().hashCode();
     traceHash =
-        Long.rotateLeft(traceHash ^ what ^ timers.monotonicNanos(), 23) * 0x9E3779B97F4A7C15L;
+        Long.rotateLeft(traceHash ^ responseHash ^ timers.monotonicNanos(), 23)
+            * 0x9E3779B97F4A7C15L;
   }
 }

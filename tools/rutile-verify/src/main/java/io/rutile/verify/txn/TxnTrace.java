@@ -74,7 +74,7 @@ final class TxnTrace {
   private final Map<String, Lock> locks = new HashMap<>();
   private final Map<Version, Write> records = new HashMap<>();
   private final Map<Long, Long> maxTs = new HashMap<>();
-  private long drawn;
+  private long lastTracedTs;
 
   /**
    * @param trace the trace to append to, or null to disable tracing
@@ -88,9 +88,9 @@ final class TxnTrace {
     if (trace == null) {
       return;
     }
-    if (oracle.last() > drawn) {
-      drawn = oracle.last();
-      trace.step("draw", "ts", new Time(drawn));
+    if (oracle.last() > lastTracedTs) {
+      lastTracedTs = oracle.last();
+      trace.step("draw", "ts", new Time(lastTracedTs));
     }
     trace.step(op, fields);
   }
@@ -101,7 +101,7 @@ final class TxnTrace {
    * Records the start of a transaction. The plan's sets are serialized at the end of the run, so
    * they may still grow.
    */
-  void begins(long startTs) {
+  void onBegin(long startTs) {
     Plan plan = plan(startTs);
     step(
         "begin",
@@ -120,7 +120,7 @@ final class TxnTrace {
   }
 
   /** Fixes the set of writes that the transaction will commit. */
-  void intends(TxnHistory.Intent intent) {
+  void onIntent(TxnHistory.Intent intent) {
     Plan plan = plan(intent.startTs());
     plan.known = true;
     plan.keys.clear();
@@ -134,15 +134,15 @@ final class TxnTrace {
   /**
    * Records that the client aborts its transaction.
    *
-   * @param refused keys whose prewrite failed, and which will never be locked
+   * @param failedKeys keys whose prewrite failed, and which will never be locked
    */
-  void quits(long startTs, List<ByteString> refused) {
+  void onAbort(long startTs, List<ByteString> failedKeys) {
     Set<String> keys = new TreeSet<>();
-    refused.forEach(key -> keys.add(key.toStringUtf8()));
+    failedKeys.forEach(key -> keys.add(key.toStringUtf8()));
     step("quit", "txn", new Time(startTs), "refused", keys);
   }
 
-  void acknowledged(long startTs, long commitTs) {
+  void onAcknowledged(long startTs, long commitTs) {
     step("told", "txn", new Time(startTs), "ts", new Time(commitTs));
   }
 
@@ -151,11 +151,11 @@ final class TxnTrace {
    *
    * @param writer the start_ts of the transaction that wrote the value, or 0 if none was found
    */
-  void reads(SimRegion region, String key, long timestamp, long writer) {
+  void onRead(SimRegion region, String key, long timestamp, long writer) {
     if (trace == null) {
       return;
     }
-    raised(region);
+    traceMaxTs(region);
     step("read", "key", key, "ts", new Time(timestamp), "txn", new Time(writer));
   }
 
@@ -167,12 +167,12 @@ final class TxnTrace {
     step("leaderless", "keys", region.keys());
   }
 
-  void synced(SimRegion region) {
-    raised(region);
+  void onMaxTsSynced(SimRegion region) {
+    traceMaxTs(region);
     step("sync", "keys", region.keys(), "ts", new Time(maxTs.getOrDefault(region.id, 0L)));
   }
 
-  private void raised(SimRegion region) {
+  private void traceMaxTs(SimRegion region) {
     SimStore leader = region.leader();
     long now = leader == null ? 0 : leader.storage().concurrency().maxTs();
     if (now > maxTs.getOrDefault(region.id, 0L)) {
@@ -186,11 +186,11 @@ final class TxnTrace {
   /**
    * Records that the leader is about to replicate a write, whose memory locks are now published.
    */
-  void proposed(SimRegion region, WriteBatchData data) {
+  void onProposed(SimRegion region, WriteBatchData data) {
     if (trace == null) {
       return;
     }
-    raised(region);
+    traceMaxTs(region);
     changes(data)
         .forEach((key, change) -> {
           if (change.lock instanceof Lock lock && lock.useAsyncCommit() && isNew(key, lock)) {
@@ -218,7 +218,7 @@ final class TxnTrace {
   }
 
   /** Records that a proposed write will never be applied. */
-  void lost(WriteBatchData data) {
+  void onProposalLost(WriteBatchData data) {
     if (trace == null) {
       return;
     }
@@ -235,7 +235,7 @@ final class TxnTrace {
     owners.forEach(startTs -> step("drop", "txn", new Time(startTs)));
   }
 
-  void applied(WriteBatchData data) {
+  void onApplied(WriteBatchData data) {
     if (trace == null) {
       return;
     }
@@ -246,15 +246,15 @@ final class TxnTrace {
           .values()
           .forEach(change -> change.commits().values().forEach(w -> owners.add(w.startTs())));
       owners.forEach(startTs -> step("one", "txn", new Time(startTs)));
-      changes.forEach(this::remember);
+      changes.forEach(this::updateState);
       return;
     }
     List<String> keys = new ArrayList<>(changes.keySet());
     keys.sort(Comparator.comparing(key -> !isPrimary(key)));
     for (String key : keys) {
-      KeyChange change = of(changes, key);
+      KeyChange change = changeFor(changes, key);
       write(key, change);
-      remember(key, change);
+      updateState(key, change);
     }
   }
 
@@ -315,12 +315,12 @@ final class TxnTrace {
     }
   }
 
-  private void undo(String key, long startTs, boolean stays) {
+  private void undo(String key, long startTs, boolean isProtected) {
     touch(startTs, key);
     if (!plan(startTs).keys.contains(key)) {
       return; // an existence check takes no lock
     }
-    step("undo", "key", key, "txn", new Time(startTs), "stays", stays);
+    step("undo", "key", key, "txn", new Time(startTs), "stays", isProtected);
   }
 
   /** Whether the prewrite lock is new on this key. */
@@ -344,7 +344,7 @@ final class TxnTrace {
     return plans.computeIfAbsent(startTs, start -> new Plan());
   }
 
-  private void remember(String key, KeyChange change) {
+  private void updateState(String key, KeyChange change) {
     if (change.lock instanceof Lock lock) {
       locks.put(key, lock);
       plan(lock.startTs()).owned.add(key);
@@ -367,15 +367,15 @@ final class TxnTrace {
     Map<String, KeyChange> changes = new TreeMap<>();
     for (Modify modify : data.modifies()) {
       if (modify instanceof Modify.Put put && put.cf() == Cf.LOCK) {
-        KeyChange change = of(changes, Records.rawKey(put.key()));
+        KeyChange change = changeFor(changes, Records.rawKey(put.key()));
         change.locks = true;
         change.lock = LockCodec.decode(put.value());
       } else if (modify instanceof Modify.Delete delete && delete.cf() == Cf.LOCK) {
-        KeyChange change = of(changes, Records.rawKey(delete.key()));
+        KeyChange change = changeFor(changes, Records.rawKey(delete.key()));
         change.locks = true;
         change.lock = null;
       } else if (modify instanceof Modify.Put put && put.cf() == Cf.WRITE) {
-        of(changes, Records.rawKey(KeyCodec.truncateTimestamp(put.key())))
+        changeFor(changes, Records.rawKey(KeyCodec.truncateTimestamp(put.key())))
             .writes
             .put(KeyCodec.timestamp(put.key()), WriteCodec.decode(put.value()));
       }
@@ -383,7 +383,7 @@ final class TxnTrace {
     return changes;
   }
 
-  private static KeyChange of(Map<String, KeyChange> changes, String key) {
+  private static KeyChange changeFor(Map<String, KeyChange> changes, String key) {
     return changes.computeIfAbsent(key, name -> new KeyChange());
   }
 }

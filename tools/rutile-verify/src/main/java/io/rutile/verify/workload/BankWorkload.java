@@ -21,26 +21,26 @@ import java.util.stream.IntStream;
 public final class BankWorkload {
   private static final int ACCOUNTS = 16;
   private static final long START_BALANCE = 100;
-  private static final int MOVERS = 3;
+  private static final int TRANSFER_CLIENTS = 3;
   private static final long PAUSE_MILLIS = 5;
   private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   /**
    * The result of a run.
    *
-   * @param moves acknowledged transfers
+   * @param transfers acknowledged transfers
    * @param failed failed attempts
-   * @param wrong descriptions of the snapshots that violated the invariant
+   * @param violations descriptions of the snapshots that violated the invariant
    */
-  public record Result(int moves, int failed, int sums, List<String> wrong) {}
+  public record Result(int transfers, int failed, int sums, List<String> violations) {}
 
   private final Connections connections;
   private final String name;
   private final Clients clients;
-  private final AtomicInteger moves = new AtomicInteger();
+  private final AtomicInteger transfers = new AtomicInteger();
   private final AtomicInteger failed = new AtomicInteger();
   private final AtomicInteger sums = new AtomicInteger();
-  private final ConcurrentLinkedQueue<String> wrong = new ConcurrentLinkedQueue<>();
+  private final ConcurrentLinkedQueue<String> violations = new ConcurrentLinkedQueue<>();
 
   /**
    * @param name a unique name, used in the workload's keys
@@ -59,23 +59,23 @@ public final class BankWorkload {
   public void start(long seed) {
     long unused =
         Connections.withRetries(() -> {
-          Transaction opening = connections.db().begin();
+          Transaction txn = connections.db().begin();
           for (int i = 0; i < ACCOUNTS; i++) {
-            opening.put(account(i), Bytes.of(Long.toString(START_BALANCE)));
+            txn.put(account(i), Bytes.of(Long.toString(START_BALANCE)));
           }
-          return opening.commit();
+          return txn.commit();
         });
     SplittableRandom seeds = new SplittableRandom(seed);
-    for (int i = 0; i < MOVERS; i++) {
+    for (int i = 0; i < TRANSFER_CLIENTS; i++) {
       SplittableRandom random = seeds.split();
-      clients.start("bank-" + i, () -> step(() -> move(random)));
+      clients.start("bank-" + i, () -> step(() -> transfer(random)));
     }
     clients.start("bank-sum", () -> step(this::sum));
   }
 
-  public int moves() {
+  public int transfers() {
     clients.check();
-    return moves.get();
+    return transfers.get();
   }
 
   /** Stops the clients and checks the total once more. */
@@ -85,13 +85,13 @@ public final class BankWorkload {
     long deadline = System.nanoTime() + SETTLE_NANOS;
     while (sums.get() == before) {
       if (System.nanoTime() - deadline > 0) {
-        wrong.add("the accounts cannot be read any more");
+        violations.add("the accounts cannot be read any more");
         break;
       }
       attempt(this::sum);
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
     }
-    return new Result(moves.get(), failed.get(), sums.get(), List.copyOf(wrong));
+    return new Result(transfers.get(), failed.get(), sums.get(), List.copyOf(violations));
   }
 
   private void step(Runnable action) throws InterruptedException {
@@ -114,21 +114,21 @@ public final class BankWorkload {
     return Bytes.of(Keys.key(name, number));
   }
 
-  private void move(SplittableRandom random) {
+  private void transfer(SplittableRandom random) {
     Bytes from = account(random.nextInt(ACCOUNTS));
     Bytes to = account(random.nextInt(ACCOUNTS));
     if (from.equals(to)) {
       return;
     }
-    try (Transaction txn = connections.db().begin(CommitMode.any(random).options())) {
-      long left = balance(txn.get(from).orElseThrow());
-      long right = balance(txn.get(to).orElseThrow());
-      long amount = Math.min(left, 1 + random.nextInt(10));
-      txn.put(from, Bytes.of(Long.toString(left - amount)));
-      txn.put(to, Bytes.of(Long.toString(right + amount)));
+    try (Transaction txn = connections.db().begin(CommitMode.random(random).options())) {
+      long fromBalance = balance(txn.get(from).orElseThrow());
+      long toBalance = balance(txn.get(to).orElseThrow());
+      long amount = Math.min(fromBalance, 1 + random.nextInt(10));
+      txn.put(from, Bytes.of(Long.toString(fromBalance - amount)));
+      txn.put(to, Bytes.of(Long.toString(toBalance + amount)));
       txn.commit();
     }
-    moves.incrementAndGet();
+    transfers.incrementAndGet();
   }
 
   private void sum() {
@@ -144,7 +144,8 @@ public final class BankWorkload {
       negative |= balance < 0;
     }
     if (accounts.size() != ACCOUNTS || total != ACCOUNTS * START_BALANCE || negative) {
-      wrong.add("at " + timestamp + ": " + accounts.size() + " accounts with a total of " + total);
+      violations.add(
+          "at " + timestamp + ": " + accounts.size() + " accounts with a total of " + total);
     }
     sums.incrementAndGet();
   }

@@ -20,8 +20,8 @@ public final class Clients {
   }
 
   private final List<Thread> threads = new ArrayList<>();
-  private final AtomicReference<@Nullable Throwable> broken = new AtomicReference<>();
-  private volatile boolean ending;
+  private final AtomicReference<@Nullable Throwable> firstFailure = new AtomicReference<>();
+  private volatile boolean stopping;
 
   private final Step pause;
 
@@ -41,19 +41,19 @@ public final class Clients {
             .name(name)
             .start(() -> {
               try {
-                while (!ending) {
+                while (!stopping) {
                   step.run();
                   pause.run();
                 }
               } catch (InterruptedException | RuntimeException | AssertionError e) {
-                broken.compareAndSet(null, e);
+                firstFailure.compareAndSet(null, e);
               }
             }));
   }
 
   /** Stops the clients after their current step, and rethrows the first failure. */
   public void end() {
-    ending = true;
+    stopping = true;
     for (Thread thread : threads) {
       try {
         thread.join();
@@ -67,13 +67,13 @@ public final class Clients {
 
   /** Interrupts the clients without waiting for them. */
   public void abandon() {
-    ending = true;
+    stopping = true;
     threads.forEach(Thread::interrupt);
   }
 
   /** Throws if any step has failed. */
   public void check() {
-    Throwable failure = broken.get();
+    Throwable failure = firstFailure.get();
     if (failure != null) {
       throw new IllegalStateException("a client failed", failure);
     }
@@ -84,6 +84,6 @@ public final class Clients {
     return failure instanceof ConflictException
         || failure instanceof UnavailableException
         || failure instanceof UndeterminedException
-        || (failure instanceof RutileException ofPd && ofPd.category().isTransient());
+        || (failure instanceof RutileException pdFailure && pdFailure.category().isTransient());
   }
 }

@@ -12,7 +12,7 @@ public record CommitMode(boolean pessimistic, boolean asyncCommit, boolean onePc
           .mapToObj(bits -> new CommitMode((bits & 4) != 0, (bits & 2) != 0, (bits & 1) != 0))
           .toList();
 
-  static CommitMode any(RandomGenerator random) {
+  static CommitMode random(RandomGenerator random) {
     return ALL.get(random.nextInt(ALL.size()));
   }
 

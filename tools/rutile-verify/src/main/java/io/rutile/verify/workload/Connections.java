@@ -31,7 +31,7 @@ import java.util.function.Supplier;
 /** A client's connections to one cluster. Thread-safe. */
 public final class Connections implements AutoCloseable {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(60);
-  private static final long SPLIT_SECONDS_MAX = 10;
+  private static final long SPLIT_TIMEOUT_SECONDS = 10;
 
   private final ChannelPool channels;
   private final GrpcPdClient pd;
@@ -90,7 +90,7 @@ public final class Connections implements AutoCloseable {
   }
 
   /** The ID of the store with this address. */
-  public long storeAt(String address) {
+  public long storeIdByAddress(String address) {
     for (Store store : PdClient.await(pd.getAllStores(false))) {
       if (store.getAddress().equals(address)) {
         return store.getId();
@@ -148,7 +148,7 @@ public final class Connections implements AutoCloseable {
           ClientCalls.blockingUnaryCall(
               channels.channel(store.getAddress()),
               TikvGrpc.getSplitRegionMethod(),
-              CallOptions.DEFAULT.withDeadlineAfter(SPLIT_SECONDS_MAX, TimeUnit.SECONDS),
+              CallOptions.DEFAULT.withDeadlineAfter(SPLIT_TIMEOUT_SECONDS, TimeUnit.SECONDS),
               request);
       return !response.hasRegionError();
     } catch (StatusRuntimeException e) {

@@ -54,15 +54,15 @@ public final class ListAppendWorkload {
   public record Result(int attempts, int commits, int undetermined, List<String> anomalies) {}
 
   /** One attempt, filled in by its client's thread. */
-  private static final class Trial {
-    final long begunNanos = System.nanoTime();
+  private static final class TxnRecord {
+    final long beginNanos = System.nanoTime();
     final Map<String, List<String>> reads = new HashMap<>();
     final Set<String> appended = new HashSet<>();
     boolean readsSnapshot = true;
     boolean stale;
     long startTs;
     long commitTs;
-    long endedNanos = Operation.OPEN;
+    long endNanos = Operation.OPEN;
 
     String element() {
       return Long.toString(startTs, Character.MAX_RADIX);
@@ -72,7 +72,7 @@ public final class ListAppendWorkload {
   private final Rutile db;
   private final String name;
   private final Clients clients;
-  private final Queue<Trial> history = new ConcurrentLinkedQueue<>();
+  private final Queue<TxnRecord> history = new ConcurrentLinkedQueue<>();
   private final Map<CommitMode, AtomicInteger> commits = new HashMap<>();
 
   /**
@@ -89,10 +89,10 @@ public final class ListAppendWorkload {
     SplittableRandom seeds = new SplittableRandom(seed);
     commits.forEach((mode, count) -> {
       SplittableRandom random = seeds.split();
-      clients.start("append", () -> attempt(trial -> append(trial, mode, count, random)));
+      clients.start("append", () -> attempt(record -> append(record, mode, count, random)));
     });
     SplittableRandom random = seeds.split();
-    clients.start("read-lists", () -> attempt(trial -> read(trial, random)));
+    clients.start("read-lists", () -> attempt(record -> read(record, random)));
   }
 
   /** The lowest number of commits in any commit mode. */
@@ -105,64 +105,67 @@ public final class ListAppendWorkload {
     return commits.values().stream().mapToInt(AtomicInteger::get).sum();
   }
 
-  private void attempt(Consumer<Trial> work) throws InterruptedException {
-    Trial trial = new Trial();
+  private void attempt(Consumer<TxnRecord> work) throws InterruptedException {
+    TxnRecord record = new TxnRecord();
     try {
-      work.accept(trial);
+      work.accept(record);
     } catch (UndeterminedException e) {
-      trial.commitTs = UNDETERMINED;
+      record.commitTs = UNDETERMINED;
     } catch (RutileClientException e) {
       if (!Clients.isTolerable(e)) {
         throw e;
       }
     }
-    if (trial.startTs != 0) {
-      history.add(trial);
+    if (record.startTs != 0) {
+      history.add(record);
     }
     TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
   }
 
   /** Runs one appending transaction. A third of them stay in one region, where 1PC is possible. */
-  private void append(Trial trial, CommitMode mode, AtomicInteger count, SplittableRandom random) {
+  private void append(
+      TxnRecord record, CommitMode mode, AtomicInteger count, SplittableRandom random) {
     // With a short timeout, a failover ends some commits as undetermined.
     Duration timeout = Duration.ofMillis(random.nextBoolean() ? 500 : 20_000);
     int stride = random.nextInt(3) == 0 ? Keys.SPLITS.size() + 1 : 1;
     int first = allCommits() / COMMITS_PER_KEY + random.nextInt(LIVE_KEYS);
     try (var txn = db.begin(mode.options().withTimeout(timeout))) {
-      trial.startTs = txn.startTimestamp();
-      trial.readsSnapshot = !mode.pessimistic();
+      record.startTs = txn.startTimestamp();
+      record.readsSnapshot = !mode.pessimistic();
       for (int i = 0; i < KEYS_PER_TRANSACTION; i++) {
         Bytes key = key(first + i * stride);
         List<String> list = parse(txn.get(key));
-        trial.reads.put(key.toUtf8(), list);
+        record.reads.put(key.toUtf8(), list);
         if (i == 0 || random.nextBoolean()) {
-          txn.put(key, Bytes.of(format(list, trial.element())));
-          trial.appended.add(key.toUtf8());
+          txn.put(key, Bytes.of(format(list, record.element())));
+          record.appended.add(key.toUtf8());
         }
       }
-      trial.commitTs = txn.commit();
-      trial.endedNanos = System.nanoTime();
+      record.commitTs = txn.commit();
+      record.endNanos = System.nanoTime();
       count.incrementAndGet();
     }
   }
 
-  private void read(Trial trial, SplittableRandom random) {
+  private void read(TxnRecord record, SplittableRandom random) {
     int kind = random.nextInt(3);
-    trial.stale = kind == 0;
+    record.stale = kind == 0;
     Snapshot snapshot =
-        trial.stale ? db.staleSnapshot(Duration.ofMillis(random.nextInt(1, 3_000))) : db.snapshot();
+        record.stale
+            ? db.staleSnapshot(Duration.ofMillis(random.nextInt(1, 3_000)))
+            : db.snapshot();
     int first = allCommits() / COMMITS_PER_KEY;
     List<Bytes> keys = IntStream.range(first, first + LIVE_KEYS).mapToObj(this::key).toList();
     Map<Bytes, Bytes> found = (kind == 1 ? snapshot.withFollowerReads() : snapshot).getAll(keys);
-    trial.startTs = snapshot.timestamp();
-    keys.forEach(key -> trial.reads.put(key.toUtf8(), parse(Optional.ofNullable(found.get(key)))));
+    record.startTs = snapshot.timestamp();
+    keys.forEach(key -> record.reads.put(key.toUtf8(), parse(Optional.ofNullable(found.get(key)))));
   }
 
   /** Ends the clients and checks the history. The cluster must be available. */
   public Result end() {
     clients.end();
     Set<String> keys = new TreeSet<>();
-    history.forEach(trial -> keys.addAll(trial.reads.keySet()));
+    history.forEach(record -> keys.addAll(record.reads.keySet()));
     // A write to every key settles the transactions whose requests may still be in flight.
     withRetries(() ->
         db.run(
@@ -171,8 +174,9 @@ public final class ListAppendWorkload {
     long now = withRetries(db::timestamp);
     Map<String, List<String>> finalLists = new HashMap<>();
     keys.forEach(key -> finalLists.put(key, listAt(key, now)));
-    List<Trial> undetermined = history.stream().filter(r -> r.commitTs == UNDETERMINED).toList();
-    undetermined.forEach(trial -> trial.commitTs = findCommitTs(trial, now));
+    List<TxnRecord> undetermined =
+        history.stream().filter(r -> r.commitTs == UNDETERMINED).toList();
+    undetermined.forEach(record -> record.commitTs = findCommitTs(record, now));
 
     List<String> anomalies =
         new ArrayList<>(
@@ -184,16 +188,16 @@ public final class ListAppendWorkload {
   }
 
   /** The first timestamp at which the attempt's element is visible; 0 if it never is. */
-  private long findCommitTs(Trial trial, long now) {
-    String key = trial.appended.iterator().next();
-    if (!listAt(key, now).contains(trial.element())) {
+  private long findCommitTs(TxnRecord record, long now) {
+    String key = record.appended.iterator().next();
+    if (!listAt(key, now).contains(record.element())) {
       return 0;
     }
-    long absent = trial.startTs;
+    long absent = record.startTs;
     long present = now;
     while (present - absent > 1) {
       long middle = (absent + present) >>> 1;
-      if (listAt(key, middle).contains(trial.element())) {
+      if (listAt(key, middle).contains(record.element())) {
         present = middle;
       } else {
         absent = middle;
@@ -206,32 +210,32 @@ public final class ListAppendWorkload {
     return parse(withRetries(() -> db.snapshot(timestamp).get(Bytes.of(key))));
   }
 
-  private static Attempt asAttempt(Trial trial) {
-    return new Attempt(trial.element(), trial.reads, trial.appended, trial.commitTs != 0);
+  private static Attempt asAttempt(TxnRecord record) {
+    return new Attempt(record.element(), record.reads, record.appended, record.commitTs != 0);
   }
 
   /**
    * Converts an attempt for the replay checker. Locking reads return the latest values, so they are
    * left to {@link ListAppendChecker}.
    */
-  private static Transaction asTransaction(Trial trial) {
+  private static Transaction asTransaction(TxnRecord record) {
     Map<String, Optional<String>> reads = new HashMap<>();
     Map<String, Optional<String>> writes = new HashMap<>();
     Map<String, Long> guards = new HashMap<>();
-    trial.reads.forEach((key, list) -> {
-      if (trial.commitTs != 0 && trial.appended.contains(key)) {
-        writes.put(key, Optional.of(format(list, trial.element())));
+    record.reads.forEach((key, list) -> {
+      if (record.commitTs != 0 && record.appended.contains(key)) {
+        writes.put(key, Optional.of(format(list, record.element())));
       }
-      if (trial.readsSnapshot) {
+      if (record.readsSnapshot) {
         reads.put(key, Optional.of(String.join(" ", list)).filter(text -> !text.isEmpty()));
       }
     });
-    if (trial.readsSnapshot) {
-      writes.keySet().forEach(key -> guards.put(key, trial.startTs));
+    if (record.readsSnapshot) {
+      writes.keySet().forEach(key -> guards.put(key, record.startTs));
     }
-    long begunNanos = trial.stale ? Long.MIN_VALUE : trial.begunNanos;
+    long beginNanos = record.stale ? Long.MIN_VALUE : record.beginNanos;
     return new Transaction(
-        trial.startTs, trial.commitTs, reads, writes, guards, begunNanos, trial.endedNanos);
+        record.startTs, record.commitTs, reads, writes, guards, beginNanos, record.endNanos);
   }
 
   private Bytes key(int number) {

@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 public final class PutLatency {
   private static final int CLIENTS = 4;
   private static final long PAUSE_MILLIS = 4;
-  private static final int SAMPLES_MAX = 1 << 20;
+  private static final int MAX_SAMPLES = 1 << 20;
 
   /**
    * The writes between two calls of {@link #take()}.
@@ -28,7 +28,7 @@ public final class PutLatency {
   public record Window(int puts, int failed, double p50Millis, double p99Millis) {}
 
   private static final class Samples {
-    final long[] nanos = new long[SAMPLES_MAX];
+    final long[] nanos = new long[MAX_SAMPLES];
     final AtomicInteger puts = new AtomicInteger();
     final AtomicInteger failed = new AtomicInteger();
   }
@@ -75,17 +75,19 @@ public final class PutLatency {
   }
 
   private void step(SplittableRandom random) throws InterruptedException {
-    long from = System.nanoTime();
-    Samples into = samples;
+    long startNanos = System.nanoTime();
+    Samples window = samples;
     try {
-      connections.raw().put(Bytes.of(keys.get(random.nextInt(keys.size()))), Bytes.of("" + from));
-      int slot = into.puts.getAndIncrement();
-      into.nanos[slot % SAMPLES_MAX] = System.nanoTime() - from;
+      connections
+          .raw()
+          .put(Bytes.of(keys.get(random.nextInt(keys.size()))), Bytes.of("" + startNanos));
+      int slot = window.puts.getAndIncrement();
+      window.nanos[slot % MAX_SAMPLES] = System.nanoTime() - startNanos;
     } catch (RutileClientException e) {
       if (!Clients.isTolerable(e)) {
         throw e;
       }
-      into.failed.getAndIncrement();
+      window.failed.getAndIncrement();
     }
     TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
   }
@@ -98,16 +100,16 @@ public final class PutLatency {
 
   /** Returns the current window and starts a new one. Called by the test thread. */
   public Window take() {
-    Samples taken = samples;
+    Samples finished = samples;
     samples = new Samples();
-    int puts = taken.puts.get();
-    long[] sorted = Arrays.copyOf(taken.nanos, Math.min(puts, SAMPLES_MAX));
+    int puts = finished.puts.get();
+    long[] sorted = Arrays.copyOf(finished.nanos, Math.min(puts, MAX_SAMPLES));
     Arrays.sort(sorted);
-    return new Window(puts, taken.failed.get(), millis(sorted, 0.5), millis(sorted, 0.99));
+    return new Window(puts, finished.failed.get(), millis(sorted, 0.5), millis(sorted, 0.99));
   }
 
-  private static double millis(long[] sorted, double share) {
-    return sorted.length == 0 ? Double.NaN : sorted[(int) (sorted.length * share)] / 1e6;
+  private static double millis(long[] sorted, double quantile) {
+    return sorted.length == 0 ? Double.NaN : sorted[(int) (sorted.length * quantile)] / 1e6;
   }
 
   public void end() {

@@ -9,8 +9,8 @@ import io.rutile.verify.check.LinearizabilityChecker;
 import io.rutile.verify.check.LinearizabilityChecker.Verdict;
 import io.rutile.verify.check.Operation;
 import io.rutile.verify.check.RegisterModel;
-import io.rutile.verify.check.RegisterModel.Answer;
 import io.rutile.verify.check.RegisterModel.Call;
+import io.rutile.verify.check.RegisterModel.Response;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,16 +42,16 @@ public final class RegisterWorkload {
    * The result of a run.
    *
    * @param unknown calls with an undetermined outcome
-   * @param culprit the history of the key that is not linearizable
+   * @param failedHistory the history of the key that is not linearizable
    */
   public record Result(
-      int calls, int unknown, Verdict verdict, List<Operation<Call, Answer>> culprit) {}
+      int calls, int unknown, Verdict verdict, List<Operation<Call, Response>> failedHistory) {}
 
   private final Connections connections;
   private final String name;
   private final Clients clients;
   private final Map<String, Integer> callsByKey = new ConcurrentHashMap<>();
-  private final ConcurrentLinkedQueue<Operation<Call, Answer>> history =
+  private final ConcurrentLinkedQueue<Operation<Call, Response>> history =
       new ConcurrentLinkedQueue<>();
 
   /**
@@ -76,7 +76,7 @@ public final class RegisterWorkload {
   }
 
   /** The number of calls recorded so far. */
-  public int answered() {
+  public int callCount() {
     clients.check();
     return history.size();
   }
@@ -87,21 +87,21 @@ public final class RegisterWorkload {
     Client last = new Client(CLIENTS, new SplittableRandom(0));
     for (String key : callsByKey.keySet()) {
       Call read = new Call.Get(key);
-      long from = System.nanoTime();
-      Answer answer = Connections.withRetries(() -> last.execute(read));
-      history.add(new Operation<>(CLIENTS, read, from, answer, System.nanoTime()));
+      long startNanos = System.nanoTime();
+      Response response = Connections.withRetries(() -> last.execute(read));
+      history.add(new Operation<>(CLIENTS, read, startNanos, response, System.nanoTime()));
     }
-    List<Operation<Call, Answer>> calls = List.copyOf(history);
-    LinearizabilityChecker.Result<Call, Answer> result =
+    List<Operation<Call, Response>> calls = List.copyOf(history);
+    LinearizabilityChecker.Result<Call, Response> result =
         new LinearizabilityChecker<>(new RegisterModel(), MAX_STEPS).check(calls);
     int unknown = (int) calls.stream().filter(Operation::open).count();
-    return new Result(calls.size(), unknown, result.verdict(), result.culprit());
+    return new Result(calls.size(), unknown, result.verdict(), result.failedPartition());
   }
 
   private final class Client {
     private final int id;
     private final SplittableRandom random;
-    private int values;
+    private int valueCount;
 
     Client(int id, SplittableRandom random) {
       this.id = id;
@@ -110,16 +110,16 @@ public final class RegisterWorkload {
 
     void step() throws InterruptedException {
       String key = nextKey();
-      int dice = random.nextInt(100);
-      if (dice < 45) {
+      int roll = random.nextInt(100);
+      if (roll < 45) {
         call(new Call.Get(key));
-      } else if (dice < 80) {
+      } else if (roll < 80) {
         call(new Call.Put(key, nextValue()));
-      } else if (dice < 85) {
+      } else if (roll < 85) {
         call(new Call.Delete(key));
       } else {
-        Optional<String> seen = call(new Call.Get(key));
-        call(new Call.CompareAndSwap(key, seen, nextValue()));
+        Optional<String> current = call(new Call.Get(key));
+        call(new Call.CompareAndSwap(key, current, nextValue()));
       }
       TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
     }
@@ -134,20 +134,20 @@ public final class RegisterWorkload {
     }
 
     private String nextValue() {
-      return id + "." + values++;
+      return id + "." + valueCount++;
     }
 
     /** Makes and records one call. Returns the value read, if any. */
     Optional<String> call(Call call) {
-      long from = System.nanoTime();
+      long startNanos = System.nanoTime();
       try {
-        Answer answer = execute(call);
-        history.add(new Operation<>(id, call, from, answer, System.nanoTime()));
-        return answer.value();
+        Response response = execute(call);
+        history.add(new Operation<>(id, call, startNanos, response, System.nanoTime()));
+        return response.value();
       } catch (RutileClientException e) {
-        boolean changes = !(call instanceof Call.Get);
-        if (e instanceof UndeterminedException && changes) {
-          history.add(new Operation<>(id, call, from, Answer.DONE, Operation.OPEN));
+        boolean isWrite = !(call instanceof Call.Get);
+        if (e instanceof UndeterminedException && isWrite) {
+          history.add(new Operation<>(id, call, startNanos, Response.DONE, Operation.OPEN));
           callsByKey.merge(call.key(), UNDETERMINED_WEIGHT, Integer::sum);
         } else if (!Clients.isTolerable(e)) {
           throw e;
@@ -156,23 +156,23 @@ public final class RegisterWorkload {
       }
     }
 
-    private Answer execute(Call call) {
+    private Response execute(Call call) {
       RawKv raw = connections.raw().atomic();
       Bytes key = Bytes.of(call.key());
       return switch (call) {
-        case Call.Get get -> Answer.read(raw.get(key).map(Bytes::toUtf8));
+        case Call.Get get -> Response.read(raw.get(key).map(Bytes::toUtf8));
         case Call.Put put -> {
           raw.put(key, Bytes.of(put.value()));
-          yield Answer.DONE;
+          yield Response.DONE;
         }
         case Call.Delete delete -> {
           raw.delete(key);
-          yield Answer.DONE;
+          yield Response.DONE;
         }
         case Call.CompareAndSwap swap -> {
           SwapResult result =
               raw.compareAndSwap(key, swap.expected().map(Bytes::of), Bytes.of(swap.value()));
-          yield Answer.swap(result.swapped(), result.previous().map(Bytes::toUtf8));
+          yield Response.swap(result.swapped(), result.previous().map(Bytes::toUtf8));
         }
       };
     }

@@ -25,22 +25,22 @@ final class SkewTransaction {
   private final Transaction txn;
   private final List<String> keys;
   private final boolean pessimistic;
-  private final long begunNanos;
+  private final long beginNanos;
   private final Map<String, Optional<String>> snapshotReads = new HashMap<>();
   private final Map<String, Optional<String>> lockedReads = new HashMap<>();
 
   /** Keys that a keys-only scan has found. */
-  private final Set<String> listed = new HashSet<>();
+  private final Set<String> scannedKeys = new HashSet<>();
 
   private final Map<String, Optional<String>> writes = new HashMap<>();
   private long commitTs;
-  private long endedNanos = Operation.OPEN;
+  private long endNanos = Operation.OPEN;
 
-  SkewTransaction(Transaction txn, List<String> keys, boolean pessimistic, long begunNanos) {
+  SkewTransaction(Transaction txn, List<String> keys, boolean pessimistic, long beginNanos) {
     this.txn = txn;
     this.keys = keys;
     this.pessimistic = pessimistic;
-    this.begunNanos = begunNanos;
+    this.beginNanos = beginNanos;
   }
 
   long startTs() {
@@ -51,29 +51,30 @@ final class SkewTransaction {
    * A key that sorts after all the workload's keys, and exists if and only if the transaction has
    * committed.
    */
-  Bytes receipt() {
+  Bytes commitMarker() {
     return Bytes.of(keys.getLast() + "/" + startTs());
   }
 
   void read(RandomGenerator random) {
-    String key = anyKey(random);
+    String key = randomKey(random);
     Map<String, Optional<String>> reads = pessimistic ? lockedReads : snapshotReads;
     switch (random.nextInt(8)) {
-      case 0 -> saw(reads, key, txn.get(Bytes.of(key)));
-      case 1 -> saw(reads, key, txn.getAsync(Bytes.of(key)).join());
-      case 2 -> saw(lockedReads, key, txn.getForUpdate(Bytes.of(key)));
+      case 0 -> recordRead(reads, key, txn.get(Bytes.of(key)));
+      case 1 -> recordRead(reads, key, txn.getAsync(Bytes.of(key)).join());
+      case 2 -> recordRead(lockedReads, key, txn.getForUpdate(Bytes.of(key)));
       case 3 -> {
-        List<Bytes> both = List.of(Bytes.of(key), Bytes.of(anyKey(random)));
+        List<Bytes> twoKeys = List.of(Bytes.of(key), Bytes.of(randomKey(random)));
         Map<Bytes, Bytes> found =
-            random.nextBoolean() ? txn.getAll(both) : txn.getAllAsync(both).join();
-        both.forEach(one -> saw(reads, one.toUtf8(), Optional.ofNullable(found.get(one))));
+            random.nextBoolean() ? txn.getAll(twoKeys) : txn.getAllAsync(twoKeys).join();
+        twoKeys.forEach(requested ->
+            recordRead(reads, requested.toUtf8(), Optional.ofNullable(found.get(requested))));
       }
       default -> scan(random);
     }
   }
 
   void readAll() {
-    keys.forEach(key -> saw(snapshotReads, key, txn.get(Bytes.of(key))));
+    keys.forEach(key -> recordRead(snapshotReads, key, txn.get(Bytes.of(key))));
   }
 
   private void scan(RandomGenerator random) {
@@ -96,9 +97,9 @@ final class SkewTransaction {
         entries.stream().collect(Collectors.toMap(e -> e.key().toUtf8(), KeyValue::value));
     for (String key : reverse ? range.reversed() : range) {
       if (!keysOnly || !found.containsKey(key)) {
-        saw(snapshotReads, key, Optional.ofNullable(found.get(key)));
+        recordRead(snapshotReads, key, Optional.ofNullable(found.get(key)));
       } else if (!writes.containsKey(key)) {
-        listed.add(key);
+        scannedKeys.add(key);
       }
       if (entries.size() == limit && key.equals(entries.getLast().key().toUtf8())) {
         return;
@@ -106,14 +107,14 @@ final class SkewTransaction {
     }
   }
 
-  private void saw(Map<String, Optional<String>> reads, String key, Optional<Bytes> value) {
+  private void recordRead(Map<String, Optional<String>> reads, String key, Optional<Bytes> value) {
     if (!writes.containsKey(key)) {
       reads.put(key, value.map(Bytes::toUtf8));
     }
   }
 
   void write(RandomGenerator random) {
-    String key = anyKey(random);
+    String key = randomKey(random);
     if (random.nextInt(5) < 2) {
       txn.delete(Bytes.of(key));
       writes.put(key, Optional.empty());
@@ -122,16 +123,16 @@ final class SkewTransaction {
       txn.put(Bytes.of(key), Bytes.of(value));
       writes.put(key, Optional.of(value));
     }
-    txn.put(receipt(), Bytes.EMPTY);
+    txn.put(commitMarker(), Bytes.EMPTY);
   }
 
-  private String anyKey(RandomGenerator random) {
+  private String randomKey(RandomGenerator random) {
     return keys.get(random.nextInt(keys.size()));
   }
 
   void onAcknowledged(long timestamp) {
     commitTs = timestamp;
-    endedNanos = System.nanoTime();
+    endNanos = System.nanoTime();
   }
 
   void onFoundCommitted(long timestamp) {
@@ -142,7 +143,7 @@ final class SkewTransaction {
     List<DependencyChecker.Read> reads = new ArrayList<>();
     snapshotReads.forEach(
         (key, value) -> reads.add(new DependencyChecker.Read(key, startTs(), value.isPresent())));
-    listed.forEach(key -> reads.add(new DependencyChecker.Read(key, startTs(), true)));
+    scannedKeys.forEach(key -> reads.add(new DependencyChecker.Read(key, startTs(), true)));
     lockedReads.forEach((key, value) ->
         reads.add(new DependencyChecker.Read(key, commitTs - 1, value.isPresent())));
     return new DependencyChecker.Node(commitTs == 0 ? startTs() : commitTs, reads, writes.keySet());
@@ -152,17 +153,17 @@ final class SkewTransaction {
    * Converts the transaction for the replay checker. Its locked reads count as a second snapshot,
    * taken just before its commit.
    *
-   * @param readsHold whether to require that nothing it has read changes before it commits
+   * @param guardReads whether to require that nothing it has read changes before it commits
    */
-  List<io.rutile.verify.check.Transaction> toReplay(boolean readsHold) {
+  List<io.rutile.verify.check.Transaction> toReplay(boolean guardReads) {
     Map<String, Long> guards = new HashMap<>();
-    if (readsHold) {
+    if (guardReads) {
       snapshotReads.keySet().forEach(key -> guards.put(key, startTs()));
-      listed.forEach(key -> guards.put(key, startTs()));
+      scannedKeys.forEach(key -> guards.put(key, startTs()));
     }
     return List.of(
         new io.rutile.verify.check.Transaction(
-            startTs(), commitTs, snapshotReads, writes, guards, begunNanos, endedNanos),
+            startTs(), commitTs, snapshotReads, writes, guards, beginNanos, endNanos),
         new io.rutile.verify.check.Transaction(
             Math.max(0, commitTs - 1), 0, lockedReads, Map.of(), Long.MIN_VALUE, Long.MIN_VALUE));
   }

@@ -55,18 +55,18 @@ public final class SkewWorkload {
     SplittableRandom seeds = new SplittableRandom(seed);
     for (int client = 0; client < CLIENTS; client++) {
       SplittableRandom random = seeds.split();
-      clients.start("skew-" + client, () -> tolerating(() -> transact(random)));
+      clients.start("skew-" + client, () -> runIgnoringTolerableErrors(() -> transact(random)));
     }
     SplittableRandom random = seeds.split();
     clients.start(
         "skew-crashing",
         () -> {
-          tolerating(() -> crash(random));
+          runIgnoringTolerableErrors(() -> crash(random));
           Thread.sleep(LOCK_TTL.multipliedBy(2));
         });
   }
 
-  private static void tolerating(Clients.Step step) throws InterruptedException {
+  private static void runIgnoringTolerableErrors(Clients.Step step) throws InterruptedException {
     try {
       step.run();
     } catch (RuntimeException e) {
@@ -81,9 +81,9 @@ public final class SkewWorkload {
     boolean writeOnly = kind == 0;
     boolean readOnly = kind == 1;
     boolean pessimistic = !readOnly && random.nextInt(4) == 0;
-    long begunNanos = System.nanoTime();
+    long beginNanos = System.nanoTime();
     try (Transaction txn = db.begin(options(pessimistic, serializable && !writeOnly))) {
-      SkewTransaction record = new SkewTransaction(txn, keys, pessimistic, begunNanos);
+      SkewTransaction record = new SkewTransaction(txn, keys, pessimistic, beginNanos);
       if (!readOnly && random.nextInt(4) == 0) {
         record.write(random);
       }
@@ -109,9 +109,9 @@ public final class SkewWorkload {
    */
   private void crash(RandomGenerator random) throws InterruptedException {
     try (Rutile crashing = Rutile.connect(pdEndpoint)) {
-      long begunNanos = System.nanoTime();
+      long beginNanos = System.nanoTime();
       Transaction txn = crashing.begin(options(false, serializable));
-      SkewTransaction record = new SkewTransaction(txn, keys, false, begunNanos);
+      SkewTransaction record = new SkewTransaction(txn, keys, false, beginNanos);
       long readNanos = System.nanoTime();
       record.read(random);
       record.write(random);
@@ -163,9 +163,9 @@ public final class SkewWorkload {
   }
 
   private SkewTransaction readAll() {
-    long begunNanos = System.nanoTime();
+    long beginNanos = System.nanoTime();
     try (Transaction txn = db.begin()) {
-      SkewTransaction record = new SkewTransaction(txn, keys, false, begunNanos);
+      SkewTransaction record = new SkewTransaction(txn, keys, false, beginNanos);
       record.readAll();
       return record;
     }
@@ -178,12 +178,12 @@ public final class SkewWorkload {
   private void settle(SkewTransaction txn) {
     long absent = txn.startTs();
     long present = Connections.withRetries(db::timestamp);
-    if (!hasReceipt(txn, present)) {
+    if (!hasCommitMarker(txn, present)) {
       return;
     }
     while (present - absent > 1) {
       long middle = absent + (present - absent) / 2;
-      if (hasReceipt(txn, middle)) {
+      if (hasCommitMarker(txn, middle)) {
         present = middle;
       } else {
         absent = middle;
@@ -193,8 +193,9 @@ public final class SkewWorkload {
     committed.add(txn);
   }
 
-  private boolean hasReceipt(SkewTransaction txn, long timestamp) {
-    return Connections.withRetries(() -> db.snapshot(timestamp).get(txn.receipt()).isPresent());
+  private boolean hasCommitMarker(SkewTransaction txn, long timestamp) {
+    return Connections.withRetries(
+        () -> db.snapshot(timestamp).get(txn.commitMarker()).isPresent());
   }
 
   @Override

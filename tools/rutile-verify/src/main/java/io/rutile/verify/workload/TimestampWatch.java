@@ -18,9 +18,9 @@ public final class TimestampWatch {
 
   private final PdClient pd;
   private final long pauseNanos;
-  private final AtomicLong greatest = new AtomicLong();
-  private final AtomicLong answered = new AtomicLong();
-  private final AtomicLong lastAnswerNanos = new AtomicLong();
+  private final AtomicLong maxTimestamp = new AtomicLong();
+  private final AtomicLong responseCount = new AtomicLong();
+  private final AtomicLong lastResponseNanos = new AtomicLong();
   private final AtomicLong longestGapNanos = new AtomicLong();
   private final ConcurrentLinkedQueue<String> violations = new ConcurrentLinkedQueue<>();
   private final List<Thread> threads = new ArrayList<>();
@@ -36,8 +36,8 @@ public final class TimestampWatch {
 
   /** Starts the clients. PD must have a leader. */
   public void start() {
-    greatest.set(PdClient.await(pd.tso()));
-    lastAnswerNanos.set(System.nanoTime());
+    maxTimestamp.set(PdClient.await(pd.tso()));
+    lastResponseNanos.set(System.nanoTime());
     for (int i = 0; i < CLIENTS; i++) {
       threads.add(Thread.ofPlatform().daemon().name("timestamps-" + i).start(this::run));
     }
@@ -45,20 +45,20 @@ public final class TimestampWatch {
 
   private void run() {
     while (!ended) {
-      long before = greatest.get();
+      long before = maxTimestamp.get();
       long timestamp;
       try {
         timestamp = pd.tso().join();
-      } catch (CompletionException noLeader) {
+      } catch (CompletionException e) {
         continue;
       }
       long now = System.nanoTime();
-      longestGapNanos.accumulateAndGet(now - lastAnswerNanos.getAndSet(now), Math::max);
+      longestGapNanos.accumulateAndGet(now - lastResponseNanos.getAndSet(now), Math::max);
       if (timestamp <= before) {
         violations.add(timestamp + " after " + before);
       }
-      greatest.accumulateAndGet(timestamp, Math::max);
-      answered.incrementAndGet();
+      maxTimestamp.accumulateAndGet(timestamp, Math::max);
+      responseCount.incrementAndGet();
       if (pauseNanos > 0) {
         LockSupport.parkNanos(pauseNanos);
       }
@@ -66,8 +66,8 @@ public final class TimestampWatch {
   }
 
   /** The number of timestamps received so far. */
-  public long answered() {
-    return answered.get();
+  public long responseCount() {
+    return responseCount.get();
   }
 
   /** Returns and resets the longest time without a response. */

@@ -17,27 +17,27 @@ public final class BackupProbe {
   private BackupProbe() {}
 
   /** Returns the rows that changed in (afterTs, toTs]. A Delete has an empty value. */
-  public static List<KvPair> transactional(
-      RegionSnapshot snapshot, KeyRange encoded, long afterTs, long toTs) {
+  public static List<KvPair> readTxnRows(
+      RegionSnapshot snapshot, KeyRange encodedRange, long afterTs, long toTs) {
     BackupRequest request =
         BackupRequest.newBuilder().setStartVersion(afterTs).setEndVersion(toTs).build();
-    return read(new Format(request, APIVersion.V1), snapshot, encoded, 0);
+    return read(new Format(request, APIVersion.V1), snapshot, encodedRange, 0);
   }
 
   /** Returns the RawKV entries that have not expired at {@code nowSeconds}. */
-  public static List<KvPair> raw(
+  public static List<KvPair> readRawRows(
       RegionSnapshot snapshot, APIVersion api, KeyRange userKeys, long nowSeconds) {
     BackupRequest request =
         BackupRequest.newBuilder().setIsRawKv(true).setDstApiVersion(api).build();
     Format format = new Format(request, api);
-    return read(format, snapshot, format.encoded(userKeys.start(), userKeys.end()), nowSeconds);
+    return read(format, snapshot, format.encode(userKeys.start(), userKeys.end()), nowSeconds);
   }
 
   private static List<KvPair> read(
-      Format format, RegionSnapshot snapshot, KeyRange encoded, long nowSeconds) {
+      Format format, RegionSnapshot snapshot, KeyRange encodedRange, long nowSeconds) {
     List<KvPair> pairs = new ArrayList<>();
     try (MemoryReservation memory = new MemoryReservation(MemoryQuota.unlimited(), Clock.system());
-        Rows rows = format.rows(snapshot, encoded, nowSeconds, memory)) {
+        Rows rows = format.rows(snapshot, encodedRange, nowSeconds, memory)) {
       for (List<Row> batch = rows.next(); !batch.isEmpty(); batch = rows.next()) {
         for (Row row : batch) {
           pairs.add(

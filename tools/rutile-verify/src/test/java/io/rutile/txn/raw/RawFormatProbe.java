@@ -26,11 +26,11 @@ public final class RawFormatProbe {
   public static List<byte[]> examples() {
     byte[] value = {1, 2, 3};
     return List.of(
-        stored(RawFormatV1.INSTANCE, value, NEVER),
-        stored(RawFormatV1Ttl.INSTANCE, value, 1_700_000_000),
-        stored(RawFormatV1Ttl.INSTANCE, value, NEVER),
-        stored(RawFormatV2.INSTANCE, value, 1_700_000_000),
-        stored(RawFormatV2.INSTANCE, value, NEVER),
+        encode(RawFormatV1.INSTANCE, value, NEVER),
+        encode(RawFormatV1Ttl.INSTANCE, value, 1_700_000_000),
+        encode(RawFormatV1Ttl.INSTANCE, value, NEVER),
+        encode(RawFormatV2.INSTANCE, value, 1_700_000_000),
+        encode(RawFormatV2.INSTANCE, value, NEVER),
         valueOf(RawFormatV2.INSTANCE.delete(Cf.DEFAULT, KEY, TIMESTAMP)));
   }
 
@@ -41,7 +41,7 @@ public final class RawFormatProbe {
     for (APIVersion version : List.of(APIVersion.V1, APIVersion.V1TTL, APIVersion.V2)) {
       try {
         check(RawFormat.of(version), stored);
-      } catch (CorruptionException declared) {
+      } catch (CorruptionException e) {
         assertThat(version).isNotEqualTo(APIVersion.V1);
       }
     }
@@ -53,10 +53,10 @@ public final class RawFormatProbe {
       assertThat(format.versioned()).as("only the versioned format has tombstones").isTrue();
       return;
     }
-    byte[] written = stored(format, read.value(), read.expireSeconds());
-    RawValue again = Objects.requireNonNull(format.visible(written, NEVER));
-    assertThat(again.value()).isEqualTo(read.value());
-    assertThat(again.expireSeconds()).isEqualTo(read.expireSeconds());
+    byte[] written = encode(format, read.value(), read.expireSeconds());
+    RawValue reread = Objects.requireNonNull(format.visible(written, NEVER));
+    assertThat(reread.value()).isEqualTo(read.value());
+    assertThat(reread.expireSeconds()).isEqualTo(read.expireSeconds());
     if (!format.versioned() || read.expireSeconds() != NEVER) {
       assertThat(written).isEqualTo(stored);
     }
@@ -66,7 +66,7 @@ public final class RawFormatProbe {
     }
   }
 
-  private static byte[] stored(RawFormat format, byte[] value, long expireSeconds) {
+  private static byte[] encode(RawFormat format, byte[] value, long expireSeconds) {
     return valueOf(format.put(Cf.DEFAULT, KEY, value, expireSeconds, TIMESTAMP));
   }
 

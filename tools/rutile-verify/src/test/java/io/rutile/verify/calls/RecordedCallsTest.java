@@ -43,7 +43,7 @@ import tools.jackson.databind.json.JsonMapper;
  * retries, delayed messages and crashed clients can cause.
  *
  * <p>Each line of a file is one sequence: a list of {@code [method, arguments, response]} or {@code
- * [method, arguments, context, response]}, encoded as in {@link Recorded}. {@code
+ * [method, arguments, context, response]}, encoded as in {@link CallCodec}. {@code
  * -Drutile.calls=FILE} replays another file.
  */
 class RecordedCallsTest {
@@ -52,7 +52,7 @@ class RecordedCallsTest {
   /** Calls use timestamps up to 20 ms after the start of their sequence. */
   private static final long SEQUENCE_INTERVAL_MILLIS = 25;
 
-  private static final int KINDS_SHOWN = 30;
+  private static final int MAX_KINDS_SHOWN = 30;
   private static final JsonMapper JSON = new JsonMapper();
   private static final ServiceDescriptor SERVICE =
       TikvpbProto.getDescriptor().findServiceByName("Tikv");
@@ -81,11 +81,11 @@ class RecordedCallsTest {
   private final Map<String, List<String>> differences = new TreeMap<>();
 
   private record Call(Object target, Method method, Message request) {
-    Message answer(Message to) throws ReflectiveOperationException {
-      CompletableFuture<?> answer =
-          ((CompletionStage<?>) method.invoke(target, to)).toCompletableFuture();
-      assertThat(answer).as("%s", to).isDone();
-      Object response = answer.join();
+    Message invoke(Message message) throws ReflectiveOperationException {
+      CompletableFuture<?> future =
+          ((CompletionStage<?>) method.invoke(target, message)).toCompletableFuture();
+      assertThat(future).as("%s", message).isDone();
+      Object response = future.join();
       return (Message) (response instanceof Encoded<?> encoded ? encoded.decode() : response);
     }
   }
@@ -95,21 +95,21 @@ class RecordedCallsTest {
     addCalls(RawKv.class, storage.raw());
     addCalls(TxnKv.class, storage.txn());
     List<String> sequences = sequences();
-    int same = 0;
+    int matched = 0;
     for (int i = 0; i < sequences.size(); i++) {
       clock.advanceNanos(TimeUnit.MILLISECONDS.toNanos(SEQUENCE_INTERVAL_MILLIS));
-      Recorded form =
-          new Recorded(
+      CallCodec codec =
+          new CallCodec(
               TimeStamp.compose(clock.wallMillis(), 0),
               ByteString.copyFrom("%06d_".formatted(i), UTF_8));
-      if (replay(i, JSON.readValue(sequences.get(i), List.class), form)) {
-        same++;
+      if (replay(i, JSON.readValue(sequences.get(i), List.class), codec)) {
+        matched++;
       }
     }
     storage.close();
-    String result = "%d of %d sequences".formatted(same, sequences.size());
+    String result = "%d of %d sequences".formatted(matched, sequences.size());
     System.out.println(result);
-    assertThat(same).as("%s%n%s", result, summary()).isEqualTo(sequences.size());
+    assertThat(matched).as("%s%n%s", result, summary()).isEqualTo(sequences.size());
   }
 
   private static List<String> sequences() throws IOException {
@@ -117,8 +117,8 @@ class RecordedCallsTest {
     if (!file.isEmpty()) {
       return Files.readAllLines(Path.of(file));
     }
-    try (InputStream own = RecordedCallsTest.class.getResourceAsStream("/calls/sample.jsonl")) {
-      return new String(own.readAllBytes(), UTF_8).lines().toList();
+    try (InputStream in = RecordedCallsTest.class.getResourceAsStream("/calls/sample.jsonl")) {
+      return new String(in.readAllBytes(), UTF_8).lines().toList();
     }
   }
 
@@ -133,41 +133,41 @@ class RecordedCallsTest {
   }
 
   /** Replays a sequence, stopping at the first difference that could affect later calls. */
-  private boolean replay(int line, List<?> sequence, Recorded form) throws Exception {
-    boolean same = true;
+  private boolean replay(int line, List<?> sequence, CallCodec codec) throws Exception {
+    boolean matched = true;
     for (int i = 0; i < sequence.size(); i++) {
       List<?> recorded = (List<?>) sequence.get(i);
       String method = (String) recorded.getFirst();
       Descriptor type = SERVICE.findMethodByName(method).getInputType();
       Call call = calls.get(type.getFullName());
       Message.Builder request = call.request().newBuilderForType();
-      form.read((Map<?, ?>) recorded.get(1), request);
+      codec.read((Map<?, ?>) recorded.get(1), request);
       if (recorded.size() == 4) {
-        form.read(
+        codec.read(
             (Map<?, ?>) recorded.get(2), request.getFieldBuilder(type.findFieldByName("context")));
       }
-      Object expected = Recorded.normalize(recorded.getLast());
-      Object answer = Recorded.normalize(form.write(call.answer(request.build())));
-      if (!answer.equals(expected)) {
-        same = false;
-        note(method, line, i, recorded, (Map<?, ?>) expected, (Map<?, ?>) answer);
+      Object expected = CallCodec.normalize(recorded.getLast());
+      Object actual = CallCodec.normalize(codec.write(call.invoke(request.build())));
+      if (!actual.equals(expected)) {
+        matched = false;
+        recordDifference(method, line, i, recorded, (Map<?, ?>) expected, (Map<?, ?>) actual);
         if (!method.matches("KvGet|KvBatchGet|KvScan|KvScanLock|MvccGetByKey")) {
           break;
         }
       }
     }
-    return same;
+    return matched;
   }
 
-  private void note(
-      String method, int line, int call, List<?> recorded, Map<?, ?> expected, Map<?, ?> answer) {
+  private void recordDifference(
+      String method, int line, int call, List<?> recorded, Map<?, ?> expected, Map<?, ?> actual) {
     List<Object> fields = new ArrayList<>();
     expected.forEach((name, value) -> {
-      if (!value.equals(answer.get(name))) {
+      if (!value.equals(actual.get(name))) {
         fields.add(name);
       }
     });
-    answer.keySet().stream().filter(name -> !expected.containsKey(name)).forEach(fields::add);
+    actual.keySet().stream().filter(name -> !expected.containsKey(name)).forEach(fields::add);
     differences
         .computeIfAbsent(method + " " + fields, kind -> new ArrayList<>())
         .add(
@@ -177,14 +177,14 @@ class RecordedCallsTest {
                     call + 1,
                     recorded.subList(0, recorded.size() - 1),
                     expected,
-                    answer));
+                    actual));
   }
 
   private String summary() {
     StringBuilder text = new StringBuilder();
     differences.entrySet().stream()
         .sorted((a, b) -> b.getValue().size() - a.getValue().size())
-        .limit(KINDS_SHOWN)
+        .limit(MAX_KINDS_SHOWN)
         .forEach(kind ->
             text.append(
                 "%d times %s, first %s%n"

@@ -37,21 +37,21 @@ class KnownHistoriesTest {
     Map<Path, Boolean> verdicts = published.verdicts();
     int calls = 0;
     int linearizable = 0;
-    List<String> wrong = new ArrayList<>();
+    List<String> mismatches = new ArrayList<>();
     for (var known : verdicts.entrySet()) {
       List<Operation<Call, Answer>> history = PublishedHistories.read(known.getKey());
       calls += history.size();
       linearizable += known.getValue() ? 1 : 0;
       Verdict verdict = checker.check(history).verdict();
       if (verdict != (known.getValue() ? Verdict.LINEARIZABLE : Verdict.NOT_LINEARIZABLE)) {
-        wrong.add(known.getKey().getFileName() + ": " + verdict);
+        mismatches.add(known.getKey().getFileName() + ": " + verdict);
       }
     }
     System.out.printf(
         "RESULT PublishedHistories calls=%d linearizable=%d equal=%d/%d%n",
-        calls, linearizable, verdicts.size() - wrong.size(), verdicts.size());
+        calls, linearizable, verdicts.size() - mismatches.size(), verdicts.size());
     assertThat(verdicts).hasSizeGreaterThan(100);
-    assertThat(wrong).isEmpty();
+    assertThat(mismatches).isEmpty();
   }
 
   /**
@@ -62,7 +62,7 @@ class KnownHistoriesTest {
   @ValueSource(ints = {1, 10, 50})
   void detectsAStaleReadAmongConcurrentAppends(int clients) {
     for (long seed = 0; seed < 5; seed++) {
-      List<Operation<Call, Answer>> history = appends(clients, new Random(seed));
+      List<Operation<Call, Answer>> history = appendHistory(clients, new Random(seed));
       assertThat(checker.check(history).verdict())
           .as("seed %d", seed)
           .isEqualTo(Verdict.LINEARIZABLE);
@@ -72,20 +72,20 @@ class KnownHistoriesTest {
     }
   }
 
-  private static List<Operation<Call, Answer>> appends(int clients, Random random) {
+  private static List<Operation<Call, Answer>> appendHistory(int clients, Random random) {
     Map<String, String> texts = new HashMap<>();
-    long[] free = new long[clients];
+    long[] idleSince = new long[clients];
     List<Operation<Call, Answer>> history = new ArrayList<>();
     for (int i = 0; i < clients * CALLS_PER_CLIENT; i++) {
       // The client that has been idle longest makes the next call, which takes effect at 100 * i.
       int client = 0;
       for (int other = 1; other < clients; other++) {
-        client = free[other] < free[client] ? other : client;
+        client = idleSince[other] < idleSince[client] ? other : client;
       }
       long effectiveAt = 100L * i;
-      long begun = Math.max(free[client] + 1, effectiveAt - random.nextInt(30 * clients));
+      long callTime = Math.max(idleSince[client] + 1, effectiveAt - random.nextInt(30 * clients));
       long returned = effectiveAt + random.nextInt(30 * clients);
-      free[client] = returned;
+      idleSince[client] = returned;
       String key = Integer.toString(random.nextInt(KEYS));
       String text = texts.getOrDefault(key, "");
       boolean read = random.nextBoolean();
@@ -94,7 +94,7 @@ class KnownHistoriesTest {
           new Operation<>(
               client,
               new Call(read ? Kind.READ : Kind.APPEND, key, read ? "" : appended, ""),
-              Math.min(begun, effectiveAt),
+              Math.min(callTime, effectiveAt),
               new Answer(read ? text : "", true),
               returned));
       if (!read) {
@@ -113,8 +113,8 @@ class KnownHistoriesTest {
     List<Operation<Call, Answer>> changed = new ArrayList<>(history);
     for (int i = 0; i < history.size(); i++) {
       Operation<Call, Answer> read = history.get(i);
-      String forgotten = read.input().kind() == Kind.READ ? lastAppendBefore(history, read) : "";
-      if (!forgotten.isEmpty()) {
+      String missedAppend = read.input().kind() == Kind.READ ? lastAppendBefore(history, read) : "";
+      if (!missedAppend.isEmpty()) {
         String text = read.output().text();
         changed.set(
             i,
@@ -122,7 +122,7 @@ class KnownHistoriesTest {
                 read.client(),
                 read.input(),
                 read.call(),
-                new Answer(text.substring(0, text.indexOf(forgotten)), true),
+                new Answer(text.substring(0, text.indexOf(missedAppend)), true),
                 read.returned()));
         return changed;
       }
@@ -149,7 +149,7 @@ class KnownHistoriesTest {
   @Test
   void detectsAStaleReadDespiteLostResponses() {
     for (long seed = 0; seed < 30; seed++) {
-      List<Operation<Call, Answer>> history = register(new Random(seed));
+      List<Operation<Call, Answer>> history = registerHistory(new Random(seed));
       assertThat(checker.check(history).verdict())
           .as("seed %d", seed)
           .isEqualTo(Verdict.LINEARIZABLE);
@@ -171,7 +171,7 @@ class KnownHistoriesTest {
     return new Operation<>(9, new Call(Kind.WRITE, "", text, ""), call, Answer.DONE, returned);
   }
 
-  private static List<Operation<Call, Answer>> register(Random random) {
+  private static List<Operation<Call, Answer>> registerHistory(Random random) {
     List<Operation<Call, Answer>> history = new ArrayList<>();
     String text = "";
     for (int i = 0; i < 60; i++) {

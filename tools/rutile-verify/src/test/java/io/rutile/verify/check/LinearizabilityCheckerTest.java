@@ -3,8 +3,8 @@ package io.rutile.verify.check;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.verify.check.LinearizabilityChecker.Verdict;
-import io.rutile.verify.check.RegisterModel.Answer;
 import io.rutile.verify.check.RegisterModel.Call;
+import io.rutile.verify.check.RegisterModel.Response;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -12,8 +12,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class LinearizabilityCheckerTest {
-  private final List<Operation<Call, Answer>> history = new ArrayList<>();
-  private final LinearizabilityChecker<Optional<String>, Call, Answer> checker =
+  private final List<Operation<Call, Response>> history = new ArrayList<>();
+  private final LinearizabilityChecker<Optional<String>, Call, Response> checker =
       new LinearizabilityChecker<>(new RegisterModel(), 10_000_000);
 
   @Test
@@ -43,7 +43,7 @@ class LinearizabilityCheckerTest {
 
   @Test
   void anOpenWriteMayTakeEffectLateOrNever() {
-    history.add(new Operation<>(0, new Call.Put("k", "a"), 0, Answer.DONE, Operation.OPEN));
+    history.add(new Operation<>(0, new Call.Put("k", "a"), 0, Response.DONE, Operation.OPEN));
     get(1, "k", null, 10, 20);
     get(1, "k", "a", 30, 40);
     assertThat(verdict()).isEqualTo(Verdict.LINEARIZABLE);
@@ -53,7 +53,7 @@ class LinearizabilityCheckerTest {
 
   @Test
   void anUnobservedOpenWriteIsAllowed() {
-    history.add(new Operation<>(0, new Call.Put("k", "a"), 0, Answer.DONE, Operation.OPEN));
+    history.add(new Operation<>(0, new Call.Put("k", "a"), 0, Response.DONE, Operation.OPEN));
     get(1, "k", null, 10, 20);
     assertThat(verdict()).isEqualTo(Verdict.LINEARIZABLE);
   }
@@ -70,7 +70,7 @@ class LinearizabilityCheckerTest {
   void keysAreIndependent() {
     put(0, "a", "1", 0, 1);
     get(1, "b", "1", 2, 3);
-    assertThat(checker.check(history).culprit()).hasSize(1);
+    assertThat(checker.check(history).failedPartition()).hasSize(1);
   }
 
   @Test
@@ -94,14 +94,14 @@ class LinearizabilityCheckerTest {
       assertThat(verdict()).as("seed %d", seed).isEqualTo(Verdict.LINEARIZABLE);
       if (!reads.isEmpty()) {
         int victim = reads.get(random.nextInt(reads.size()));
-        Operation<Call, Answer> read = history.get(victim);
+        Operation<Call, Response> read = history.get(victim);
         history.set(
             victim,
             new Operation<>(
                 read.client(),
                 read.input(),
                 read.call(),
-                Answer.read(Optional.of("never written")),
+                Response.read(Optional.of("never written")),
                 read.returned()));
         assertThat(verdict()).as("seed %d", seed).isEqualTo(Verdict.NOT_LINEARIZABLE);
       }
@@ -126,12 +126,12 @@ class LinearizabilityCheckerTest {
                   i,
                   new Call.Put("k", "v" + i),
                   call,
-                  Answer.DONE,
+                  Response.DONE,
                   open ? Operation.OPEN : returned));
         }
         case 1 -> {
           reads.add(history.size());
-          history.add(new Operation<>(i, new Call.Get("k"), call, Answer.read(value), returned));
+          history.add(new Operation<>(i, new Call.Get("k"), call, Response.read(value), returned));
         }
         default -> {
           boolean hit = random.nextBoolean();
@@ -141,7 +141,7 @@ class LinearizabilityCheckerTest {
                   i,
                   new Call.CompareAndSwap("k", expected, "s" + i),
                   call,
-                  Answer.swap(hit, value),
+                  Response.swap(hit, value),
                   returned));
           value = hit ? Optional.of("s" + i) : value;
         }
@@ -155,13 +155,13 @@ class LinearizabilityCheckerTest {
   }
 
   private void put(int client, String key, String value, long call, long returned) {
-    history.add(new Operation<>(client, new Call.Put(key, value), call, Answer.DONE, returned));
+    history.add(new Operation<>(client, new Call.Put(key, value), call, Response.DONE, returned));
   }
 
   private void get(int client, String key, String value, long call, long returned) {
     history.add(
         new Operation<>(
-            client, new Call.Get(key), call, Answer.read(Optional.ofNullable(value)), returned));
+            client, new Call.Get(key), call, Response.read(Optional.ofNullable(value)), returned));
   }
 
   private void swap(
@@ -178,7 +178,7 @@ class LinearizabilityCheckerTest {
             client,
             new Call.CompareAndSwap(key, Optional.of(expected), value),
             call,
-            Answer.swap(swapped, Optional.of(found)),
+            Response.swap(swapped, Optional.of(found)),
             returned));
   }
 }

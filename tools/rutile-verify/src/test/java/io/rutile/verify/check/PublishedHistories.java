@@ -32,14 +32,14 @@ record PublishedHistories(Path root) {
   /** The history files, and whether each is linearizable. */
   Map<Path, Boolean> verdicts() throws IOException {
     Map<Path, Boolean> verdicts = new TreeMap<>();
-    Matcher known = VERDICT.matcher(Files.readString(root.resolve("porcupine_test.go")));
-    while (known.find()) {
-      String name = known.group(2).replace("\"", "");
+    Matcher matcher = VERDICT.matcher(Files.readString(root.resolve("porcupine_test.go")));
+    while (matcher.find()) {
+      String name = matcher.group(2).replace("\"", "");
       Path file =
-          known.group(1).equals("Jepsen")
+          matcher.group(1).equals("Jepsen")
               ? Path.of("jepsen", "etcd_%03d.log".formatted(Integer.parseInt(name)))
               : Path.of("kv", name + ".txt");
-      verdicts.put(root.resolve("test_data").resolve(file), Boolean.valueOf(known.group(3)));
+      verdicts.put(root.resolve("test_data").resolve(file), Boolean.valueOf(matcher.group(3)));
     }
     return verdicts;
   }
@@ -51,15 +51,15 @@ record PublishedHistories(Path root) {
       Matcher jepsen = JEPSEN.matcher(line);
       Matcher store = STORE.matcher(line);
       if (jepsen.matches()) {
-        jepsen(events, jepsen);
+        parseJepsenEvent(events, jepsen);
       } else if (store.matches()) {
-        store(events, store);
+        parseKvEvent(events, store);
       }
     }
-    return events.done();
+    return events.finish();
   }
 
-  private static void jepsen(Events events, Matcher line) {
+  private static void parseJepsenEvent(Events events, Matcher line) {
     int process = Integer.parseInt(line.group(1));
     String type = line.group(2);
     String value = line.group(4).strip();
@@ -78,9 +78,9 @@ record PublishedHistories(Path root) {
               });
       case "ok", "fail" -> {
         if (value.equals(":timed-out")) {
-          events.forget(process);
+          events.discard(process);
         } else {
-          events.answer(process, new Answer(value.equals("nil") ? "" : value, type.equals("ok")));
+          events.complete(process, new Answer(value.equals("nil") ? "" : value, type.equals("ok")));
         }
       }
       default -> {
@@ -89,11 +89,11 @@ record PublishedHistories(Path root) {
     }
   }
 
-  private static void store(Events events, Matcher line) {
+  private static void parseKvEvent(Events events, Matcher line) {
     int process = Integer.parseInt(line.group(1));
     String value = line.group(5) == null ? "" : line.group(5);
     if (line.group(2).equals("ok")) {
-      events.answer(process, new Answer(value, true));
+      events.complete(process, new Answer(value, true));
       return;
     }
     Kind kind =
@@ -108,30 +108,31 @@ record PublishedHistories(Path root) {
 
   /** Pairs calls with their responses. */
   private static final class Events {
-    private record Begun(Call call, long time) {}
+    private record PendingCall(Call call, long time) {}
 
     private final List<Operation<Call, Answer>> operations = new ArrayList<>();
-    private final Map<Integer, Begun> open = new HashMap<>();
+    private final Map<Integer, PendingCall> open = new HashMap<>();
     private long time;
 
     void call(int process, Call call) {
-      open.put(process, new Begun(call, time));
+      open.put(process, new PendingCall(call, time));
     }
 
     /** Drops a read that timed out, since it constrains nothing. */
-    void forget(int process) {
+    void discard(int process) {
       open.remove(process);
     }
 
-    void answer(int process, Answer answer) {
-      Begun begun = open.remove(process);
-      operations.add(new Operation<>(process, begun.call(), begun.time(), answer, time));
+    void complete(int process, Answer answer) {
+      PendingCall pending = open.remove(process);
+      operations.add(new Operation<>(process, pending.call(), pending.time(), answer, time));
     }
 
-    List<Operation<Call, Answer>> done() {
-      open.forEach((process, begun) ->
+    List<Operation<Call, Answer>> finish() {
+      open.forEach((process, pending) ->
           operations.add(
-              new Operation<>(process, begun.call(), begun.time(), Answer.DONE, Operation.OPEN)));
+              new Operation<>(
+                  process, pending.call(), pending.time(), Answer.DONE, Operation.OPEN)));
       return operations;
     }
   }

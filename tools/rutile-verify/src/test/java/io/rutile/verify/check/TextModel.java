@@ -53,9 +53,9 @@ final class TextModel implements SequentialModel<String, Call, Answer> {
 
   @Override
   public List<List<Operation<Call, Answer>>> partition(List<Operation<Call, Answer>> history) {
-    Map<String, List<Operation<Call, Answer>>> parts = new LinkedHashMap<>();
+    Map<String, List<Operation<Call, Answer>>> byKey = new LinkedHashMap<>();
     history.forEach(operation ->
-        parts.computeIfAbsent(operation.input().key(), key -> new ArrayList<>()).add(operation));
-    return List.copyOf(parts.values());
+        byKey.computeIfAbsent(operation.input().key(), key -> new ArrayList<>()).add(operation));
+    return List.copyOf(byKey.values());
   }
 }

@@ -16,7 +16,7 @@ class TimestampReplayCheckerTest {
   @Test
   void acceptsASerialHistory() {
     assertThat(
-            rules(
+            violatedRules(
                 txn(1, 2, Map.of(), Map.of("k", "a"), 0, 1),
                 txn(3, 4, Map.of("k", "a"), Map.of("k", "b"), 2, 3),
                 txn(5, 0, Map.of("k", "b"), Map.of(), 4, 5)))
@@ -26,7 +26,7 @@ class TimestampReplayCheckerTest {
   @Test
   void aLostUpdateIsFound() {
     assertThat(
-            rules(
+            violatedRules(
                 txn(1, 2, Map.of(), Map.of("k", "0"), 0, 1),
                 txn(3, 6, Map.of("k", "0"), Map.of("k", "1"), 2, 9),
                 txn(4, 7, Map.of("k", "0"), Map.of("k", "1"), 2, 9)))
@@ -36,7 +36,7 @@ class TimestampReplayCheckerTest {
   @Test
   void writeSkewIsAllowed() {
     assertThat(
-            rules(
+            violatedRules(
                 txn(3, 6, Map.of(), Map.of("a", "1"), 2, 9),
                 txn(4, 7, Map.of(), Map.of("b", "1"), 2, 9)))
         .isEmpty();
@@ -45,16 +45,18 @@ class TimestampReplayCheckerTest {
   @Test
   void detectsReadsNewerOrOlderThanTheSnapshot() {
     Transaction writer = txn(1, 5, Map.of(), Map.of("k", "a"), 0, 1);
-    assertThat(rules(writer, txn(4, 0, Map.of("k", "a"), Map.of(), 0, 1)))
+    assertThat(violatedRules(writer, txn(4, 0, Map.of("k", "a"), Map.of(), 0, 1)))
         .containsExactly("read of the snapshot");
-    assertThat(rules(writer, new Transaction(6, 0, Map.of("k", Optional.empty()), Map.of(), 2, 3)))
+    assertThat(
+            violatedRules(
+                writer, new Transaction(6, 0, Map.of("k", Optional.empty()), Map.of(), 2, 3)))
         .containsExactly("read of the snapshot");
   }
 
   @Test
   void detectsARealTimeViolation() {
     assertThat(
-            rules(
+            violatedRules(
                 txn(1, 10, Map.of(), Map.of("k", "a"), 0, 1), txn(9, 0, Map.of(), Map.of(), 5, 6)))
         .containsExactly("real time");
   }
@@ -62,7 +64,7 @@ class TimestampReplayCheckerTest {
   @Test
   void detectsTwoWritersWithTheSameCommitTs() {
     assertThat(
-            rules(
+            violatedRules(
                 txn(1, 5, Map.of(), Map.of("k", "a"), 0, 9),
                 txn(2, 5, Map.of(), Map.of("k", "b"), 0, 9)))
         .contains("one writer per version");
@@ -73,7 +75,7 @@ class TimestampReplayCheckerTest {
   void randomHistories() {
     for (long seed = 0; seed < 100; seed++) {
       Random random = new Random(seed);
-      List<Transaction> history = record(random);
+      List<Transaction> history = randomHistory(random);
       assertThat(TimestampReplayChecker.check(history)).as("seed %d", seed).isEmpty();
       int victim = random.nextInt(history.size());
       Transaction original = history.get(victim);
@@ -86,7 +88,7 @@ class TimestampReplayCheckerTest {
     }
   }
 
-  private static List<Transaction> record(Random random) {
+  private static List<Transaction> randomHistory(Random random) {
     Map<String, TreeMap<Long, String>> store = new HashMap<>();
     List<Transaction> history = new ArrayList<>();
     long ts = 1;
@@ -111,7 +113,7 @@ class TimestampReplayCheckerTest {
     return history;
   }
 
-  private static List<String> rules(Transaction... history) {
+  private static List<String> violatedRules(Transaction... history) {
     return TimestampReplayChecker.check(List.of(history)).stream().map(Violation::rule).toList();
   }
 
@@ -120,9 +122,9 @@ class TimestampReplayCheckerTest {
       long commit,
       Map<String, String> reads,
       Map<String, String> writes,
-      long begun,
-      long ended) {
-    return new Transaction(start, commit, optional(reads), optional(writes), begun, ended);
+      long beginTime,
+      long endTime) {
+    return new Transaction(start, commit, optional(reads), optional(writes), beginTime, endTime);
   }
 
   private static Map<String, Optional<String>> optional(Map<String, String> values) {

@@ -76,7 +76,7 @@ class BulkTest {
   private static OneNode cluster;
   private static Rutile db;
   private static Rutile staging;
-  private static int tests;
+  private static int testCount;
 
   @TempDir Path files;
   private String prefix;
@@ -104,7 +104,7 @@ class BulkTest {
 
   @BeforeEach
   void chooseKeys() {
-    prefix = tests++ + "/";
+    prefix = testCount++ + "/";
     range = Range.prefix(Bytes.of(prefix));
   }
 
@@ -132,7 +132,7 @@ class BulkTest {
    * The timestamps of the GC barriers that exports have set, at the cluster level or at the
    * keyspace level.
    */
-  private static List<Long> holds(boolean keyspaceLevel) {
+  private static List<Long> gcBarriers(boolean keyspaceLevel) {
     return cluster.pdClient().gcStates().join().getGcStatesList().stream()
         .filter(state -> state.getIsKeyspaceLevelGc() == keyspaceLevel)
         .flatMap(state -> state.getGcBarriersList().stream())
@@ -182,25 +182,25 @@ class BulkTest {
     assertThat(copy.scan(range).stream().collect(Collectors.toMap(KeyValue::key, KeyValue::value)))
         .isEqualTo(rows);
     assertThat(target.deleteRange(range)).isEqualTo(rows.size());
-    KeyReader left = raw ? staging.raw() : staging.snapshot();
-    assertThat(left.scan(range)).isEmpty();
-    assertThat(left.get(outside)).isPresent();
+    KeyReader afterDelete = raw ? staging.raw() : staging.snapshot();
+    assertThat(afterDelete.scan(range)).isEmpty();
+    assertThat(afterDelete.get(outside)).isPresent();
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void anExportHoldsGcUntilItEnds(boolean ownGc) throws IOException {
-    List<Long> held = new ArrayList<>();
+  void anExportHoldsGcUntilItEnds(boolean keyspaceLevelGc) throws IOException {
+    List<Long> barriers = new ArrayList<>();
 
     long timestamp =
-        Bulk.of(ownGc ? staging : db)
-            .withProgress(_ -> held.addAll(holds(ownGc)))
+        Bulk.of(keyspaceLevelGc ? staging : db)
+            .withProgress(_ -> barriers.addAll(gcBarriers(keyspaceLevelGc)))
             .exportTo(OutputStream.nullOutputStream(), range)
             .timestamp()
             .orElseThrow();
 
-    assertThat(held).contains(timestamp);
-    await().until(() -> !holds(ownGc).contains(timestamp));
+    assertThat(barriers).contains(timestamp);
+    await().until(() -> !gcBarriers(keyspaceLevelGc).contains(timestamp));
   }
 
   @ParameterizedTest
@@ -222,20 +222,21 @@ class BulkTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void bulkCallsWorkOnTheClientsOnlyExecutorThread(boolean raw) throws Exception {
-    ExecutorService only = Executors.newSingleThreadExecutor();
-    try (Rutile own =
-        cluster.connect(OneNode.LONG_TIMEOUT_OPTIONS.withKeyspace("DEFAULT").withExecutor(only))) {
-      Bulk bulk = raw ? Bulk.ofRaw(own) : Bulk.of(own);
+    ExecutorService executor = Executors.newSingleThreadExecutor();
+    try (Rutile client =
+        cluster.connect(
+            OneNode.LONG_TIMEOUT_OPTIONS.withKeyspace("DEFAULT").withExecutor(executor))) {
+      Bulk bulk = raw ? Bulk.ofRaw(client) : Bulk.of(client);
 
       Future<Long> deleted =
-          only.submit(() -> {
+          executor.submit(() -> {
             bulk.importFrom(input(line(1, "a")));
             return bulk.deleteRange(range);
           });
 
       assertThat(deleted).succeedsWithin(OneNode.LONG_TIMEOUT).isEqualTo(1L);
     } finally {
-      only.shutdownNow();
+      executor.shutdownNow();
     }
   }
 
@@ -251,15 +252,15 @@ class BulkTest {
 
     cluster.pdClient().updateServiceGcSafePoint(id, 0, timestamp).join();
 
-    await().until(() -> holds(false).contains(timestamp));
+    await().until(() -> gcBarriers(false).contains(timestamp));
     hold.release();
-    await().until(() -> !holds(false).contains(timestamp));
+    await().until(() -> !gcBarriers(false).contains(timestamp));
   }
 
   @Test
   void anExportWorksThroughAGateway() throws Exception {
     String rows = largeRows();
-    List<Long> held = new ArrayList<>();
+    List<Long> barriers = new ArrayList<>();
     var config =
         new Gateway.Config(
             new HostPort("127.0.0.1", 0), null, List.of(cluster.pd.clientUrl()), null);
@@ -270,10 +271,11 @@ class BulkTest {
                 OneNode.LONG_TIMEOUT_OPTIONS.withKeyspace("staging"))) {
       Bulk.of(remote).importFrom(input(rows));
 
-      String exported = exported(Bulk.of(remote).withProgress(_ -> held.addAll(holds(true))));
+      String exported =
+          exported(Bulk.of(remote).withProgress(_ -> barriers.addAll(gcBarriers(true))));
 
       assertThat(exported.equals(rows)).isTrue();
-      assertThat(held).isNotEmpty();
+      assertThat(barriers).isNotEmpty();
     }
   }
 
@@ -357,10 +359,10 @@ class BulkTest {
 
   @Test
   void anExportsCheckpointAndPartialFileKeepTheirFormat() throws IOException {
-    String kept = "{\"key\":\"x\",\"value\":\"\"}\n";
+    String partialContent = "{\"key\":\"x\",\"value\":\"\"}\n";
     long timestamp = db.timestamp();
     Path checkpoint = checkpoint("export of [78, 79)", timestamp + " 42");
-    Files.writeString(files.resolve("rows.42.partial"), kept);
+    Files.writeString(files.resolve("rows.42.partial"), partialContent);
 
     Bulk.Export export =
         Bulk.of(db)
@@ -368,7 +370,7 @@ class BulkTest {
             .exportTo(files.resolve("rows"), Range.prefix(Bytes.of("x")));
 
     assertThat(export.timestamp()).hasValue(timestamp);
-    assertThat(files.resolve("rows")).hasContent(kept);
+    assertThat(files.resolve("rows")).hasContent(partialContent);
   }
 
   private Path checkpoint(String job, String state) throws IOException {

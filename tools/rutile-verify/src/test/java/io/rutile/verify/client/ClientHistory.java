@@ -52,14 +52,14 @@ final class ClientHistory implements AutoCloseable {
   private final ExecutorService callbacks = Executors.newSingleThreadExecutor();
   private final List<Rutile> clients = new ArrayList<>();
   private final List<Thread> threads = new ArrayList<>();
-  private final Map<String, Integer> probes = new ConcurrentHashMap<>();
+  private final Map<String, Integer> eventCounts = new ConcurrentHashMap<>();
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
   private final RawWorkload raw;
   private final Random seeds;
   private final TxnWorkload txns;
   private final TransferWorkload transfers;
   private final Watchers watchers;
-  private final Queue<Long> candidates = new ArrayDeque<>();
+  private final Queue<Long> safePointCandidates = new ArrayDeque<>();
   private volatile boolean stopping;
 
   /**
@@ -67,20 +67,20 @@ final class ClientHistory implements AutoCloseable {
    */
   ClientHistory(String pdEndpoint, PdClient pd, boolean apiV2, long seed) {
     seeds = new Random(seed);
-    raw = new RawWorkload(apiV2, this::probe);
-    ClientOptions listening =
+    raw = new RawWorkload(apiV2, this::recordEvent);
+    ClientOptions withListener =
         OneNode.LONG_TIMEOUT_OPTIONS.withListener(
             new TransactionListener() {
               @Override
               public void onRetry(RutileClientException cause) {
-                probe("retry after " + cause.getClass().getSimpleName());
+                recordEvent("retry after " + cause.getClass().getSimpleName());
               }
             });
-    ClientOptions options = apiV2 ? listening.withKeyspace("DEFAULT") : listening;
-    Random refusals = new Random(seeds.nextLong());
+    ClientOptions options = apiV2 ? withListener.withKeyspace("DEFAULT") : withListener;
+    Random rejections = new Random(seeds.nextLong());
     Executor overloaded =
         task -> {
-          if (refusals.nextInt(4) == 0) {
+          if (rejections.nextInt(4) == 0) {
             throw new RejectedExecutionException("the queue is full");
           }
           callbacks.execute(task);
@@ -89,22 +89,22 @@ final class ClientHistory implements AutoCloseable {
     clients.add(Rutile.connect(pdEndpoint, options.withExecutor(Runnable::run)));
     clients.add(Rutile.connect(pdEndpoint, options.withExecutor(overloaded)));
     long firstTs = clients.getFirst().timestamp();
-    txns = new TxnWorkload(firstTs, this::probe);
-    transfers = new TransferWorkload(clients, firstTs, this::probe);
+    txns = new TxnWorkload(firstTs, this::recordEvent);
+    transfers = new TransferWorkload(clients, firstTs, this::recordEvent);
     watchers = new Watchers(clients, firstTs, callbacks, seeds.nextLong());
     for (Rutile db : clients) {
-      repeat(random -> txns.transact(db, random));
-      repeat(random -> mix(db, random));
+      repeat(random -> txns.runTransaction(db, random));
+      repeat(random -> runRandomOperation(db, random));
       repeat(transfers::transfer);
     }
-    repeat(_ -> collect(pd));
+    repeat(_ -> advanceSafePoint(pd));
   }
 
-  private void mix(Rutile db, Random random) {
+  private void runRandomOperation(Rutile db, Random random) {
     switch (random.nextInt(16)) {
-      case 0, 1 -> txns.transact(db, random);
-      case 2 -> raw.batch(db.raw(), random);
-      case 3, 4, 5, 6, 7, 8, 9 -> raw.register(db.raw(), random);
+      case 0, 1 -> txns.runTransaction(db, random);
+      case 2 -> raw.runBatchOperation(db.raw(), random);
+      case 3, 4, 5, 6, 7, 8, 9 -> raw.runRegisterOperation(db.raw(), random);
       default -> txns.readSnapshot(db, random);
     }
   }
@@ -114,14 +114,14 @@ final class ClientHistory implements AutoCloseable {
    * may still commit. It also stays below every lock, because a watch's checkpoint does not pass a
    * lock. Snapshots are not protected.
    */
-  private void collect(PdClient pd) {
+  private void advanceSafePoint(PdClient pd) {
     pause(GC_STEP);
     long watchedTs = watchers.checkpoint();
-    candidates.add(Math.min(txns.oldestStartTs(), transfers.oldestStartTs()));
-    if (candidates.size() <= GC_LAG_STEPS) {
+    safePointCandidates.add(Math.min(txns.oldestStartTs(), transfers.oldestStartTs()));
+    if (safePointCandidates.size() <= GC_LAG_STEPS) {
       return;
     }
-    long safePoint = Math.min(candidates.remove(), watchedTs);
+    long safePoint = Math.min(safePointCandidates.remove(), watchedTs);
     txns.safePoint.accumulateAndGet(safePoint, Math::max);
     Connections.withRetries(() -> PdClient.await(pd.updateGcSafePoint(safePoint)));
   }
@@ -153,8 +153,8 @@ final class ClientHistory implements AutoCloseable {
             }));
   }
 
-  private void probe(String event) {
-    probes.merge(event, 1, Integer::sum);
+  private void recordEvent(String event) {
+    eventCounts.merge(event, 1, Integer::sum);
   }
 
   /** Lets the clients run for at least {@code time}, and until all these events have happened. */
@@ -165,7 +165,7 @@ final class ClientHistory implements AutoCloseable {
         .untilAsserted(() -> {
           if (!stopping) {
             assertThat(System.nanoTime() - endNanos).isPositive();
-            assertThat(probes.keySet()).containsAll(events);
+            assertThat(eventCounts.keySet()).containsAll(events);
           }
         });
   }
@@ -185,7 +185,10 @@ final class ClientHistory implements AutoCloseable {
       assertThat(thread.join(LONG_TIMEOUT)).as("a call has not returned").isTrue();
     }
     System.out.println(
-        "RESULT client history " + txns.recorded.size() + " transactions " + new TreeMap<>(probes));
+        "RESULT client history "
+            + txns.recorded.size()
+            + " transactions "
+            + new TreeMap<>(eventCounts));
     if (!failures.isEmpty()) {
       throw new AssertionError("a client failed", failures.peek());
     }
@@ -193,7 +196,9 @@ final class ClientHistory implements AutoCloseable {
     assertThat(TxnHistory.check(txns.recorded, feed).stream().limit(5).toList()).isEmpty();
     transfers.check();
     var registers = raw.check();
-    assertThat(registers.verdict()).as("%s", registers.culprit()).isEqualTo(Verdict.LINEARIZABLE);
+    assertThat(registers.verdict())
+        .as("%s", registers.failedPartition())
+        .isEqualTo(Verdict.LINEARIZABLE);
   }
 
   @Override

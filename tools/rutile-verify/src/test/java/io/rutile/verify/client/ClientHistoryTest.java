@@ -36,9 +36,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("night")
 class ClientHistoryTest {
   /** Long enough for GC, which a store runs every ten seconds. */
-  private static final Duration LENGTH = Duration.ofSeconds(Long.getLong("rutile.seconds", 25));
+  private static final Duration DURATION = Duration.ofSeconds(Long.getLong("rutile.seconds", 25));
 
-  private static final int SPLITS_MAX = 3;
+  private static final int MAX_SPLITS = 3;
   private static final int STORES = 3;
 
   /** The prefix of transactional keys in the default keyspace. */
@@ -62,16 +62,16 @@ class ClientHistoryTest {
       Set<String> splits = new HashSet<>();
       history.repeat(random -> {
         ClientHistory.pause(Duration.ofMillis(random.nextInt(1500)));
-        if (random.nextInt(3) == 0 && splits.size() < SPLITS_MAX) {
+        if (random.nextInt(3) == 0 && splits.size() < MAX_SPLITS) {
           String key = RecordedTxn.KEYS.get(random.nextInt(RecordedTxn.KEYS.size()));
           splits.add(key);
           cluster.split(KEYSPACE + key, false);
         } else {
-          readAhead(cluster, random);
+          readAtFutureTs(cluster, random);
         }
       });
       proxy.setFailing(true);
-      history.run(LENGTH, events());
+      history.run(DURATION, requiredEvents());
       proxy.setFailing(false);
       history.check();
     } catch (AssertionError | RuntimeException e) {
@@ -114,7 +114,7 @@ class ClientHistoryTest {
     cluster.await("a leader", () -> connections.leaderStoreOf(key).isPresent());
     long storeId = connections.leaderStoreOf(key).orElseThrow();
     return IntStream.range(0, STORES)
-        .filter(store -> connections.storeAt(cluster.address(store)) == storeId)
+        .filter(store -> connections.storeIdByAddress(cluster.address(store)) == storeId)
         .findFirst()
         .orElseThrow();
   }
@@ -123,8 +123,8 @@ class ClientHistoryTest {
     return KeyCodec.encode(key.getBytes(UTF_8));
   }
 
-  private static Set<String> events() {
-    Set<String> events =
+  private static Set<String> requiredEvents() {
+    Set<String> requiredEvents =
         new HashSet<>(
             Set.of(
                 "ConflictException",
@@ -136,12 +136,12 @@ class ClientHistoryTest {
                 "swap",
                 "TTL",
                 "raw batch"));
-    CommitMode.ALL.forEach(mode -> events.add("commit in " + mode));
-    return events;
+    CommitMode.ALL.forEach(mode -> requiredEvents.add("commit in " + mode));
+    return requiredEvents;
   }
 
   /** Reads at a future timestamp, like a program with a fast clock. */
-  private static void readAhead(OneNode cluster, Random random) {
+  private static void readAtFutureTs(OneNode cluster, Random random) {
     long leadMillis = random.nextInt(8) == 0 ? 1500 : random.nextInt(200);
     GetRequest.Builder get =
         GetRequest.newBuilder()

@@ -20,18 +20,18 @@ enum ClusterFault {
 
   /**
    * @param store the target of a store fault
-   * @param progress returns once the clients have committed again
+   * @param awaitProgress returns once the clients have committed again
    */
-  void inject(ClusterProcesses cluster, int store, Runnable progress) {
+  void inject(ClusterProcesses cluster, int store, Runnable awaitProgress) {
     switch (this) {
       case STORE_KILLED -> {
         cluster.kill(store);
-        progress.run();
+        awaitProgress.run();
         cluster.restart(store);
       }
       case STORE_PAUSED -> {
         cluster.pause(store);
-        progress.run();
+        awaitProgress.run();
         cluster.resume(store);
       }
       case STORE_PARTITIONED -> {
@@ -41,7 +41,7 @@ enum ClusterFault {
             cluster.link(other, store, Links.State.STALL);
           }
         }
-        progress.run();
+        awaitProgress.run();
         cluster.healLinks();
       }
       case STORE_CUT_FROM_PD -> {
@@ -53,13 +53,13 @@ enum ClusterFault {
         int leader = cluster.pdLeader();
         cluster.killPd(leader);
         if (cluster.pdEndpoints().size() > 1) {
-          progress.run();
+          awaitProgress.run();
         }
         cluster.restartPd(leader);
         cluster.awaitPd(leader);
       }
     }
     cluster.awaitServing();
-    progress.run();
+    awaitProgress.run();
   }
 }

@@ -27,44 +27,44 @@ final class CommitFaults implements ServerInterceptor {
 
   private Predicate<Request> target = _ -> false;
   private boolean delivered;
-  private boolean settlingDenied;
-  private @Nullable Request struck;
+  private boolean statusChecksDenied;
+  private @Nullable Request failedRequest;
 
   /**
    * Fails the next matching request.
    *
    * @param reachesStore true to lose the response, false to lose the request
    */
-  synchronized void strike(Predicate<Request> next, boolean reachesStore) {
-    target = next;
+  synchronized void failNext(Predicate<Request> matcher, boolean reachesStore) {
+    target = matcher;
     delivered = reachesStore;
-    struck = null;
+    failedRequest = null;
   }
 
-  synchronized void denySettling(boolean denied) {
-    settlingDenied = denied;
+  synchronized void denyStatusChecks(boolean denied) {
+    statusChecksDenied = denied;
   }
 
   /** The failed request, which a test can deliver late. */
-  synchronized @Nullable Request struck() {
-    return struck;
+  synchronized @Nullable Request failedRequest() {
+    return failedRequest;
   }
 
   /** Returns the response that replaces the store's, if any, and may withhold the request. */
   private synchronized @Nullable Response intercept(Request.Builder command) {
     Request request = command.build();
     boolean matches = target.test(request);
-    if (matches && struck == null) {
-      struck = request;
+    if (matches && failedRequest == null) {
+      failedRequest = request;
       if (!delivered) {
         command.getEmptyBuilder();
       }
       return Response.getDefaultInstance();
     }
     Response.Builder denial = Response.newBuilder();
-    if (settlingDenied && request.hasCheckTxnStatus()) {
+    if (statusChecksDenied && request.hasCheckTxnStatus()) {
       denial.getCheckTxnStatusBuilder().setRegionError(DENIED);
-    } else if (!matches || startTs(request) != startTs(struck)) {
+    } else if (!matches || startTs(request) != startTs(failedRequest)) {
       return null;
     } else if (request.hasPrewrite()) {
       denial.getPrewriteBuilder().setRegionError(DENIED);

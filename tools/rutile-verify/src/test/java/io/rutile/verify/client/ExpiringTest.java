@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests expiring keys on an API V1 store, which has no native TTL support. */
 @Timeout(180)
 class ExpiringTest {
-  private static final Duration MOMENT = Duration.ofMillis(1);
+  private static final Duration SHORT_TTL = Duration.ofMillis(1);
   private static final Duration HOUR = Duration.ofHours(1);
   private static final Bytes VALUE = Bytes.fromHex("00ff61");
   private static final Executor THREADS = Thread::startVirtualThread;
@@ -89,10 +89,10 @@ class ExpiringTest {
    */
   private Transaction beginBeforeExpiry(TransactionOptions options) {
     for (Duration ttl = Duration.ofMillis(200); ; ttl = ttl.multipliedBy(2)) {
-      Duration attempt = ttl;
+      Duration attemptTtl = ttl;
       long deadline =
           db.run(txn -> {
-            expiring.put(txn, key, VALUE, attempt);
+            expiring.put(txn, key, VALUE, attemptTtl);
             return expiring.expiresAt(txn, key).orElseThrow().toEpochMilli();
           });
       Transaction txn = db.begin(options);
@@ -153,11 +153,11 @@ class ExpiringTest {
     db.update(txn -> expiring.put(txn, key, VALUE, HOUR));
     var deadline = expiring.expiresAt(db.snapshot(), key);
 
-    db.update(txn -> expiring.renew(txn, key, MOMENT));
+    db.update(txn -> expiring.renew(txn, key, SHORT_TTL));
     assertThat(expiring.expiresAt(db.snapshot(), key)).isEqualTo(deadline);
     assertThat(db.snapshot().scan(index.range())).hasSize(1);
 
-    db.update(txn -> expiring.put(txn, key, VALUE, MOMENT));
+    db.update(txn -> expiring.put(txn, key, VALUE, SHORT_TTL));
     awaitExpiry(key);
     assertThat(db.snapshot().scan(index.range())).hasSize(1);
 
@@ -169,7 +169,7 @@ class ExpiringTest {
   void concurrentSweepsDeleteEachKeyOnceAndAWatchSeesIt() throws InterruptedException {
     List<Bytes> keys = IntStream.range(0, 300).mapToObj(data::key).toList();
     db.update(txn -> {
-      keys.forEach(each -> expiring.put(txn, each, VALUE, MOMENT));
+      keys.forEach(expiringKey -> expiring.put(txn, expiringKey, VALUE, SHORT_TTL));
       expiring.put(txn, key, VALUE, HOUR);
     });
     awaitExpiry(keys.getFirst());
@@ -194,7 +194,7 @@ class ExpiringTest {
   void scansAndPagesSkipExpiredKeys() {
     db.update(txn ->
         IntStream.range(0, 200)
-            .forEach(i -> expiring.put(txn, data.key(i), VALUE, i % 70 == 50 ? HOUR : MOMENT)));
+            .forEach(i -> expiring.put(txn, data.key(i), VALUE, i % 70 == 50 ? HOUR : SHORT_TTL)));
     awaitExpiry(data.key(0));
     Scan live = expiring.scan(db.snapshot(), data.range());
 
@@ -207,7 +207,7 @@ class ExpiringTest {
 
   @Test
   void aKeyThatWasOverwrittenWithoutADeadlineIsNotSwept() {
-    db.update(txn -> expiring.put(txn, key, VALUE, MOMENT));
+    db.update(txn -> expiring.put(txn, key, VALUE, SHORT_TTL));
     awaitExpiry(key);
     db.update(txn -> txn.put(key, VALUE));
 
@@ -239,7 +239,7 @@ class ExpiringTest {
     assertThat(fixed.expiresAt(db.snapshot(), live))
         .contains(Instant.parse("2100-01-01T00:00:00Z"));
     assertThat(fixed.sweep(db)).isOne();
-    db.update(txn -> fixed.renew(txn, live, MOMENT));
+    db.update(txn -> fixed.renew(txn, live, SHORT_TTL));
     assertThat(db.snapshot().getAll(List.of(live, liveIndex)))
         .isEqualTo(Map.of(live, liveValue, liveIndex, Bytes.fromHex("1516")));
   }

@@ -40,7 +40,7 @@ import java.util.concurrent.TimeUnit;
  * StaleCommand, as a deposed TiKV leader may. All forwarding happens on one thread.
  */
 final class FlakyProxy implements AutoCloseable {
-  private static final int LATE_MILLIS_MAX = 200;
+  private static final int MAX_DELAY_MILLIS = 200;
 
   /** A broken stream fails many requests at once, so streams get fewer faults. */
   private static final int STREAM_MESSAGES_PER_FAULT = 40;
@@ -68,8 +68,8 @@ final class FlakyProxy implements AutoCloseable {
             .permitKeepAliveWithoutCalls(true)
             .addService(
                 ServerInterceptors.intercept(
-                    forwarding(TikvGrpc.getServiceDescriptor()), interceptors))
-            .addService(forwarding(ChangeDataGrpc.getServiceDescriptor()))
+                    forwardingService(TikvGrpc.getServiceDescriptor()), interceptors))
+            .addService(forwardingService(ChangeDataGrpc.getServiceDescriptor()))
             .build()
             .start();
   }
@@ -92,11 +92,11 @@ final class FlakyProxy implements AutoCloseable {
         "false");
   }
 
-  void setFailing(boolean on) {
-    failing = on;
+  void setFailing(boolean enabled) {
+    failing = enabled;
   }
 
-  private ServerServiceDefinition forwarding(ServiceDescriptor service) {
+  private ServerServiceDefinition forwardingService(ServiceDescriptor service) {
     ServerServiceDefinition.Builder definition = ServerServiceDefinition.builder(service);
     service.getMethods().forEach(method -> forward(definition, method));
     return definition.build();
@@ -114,14 +114,14 @@ final class FlakyProxy implements AutoCloseable {
    * Replaces the response to one command with StaleCommand. A message that has no region error
    * field is left unchanged.
    */
-  private static Message stale(Message response) {
+  private static Message withStaleCommand(Message response) {
     if (response instanceof BatchCommandsResponse batch && batch.getResponsesCount() > 0) {
       BatchCommandsResponse.Builder changed = batch.toBuilder();
       batch
           .getResponses(0)
           .getAllFields()
           .forEach((command, value) ->
-              changed.getResponsesBuilder(0).setField(command, stale((Message) value)));
+              changed.getResponsesBuilder(0).setField(command, withStaleCommand((Message) value)));
       return changed.build();
     }
     FieldDescriptor field = response.getDescriptorForType().findFieldByName("region_error");
@@ -150,7 +150,7 @@ final class FlakyProxy implements AutoCloseable {
     private final StreamObserver<Q> requests;
 
     /** Whether the call is exempt from faults. Splits are, because the test itself sends them. */
-    private final boolean spared;
+    private final boolean exempt;
 
     private final int messagesPerFault;
     private boolean ended;
@@ -161,13 +161,14 @@ final class FlakyProxy implements AutoCloseable {
           method.getType() == MethodDescriptor.MethodType.UNARY
               ? UNARY_MESSAGES_PER_FAULT
               : STREAM_MESSAGES_PER_FAULT;
-      this.spared = method.equals(TikvGrpc.getSplitRegionMethod());
+      this.exempt = method.equals(TikvGrpc.getSplitRegionMethod());
       client.setOnCancelHandler(this::end);
       Context previous = upstream.attach();
       try {
         requests =
             ClientCalls.asyncBidiStreamingCall(
-                store.newCall(method, CallOptions.DEFAULT.withExecutor(thread)), new Responses());
+                store.newCall(method, CallOptions.DEFAULT.withExecutor(thread)),
+                new ResponseObserver());
       } finally {
         upstream.detach(previous);
       }
@@ -178,14 +179,14 @@ final class FlakyProxy implements AutoCloseable {
       if (ended) {
         return;
       }
-      if (!strikes()) {
+      if (!shouldInjectFault()) {
         requests.onNext(request);
         return;
       }
-      cut();
+      failCall();
       if (random.nextBoolean()) {
-        later(
-            random.nextInt(LATE_MILLIS_MAX),
+        schedule(
+            random.nextInt(MAX_DELAY_MILLIS),
             () -> {
               requests.onNext(request);
               requests.onCompleted();
@@ -205,11 +206,11 @@ final class FlakyProxy implements AutoCloseable {
       end();
     }
 
-    private boolean strikes() {
-      return failing && !spared && random.nextInt(messagesPerFault) == 0;
+    private boolean shouldInjectFault() {
+      return failing && !exempt && random.nextInt(messagesPerFault) == 0;
     }
 
-    private void cut() {
+    private void failCall() {
       if (end()) {
         client.onError(Status.UNAVAILABLE.withDescription("cut by the proxy").asException());
       }
@@ -219,30 +220,30 @@ final class FlakyProxy implements AutoCloseable {
       boolean first = !ended;
       ended = true;
       if (first) {
-        later(2 * LATE_MILLIS_MAX, upstream::close);
+        schedule(2 * MAX_DELAY_MILLIS, upstream::close);
       }
       return first;
     }
 
-    private void later(int millis, Runnable action) {
+    private void schedule(int millis, Runnable action) {
       if (!thread.isShutdown()) {
         var _ = thread.schedule(action, millis, TimeUnit.MILLISECONDS);
       }
     }
 
-    private final class Responses implements StreamObserver<A> {
+    private final class ResponseObserver implements StreamObserver<A> {
       @Override
       @SuppressWarnings("unchecked") // A changed message has the type of the original.
       public void onNext(A response) {
         if (ended) {
           return;
         }
-        if (!strikes()) {
+        if (!shouldInjectFault()) {
           client.onNext(response);
         } else if (random.nextBoolean()) {
-          client.onNext((A) stale((Message) response));
+          client.onNext((A) withStaleCommand((Message) response));
         } else {
-          cut();
+          failCall();
         }
       }
 

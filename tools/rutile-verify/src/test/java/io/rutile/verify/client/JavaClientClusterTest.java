@@ -35,9 +35,9 @@ class JavaClientClusterTest {
   Path directory;
 
   private final Map<ByteString, ByteString> acknowledged = new LinkedHashMap<>();
-  private final AtomicInteger count = new AtomicInteger();
-  private final AtomicInteger refused = new AtomicInteger();
-  private final AtomicBoolean ending = new AtomicBoolean();
+  private final AtomicInteger writeCount = new AtomicInteger();
+  private final AtomicInteger failedWrites = new AtomicInteger();
+  private final AtomicBoolean stopping = new AtomicBoolean();
 
   @Test
   @Tag("night")
@@ -72,7 +72,7 @@ class JavaClientClusterTest {
           playground.awaitServing();
           playground.await("three replicas", () -> connections.replicated(3));
         }
-        ending.set(true);
+        stopping.set(true);
         writer.join();
         for (Map.Entry<ByteString, ByteString> entry : acknowledged.entrySet()) {
           assertThat(raw.get(entry.getKey()))
@@ -83,7 +83,7 @@ class JavaClientClusterTest {
       }
       System.out.printf(
           "RESULT official-client kills=%d acknowledged=%d lost=0 refused=%d%n",
-          kills, acknowledged.size(), refused.get());
+          kills, acknowledged.size(), failedWrites.get());
       assertStoresExitWithPlayground(playground);
     }
   }
@@ -103,20 +103,20 @@ class JavaClientClusterTest {
   }
 
   private void awaitWrites(Playground playground) {
-    int goal = count.get() + WRITES_BETWEEN_KILLS;
-    playground.await("the client's writes continue", () -> count.get() >= goal);
+    int target = writeCount.get() + WRITES_BETWEEN_KILLS;
+    playground.await("the client's writes continue", () -> writeCount.get() >= target);
   }
 
   private void write(RawKVClient raw) {
-    for (int i = 0; !ending.get(); i++) {
+    for (int i = 0; !stopping.get(); i++) {
       ByteString key = ByteString.copyFromUtf8("key-" + i);
       ByteString value = ByteString.copyFromUtf8("value-" + i);
       try {
         raw.put(key, value);
         acknowledged.put(key, value);
-        count.incrementAndGet();
+        writeCount.incrementAndGet();
       } catch (TiKVException e) {
-        refused.incrementAndGet(); // The write may or may not have been applied.
+        failedWrites.incrementAndGet(); // The write may or may not have been applied.
       }
     }
   }

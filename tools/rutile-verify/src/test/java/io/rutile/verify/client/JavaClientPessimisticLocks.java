@@ -40,11 +40,11 @@ final class JavaClientPessimisticLocks {
   /** Locks a transaction's primary key, without waiting. */
   PessimisticLockResponse lock(String key, long startTs) {
     ByteString primary = ByteString.copyFromUtf8(key);
-    Pair<TiRegion, TiStore> where = locate(primary);
-    return tikv(where.second)
+    Pair<TiRegion, TiStore> location = locate(primary);
+    return tikv(location.second)
         .kvPessimisticLock(
             PessimisticLockRequest.newBuilder()
-                .setContext(where.first.getLeaderContext())
+                .setContext(location.first.getLeaderContext())
                 .addMutations(Mutation.newBuilder().setOp(Op.PessimisticLock).setKey(primary))
                 .setPrimaryLock(primary)
                 .setStartVersion(startTs)
@@ -59,11 +59,11 @@ final class JavaClientPessimisticLocks {
   /** Prewrites a value over the pessimistic lock. */
   PrewriteResponse prewrite(String key, String value, long startTs) {
     ByteString primary = ByteString.copyFromUtf8(key);
-    Pair<TiRegion, TiStore> where = locate(primary);
-    return tikv(where.second)
+    Pair<TiRegion, TiStore> location = locate(primary);
+    return tikv(location.second)
         .kvPrewrite(
             PrewriteRequest.newBuilder()
-                .setContext(where.first.getLeaderContext())
+                .setContext(location.first.getLeaderContext())
                 .addMutations(
                     Mutation.newBuilder()
                         .setOp(Op.Put)

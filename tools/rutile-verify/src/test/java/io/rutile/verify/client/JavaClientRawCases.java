@@ -89,7 +89,7 @@ abstract class JavaClientRawCases {
 
   /** The client uploads sorted entries as an SST, which the region ingests. */
   @Test
-  void ingests() throws Exception {
+  void ingestedDataIsReadable() throws Exception {
     String prefix = prefix();
     List<Pair<ByteString, ByteString>> pairs = new ArrayList<>();
     for (int i = 0; i < 20_000; i++) {

@@ -151,7 +151,7 @@ abstract class JavaClientTxnCases {
 
   /** An abandoned pessimistic lock cannot be tested, because this client retries it forever. */
   @Test
-  void aPessimisticLockKeepsOtherWritersOutButNoReaders() throws Exception {
+  void aPessimisticLockBlocksWritersButNotReaders() throws Exception {
     if (apiVersion == ApiVersion.V2) {
       return; // The client adds the keyspace prefix internally, so hand-built requests would lack
       // it.
@@ -192,7 +192,7 @@ abstract class JavaClientTxnCases {
                   try {
                     increment(prefix);
                     committed.incrementAndGet();
-                  } catch (GaveUpException e) {
+                  } catch (PrewriteFailedException e) {
                     // A conflict: this attempt wrote nothing.
                   } catch (Throwable e) {
                     unexpected.add(e);
@@ -216,7 +216,7 @@ abstract class JavaClientTxnCases {
       committer.prewritePrimaryKey(
           ConcreteBackOffer.newCustomBackOff(1000), utf8(prefix + 0), utf8(value + "x"));
     } catch (TiKVException | TiBatchWriteException e) {
-      throw new GaveUpException(e);
+      throw new PrewriteFailedException(e);
     }
     commitPrimary(committer, prefix + 0);
   }
@@ -293,8 +293,8 @@ abstract class JavaClientTxnCases {
   }
 
   /** Thrown when an attempt fails during prewrite. */
-  private static final class GaveUpException extends Exception {
-    GaveUpException(Exception cause) {
+  private static final class PrewriteFailedException extends Exception {
+    PrewriteFailedException(Exception cause) {
       super(cause);
     }
   }

@@ -103,13 +103,13 @@ class KeyspacesTest {
     assertThatThrownBy(() -> cluster.connect(OneNode.LONG_TIMEOUT_OPTIONS.withKeyspace("shpo")))
         .isInstanceOf(RejectedException.class)
         .hasMessageContaining("\"shpo\"");
-    try (Rutile without = cluster.connect(OneNode.LONG_TIMEOUT_OPTIONS)) {
-      assertThatThrownBy(() -> without.raw().put(VALUE, VALUE))
+    try (Rutile noKeyspace = cluster.connect(OneNode.LONG_TIMEOUT_OPTIONS)) {
+      assertThatThrownBy(() -> noKeyspace.raw().put(VALUE, VALUE))
           .isInstanceOf(RejectedException.class)
           .hasMessageContaining("keyspace");
-      assertThatThrownBy(() -> without.update(txn -> txn.put(VALUE, VALUE)))
+      assertThatThrownBy(() -> noKeyspace.update(txn -> txn.put(VALUE, VALUE)))
           .hasMessageContaining("connect with a keyspace");
-      assertThatThrownBy(without.snapshot().scan(Range.all())::toList)
+      assertThatThrownBy(noKeyspace.snapshot().scan(Range.all())::toList)
           .hasMessageContaining("connect with a keyspace");
     }
   }

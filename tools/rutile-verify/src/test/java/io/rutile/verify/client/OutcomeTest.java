@@ -104,9 +104,9 @@ class OutcomeTest {
   }
 
   @AfterEach
-  void heal() {
-    FAULTS.strike(_ -> false, false);
-    FAULTS.denySettling(false);
+  void clearFaults() {
+    FAULTS.failNext(_ -> false, false);
+    FAULTS.denyStatusChecks(false);
   }
 
   @AfterAll
@@ -148,11 +148,12 @@ class OutcomeTest {
    * resolved.
    */
   private static List<Arguments> cases(String name, TransactionOptions options, Shape shape) {
-    var lasting = Named.of(name, options.withLockTtl(Duration.ofHours(1)));
-    return List.of(Arguments.of(lasting, shape, true), Arguments.of(lasting, shape, false));
+    var longTtlOptions = Named.of(name, options.withLockTtl(Duration.ofHours(1)));
+    return List.of(
+        Arguments.of(longTtlOptions, shape, true), Arguments.of(longTtlOptions, shape, false));
   }
 
-  private Bytes written(Shape shape) {
+  private Bytes writtenKey(Shape shape) {
     return shape == Shape.ONE_REGION ? left : right;
   }
 
@@ -165,14 +166,14 @@ class OutcomeTest {
       } else if (shape != Shape.ONE_REGION) {
         txn.put(left, Bytes.ofLong(txn.get(left).map(Bytes::toLong).orElse(0L) + 1));
       }
-      Bytes key = written(shape);
+      Bytes key = writtenKey(shape);
       txn.put(key, Bytes.ofLong(txn.get(key).map(Bytes::toLong).orElse(0L) + 1));
     };
   }
 
   /** Matches the request that takes the transaction past its commit point, for one of its keys. */
-  private Predicate<Request> deciding(Shape shape) {
-    ByteString key = wire(shape == Shape.SECONDARY_OF_TWO ? right : left);
+  private Predicate<Request> decidingRequest(Shape shape) {
+    ByteString key = wireKey(shape == Shape.SECONDARY_OF_TWO ? right : left);
     return request -> {
       PrewriteRequest prewrite = request.getPrewrite();
       return request.getCommit().getCommitRole() == CommitRole.Primary
@@ -187,13 +188,13 @@ class OutcomeTest {
     AtomicInteger attempts = new AtomicInteger();
     Consumer<Transaction> body = increment(shape).andThen(_ -> attempts.incrementAndGet());
 
-    FAULTS.strike(deciding(shape), delivered);
+    FAULTS.failNext(decidingRequest(shape), delivered);
     remote.update(options, body);
     deliverLate();
     assertThat(attempts.getAndSet(0)).isEqualTo(delivered ? 1 : 2);
-    assertThat(db.snapshot().get(written(shape))).contains(Bytes.ofLong(1));
+    assertThat(db.snapshot().get(writtenKey(shape))).contains(Bytes.ofLong(1));
 
-    FAULTS.strike(deciding(shape), delivered);
+    FAULTS.failNext(decidingRequest(shape), delivered);
     db.runAsync(
             options,
             txn -> {
@@ -203,44 +204,44 @@ class OutcomeTest {
         .join();
     deliverLate();
     assertThat(attempts).hasValue(delivered ? 1 : 2);
-    assertThat(db.snapshot().get(written(shape))).contains(Bytes.ofLong(2));
+    assertThat(db.snapshot().get(writtenKey(shape))).contains(Bytes.ofLong(2));
   }
 
   @ParameterizedTest(name = "{0}, {1}, delivered {2}")
   @MethodSource("cases")
   void anotherClientCanDetermineTheOutcome(
       TransactionOptions options, Shape shape, boolean delivered) {
-    String token = leaveInDoubt(options, shape, delivered);
+    String token = commitUndetermined(options, shape, delivered);
 
     OptionalLong outcome = remote.outcome(token);
     deliverLate();
 
     assertThat(outcome.isPresent()).isEqualTo(delivered);
     assertThat(db.outcomeAsync(token).join()).isEqualTo(outcome);
-    assertThat(db.snapshot().get(written(shape)).isPresent()).isEqualTo(delivered);
+    assertThat(db.snapshot().get(writtenKey(shape)).isPresent()).isEqualTo(delivered);
     outcome.ifPresent(commitTs -> {
-      assertThat(db.snapshot(commitTs).get(written(shape))).isPresent();
-      assertThat(db.snapshot(commitTs - 1).get(written(shape))).isEmpty();
+      assertThat(db.snapshot(commitTs).get(writtenKey(shape))).isPresent();
+      assertThat(db.snapshot(commitTs - 1).get(writtenKey(shape))).isEmpty();
     });
   }
 
-  private String leaveInDoubt(TransactionOptions options, Shape shape, boolean delivered) {
-    FAULTS.strike(deciding(shape), delivered);
-    FAULTS.denySettling(true);
-    UndeterminedException doubt =
+  private String commitUndetermined(TransactionOptions options, Shape shape, boolean delivered) {
+    FAULTS.failNext(decidingRequest(shape), delivered);
+    FAULTS.denyStatusChecks(true);
+    UndeterminedException undetermined =
         catchThrowableOfType(
             UndeterminedException.class, () -> db.update(options, increment(shape)));
-    FAULTS.denySettling(false);
-    return doubt.token().orElseThrow();
+    FAULTS.denyStatusChecks(false);
+    return undetermined.token().orElseThrow();
   }
 
   private void deliverLate() {
-    Request late = FAULTS.struck();
-    assertThat(late).isNotNull();
-    if (late.hasPrewrite()) {
-      cluster.resend(Rpc.PREWRITE, late.getPrewrite());
+    Request request = FAULTS.failedRequest();
+    assertThat(request).isNotNull();
+    if (request.hasPrewrite()) {
+      cluster.resend(Rpc.PREWRITE, request.getPrewrite());
     } else {
-      cluster.resend(Rpc.COMMIT, late.getCommit());
+      cluster.resend(Rpc.COMMIT, request.getCommit());
     }
   }
 
@@ -250,9 +251,10 @@ class OutcomeTest {
    */
   @Test
   void aLateLockDoesNotHideACommit() {
-    String token = leaveInDoubt(PESSIMISTIC, Shape.ONE_REGION, true);
-    PrewriteRequest prewrite = FAULTS.struck().getPrewrite();
-    assertThat(cluster.resend(Rpc.PESSIMISTIC_LOCK, lockOf(prewrite)).getErrorsList()).isEmpty();
+    String token = commitUndetermined(PESSIMISTIC, Shape.ONE_REGION, true);
+    PrewriteRequest prewrite = FAULTS.failedRequest().getPrewrite();
+    assertThat(cluster.resend(Rpc.PESSIMISTIC_LOCK, lockRequestFor(prewrite)).getErrorsList())
+        .isEmpty();
     deliverLate();
 
     OptionalLong outcome = db.outcome(token);
@@ -260,7 +262,7 @@ class OutcomeTest {
     assertThat(db.snapshot().get(left)).contains(Bytes.ofLong(1));
   }
 
-  private static PessimisticLockRequest lockOf(PrewriteRequest prewrite) {
+  private static PessimisticLockRequest lockRequestFor(PrewriteRequest prewrite) {
     return PessimisticLockRequest.newBuilder()
         .setContext(prewrite.getContext())
         .addMutations(
@@ -276,8 +278,8 @@ class OutcomeTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void outcomeBelowTheSafePointRequiresACommitRecord(boolean delivered) {
-    String token = leaveInDoubt(OPTIMISTIC, Shape.ONE_REGION, delivered);
-    cluster.pdClient().updateGcSafePoint(CommitFaults.startTs(FAULTS.struck()) + 1).join();
+    String token = commitUndetermined(OPTIMISTIC, Shape.ONE_REGION, delivered);
+    cluster.pdClient().updateGcSafePoint(CommitFaults.startTs(FAULTS.failedRequest()) + 1).join();
 
     if (delivered) {
       assertThat(db.outcome(token)).isPresent();
@@ -290,27 +292,27 @@ class OutcomeTest {
   @Test
   @Tag("night")
   void garbageCollectedCommitIsNotReportedAsRolledBack() {
-    String overwritten = leaveInDoubt(OPTIMISTIC, Shape.ONE_REGION, true);
-    String onlyLocked = leaveInDoubt(PESSIMISTIC, Shape.PRIMARY_ONLY_LOCKED, true);
+    String overwritten = commitUndetermined(OPTIMISTIC, Shape.ONE_REGION, true);
+    String onlyLocked = commitUndetermined(PESSIMISTIC, Shape.PRIMARY_ONLY_LOCKED, true);
     assertThat(db.outcome(onlyLocked)).isPresent();
     assertThat(db.snapshot().get(right)).isPresent();
-    String lost = leaveInDoubt(OPTIMISTIC, Shape.ONE_REGION, false);
-    assertThat(db.outcome(lost)).isEmpty();
-    String newest = leaveInDoubt(OPTIMISTIC, Shape.ONE_REGION, true);
+    String lostCommit = commitUndetermined(OPTIMISTIC, Shape.ONE_REGION, false);
+    assertThat(db.outcome(lostCommit)).isEmpty();
+    String newest = commitUndetermined(OPTIMISTIC, Shape.ONE_REGION, true);
     long commitTs = db.outcome(newest).orElseThrow();
 
     // GC runs during the first call, between its safe point check and its CheckTxnStatus.
     AtomicBoolean collected = new AtomicBoolean();
-    FAULTS.strike(
+    FAULTS.failNext(
         request -> {
           if (request.hasCheckTxnStatus() && !collected.get()) {
-            collectAllBut(commitTs, request.getCheckTxnStatus().getContext());
+            gcAllVersionsExcept(commitTs, request.getCheckTxnStatus().getContext());
             collected.set(true);
           }
           return false;
         },
         false);
-    for (String token : List.of(overwritten, overwritten, onlyLocked, lost)) {
+    for (String token : List.of(overwritten, overwritten, onlyLocked, lostCommit)) {
       assertThatThrownBy(() -> remote.outcome(token)).isInstanceOf(SnapshotTooOldException.class);
       assertThat(collected).isTrue();
     }
@@ -322,16 +324,16 @@ class OutcomeTest {
    * Waits until the primary key has one record left. This bypasses the proxy, whose thread is
    * blocked meanwhile.
    */
-  private void collectAllBut(long commitTs, Context region) {
+  private void gcAllVersionsExcept(long commitTs, Context region) {
     cluster.pdClient().updateGcSafePoint(db.timestamp()).join();
-    MvccGetByKeyRequest records =
-        MvccGetByKeyRequest.newBuilder().setContext(region).setKey(wire(left)).build();
+    MvccGetByKeyRequest request =
+        MvccGetByKeyRequest.newBuilder().setContext(region).setKey(wireKey(left)).build();
     try (OneNode.Client client = cluster.client()) {
       var store = TikvGrpc.newBlockingStub(client.channels.channel(storeAddress));
       await()
           .atMost(LONG_TIMEOUT)
           .untilAsserted(() ->
-              assertThat(store.mvccGetByKey(records).getInfo().getWritesList())
+              assertThat(store.mvccGetByKey(request).getInfo().getWritesList())
                   .map(MvccWrite::getCommitTs)
                   .containsExactly(commitTs));
     }
@@ -339,15 +341,15 @@ class OutcomeTest {
 
   @Test
   void rejectsAlteredTokensAndTokensOfOtherKeyspaces() {
-    String token = leaveInDoubt(OPTIMISTIC, Shape.ONE_REGION, true);
+    String token = commitUndetermined(OPTIMISTIC, Shape.ONE_REGION, true);
     try (PdHttp pd = new PdHttp(cluster.pd.clientUrl(), null)) {
       pd.post("/pd/api/v2/keyspaces", Map.of("name", "shop"));
     }
     for (ClientOptions other :
         List.of(OneNode.LONG_TIMEOUT_OPTIONS, OPTIONS.withKeyspace("shop"))) {
-      try (Rutile elsewhere = cluster.connect(other)) {
+      try (Rutile otherClient = cluster.connect(other)) {
         assertThatIllegalArgumentException()
-            .isThrownBy(() -> elsewhere.outcome(token))
+            .isThrownBy(() -> otherClient.outcome(token))
             .withMessageContaining("keyspace ID 0");
       }
     }
@@ -362,10 +364,10 @@ class OutcomeTest {
 
   @Test
   void lostCommitFailsAsUnavailableAfterTheRetryTimeout() {
-    FAULTS.strike(deciding(Shape.ONE_REGION), false);
-    TransactionOptions once = OPTIMISTIC.withRetryTimeout(Duration.ofNanos(1));
+    FAULTS.failNext(decidingRequest(Shape.ONE_REGION), false);
+    TransactionOptions noRetries = OPTIMISTIC.withRetryTimeout(Duration.ofNanos(1));
 
-    assertThatThrownBy(() -> db.update(once, increment(Shape.ONE_REGION)))
+    assertThatThrownBy(() -> db.update(noRetries, increment(Shape.ONE_REGION)))
         .isInstanceOf(UnavailableException.class)
         .hasMessageContaining("did not commit");
     deliverLate();
@@ -374,7 +376,7 @@ class OutcomeTest {
 
   @Test
   void runRethrowsAnotherTransactionsUndeterminedOutcome() {
-    FAULTS.strike(deciding(Shape.ONE_REGION), true);
+    FAULTS.failNext(decidingRequest(Shape.ONE_REGION), true);
     Consumer<Transaction> nested =
         outer -> {
           outer.put(right, right);
@@ -383,22 +385,22 @@ class OutcomeTest {
           inner.commit();
         };
 
-    UndeterminedException doubt =
+    UndeterminedException undetermined =
         catchThrowableOfType(UndeterminedException.class, () -> db.update(nested));
-    assertThat(db.outcome(doubt.token().orElseThrow())).isPresent();
+    assertThat(db.outcome(undetermined.token().orElseThrow())).isPresent();
     assertThat(db.snapshot().getAll(List.of(left, right))).isEqualTo(Map.of(left, Bytes.ofLong(1)));
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aBodyThatMayHaveCommittedItselfIsNotRunAgain(boolean inDoubt) {
-    FAULTS.strike(inDoubt ? deciding(Shape.ONE_REGION) : _ -> false, true);
+  void aBodyThatMayHaveCommittedItselfIsNotRunAgain(boolean undetermined) {
+    FAULTS.failNext(undetermined ? decidingRequest(Shape.ONE_REGION) : _ -> false, true);
     AtomicInteger attempts = new AtomicInteger();
     Consumer<Transaction> body =
         txn -> {
           txn.add(left, 1);
           assertThat(catchThrowableOfType(UndeterminedException.class, txn::commit) != null)
-              .isEqualTo(inDoubt);
+              .isEqualTo(undetermined);
           if (attempts.incrementAndGet() == 1) {
             throw new ConflictException("of another transaction");
           }
@@ -443,15 +445,15 @@ class OutcomeTest {
   @Test
   void sequenceSkipsABlockWhoseCommitIsUndetermined() {
     Sequence ids = db.sequence(left, 10);
-    FAULTS.strike(deciding(Shape.ONE_REGION), true);
-    FAULTS.denySettling(true);
+    FAULTS.failNext(decidingRequest(Shape.ONE_REGION), true);
+    FAULTS.denyStatusChecks(true);
 
     assertThatThrownBy(ids::next).isInstanceOf(UnavailableException.class);
-    FAULTS.denySettling(false);
+    FAULTS.denyStatusChecks(false);
     assertThat(List.of(ids.next(), ids.next())).containsExactly(11L, 12L);
   }
 
-  private static ByteString wire(Bytes key) {
+  private static ByteString wireKey(Bytes key) {
     return ByteString.copyFrom(Bytes.of(KEYSPACE).concat(key).toByteArray());
   }
 }

@@ -13,8 +13,8 @@ import io.rutile.client.internal.route.Futures;
 import io.rutile.verify.check.LinearizabilityChecker;
 import io.rutile.verify.check.Operation;
 import io.rutile.verify.check.RegisterModel;
-import io.rutile.verify.check.RegisterModel.Answer;
 import io.rutile.verify.check.RegisterModel.Call;
+import io.rutile.verify.check.RegisterModel.Response;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -40,23 +40,23 @@ final class RawWorkload {
   private static final Duration TTL = Duration.ofHours(1);
   private static final long CHECKER_STEPS = 50_000_000;
 
-  private final Queue<Operation<Call, Answer>> history = new ConcurrentLinkedQueue<>();
+  private final Queue<Operation<Call, Response>> history = new ConcurrentLinkedQueue<>();
   private final AtomicInteger calls = new AtomicInteger();
   private final boolean hasTtl;
-  private final Consumer<String> probes;
+  private final Consumer<String> events;
   private volatile Optional<String> lastSeen = Optional.empty();
 
-  RawWorkload(boolean hasTtl, Consumer<String> probes) {
+  RawWorkload(boolean hasTtl, Consumer<String> events) {
     this.hasTtl = hasTtl;
-    this.probes = probes;
+    this.events = events;
   }
 
-  LinearizabilityChecker.Result<Call, Answer> check() {
+  LinearizabilityChecker.Result<Call, Response> check() {
     return new LinearizabilityChecker<>(new RegisterModel(), CHECKER_STEPS)
         .check(List.copyOf(history));
   }
 
-  void register(RawKv raw, Random random) {
+  void runRegisterOperation(RawKv raw, Random random) {
     int id = calls.getAndIncrement();
     String key = "raw/register/" + id / CALLS_PER_KEY;
     Call call =
@@ -66,53 +66,53 @@ final class RawWorkload {
           case 3, 4, 5 -> new Call.CompareAndSwap(key, lastSeen, "v" + id);
           default -> new Call.Get(key);
         };
-    long called = System.nanoTime();
+    long callNanos = System.nanoTime();
     try {
       Duration timeout = Duration.ofMillis(random.nextInt(6) == 0 ? 1 + random.nextInt(50) : 2000);
-      Answer answer = send(raw.atomic().withTimeout(timeout), call, random);
-      history.add(new Operation<>(id, call, called, answer, System.nanoTime()));
+      Response answer = send(raw.atomic().withTimeout(timeout), call, random);
+      history.add(new Operation<>(id, call, callNanos, answer, System.nanoTime()));
       lastSeen =
           answer.swapped() || call instanceof Call.Put ? Optional.of("v" + id) : answer.value();
       if (answer.swapped()) {
-        probes.accept("swap");
+        events.accept("swap");
       }
     } catch (RuntimeException e) {
       switch (Futures.unwrap(e)) {
         case UndeterminedException _ ->
-            history.add(new Operation<>(id, call, called, Answer.DONE, Operation.OPEN));
+            history.add(new Operation<>(id, call, callNanos, Response.DONE, Operation.OPEN));
         case UnavailableException _ -> {}
         default -> throw e;
       }
     }
   }
 
-  private static Answer send(RawKv raw, Call call, Random random) {
+  private static Response send(RawKv raw, Call call, Random random) {
     Bytes key = Bytes.of(call.key());
     return switch (call) {
       case Call.Get _ ->
-          Answer.read(
+          Response.read(
               (random.nextBoolean() ? raw.get(key) : raw.getAsync(key).join())
                   .map(Bytes::toString));
       case Call.Put(String _, String value) -> {
-        either(
+        runBlockingOrAsync(
             random, () -> raw.put(key, Bytes.of(value)), () -> raw.putAsync(key, Bytes.of(value)));
-        yield Answer.DONE;
+        yield Response.DONE;
       }
       case Call.Delete _ -> {
-        either(random, () -> raw.delete(key), () -> raw.deleteAsync(key));
-        yield Answer.DONE;
+        runBlockingOrAsync(random, () -> raw.delete(key), () -> raw.deleteAsync(key));
+        yield Response.DONE;
       }
       case Call.CompareAndSwap(String _, Optional<String> expected, String value) -> {
         SwapResult result =
             random.nextBoolean()
                 ? raw.compareAndSwap(key, expected.map(Bytes::of), Bytes.of(value))
                 : raw.compareAndSwapAsync(key, expected.map(Bytes::of), Bytes.of(value)).join();
-        yield Answer.swap(result.swapped(), result.previous().map(Bytes::toString));
+        yield Response.swap(result.swapped(), result.previous().map(Bytes::toString));
       }
     };
   }
 
-  void batch(RawKv raw, Random random) {
+  void runBatchOperation(RawKv raw, Random random) {
     String prefix = "raw/batch/" + calls.getAndIncrement() + "/";
     Range range = Range.prefix(Bytes.of(prefix));
     Map<Bytes, Bytes> model = new TreeMap<>();
@@ -121,19 +121,20 @@ final class RawWorkload {
         .forEach(i -> model.put(Bytes.of(prefix + i), Bytes.ofLong(i)));
     List<Bytes> keys = List.copyOf(model.keySet());
     switch (random.nextInt(hasTtl ? 4 : 3)) {
-      case 0 -> either(random, () -> raw.putAll(model), () -> raw.putAllAsync(model));
+      case 0 -> runBlockingOrAsync(random, () -> raw.putAll(model), () -> raw.putAllAsync(model));
       case 1 -> {
         raw.atomic().putAll(model);
-        List<Bytes> some = keys.stream().filter(_ -> random.nextBoolean()).toList();
-        either(random, () -> raw.deleteAll(some), () -> raw.deleteAllAsync(some));
-        some.forEach(model::remove);
+        List<Bytes> deletedKeys = keys.stream().filter(_ -> random.nextBoolean()).toList();
+        runBlockingOrAsync(
+            random, () -> raw.deleteAll(deletedKeys), () -> raw.deleteAllAsync(deletedKeys));
+        deletedKeys.forEach(model::remove);
       }
       case 3 -> putWithTtl(raw, model, random);
       default -> {
         raw.atomic().putAll(model);
         int end = random.nextInt(keys.size());
         Range head = Range.of(range.start(), keys.get(end));
-        either(random, () -> raw.deleteRange(head), () -> raw.deleteRangeAsync(head));
+        runBlockingOrAsync(random, () -> raw.deleteRange(head), () -> raw.deleteRangeAsync(head));
         keys.subList(0, end).forEach(model::remove);
       }
     }
@@ -142,18 +143,19 @@ final class RawWorkload {
     assertThat(raw.scan(range).keysOnly().toListAsync().join())
         .map(KeyValue::key)
         .containsExactlyElementsOf(model.keySet());
-    probes.accept("raw batch");
+    events.accept("raw batch");
   }
 
   private void putWithTtl(RawKv raw, Map<Bytes, Bytes> values, Random random) {
     raw.withTtl(TTL).putAll(values);
     Bytes key = values.keySet().iterator().next();
-    Optional<Duration> left = random.nextBoolean() ? raw.ttl(key) : raw.ttlAsync(key).join();
-    assertThat(left.orElseThrow()).isBetween(TTL.dividedBy(2), TTL);
-    probes.accept("TTL");
+    Optional<Duration> remainingTtl =
+        random.nextBoolean() ? raw.ttl(key) : raw.ttlAsync(key).join();
+    assertThat(remainingTtl.orElseThrow()).isBetween(TTL.dividedBy(2), TTL);
+    events.accept("TTL");
   }
 
-  private static void either(
+  private static void runBlockingOrAsync(
       Random random, Runnable blocking, Supplier<CompletableFuture<Void>> async) {
     if (random.nextBoolean()) {
       blocking.run();

@@ -42,7 +42,7 @@ final class RecordedTxn {
   }
 
   final long startTs;
-  final long begunNanos;
+  final long beginNanos;
   final Map<String, Optional<String>> snapshotReads = new TreeMap<>();
 
   /**
@@ -56,7 +56,7 @@ final class RecordedTxn {
   /** The commit_ts, or 0 if it was not reported to the application. */
   long commitTs;
 
-  long endedNanos = Operation.OPEN;
+  long endNanos = Operation.OPEN;
 
   /** Whether an insert hit a value that the transaction itself wrote or locked. */
   boolean mustNotCommit;
@@ -70,9 +70,9 @@ final class RecordedTxn {
   private boolean scanned;
   private String lastKey;
 
-  RecordedTxn(long startTs, long begunNanos, boolean pessimistic, boolean mayBlock, long seed) {
+  RecordedTxn(long startTs, long beginNanos, boolean pessimistic, boolean mayBlock, long seed) {
     this.startTs = startTs;
-    this.begunNanos = begunNanos;
+    this.beginNanos = beginNanos;
     this.pessimistic = pessimistic;
     this.mayBlock = mayBlock;
     this.random = new Random(seed);
@@ -85,7 +85,7 @@ final class RecordedTxn {
   }
 
   /** Whether a concurrent commit of this written key must fail the transaction. */
-  synchronized boolean guardsFromStart(String key) {
+  synchronized boolean checksConflictsFromStartTs(String key) {
     return snapshotReads.containsKey(key)
         || (writtenWithoutLock.contains(key) && (!pessimistic || scanned));
   }
@@ -95,30 +95,30 @@ final class RecordedTxn {
    * its commit.
    */
   CompletableFuture<Void> run(Transaction txn) {
-    CompletableFuture<Void> all = completedFuture(null);
+    CompletableFuture<Void> chain = completedFuture(null);
     for (int steps = 1 + random.nextInt(6); steps > 0; steps--) {
-      all = all.thenCompose(_ -> step(txn));
+      chain = chain.thenCompose(_ -> step(txn));
       if (mayBlock) {
-        all.join(); // Keeps the next step, which may block, off the client's executor.
+        chain.join(); // Keeps the next step, which may block, off the client's executor.
       }
     }
-    return all.thenRun(() -> {
+    return chain.thenRun(() -> {
       if (!writes.isEmpty() && writes.values().stream().allMatch(Optional::isEmpty)) {
-        put(txn, key());
+        put(txn, nextKey());
       }
     });
   }
 
   private CompletableFuture<Void> step(Transaction txn) {
     switch (random.nextInt(16)) {
-      case 0, 1, 2, 3 -> put(txn, key());
-      case 4, 5 -> delete(txn, key());
-      case 6 -> insert(txn, key());
+      case 0, 1, 2, 3 -> put(txn, nextKey());
+      case 4, 5 -> delete(txn, nextKey());
+      case 6 -> insert(txn, nextKey());
       case 7, 8, 9 -> {
-        return lock(txn, key());
+        return lock(txn, nextKey());
       }
       case 10 -> {
-        return CompletableFuture.allOf(read(txn), lock(txn, key()));
+        return CompletableFuture.allOf(read(txn), lock(txn, nextKey()));
       }
       default -> {
         return read(txn);
@@ -131,7 +131,7 @@ final class RecordedTxn {
    * Often returns the previous key, because the interesting sequences of operations are those on
    * one key.
    */
-  private String key() {
+  private String nextKey() {
     if (random.nextBoolean()) {
       lastKey = KEYS.get(random.nextInt(KEYS.size()));
     }
@@ -139,7 +139,7 @@ final class RecordedTxn {
   }
 
   private void put(Transaction txn, String key) {
-    txn.put(Bytes.of(key), Bytes.of(write("put", key, Optional.of(value())).orElseThrow()));
+    txn.put(Bytes.of(key), Bytes.of(write("put", key, Optional.of(nextValue())).orElseThrow()));
   }
 
   private void delete(Transaction txn, String key) {
@@ -148,14 +148,16 @@ final class RecordedTxn {
   }
 
   private synchronized void insert(Transaction txn, String key) {
-    Optional<String> own = writes.get(key);
-    Optional<String> before = own != null ? own : latestReads.putIfAbsent(key, Optional.empty());
+    Optional<String> ownWrite = writes.get(key);
+    Optional<String> before =
+        ownWrite != null ? ownWrite : latestReads.putIfAbsent(key, Optional.empty());
     mustNotCommit |= before != null && before.isPresent();
-    txn.insert(Bytes.of(key), Bytes.of(write("insert", key, Optional.of(value())).orElseThrow()));
+    txn.insert(
+        Bytes.of(key), Bytes.of(write("insert", key, Optional.of(nextValue())).orElseThrow()));
   }
 
   /** Some values are too long to be stored in their write record. */
-  private String value() {
+  private String nextValue() {
     return startTs + "/" + log.size() + (random.nextInt(8) == 0 ? ".".repeat(256) : "");
   }
 
@@ -169,34 +171,37 @@ final class RecordedTxn {
   }
 
   private CompletableFuture<Void> lock(Transaction txn, String key) {
-    Map<String, Optional<String>> own = begin("lock " + key);
-    return either(() -> txn.getForUpdate(Bytes.of(key)), () -> txn.getForUpdateAsync(Bytes.of(key)))
-        .thenAccept(value -> observe(key, value, own, true));
+    Map<String, Optional<String>> ownWrites = beginRead("lock " + key);
+    return runBlockingOrAsync(
+            () -> txn.getForUpdate(Bytes.of(key)), () -> txn.getForUpdateAsync(Bytes.of(key)))
+        .thenAccept(value -> observe(key, value, ownWrites, true));
   }
 
   CompletableFuture<Void> read(KeyReader reader) {
     return switch (random.nextInt(4)) {
-      case 0 -> getAll(reader, List.of(key(), key(), key()));
+      case 0 -> getAll(reader, List.of(nextKey(), nextKey(), nextKey()));
       case 1 -> scan(reader);
-      default -> get(reader, key());
+      default -> get(reader, nextKey());
     };
   }
 
   private CompletableFuture<Void> get(KeyReader reader, String key) {
-    Map<String, Optional<String>> own = begin("get " + key);
-    return either(() -> reader.get(Bytes.of(key)), () -> reader.getAsync(Bytes.of(key)))
-        .thenAccept(value -> observe(key, value, own, pessimistic && !own.containsKey(key)));
+    Map<String, Optional<String>> ownWrites = beginRead("get " + key);
+    return runBlockingOrAsync(() -> reader.get(Bytes.of(key)), () -> reader.getAsync(Bytes.of(key)))
+        .thenAccept(
+            value -> observe(key, value, ownWrites, pessimistic && !ownWrites.containsKey(key)));
   }
 
   CompletableFuture<Void> getAll(KeyReader reader, List<String> keys) {
-    Map<String, Optional<String>> own = begin("getAll " + keys);
-    List<Bytes> asked = keys.stream().map(Bytes::of).toList();
-    return either(() -> reader.getAll(asked), () -> reader.getAllAsync(asked))
+    Map<String, Optional<String>> ownWrites = beginRead("getAll " + keys);
+    List<Bytes> requestedKeys = keys.stream().map(Bytes::of).toList();
+    return runBlockingOrAsync(
+            () -> reader.getAll(requestedKeys), () -> reader.getAllAsync(requestedKeys))
         .thenAccept(found -> {
-          assertThat(asked).containsAll(found.keySet());
+          assertThat(requestedKeys).containsAll(found.keySet());
           for (String key : keys) {
             Optional<Bytes> value = Optional.ofNullable(found.get(Bytes.of(key)));
-            observe(key, value, own, pessimistic && !own.containsKey(key));
+            observe(key, value, ownWrites, pessimistic && !ownWrites.containsKey(key));
           }
         });
   }
@@ -207,32 +212,33 @@ final class RecordedTxn {
     boolean reverse = random.nextBoolean();
     int limit = random.nextBoolean() ? Integer.MAX_VALUE : 1 + random.nextInt(3);
     Scan forward = reader.scan(Range.of(Bytes.of(keys.getFirst()), Bytes.of(keys.getLast() + "0")));
-    Scan whole = reverse ? forward.reverse() : forward;
-    Scan scan = whole.limit(limit);
-    List<String> order = reverse ? keys.reversed() : keys;
-    Map<String, Optional<String>> own = begin("scan " + order + " limit " + limit);
+    Scan unlimited = reverse ? forward.reverse() : forward;
+    Scan scan = unlimited.limit(limit);
+    List<String> orderedKeys = reverse ? keys.reversed() : keys;
+    Map<String, Optional<String>> ownWrites = beginRead("scan " + orderedKeys + " limit " + limit);
     scanned = true;
-    boolean streams = random.nextBoolean();
-    List<KeyValue> each = new ArrayList<>();
+    boolean useForEach = random.nextBoolean();
+    List<KeyValue> streamed = new ArrayList<>();
     CompletableFuture<List<KeyValue>> entries =
         random.nextInt(4) == 0
-            ? either(() -> whole.page(limit, null), () -> whole.pageAsync(limit, null))
+            ? runBlockingOrAsync(
+                    () -> unlimited.page(limit, null), () -> unlimited.pageAsync(limit, null))
                 .thenApply(Page::entries)
-            : either(
+            : runBlockingOrAsync(
                 () -> collect(scan),
                 () ->
-                    streams
-                        ? scan.forEachAsync(each::add).thenApply(_ -> each)
+                    useForEach
+                        ? scan.forEachAsync(streamed::add).thenApply(_ -> streamed)
                         : scan.toListAsync());
     return entries.thenAccept(found -> {
       int next = 0;
-      for (int i = 0; i < order.size() && next < limit; i++) {
+      for (int i = 0; i < orderedKeys.size() && next < limit; i++) {
         boolean exists =
-            next < found.size() && found.get(next).key().equals(Bytes.of(order.get(i)));
+            next < found.size() && found.get(next).key().equals(Bytes.of(orderedKeys.get(i)));
         observe(
-            order.get(i),
+            orderedKeys.get(i),
             exists ? Optional.of(found.get(next++).value()) : Optional.empty(),
-            own,
+            ownWrites,
             false);
       }
       assertThat(found).as("%s", this).hasSize(next);
@@ -252,26 +258,26 @@ final class RecordedTxn {
     };
   }
 
-  private <T> CompletableFuture<T> either(
+  private <T> CompletableFuture<T> runBlockingOrAsync(
       Supplier<T> blocking, Supplier<CompletableFuture<T>> async) {
     return mayBlock && random.nextBoolean() ? completedFuture(blocking.get()) : async.get();
   }
 
   /** Logs a read, and returns the writes that it must see. */
-  private synchronized Map<String, Optional<String>> begin(String read) {
+  private synchronized Map<String, Optional<String>> beginRead(String read) {
     log.add(read);
     return new HashMap<>(writes);
   }
 
   private synchronized void observe(
-      String key, Optional<Bytes> found, Map<String, Optional<String>> own, boolean locking) {
+      String key, Optional<Bytes> found, Map<String, Optional<String>> ownWrites, boolean locking) {
     Optional<String> value = found.map(Bytes::toString);
     if (locking) {
       locked.add(key);
     }
     Optional<String> expected =
-        own.containsKey(key)
-            ? own.get(key)
+        ownWrites.containsKey(key)
+            ? ownWrites.get(key)
             : (locking ? latestReads : snapshotReads).computeIfAbsent(key, _ -> value);
     assertThat(value).as("%s in %s", key, this).isEqualTo(expected);
   }

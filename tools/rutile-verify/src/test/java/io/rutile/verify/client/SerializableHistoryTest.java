@@ -107,7 +107,7 @@ class SerializableHistoryTest {
     cluster.await("a leader", () -> connections.leaderStoreOf(key).isPresent());
     long storeId = connections.leaderStoreOf(key).orElseThrow();
     return IntStream.range(0, STORES)
-        .filter(store -> connections.storeAt(cluster.address(store)) == storeId)
+        .filter(store -> connections.storeIdByAddress(cluster.address(store)) == storeId)
         .findFirst()
         .orElseThrow();
   }

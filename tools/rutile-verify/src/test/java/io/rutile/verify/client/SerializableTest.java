@@ -67,19 +67,19 @@ class SerializableTest {
 
   @Test
   void pointReadsConflictWhetherOrNotTheKeyExists() {
-    assertThat(conflicts(txn -> txn.get(key(2)))).isEqualTo("2");
-    assertThat(conflicts(txn -> txn.getAsync(key(3)).join())).isEqualTo("3");
-    assertThat(conflicts(txn -> txn.getAll(List.of(key(1), key(4))))).isEqualTo("14");
+    assertThat(conflictingKeys(txn -> txn.get(key(2)))).isEqualTo("2");
+    assertThat(conflictingKeys(txn -> txn.getAsync(key(3)).join())).isEqualTo("3");
+    assertThat(conflictingKeys(txn -> txn.getAll(List.of(key(1), key(4))))).isEqualTo("14");
   }
 
   @Test
   void scanConflictsOnlyOnTheRangeThatWasConsumed() {
-    assertThat(conflicts(txn -> scan(txn).keysOnly().toList())).isEqualTo("12345");
-    assertThat(conflicts(txn -> scan(txn).limit(2).toListAsync().join())).isEqualTo("1234");
-    assertThat(conflicts(txn -> scan(txn).reverse().limit(1).forEachAsync(_ -> {}).join()))
+    assertThat(conflictingKeys(txn -> scan(txn).keysOnly().toList())).isEqualTo("12345");
+    assertThat(conflictingKeys(txn -> scan(txn).limit(2).toListAsync().join())).isEqualTo("1234");
+    assertThat(conflictingKeys(txn -> scan(txn).reverse().limit(1).forEachAsync(_ -> {}).join()))
         .isEqualTo("45");
-    assertThat(conflicts(txn -> assertThat(scan(txn).iterator()).hasNext())).isEqualTo("12");
-    assertThat(conflicts(txn -> scan(txn).limit(0).toList())).isEmpty();
+    assertThat(conflictingKeys(txn -> assertThat(scan(txn).iterator()).hasNext())).isEqualTo("12");
+    assertThat(conflictingKeys(txn -> scan(txn).limit(0).toList())).isEmpty();
   }
 
   @Test
@@ -219,7 +219,7 @@ class SerializableTest {
    * Returns those of the keys 0 to 6 that make the commit fail when another transaction writes
    * them. Keys 2 and 4 exist beforehand.
    */
-  private String conflicts(Consumer<Transaction> read) {
+  private String conflictingKeys(Consumer<Transaction> read) {
     return IntStream.rangeClosed(0, 6)
         .filter(written -> {
           prefix = nextPrefix();
@@ -231,10 +231,10 @@ class SerializableTest {
   }
 
   private boolean commits(
-      TransactionOptions options, Consumer<Transaction> read, Runnable meanwhile) {
+      TransactionOptions options, Consumer<Transaction> read, Runnable beforeCommit) {
     try (Transaction txn = db.begin(options)) {
       read.accept(txn);
-      meanwhile.run();
+      beforeCommit.run();
       txn.put(Bytes.of("x" + txn.startTimestamp()), VALUE);
       return txn.commit() > 0;
     } catch (ConflictException e) {

@@ -74,7 +74,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TransactionsTest {
   private static final Bytes ONE = Bytes.ofLong(1);
   private static final Bytes TWO = Bytes.ofLong(2);
-  private static final TransactionOptions LASTING = PESSIMISTIC.withLockTtl(LONG_TIMEOUT);
+  private static final TransactionOptions PESSIMISTIC_LONG_TTL =
+      PESSIMISTIC.withLockTtl(LONG_TIMEOUT);
 
   @TempDir static Path directory;
   private static OneNode cluster;
@@ -105,11 +106,11 @@ class TransactionsTest {
   @ParameterizedTest
   @MethodSource("modes")
   void concurrentIncrementsAreNotLost(CommitMode mode) {
-    Bytes beside = left.concat(ONE);
+    Bytes sameRegionKey = left.concat(ONE);
     TransactionOptions options = mode.options().withLockTtl(LONG_TIMEOUT);
     try (ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor()) {
       IntStream.range(0, 12)
-          .mapToObj(i -> List.of(left, i % 2 == 0 ? right : beside))
+          .mapToObj(i -> List.of(left, i % 2 == 0 ? right : sameRegionKey))
           .map(keys ->
               CompletableFuture.runAsync(
                   () -> db.update(options, txn -> keys.forEach(key -> increment(txn, key))),
@@ -118,7 +119,7 @@ class TransactionsTest {
           .forEach(CompletableFuture::join);
     }
 
-    assertThat(db.snapshot().getAll(List.of(left, beside, right)).values())
+    assertThat(db.snapshot().getAll(List.of(left, sameRegionKey, right)).values())
         .map(Bytes::toLong)
         .containsExactly(12L, 6L, 6L);
     awaitNoLocks();
@@ -171,8 +172,8 @@ class TransactionsTest {
           throw failure;
         };
 
-    assertThatThrownBy(() -> db.run(LASTING, body)).isSameAs(failure);
-    assertThatThrownBy(db.runAsync(LASTING, body)::join).cause().isSameAs(failure);
+    assertThatThrownBy(() -> db.run(PESSIMISTIC_LONG_TTL, body)).isSameAs(failure);
+    assertThatThrownBy(db.runAsync(PESSIMISTIC_LONG_TTL, body)::join).cause().isSameAs(failure);
     awaitNoLocks();
     assertThat(db.snapshot().get(left)).isEmpty();
   }
@@ -181,13 +182,13 @@ class TransactionsTest {
   @MethodSource("modes")
   void anInsertOfAnExistingKeyFailsWithoutARetry(CommitMode mode) {
     db.update(mode.options(), txn -> txn.insert(right, Bytes.EMPTY));
-    Consumer<Transaction> again =
+    Consumer<Transaction> duplicateInsert =
         txn -> {
           txn.put(left, ONE);
           txn.insert(right, ONE);
         };
 
-    assertThatThrownBy(() -> db.update(mode.options(), again))
+    assertThatThrownBy(() -> db.update(mode.options(), duplicateInsert))
         .isInstanceOfSatisfying(KeyExistsException.class, e -> assertThat(e.key()).contains(right));
     awaitNoLocks();
     assertThat(db.snapshot().getAll(List.of(left, right))).isEqualTo(Map.of(right, Bytes.EMPTY));
@@ -195,8 +196,8 @@ class TransactionsTest {
 
   @Test
   void aPessimisticWriteConflictsOnlyIfItMayDependOnAScan() {
-    try (Transaction blind = db.begin(LASTING);
-        Transaction scanning = db.begin(LASTING)) {
+    try (Transaction blind = db.begin(PESSIMISTIC_LONG_TTL);
+        Transaction scanning = db.begin(PESSIMISTIC_LONG_TTL)) {
       assertThat(scanning.scan(Range.prefix(left))).isEmpty();
       db.update(txn -> txn.put(left, ONE));
       blind.put(left, TWO);
@@ -220,7 +221,8 @@ class TransactionsTest {
     "false, get lock put, false", "true, put x lock, false", "true, other x get put, false"
   })
   void aLockNeverHidesAConflict(boolean pessimistic, String steps, boolean conflicts) {
-    try (Transaction txn = db.begin(pessimistic ? LASTING : OPTIMISTIC.withLockTtl(LONG_TIMEOUT))) {
+    try (Transaction txn =
+        db.begin(pessimistic ? PESSIMISTIC_LONG_TTL : OPTIMISTIC.withLockTtl(LONG_TIMEOUT))) {
       for (String step : steps.split(" ", -1)) {
         switch (step) {
           case "get" -> txn.get(left);
@@ -247,17 +249,17 @@ class TransactionsTest {
   @ParameterizedTest
   @MethodSource("modes")
   void aCommitIsInTheNextSnapshotAfterAReadSlightlyAheadOfTheTso(CommitMode mode) {
-    readAhead(cluster, Duration.ofMillis(200));
+    readAtFutureTs(cluster, Duration.ofMillis(200));
     db.update(mode.options(), txn -> txn.put(left, ONE));
 
     assertThat(db.snapshot().get(left)).contains(ONE);
   }
 
   @Test
-  void aCommitFallsBackToTwoPhasesAfterAReadFarAheadOfTheTso(@TempDir Path own) {
-    try (OneNode skewed = OneNode.start(own, Map.of())) {
+  void aCommitFallsBackToTwoPhasesAfterAReadFarAheadOfTheTso(@TempDir Path clusterDirectory) {
+    try (OneNode skewed = OneNode.start(clusterDirectory, Map.of())) {
       skewed.split("m", false);
-      readAhead(skewed, Duration.ofSeconds(50));
+      readAtFutureTs(skewed, Duration.ofSeconds(50));
       for (List<Bytes> keys : List.of(List.of(left), List.of(left, right))) {
         Transaction txn = skewed.db().begin();
         keys.forEach(key -> txn.put(key, ONE));
@@ -270,18 +272,18 @@ class TransactionsTest {
   }
 
   /** Reads at a future timestamp, like a program with a fast clock. */
-  private void readAhead(OneNode target, Duration lead) {
+  private void readAtFutureTs(OneNode target, Duration lead) {
     GetRequest.Builder get =
         GetRequest.newBuilder()
-            .setKey(wire(left))
+            .setKey(toByteString(left))
             .setVersion(target.db().timestamp() + TimeStamp.compose(lead.toMillis(), 0));
     assertThat(target.send(left, Rpc.GET, c -> get.setContext(c).build()).hasError()).isFalse();
   }
 
   @Test
   void aDeadlockFailsOneOfItsTransactions() {
-    try (Transaction first = db.begin(LASTING);
-        Transaction second = db.begin(LASTING)) {
+    try (Transaction first = db.begin(PESSIMISTIC_LONG_TTL);
+        Transaction second = db.begin(PESSIMISTIC_LONG_TTL)) {
       first.get(left);
       second.get(right);
       CompletableFuture<?> firstWait = first.getAsync(right).whenComplete((_, _) -> first.close());
@@ -297,8 +299,8 @@ class TransactionsTest {
 
   @Test
   void aLockWaitTimesOutAndLeavesTheTransactionUsable() {
-    try (Transaction holder = db.begin(LASTING);
-        Transaction waiter = db.begin(LASTING.withTimeout(Duration.ofSeconds(1)))) {
+    try (Transaction holder = db.begin(PESSIMISTIC_LONG_TTL);
+        Transaction waiter = db.begin(PESSIMISTIC_LONG_TTL.withTimeout(Duration.ofSeconds(1)))) {
       holder.get(left);
 
       assertThatThrownBy(() -> waiter.get(left)).isInstanceOf(UnavailableException.class);
@@ -309,7 +311,7 @@ class TransactionsTest {
 
   @Test
   void commitThatHoldsLocksAbortsOnAPessimisticLock() {
-    try (Transaction holder = db.begin(LASTING);
+    try (Transaction holder = db.begin(PESSIMISTIC_LONG_TTL);
         Transaction writer = db.begin()) {
       holder.get(right);
       writer.put(left, ONE);
@@ -342,7 +344,8 @@ class TransactionsTest {
       other.begin(PESSIMISTIC.withLockTtl(Duration.ofMillis(100))).getAll(List.of(left, right));
     }
 
-    db.update(LASTING, txn -> List.of(right, left).forEach(key -> increment(txn, key)));
+    db.update(
+        PESSIMISTIC_LONG_TTL, txn -> List.of(right, left).forEach(key -> increment(txn, key)));
     assertThat(db.snapshot().get(left)).contains(ONE);
   }
 
@@ -355,14 +358,14 @@ class TransactionsTest {
     "true, true, true, true"
   })
   void locksOfACrashedCommitAreResolvedAtomically(
-      boolean async, boolean complete, boolean primaryCommitted, boolean visible) {
+      boolean async, boolean secondaryPrewritten, boolean primaryCommitted, boolean visible) {
     long startTs = db.timestamp();
     long minCommitTs = prewrite(left, startTs, async);
-    minCommitTs = Math.max(minCommitTs, complete ? prewrite(right, startTs, async) : 0);
+    minCommitTs = Math.max(minCommitTs, secondaryPrewritten ? prewrite(right, startTs, async) : 0);
     if (primaryCommitted) {
       CommitRequest.Builder commit =
           CommitRequest.newBuilder()
-              .addKeys(wire(left))
+              .addKeys(toByteString(left))
               .setStartVersion(startTs)
               .setCommitVersion(async ? minCommitTs : db.timestamp());
       assertThat(cluster.send(left, Rpc.COMMIT, c -> commit.setContext(c).build()).hasError())
@@ -379,9 +382,13 @@ class TransactionsTest {
   private long prewrite(Bytes key, long startTs, boolean async) {
     PrewriteRequest.Builder request =
         PrewriteRequest.newBuilder()
-            .addMutations(Mutation.newBuilder().setOp(Op.Put).setKey(wire(key)).setValue(wire(ONE)))
-            .setPrimaryLock(wire(left))
-            .addAllSecondaries(async && key.equals(left) ? List.of(wire(right)) : List.of())
+            .addMutations(
+                Mutation.newBuilder()
+                    .setOp(Op.Put)
+                    .setKey(toByteString(key))
+                    .setValue(toByteString(ONE)))
+            .setPrimaryLock(toByteString(left))
+            .addAllSecondaries(async && key.equals(left) ? List.of(toByteString(right)) : List.of())
             .setStartVersion(startTs)
             .setMinCommitTs(startTs + 1)
             .setLockTtl(1)
@@ -477,14 +484,14 @@ class TransactionsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void manyCallersQueueOnOneKey(boolean adds) throws IOException {
+  void manyCallersQueueOnOneKey(boolean useAdd) throws IOException {
     Recorder recorder = new Recorder();
     try (Rutile client = cluster.connect(OneNode.LONG_TIMEOUT_OPTIONS.withListener(recorder));
         ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor()) {
       Runnable call =
-          adds
+          useAdd
               ? () -> client.update(OPTIMISTIC.withLockTtl(LONG_TIMEOUT), txn -> txn.add(left, 1))
-              : () -> client.update(LASTING, txn -> increment(txn, left));
+              : () -> client.update(PESSIMISTIC_LONG_TTL, txn -> increment(txn, left));
       long before = lockRequests();
       IntStream.range(0, 256)
           .mapToObj(_ -> CompletableFuture.runAsync(call, callers))
@@ -518,9 +525,12 @@ class TransactionsTest {
     try (ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor()) {
       IntStream.range(0, 48)
           .mapToObj(i -> i % 2 == 0 ? keys : List.of(middle))
-          .map(mine ->
+          .map(txnKeys ->
               CompletableFuture.runAsync(
-                  () -> db.update(LASTING, txn -> mine.forEach(key -> txn.add(key, 1))), callers))
+                  () ->
+                      db.update(
+                          PESSIMISTIC_LONG_TTL, txn -> txnKeys.forEach(key -> txn.add(key, 1))),
+                  callers))
           .toList()
           .forEach(CompletableFuture::join);
     }
@@ -532,14 +542,15 @@ class TransactionsTest {
 
   @Test
   void waitersThatTimeOutNameTheKeyAndLeaveTheQueue() {
-    try (Transaction holder = db.begin(LASTING)) {
+    try (Transaction holder = db.begin(PESSIMISTIC_LONG_TTL)) {
       holder.get(left);
-      List<Transaction> waiters = Stream.generate(() -> db.begin(LASTING)).limit(4).toList();
+      List<Transaction> waiters =
+          Stream.generate(() -> db.begin(PESSIMISTIC_LONG_TTL)).limit(4).toList();
       List<CompletableFuture<?>> granted = new ArrayList<>();
       waiters.forEach(txn -> granted.add(txn.getAsync(left).whenComplete((_, _) -> txn.close())));
-      Transaction impatient = db.begin(LASTING.withTimeout(Duration.ofSeconds(1)));
+      Transaction shortTimeout = db.begin(PESSIMISTIC_LONG_TTL.withTimeout(Duration.ofSeconds(1)));
 
-      assertThatThrownBy(() -> impatient.get(left))
+      assertThatThrownBy(() -> shortTimeout.get(left))
           .isInstanceOfSatisfying(
               UnavailableException.class, e -> assertThat(e.key()).contains(left));
       holder.rollback();
@@ -551,25 +562,26 @@ class TransactionsTest {
   /** The lock is lost, another transaction commits, and a late request takes the lock again. */
   @Test
   void lockReacquiredByALateRequestDoesNotHideAConflict() {
-    try (Transaction txn = db.begin(LASTING)) {
+    try (Transaction txn = db.begin(PESSIMISTIC_LONG_TTL)) {
       increment(txn, left);
       long forUpdateTs = cluster.locks(left).getFirst().getLockForUpdateTs();
-      PessimisticRollbackRequest.Builder loss =
+      PessimisticRollbackRequest.Builder rollback =
           PessimisticRollbackRequest.newBuilder()
-              .addKeys(wire(left))
+              .addKeys(toByteString(left))
               .setStartVersion(txn.startTimestamp())
               .setForUpdateTs(forUpdateTs);
-      cluster.send(left, Rpc.PESSIMISTIC_ROLLBACK, c -> loss.setContext(c).build());
+      cluster.send(left, Rpc.PESSIMISTIC_ROLLBACK, c -> rollback.setContext(c).build());
       db.update(other -> other.put(left, TWO));
-      PessimisticLockRequest.Builder late =
+      PessimisticLockRequest.Builder lateLock =
           PessimisticLockRequest.newBuilder()
-              .addMutations(Mutation.newBuilder().setOp(Op.PessimisticLock).setKey(wire(left)))
-              .setPrimaryLock(wire(left))
+              .addMutations(
+                  Mutation.newBuilder().setOp(Op.PessimisticLock).setKey(toByteString(left)))
+              .setPrimaryLock(toByteString(left))
               .setStartVersion(txn.startTimestamp())
               .setForUpdateTs(forUpdateTs)
               .setLockTtl(LONG_TIMEOUT.toMillis())
               .setWakeUpMode(PessimisticLockWakeUpMode.WakeUpModeForceLock);
-      cluster.send(left, Rpc.PESSIMISTIC_LOCK, c -> late.setContext(c).build());
+      cluster.send(left, Rpc.PESSIMISTIC_LOCK, c -> lateLock.setContext(c).build());
       assertThat(cluster.locks(left)).hasSize(1);
 
       assertThatThrownBy(txn::commit)
@@ -598,19 +610,22 @@ class TransactionsTest {
   })
   void anIncrementConflictsOnlyAfterASnapshotRead(boolean pessimistic, String steps, long result) {
     db.update(txn -> txn.add(left, 10));
-    try (Transaction txn = db.begin(pessimistic ? LASTING : OPTIMISTIC.withLockTtl(LONG_TIMEOUT))) {
+    try (Transaction txn =
+        db.begin(pessimistic ? PESSIMISTIC_LONG_TTL : OPTIMISTIC.withLockTtl(LONG_TIMEOUT))) {
       for (String step : steps.split(" ", -1)) {
         String[] parts = step.split("=", -1);
-        Bytes seen = parts.length == 1 ? null : Bytes.ofLong(Long.parseLong(parts[1]));
+        Bytes expected = parts.length == 1 ? null : Bytes.ofLong(Long.parseLong(parts[1]));
         switch (parts[0]) {
           case "add" -> txn.add(left, 1);
           case "put" -> txn.put(left, TWO);
           case "delete" -> txn.delete(left);
-          case "get" -> assertThat(txn.get(left)).contains(seen);
-          case "lock" -> assertThat(txn.getForUpdate(left)).contains(seen);
-          case "all" -> assertThat(txn.getAll(List.of(left, right))).isEqualTo(Map.of(left, seen));
+          case "get" -> assertThat(txn.get(left)).contains(expected);
+          case "lock" -> assertThat(txn.getForUpdate(left)).contains(expected);
+          case "all" ->
+              assertThat(txn.getAll(List.of(left, right))).isEqualTo(Map.of(left, expected));
           case "scan" ->
-              assertThat(txn.scan(Range.prefix(left))).containsExactly(new KeyValue(left, seen));
+              assertThat(txn.scan(Range.prefix(left)))
+                  .containsExactly(new KeyValue(left, expected));
           case "x" -> db.update(other -> other.add(left, 100));
           default -> throw new IllegalArgumentException(step);
         }
@@ -644,7 +659,7 @@ class TransactionsTest {
       db.update(txn -> txn.put(left, stored));
       Consumer<Transaction> body = txn -> List.of(left, right).forEach(key -> txn.add(key, 1));
 
-      assertThatThrownBy(() -> db.update(LASTING, body))
+      assertThatThrownBy(() -> db.update(PESSIMISTIC_LONG_TTL, body))
           .isInstanceOfSatisfying(RejectedException.class, e -> assertThat(e.key()).contains(left));
       assertThatThrownBy(db.sequence(left, 1)::next).isInstanceOf(RejectedException.class);
       assertThat(db.snapshot().getAll(List.of(left, right))).isEqualTo(Map.of(left, stored));
@@ -711,7 +726,9 @@ class TransactionsTest {
 
   @Test
   void emptyKeyIsSupported() {
-    db.update(LASTING, txn -> List.of(Bytes.EMPTY, right).forEach(key -> increment(txn, key)));
+    db.update(
+        PESSIMISTIC_LONG_TTL,
+        txn -> List.of(Bytes.EMPTY, right).forEach(key -> increment(txn, key)));
 
     assertThat(db.snapshot().scan(Range.all()).limit(1))
         .containsExactly(new KeyValue(Bytes.EMPTY, ONE));
@@ -719,17 +736,17 @@ class TransactionsTest {
 
   @Test
   void snapshotsReadThePastBetweenTheSafePointAndNow() {
-    long collected = db.timestamp();
+    long belowSafePoint = db.timestamp();
     Transaction first = db.begin();
     first.put(left, ONE);
     long commitTs = first.commit();
     db.update(txn -> txn.put(left, TWO));
-    cluster.pdClient().updateGcSafePoint(collected + 1).join();
+    cluster.pdClient().updateGcSafePoint(belowSafePoint + 1).join();
 
     assertThat(db.snapshot(commitTs).get(left)).contains(ONE);
     assertThat(db.snapshot(commitTs - 1).get(left)).isEmpty();
     assertThatIllegalArgumentException().isThrownBy(() -> db.snapshot(Long.MAX_VALUE));
-    assertThatThrownBy(() -> db.snapshot(collected).get(left))
+    assertThatThrownBy(() -> db.snapshot(belowSafePoint).get(left))
         .isInstanceOf(SnapshotTooOldException.class);
   }
 
@@ -754,7 +771,7 @@ class TransactionsTest {
   }
 
   @Test
-  void aClosedClientRefusesRequests() {
+  void aClosedClientRejectsRequests() {
     Rutile closed = cluster.connect(OneNode.LONG_TIMEOUT_OPTIONS);
     closed.raw().get(left);
     closed.close();
@@ -771,7 +788,7 @@ class TransactionsTest {
         .until(() -> cluster.locks(left).isEmpty() && cluster.locks(right).isEmpty());
   }
 
-  private static ByteString wire(Bytes bytes) {
+  private static ByteString toByteString(Bytes bytes) {
     return ByteString.copyFrom(bytes.toByteArray());
   }
 }

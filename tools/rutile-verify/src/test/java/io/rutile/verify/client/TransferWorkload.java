@@ -42,18 +42,18 @@ final class TransferWorkload {
   private final Set<Long> ids = ConcurrentHashMap.newKeySet();
   private final List<Rutile> clients;
   private final List<Sequence> sequences;
-  private final Consumer<String> probes;
+  private final Consumer<String> events;
 
   /** A lower bound on the start_ts of each thread's unfinished transfer. */
-  private final Map<Thread, Long> open = new ConcurrentHashMap<>();
+  private final Map<Thread, Long> startTsByThread = new ConcurrentHashMap<>();
 
   private final AtomicLong recentTs;
 
-  TransferWorkload(List<Rutile> clients, long firstTs, Consumer<String> probes) {
+  TransferWorkload(List<Rutile> clients, long firstTs, Consumer<String> events) {
     this.clients = clients;
     this.sequences = clients.stream().map(db -> db.sequence(Bytes.of("ids"), 7)).toList();
     this.recentTs = new AtomicLong(firstTs);
-    this.probes = probes;
+    this.events = events;
   }
 
   /**
@@ -61,7 +61,7 @@ final class TransferWorkload {
    */
   long oldestStartTs() {
     long recent = recentTs.get();
-    return open.values().stream().reduce(recent, Math::min);
+    return startTsByThread.values().stream().reduce(recent, Math::min);
   }
 
   void transfer(Random random) {
@@ -71,28 +71,28 @@ final class TransferWorkload {
     Bytes from = ACCOUNTS.get(first);
     Bytes to = ACCOUNTS.get((first + random.nextInt(1, ACCOUNTS.size())) % ACCOUNTS.size());
     long amount = random.nextLong(1, 1L << 40);
-    open.put(Thread.currentThread(), recentTs.get());
+    startTsByThread.put(Thread.currentThread(), recentTs.get());
     try {
       Sequence sequence = sequences.get(client);
       assertThat(ids.add(random.nextBoolean() ? sequence.next() : sequence.nextAsync().join()))
           .as("a new ID")
           .isTrue();
-      if (commits(clients.get(client), other, body(from, to, amount, random), random)) {
+      if (tryCommit(clients.get(client), other, body(from, to, amount, random), random)) {
         ledger.merge(from, -amount, Long::sum);
         ledger.merge(to, amount, Long::sum);
         // GC may pass the transfer only once its locks are resolved.
-        repeatAfter(UnavailableException.class, () -> other.snapshot().getAll(List.of(from, to)));
+        retryOn(UnavailableException.class, () -> other.snapshot().getAll(List.of(from, to)));
       }
     } finally {
-      open.remove(Thread.currentThread());
+      startTsByThread.remove(Thread.currentThread());
     }
   }
 
   private Consumer<Transaction> body(Bytes from, Bytes to, long amount, Random random) {
-    boolean adds = random.nextBoolean();
+    boolean useAdd = random.nextBoolean();
     return txn -> {
       recentTs.accumulateAndGet(txn.startTimestamp(), Math::max);
-      if (adds) {
+      if (useAdd) {
         txn.add(from, -amount);
         txn.add(to, amount);
         return;
@@ -109,7 +109,7 @@ final class TransferWorkload {
     return balances.getOrDefault(account, Bytes.ofLong(0)).toLong();
   }
 
-  private boolean commits(Rutile db, Rutile other, Consumer<Transaction> body, Random random) {
+  private boolean tryCommit(Rutile db, Rutile other, Consumer<Transaction> body, Random random) {
     TransactionOptions options =
         CommitMode.ALL
             .get(random.nextInt(CommitMode.ALL.size()))
@@ -121,31 +121,31 @@ final class TransferWorkload {
             .withRetryTimeout(Duration.ofSeconds(1));
     try {
       db.update(options, body);
-      probes.accept("transfer");
+      events.accept("transfer");
       return true;
     } catch (ConflictException | UnavailableException e) {
       return false;
     } catch (UndeterminedException e) {
       boolean committed = outcome(other, e, random).isPresent();
-      probes.accept(committed ? "transfer in doubt, committed" : "transfer in doubt, aborted");
+      events.accept(committed ? "transfer in doubt, committed" : "transfer in doubt, aborted");
       return committed;
     }
   }
 
   /** Retries until the outcome is known. */
-  static OptionalLong outcome(Rutile db, UndeterminedException doubt, Random random) {
-    String token = doubt.token().orElseThrow();
-    return repeatAfter(
+  static OptionalLong outcome(Rutile db, UndeterminedException undetermined, Random random) {
+    String token = undetermined.token().orElseThrow();
+    return retryOn(
         UndeterminedException.class,
         () -> random.nextBoolean() ? db.outcome(token) : db.outcomeAsync(token).join());
   }
 
-  private static <T> T repeatAfter(Class<? extends RuntimeException> timeout, Supplier<T> read) {
+  private static <T> T retryOn(Class<? extends RuntimeException> retryable, Supplier<T> read) {
     while (true) {
       try {
         return read.get();
       } catch (RuntimeException e) {
-        if (!timeout.isInstance(Futures.unwrap(e))) {
+        if (!retryable.isInstance(Futures.unwrap(e))) {
           throw e;
         }
       }

@@ -44,20 +44,20 @@ final class TxnHistory {
           .value()
           .ifPresent(value -> commits.put(RecordedTxn.writerOf(value), version.commitTs()));
     }
-    TxnHistory checked = new TxnHistory();
+    TxnHistory checker = new TxnHistory();
     for (RecordedTxn txn : transactions) {
-      checked.add(txn, txn.writes.isEmpty() ? txn.commitTs : commits.getOrDefault(txn.startTs, 0L));
+      checker.add(txn, txn.writes.isEmpty() ? txn.commitTs : commits.getOrDefault(txn.startTs, 0L));
     }
-    checked.compare(watched);
+    checker.compareWithWatch(watched);
     for (TimestampReplayChecker.Violation violation :
-        TimestampReplayChecker.check(checked.history)) {
-      checked.violations.add(violation.rule() + ": " + violation.detail());
+        TimestampReplayChecker.check(checker.history)) {
+      checker.violations.add(violation.rule() + ": " + violation.detail());
     }
-    return checked.violations;
+    return checker.violations;
   }
 
   private void add(RecordedTxn txn, long commitTs) {
-    boolean truthful =
+    boolean outcomeMatches =
         switch (txn.outcome) {
           case COMMITTED ->
               txn.writes.isEmpty()
@@ -65,7 +65,7 @@ final class TxnHistory {
           case UNDETERMINED -> true;
           case NOT_COMMITTED -> commitTs == 0;
         };
-    if (!truthful) {
+    if (!outcomeMatches) {
       violations.add(
           "outcome: "
               + txn
@@ -77,7 +77,7 @@ final class TxnHistory {
     Map<String, Optional<String>> writes = commitTs == 0 ? Map.of() : txn.writes;
     Map<String, Long> guards =
         writes.keySet().stream()
-            .filter(txn::guardsFromStart)
+            .filter(txn::checksConflictsFromStartTs)
             .collect(Collectors.toMap(key -> key, _ -> txn.startTs));
     history.add(
         new Transaction(
@@ -86,8 +86,8 @@ final class TxnHistory {
             txn.snapshotReads,
             writes,
             guards,
-            txn.begunNanos,
-            txn.endedNanos));
+            txn.beginNanos,
+            txn.endNanos));
     writes.forEach((key, value) -> written.add(new Version(commitTs, key, value)));
     if (commitTs != 0) {
       // Locking reads and inserts stay valid until the commit, so they are equivalent to a snapshot
@@ -101,7 +101,7 @@ final class TxnHistory {
     }
   }
 
-  private void compare(List<Version> watched) {
+  private void compareWithWatch(List<Version> watched) {
     written.sort(Comparator.comparingLong(Version::commitTs).thenComparing(Version::key));
     for (int i = 0; i < Math.max(written.size(), watched.size()); i++) {
       Version expected = i < written.size() ? written.get(i) : null;

@@ -33,37 +33,37 @@ final class TxnWorkload {
   /** An upper bound on the GC safe points that have been sent to PD. */
   final AtomicLong safePoint = new AtomicLong();
 
-  private final Consumer<String> probes;
+  private final Consumer<String> events;
 
   /** A lower bound on the start_ts of each thread's open transaction. */
-  private final Map<Thread, Long> open = new ConcurrentHashMap<>();
+  private final Map<Thread, Long> startTsByThread = new ConcurrentHashMap<>();
 
   private final AtomicLong recentTs;
   private final AtomicLong recentCommitTs;
 
   /** Snapshots that are reread until the GC safe point passes them. */
-  private final AtomicReferenceArray<Snapshot> kept = new AtomicReferenceArray<>(16);
+  private final AtomicReferenceArray<Snapshot> retainedSnapshots = new AtomicReferenceArray<>(16);
 
-  TxnWorkload(long firstTs, Consumer<String> probes) {
+  TxnWorkload(long firstTs, Consumer<String> events) {
     this.recentTs = new AtomicLong(firstTs);
     this.recentCommitTs = new AtomicLong(firstTs);
-    this.probes = probes;
+    this.events = events;
   }
 
   /** A lower bound on the start ts of every transaction that can still commit. */
   long oldestStartTs() {
     long recent = recentTs.get();
-    return open.values().stream().reduce(recent, Math::min);
+    return startTsByThread.values().stream().reduce(recent, Math::min);
   }
 
   long commitsBegunAfter(long nanos) {
     return recorded.stream()
-        .filter(txn -> txn.outcome == Outcome.COMMITTED && txn.begunNanos > nanos)
+        .filter(txn -> txn.outcome == Outcome.COMMITTED && txn.beginNanos > nanos)
         .filter(txn -> !txn.writes.isEmpty())
         .count();
   }
 
-  void transact(Rutile db, Random random) {
+  void runTransaction(Rutile db, Random random) {
     CommitMode mode = CommitMode.ALL.get(random.nextInt(CommitMode.ALL.size()));
     TransactionOptions options =
         mode.options()
@@ -75,33 +75,34 @@ final class TxnWorkload {
       options = options.withLockTtl(Duration.ofSeconds(2)).withTimeout(Duration.ofSeconds(10));
     }
     Attempts attempts = new Attempts(mode.pessimistic(), random);
-    open.put(Thread.currentThread(), recentTs.get());
+    startTsByThread.put(Thread.currentThread(), recentTs.get());
     try {
       switch (random.nextInt(6)) {
         case 0 -> db.update(options, txn -> attempts.begin(txn, true).run(txn).join());
         case 1 -> db.run(options, txn -> attempts.begin(txn, true).run(txn).join());
         case 2, 3 -> db.runAsync(options, txn -> attempts.begin(txn, false).run(txn)).join();
         default -> {
-          if (!byHand(db, options, attempts, random)) {
+          if (!runExplicitTransaction(db, options, attempts, random)) {
             return;
           }
         }
       }
       attempts.end(Outcome.COMMITTED);
       if (!attempts.last().writes.isEmpty()) {
-        probes.accept("commit in " + mode);
+        events.accept("commit in " + mode);
         readBack(db, attempts.last(), random);
       }
     } catch (RuntimeException e) {
       Throwable failure = Futures.unwrap(e);
       switch (failure) {
-        case UndeterminedException doubt -> settle(db, doubt, attempts, random);
+        case UndeterminedException undetermined ->
+            resolveUndetermined(db, undetermined, attempts, random);
         case ConflictException _, KeyExistsException _, UnavailableException _ -> {}
         default -> throw e;
       }
-      probes.accept(failure.getClass().getSimpleName());
+      events.accept(failure.getClass().getSimpleName());
     } finally {
-      open.remove(Thread.currentThread());
+      startTsByThread.remove(Thread.currentThread());
     }
   }
 
@@ -109,11 +110,11 @@ final class TxnWorkload {
    * Asks for the outcome half of the time. The other transactions stay undetermined, for other
    * clients to resolve.
    */
-  private static void settle(
-      Rutile db, UndeterminedException doubt, Attempts attempts, Random random) {
+  private static void resolveUndetermined(
+      Rutile db, UndeterminedException undetermined, Attempts attempts, Random random) {
     attempts.end(Outcome.UNDETERMINED);
     if (random.nextBoolean()) {
-      OptionalLong commitTs = TransferWorkload.outcome(db, doubt, random);
+      OptionalLong commitTs = TransferWorkload.outcome(db, undetermined, random);
       attempts.last().commitTs = commitTs.orElse(0);
       attempts.end(commitTs.isPresent() ? Outcome.COMMITTED : Outcome.NOT_COMMITTED);
     }
@@ -122,7 +123,8 @@ final class TxnWorkload {
   /**
    * Runs a transaction with explicit begin and commit calls. Returns false if it was rolled back.
    */
-  private boolean byHand(Rutile db, TransactionOptions options, Attempts attempts, Random random) {
+  private boolean runExplicitTransaction(
+      Rutile db, TransactionOptions options, Attempts attempts, Random random) {
     try (Transaction txn =
         random.nextBoolean() ? db.begin(options) : db.beginAsync(options).join()) {
       RecordedTxn record = attempts.begin(txn, true);
@@ -140,60 +142,60 @@ final class TxnWorkload {
   }
 
   private void readBack(Rutile db, RecordedTxn committed, Random random) {
-    long begunNanos = System.nanoTime();
+    long beginNanos = System.nanoTime();
     Snapshot snapshot = db.snapshot();
-    record(snapshot, begunNanos, random)
+    record(snapshot, beginNanos, random)
         .getAll(snapshot, committed.writes.keySet().stream().toList())
         .join();
   }
 
   void readSnapshot(Rutile db, Random random) {
-    long begunNanos = System.nanoTime();
+    long beginNanos = System.nanoTime();
     switch (random.nextInt(8)) {
-      case 0 -> read(db.snapshot(), begunNanos, random);
-      case 1 -> read(db.snapshotAsync().join().withFollowerReads(), begunNanos, random);
+      case 0 -> read(db.snapshot(), beginNanos, random);
+      case 1 -> read(db.snapshotAsync().join().withFollowerReads(), beginNanos, random);
       case 2 ->
           read(db.staleSnapshot(Duration.ofMillis(1 + random.nextInt(1000))), IN_THE_PAST, random);
       case 3 -> read(db.snapshot(recentCommitTs.get()), IN_THE_PAST, random);
       default -> {
-        int slot = random.nextInt(kept.length());
-        Snapshot old = kept.get(slot);
+        int slot = random.nextInt(retainedSnapshots.length());
+        Snapshot old = retainedSnapshots.get(slot);
         if (old == null || !read(old, IN_THE_PAST, random)) {
-          kept.set(slot, db.snapshot());
+          retainedSnapshots.set(slot, db.snapshot());
         }
       }
     }
   }
 
   /** Returns false if the snapshot is below the GC safe point. */
-  private boolean read(Snapshot snapshot, long begunNanos, Random random) {
+  private boolean read(Snapshot snapshot, long beginNanos, Random random) {
     Snapshot view =
         random.nextInt(4) == 0
             ? snapshot.withTimeout(Duration.ofMillis(1 + random.nextInt(200)))
             : snapshot;
     try {
-      record(view, begunNanos, random).read(view).join();
+      record(view, beginNanos, random).read(view).join();
       return true;
     } catch (RuntimeException e) {
       if (Futures.unwrap(e) instanceof SnapshotTooOldException
           && snapshot.timestamp() < safePoint.get()) {
-        probes.accept("SnapshotTooOldException");
+        events.accept("SnapshotTooOldException");
         return false;
       }
       throw e;
     }
   }
 
-  private RecordedTxn record(Snapshot snapshot, long begunNanos, Random random) {
+  private RecordedTxn record(Snapshot snapshot, long beginNanos, Random random) {
     RecordedTxn record =
-        new RecordedTxn(snapshot.timestamp(), begunNanos, false, true, random.nextLong());
+        new RecordedTxn(snapshot.timestamp(), beginNanos, false, true, random.nextLong());
     recorded.add(record);
     return record;
   }
 
   /** The attempts of one call. All but the last have failed. */
   private final class Attempts {
-    private final long begunNanos = System.nanoTime();
+    private final long beginNanos = System.nanoTime();
     private final AtomicReference<RecordedTxn> last = new AtomicReference<>();
     private final boolean pessimistic;
     private final Random random;
@@ -207,7 +209,7 @@ final class TxnWorkload {
       recentTs.accumulateAndGet(txn.startTimestamp(), Math::max);
       last.set(
           new RecordedTxn(
-              txn.startTimestamp(), begunNanos, pessimistic, mayBlock, random.nextLong()));
+              txn.startTimestamp(), beginNanos, pessimistic, mayBlock, random.nextLong()));
       recorded.add(last());
       return last();
     }
@@ -219,7 +221,7 @@ final class TxnWorkload {
     void end(Outcome outcome) {
       last().outcome = outcome;
       if (outcome == Outcome.COMMITTED) {
-        last().endedNanos = System.nanoTime();
+        last().endNanos = System.nanoTime();
       }
     }
   }

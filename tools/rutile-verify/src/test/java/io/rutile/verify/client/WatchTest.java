@@ -52,7 +52,7 @@ class WatchTest {
   private static final Map<String, String> NO_PERIODIC_RESOLVED_TS =
       Map.of("cdc.min-ts-interval", "1h", "resolved-ts.advance-ts-interval", "1h");
 
-  private static final TransactionOptions TWO_PHASES =
+  private static final TransactionOptions TWO_PHASE_COMMIT =
       TransactionOptions.OPTIMISTIC.withAsyncCommit(false).withOnePhaseCommit(false);
 
   private static OneNode node;
@@ -104,7 +104,7 @@ class WatchTest {
           .atMost(Duration.ofMinutes(1))
           .until(() -> admin.split(KeyCodec.encode(Bytes.of("order/m").toByteArray())));
       for (String value : List.of("", "short", "long".repeat(100))) {
-        long right = put(db, TWO_PHASES, value, "order/y");
+        long right = put(db, TWO_PHASE_COMMIT, value, "order/y");
         assertThat(watch.take()).isEqualTo(change("order/y", value, right, true));
         long left = put(value, "order/c");
         assertThat(watch.take()).isEqualTo(change("order/c", value, left, true));
@@ -122,7 +122,7 @@ class WatchTest {
             Rutile.connect(node.pd.clientUrl(), ClientOptions.DEFAULT.withWatchMemory(16_000));
         Watch watch = small.watch(Bytes.of("large/"))) {
       String value = "x".repeat(1000);
-      long commitTs = put(db, TWO_PHASES, value, keys);
+      long commitTs = put(db, TWO_PHASE_COMMIT, value, keys);
       for (String key : keys) {
         assertThat(watch.take()).isEqualTo(change(key, value, commitTs, key.equals("large/159")));
       }
@@ -133,10 +133,10 @@ class WatchTest {
   @Tag("night")
   void anAbandonedLockDelaysOnlyTheWatchesThatCoverIt() throws InterruptedException {
     try (Watch covering = db.watch(Bytes.of("lock/"));
-        Watch beside = db.watch(Bytes.of("lock/b"))) {
+        Watch disjoint = db.watch(Bytes.of("lock/b"))) {
       abandonLock("lock/a", Duration.ofHours(1));
       long first = put("1", "lock/b");
-      assertThat(beside.take().commitTimestamp()).isEqualTo(first);
+      assertThat(disjoint.take().commitTimestamp()).isEqualTo(first);
       assertThat(covering.poll(Duration.ZERO)).isEmpty();
       assertThat(covering.checkpoint()).isLessThan(first);
     }
@@ -216,7 +216,7 @@ class WatchTest {
   void rangeDeletionFailsOverlappingAndResumedWatches() throws InterruptedException {
     put("1", "gone/a/1");
     try (Watch covering = db.watch(Bytes.of("gone/"));
-        Watch beside = db.watch(Bytes.of("gone/b"));
+        Watch disjoint = db.watch(Bytes.of("gone/b"));
         OneNode.Client client = node.client()) {
       long commitTs = put("2", "gone/a/1");
       assertThat(covering.take().commitTimestamp()).isEqualTo(commitTs);
@@ -227,18 +227,19 @@ class WatchTest {
               .setEndKey(ByteString.copyFromUtf8("gone/b"))
               .build();
       assertThat(client.tikv().kvDeleteRange(request).toString()).isEmpty();
-      assertMissesChanges(covering, "a range deletion");
-      assertMissesChanges(db.watch(Bytes.of("gone/"), covering.checkpoint()), "a range deletion");
+      assertReportsMissedChanges(covering, "a range deletion");
+      assertReportsMissedChanges(
+          db.watch(Bytes.of("gone/"), covering.checkpoint()), "a range deletion");
 
       try (Watch fresh = db.watch(Bytes.of("gone/"))) {
         Change later = change("gone/b", "3", put("3", "gone/b"), true);
         assertThat(fresh.take()).isEqualTo(later);
-        assertThat(beside.take()).isEqualTo(later);
+        assertThat(disjoint.take()).isEqualTo(later);
       }
     }
   }
 
-  private static void assertMissesChanges(Watch watch, String cause) {
+  private static void assertReportsMissedChanges(Watch watch, String cause) {
     try (watch) {
       assertThatThrownBy(() -> watch.poll(Duration.ofMinutes(1)))
           .isInstanceOf(MissedChangesException.class)
@@ -251,8 +252,7 @@ class WatchTest {
    * ts advances.
    */
   @Test
-  void aCommitBelowAWatchsResolvedTsIsReportedButARepeatedCommitIsNot()
-      throws InterruptedException {
+  void commitBelowTheResolvedTsIsReportedUnlessItIsARepeat() throws InterruptedException {
     try (Watch watch = db.watch(Bytes.of("late/"));
         OneNode.Client client = node.client();
         PdHttp pd = new PdHttp(node.pd.clientUrl(), null)) {
@@ -274,8 +274,8 @@ class WatchTest {
       prewrite(client, "late/c", earlyStartTs);
       commit(client, "late/c", earlyStartTs, earlyCommitTs);
       commit(client, "late0", blockerTs, db.timestamp());
-      assertMissesChanges(watch, "a commit at " + earlyCommitTs);
-      assertMissesChanges(db.watch(Bytes.of("late/"), watch.checkpoint()), "missed changes");
+      assertReportsMissedChanges(watch, "a commit at " + earlyCommitTs);
+      assertReportsMissedChanges(db.watch(Bytes.of("late/"), watch.checkpoint()), "missed changes");
       await()
           .atMost(Duration.ofMinutes(1))
           .untilAsserted(() ->
@@ -319,7 +319,7 @@ class WatchTest {
   }
 
   @Test
-  void timestampsOutsideTheHistoryAreRefused() {
+  void timestampsOutsideTheHistoryAreRejected() {
     long safePoint = db.timestamp();
     admin.pd().updateGcSafePoint(safePoint).join();
     assertThatThrownBy(() -> db.watch(Bytes.EMPTY, safePoint - 1))
@@ -396,14 +396,14 @@ class WatchTest {
                 directory, Map.of("storage.api-version", "2", "storage.enable-ttl", "true"));
         PdHttp pd = new PdHttp(v2.pd.clientUrl(), null)) {
       assertThat(pd.post("/pd/api/v2/keyspaces", Map.of("name", "other"))).contains("other");
-      try (Rutile mine =
+      try (Rutile defaultKeyspace =
               Rutile.connect(v2.pd.clientUrl(), ClientOptions.DEFAULT.withKeyspace("DEFAULT"));
           Rutile other =
               Rutile.connect(v2.pd.clientUrl(), ClientOptions.DEFAULT.withKeyspace("other"));
-          Watch watch = mine.watch(Bytes.EMPTY, mine.timestamp())) {
-        put(other, TWO_PHASES, "theirs", "key");
-        mine.raw().put(Bytes.of("key"), Bytes.of("raw"));
-        long commitTs = put(mine, TWO_PHASES, "mine", "key");
+          Watch watch = defaultKeyspace.watch(Bytes.EMPTY, defaultKeyspace.timestamp())) {
+        put(other, TWO_PHASE_COMMIT, "theirs", "key");
+        defaultKeyspace.raw().put(Bytes.of("key"), Bytes.of("raw"));
+        long commitTs = put(defaultKeyspace, TWO_PHASE_COMMIT, "mine", "key");
         assertThat(watch.take()).isEqualTo(change("key", "mine", commitTs, true));
       }
     }

@@ -26,22 +26,22 @@ final class Watchers {
   private static final Bytes PREFIX = Bytes.of(RecordedTxn.PREFIX);
   private static final int COMMITS_PER_REOPENING = 10;
 
-  private final Watch polled;
-  private final Watch listening;
-  private volatile Watch reopened;
-  private final List<Change> feed = new ArrayList<>();
-  private final Queue<Change> listened = new ConcurrentLinkedQueue<>();
-  private final Queue<Change> taken = new ConcurrentLinkedQueue<>();
+  private final Watch polledWatch;
+  private final Watch listenerWatch;
+  private volatile Watch reopenedWatch;
+  private final List<Change> polledChanges = new ArrayList<>();
+  private final Queue<Change> listenerChanges = new ConcurrentLinkedQueue<>();
+  private final Queue<Change> takenChanges = new ConcurrentLinkedQueue<>();
   private final CompletableFuture<Void> listener;
-  private final CompletableFuture<Void> taker;
+  private final CompletableFuture<Void> takeLoop;
 
   /** The watches end when their clients are closed. */
   Watchers(List<Rutile> clients, long fromTs, Executor callbacks, long seed) {
-    polled = clients.get(0).watch(PREFIX, fromTs);
-    reopened = clients.get(1).watch(PREFIX, fromTs);
-    listening = clients.get(2).watch(PREFIX, fromTs);
-    listener = listening.listen(callbacks, listened::add);
-    taker =
+    polledWatch = clients.get(0).watch(PREFIX, fromTs);
+    reopenedWatch = clients.get(1).watch(PREFIX, fromTs);
+    listenerWatch = clients.get(2).watch(PREFIX, fromTs);
+    listener = listenerWatch.listen(callbacks, listenerChanges::add);
+    takeLoop =
         CompletableFuture.runAsync(
             () -> take(clients.get(1), new Random(seed)), Thread.ofPlatform().daemon()::start);
   }
@@ -49,11 +49,13 @@ final class Watchers {
   private void take(Rutile db, Random random) {
     try {
       while (true) {
-        Change change = random.nextBoolean() ? reopened.take() : reopened.iterator().next();
-        taken.add(change);
+        Change change =
+            random.nextBoolean() ? reopenedWatch.take() : reopenedWatch.iterator().next();
+        takenChanges.add(change);
         if (change.lastInCommit() && random.nextInt(COMMITS_PER_REOPENING) == 0) {
-          reopened.close();
-          reopened = Connections.withRetries(() -> db.watch(PREFIX, reopened.checkpoint()));
+          reopenedWatch.close();
+          reopenedWatch =
+              Connections.withRetries(() -> db.watch(PREFIX, reopenedWatch.checkpoint()));
         }
       }
     } catch (InterruptedException e) {
@@ -64,15 +66,16 @@ final class Watchers {
   /** Returns a timestamp up to which every watch has delivered all changes. */
   synchronized long checkpoint() {
     try {
-      for (var next = polled.poll(Duration.ZERO);
+      for (var next = polledWatch.poll(Duration.ZERO);
           next.isPresent();
-          next = polled.poll(Duration.ZERO)) {
-        feed.add(next.get());
+          next = polledWatch.poll(Duration.ZERO)) {
+        polledChanges.add(next.get());
       }
     } catch (InterruptedException e) {
       throw new IllegalStateException(e);
     }
-    return Math.min(polled.checkpoint(), Math.min(listening.checkpoint(), reopened.checkpoint()));
+    return Math.min(
+        polledWatch.checkpoint(), Math.min(listenerWatch.checkpoint(), reopenedWatch.checkpoint()));
   }
 
   /** Returns all changes. Nothing may commit after {@code endTs}. */
@@ -81,11 +84,16 @@ final class Watchers {
         .atMost(LONG_TIMEOUT)
         .until(() -> {
           listener.getNow(null); // throws if the consumer has failed
-          taker.getNow(null);
-          return checkpoint() >= endTs && Math.min(listened.size(), taken.size()) >= feed.size();
+          takeLoop.getNow(null);
+          return checkpoint() >= endTs
+              && Math.min(listenerChanges.size(), takenChanges.size()) >= polledChanges.size();
         });
-    assertThat(listened).as("the listener's changes").containsExactlyElementsOf(feed);
-    assertThat(taken).as("the reopened watch's changes").containsExactlyElementsOf(feed);
-    return feed;
+    assertThat(listenerChanges)
+        .as("the listener's changes")
+        .containsExactlyElementsOf(polledChanges);
+    assertThat(takenChanges)
+        .as("the reopened watch's changes")
+        .containsExactlyElementsOf(polledChanges);
+    return polledChanges;
   }
 }

@@ -1,6 +1,6 @@
 package io.rutile.verify.cluster;
 
-import io.rutile.base.mutant.SeedHunt;
+import io.rutile.base.mutant.MutantRunner;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 /** Mutation tests: {@link ClusterSim} and {@link TwoSitesSim} must detect every mutant. */
 @Tag("night")
 class ClusterMutantTest {
-  private static final int SEEDS_MAX = Integer.getInteger("rutile.seeds", 150);
+  private static final int MAX_SEEDS = Integer.getInteger("rutile.seeds", 150);
   private static final int FAULT_SECONDS = 120;
   private static final List<String> UNDER_TEST =
       List.of(
@@ -21,24 +21,24 @@ class ClusterMutantTest {
 
   @Test
   void everyMutantIsCaught() throws ReflectiveOperationException {
-    new SeedHunt(ClusterSim.class, ClusterViolation.class, UNDER_TEST, SEEDS_MAX, FAULT_SECONDS)
-        .catchAll("ClusterMutants", ClusterMutants.all());
+    new MutantRunner(ClusterSim.class, ClusterViolation.class, UNDER_TEST, MAX_SEEDS, FAULT_SECONDS)
+        .assertAllCaught("ClusterMutants", ClusterMutants.all());
   }
 
   @Test
   void twoRangesForOneEpochAreCaught() throws ReflectiveOperationException {
-    new SeedHunt(ClusterSim.class, ClusterViolation.class, UNDER_TEST, SEEDS_MAX, FAULT_SECONDS)
-        .catchAll("PdMutants", List.of(ClusterMutants.trimmedRegions()));
+    new MutantRunner(ClusterSim.class, ClusterViolation.class, UNDER_TEST, MAX_SEEDS, FAULT_SECONDS)
+        .assertAllCaught("PdMutants", List.of(ClusterMutants.trimmedRegions()));
   }
 
   @Test
   void everyTwoSitesMutantIsCaught() throws ReflectiveOperationException {
-    new SeedHunt(
+    new MutantRunner(
             TwoSitesSim.class,
             ClusterViolation.class,
             UNDER_TEST,
-            SEEDS_MAX,
+            MAX_SEEDS,
             TwoSitesSimTest.FAULT_SECONDS)
-        .catchAll("TwoSitesMutants", ClusterMutants.ofTwoSites());
+        .assertAllCaught("TwoSitesMutants", ClusterMutants.forTwoSites());
   }
 }

@@ -18,11 +18,11 @@ import org.junit.jupiter.api.Test;
  */
 class ClusterSimTest {
   private static final int FAULT_SECONDS = 120;
-  private static final int FEW = 4;
-  private static final int MANY = 60;
+  private static final int QUICK_SEEDS = 4;
+  private static final int NIGHTLY_SEEDS = 60;
 
   /** Probes that even a few seeds reach. The nightly run must reach every probe. */
-  private static final List<String> EVERY_RUN =
+  private static final List<String> COMMON_PROBES =
       List.of(
           "store crashed",
           "leadership handed over",
@@ -39,17 +39,17 @@ class ClusterSimTest {
           "client died");
 
   /** Cached outcomes, since several tests run the same seeds. */
-  private static final Map<Long, ClusterSim.Outcome> FIRST = new HashMap<>();
+  private static final Map<Long, ClusterSim.Outcome> OUTCOMES = new HashMap<>();
 
   @Test
   void invariantsHoldForTheFirstSeeds() {
-    run("ClusterSim", SeedRange.of(FEW), _ -> EVERY_RUN);
+    run("ClusterSim", SeedRange.of(QUICK_SEEDS), _ -> COMMON_PROBES);
   }
 
   @Test
   @Tag("night")
   void invariantsHoldForManySeeds() {
-    run("ClusterSimNight", SeedRange.nightly(MANY, Duration.ofMinutes(20)), Probes::names);
+    run("ClusterSimNight", SeedRange.nightly(NIGHTLY_SEEDS, Duration.ofMinutes(20)), Probes::names);
   }
 
   @Test
@@ -63,14 +63,14 @@ class ClusterSimTest {
 
   @Test
   void aSeedRepeatsExactly() {
-    ClusterSim.Outcome first = first(1);
+    ClusterSim.Outcome first = cachedOutcome(1);
     ClusterSim.Outcome second = ClusterSim.run(1, FAULT_SECONDS);
     assertThat(second.traceHash()).isEqualTo(first.traceHash());
     assertThat(second.virtualNanos()).isEqualTo(first.virtualNanos());
   }
 
-  private static ClusterSim.Outcome first(long seed) {
-    return FIRST.computeIfAbsent(seed, one -> ClusterSim.run(one, FAULT_SECONDS));
+  private static ClusterSim.Outcome cachedOutcome(long seed) {
+    return OUTCOMES.computeIfAbsent(seed, key -> ClusterSim.run(key, FAULT_SECONDS));
   }
 
   private static void run(
@@ -79,7 +79,7 @@ class ClusterSimTest {
     int seeds =
         range.forEach(
             seed -> {
-              ClusterSim.Outcome outcome = first(seed);
+              ClusterSim.Outcome outcome = cachedOutcome(seed);
               if (SeedRange.isReplay()) {
                 System.out.println(outcome);
               }

@@ -2,8 +2,8 @@ package io.rutile.verify.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rutile.base.mutant.SeedHunt;
-import io.rutile.verify.cluster.DataMovementMutants.Fault;
+import io.rutile.base.mutant.MutantRunner;
+import io.rutile.verify.cluster.DataMovementMutants.MutantCase;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Mutation tests: {@link DataMovementSim} must detect each mutant by its expected symptom. */
 @Tag("night")
 class DataMovementMutantTest {
-  private static final int SEEDS_MAX = Integer.getInteger("rutile.seeds", 200);
+  private static final int MAX_SEEDS = Integer.getInteger("rutile.seeds", 200);
   private static final List<String> UNDER_TEST =
       List.of(
           "io.rutile.backup.",
@@ -28,23 +28,23 @@ class DataMovementMutantTest {
           "io.rutile.verify.cluster.");
 
   /** {@code -Drutile.mutant=TEXT} selects the mutants whose name contains the text. */
-  static Stream<Fault> faults() {
+  static Stream<MutantCase> faults() {
     String selected = System.getProperty("rutile.mutant", "");
     return DataMovementMutants.all().stream().filter(fault -> fault.toString().contains(selected));
   }
 
   @ParameterizedTest
   @MethodSource("faults")
-  void mutantIsCaught(Fault fault) throws ReflectiveOperationException {
-    String caught =
-        new SeedHunt(
+  void mutantIsCaught(MutantCase fault) throws ReflectiveOperationException {
+    String failure =
+        new MutantRunner(
                 DataMovementSim.class,
                 ClusterViolation.class,
                 UNDER_TEST,
-                SEEDS_MAX,
+                MAX_SEEDS,
                 DataMovementSimTest.FAULT_SECONDS)
-            .hunt(fault.mutant(), fault.seed());
-    System.out.println("RESULT mutant '" + fault + "': " + caught);
-    assertThat(caught).contains(fault.symptom());
+            .findFailingSeed(fault.mutant(), fault.seed());
+    System.out.println("RESULT mutant '" + fault + "': " + failure);
+    assertThat(failure).contains(fault.symptom());
   }
 }

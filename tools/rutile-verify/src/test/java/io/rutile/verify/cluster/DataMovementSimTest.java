@@ -34,15 +34,16 @@ class DataMovementSimTest {
   @Test
   void invariantsHoldAndEveryPairIsReached() {
     long first = Long.getLong("rutile.from", 1);
-    int wanted = Integer.getInteger("rutile.seeds", Nightly.rounds(25, NIGHT_SEEDS));
+    int minSeeds = Integer.getInteger("rutile.seeds", Nightly.rounds(25, NIGHT_SEEDS));
     Probes probes = new Probes();
     PairCounts pairs = new PairCounts();
-    BooleanSupplier hasMissed =
+    BooleanSupplier hasCoverageGaps =
         () -> !pairs.missed().isEmpty() || !probes.missed(DataMovementSim.PROBES).isEmpty();
-    boolean isLong = wanted >= NIGHT_SEEDS;
+    boolean isLongRun = minSeeds >= NIGHT_SEEDS;
     int seeds = 0;
     long versions = 0;
-    while (seeds < wanted || (isLong && seeds < 3 * NIGHT_SEEDS && hasMissed.getAsBoolean())) {
+    while (seeds < minSeeds
+        || (isLongRun && seeds < 3 * NIGHT_SEEDS && hasCoverageGaps.getAsBoolean())) {
       DataMovementSim.Outcome outcome = DataMovementSim.run(first + seeds++, FAULT_SECONDS);
       probes.add(outcome.probes());
       pairs.add(outcome.pairs());
@@ -51,7 +52,7 @@ class DataMovementSimTest {
     System.out.printf(
         "RESULT DataMovementSim seeds=%d versions=%d pairs=%s violations=0%n",
         seeds, versions, pairs);
-    if (isLong) {
+    if (isLongRun) {
       assertThat(pairs.missed()).as("pairs not reached").isEmpty();
       assertThat(probes.missed(DataMovementSim.PROBES)).as("probes not reached").isEmpty();
     }

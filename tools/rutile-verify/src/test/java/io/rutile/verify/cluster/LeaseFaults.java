@@ -37,7 +37,7 @@ final class LeaseFaults {
       runUpTo(random.nextBoolean() ? LONG_NANOS : SECOND);
       int leader = cluster.awaitWrite();
       if (random.nextInt(4) == 0) {
-        network.disturb(random.nextDouble() / 5, random.nextDouble() / 5);
+        network.setDropAndDuplicateRates(random.nextDouble() / 5, random.nextDouble() / 5);
         network.delay(random.nextDouble() / 5, 3 * SECOND);
       }
       List<Integer> followers = new ArrayList<>();

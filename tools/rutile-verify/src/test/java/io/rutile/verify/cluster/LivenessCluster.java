@@ -72,7 +72,7 @@ final class LivenessCluster implements AutoCloseable {
             DRIFT_MAX,
             config,
             directory,
-            (_, _) -> SimCluster.Upper.NONE,
+            (_, _) -> SimCluster.UpperLayer.NONE,
             SimPd::new);
     sim.skipIdleStores();
     if (legacyLearner >= 0) {
@@ -147,7 +147,8 @@ final class LivenessCluster implements AutoCloseable {
       }
     }
     if (isJoint() || changes.getChangesCount() > 0) {
-      sim.pd().order(regionId, RegionHeartbeatResponse.newBuilder().setChangePeerV2(changes));
+      sim.pd()
+          .sendOperator(regionId, RegionHeartbeatResponse.newBuilder().setChangePeerV2(changes));
     }
   }
 
@@ -157,7 +158,7 @@ final class LivenessCluster implements AutoCloseable {
 
   void transferLeader(int to) {
     TransferLeader.Builder order = TransferLeader.newBuilder().setPeer(peerOn(to));
-    sim.pd().order(regionId, RegionHeartbeatResponse.newBuilder().setTransferLeader(order));
+    sim.pd().sendOperator(regionId, RegionHeartbeatResponse.newBuilder().setTransferLeader(order));
   }
 
   private Region region() {
@@ -245,7 +246,7 @@ final class LivenessCluster implements AutoCloseable {
       }
     }
     for (int store = 0; store < sim.size(); store++) {
-      if (sim.leased(store, regionId) && sim.ledTerm(store, regionId) < newestTerm) {
+      if (sim.hasLease(store, regionId) && sim.ledTerm(store, regionId) < newestTerm) {
         throw new ClusterViolation(
             "store " + store + " holds a lease although term " + newestTerm + " has a leader");
       }

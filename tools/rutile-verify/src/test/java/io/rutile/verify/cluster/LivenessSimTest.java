@@ -4,11 +4,11 @@ import static io.rutile.base.mutant.Mutations.atStart;
 import static io.rutile.base.mutant.Mutations.beforeCall;
 import static io.rutile.base.mutant.Mutations.doNothing;
 import static io.rutile.base.mutant.Mutations.dropAssignment;
-import static io.rutile.base.mutant.Mutations.insteadOfCall;
+import static io.rutile.base.mutant.Mutations.replaceCall;
 import static io.rutile.base.mutant.Mutations.returnBoolean;
 
 import io.rutile.base.mutant.Mutant;
-import io.rutile.base.mutant.SeedHunt;
+import io.rutile.base.mutant.MutantRunner;
 import io.rutile.base.testing.FirstSeed;
 import io.rutile.base.testing.SeedRange;
 import java.lang.classfile.CodeBuilder;
@@ -61,15 +61,15 @@ class LivenessSimTest {
   @Test
   @Tag("night")
   void everyMutantIsCaught() throws ReflectiveOperationException {
-    new SeedHunt(LivenessSim.class, ClusterViolation.class, UNDER_TEST, SEEDS, EPISODES)
-        .catchAll("LivenessMutants", mutants());
+    new MutantRunner(LivenessSim.class, ClusterViolation.class, UNDER_TEST, SEEDS, EPISODES)
+        .assertAllCaught("LivenessMutants", mutants());
   }
 
   @Test
   @Tag("night")
   void everyCauseOfAnOutageIsCaught() throws ReflectiveOperationException {
-    new SeedHunt(LivenessSim.class, ClusterViolation.class, UNDER_TEST, 5 * SEEDS, 0)
-        .catchAll("OutageMutants", outageMutants());
+    new MutantRunner(LivenessSim.class, ClusterViolation.class, UNDER_TEST, 5 * SEEDS, 0)
+        .assertAllCaught("OutageMutants", outageMutants());
   }
 
   static List<Mutant> outageMutants() {
@@ -83,7 +83,7 @@ class LivenessSimTest {
             "a learner without store liveness uncovers its region",
             PEER + "leadership.LeaseKeeper",
             "hasVoter",
-            insteadOfCall(
+            replaceCall(
                 "Stream",
                 "anyMatch",
                 code ->
@@ -108,13 +108,13 @@ class LivenessSimTest {
         new Mutant(
             "a new epoch revives old acknowledgments",
             RAFT + "LeaderLease",
-            "restOn",
+            "resetBounds",
             dropAssignment("expiryNanos")),
         new Mutant(
             "stores without support extend the lease",
             RAFT + "LeaderLease",
-            "restOn",
-            dropAssignment("uncounted")),
+            "resetBounds",
+            dropAssignment("ignoredPeers")),
         new Mutant(
             "support is withdrawn before the promise ends",
             LIVENESS + "GrantedSupport",
@@ -142,7 +142,7 @@ class LivenessSimTest {
         new Mutant(
             "a vote is granted while the support stands",
             PEER + "leadership.Failover",
-            "releaseVote",
+            "tryLiftEmbargo",
             atStart(code -> code.iconst_1().istore(1))),
         new Mutant(
             "an unstamped message leaves the old stamp in force",
@@ -152,7 +152,7 @@ class LivenessSimTest {
         new Mutant(
             "a follower votes without notice",
             PEER + "leadership.Failover",
-            "giveNotice",
+            "announceEmbargoEnd",
             doNothing()),
         new Mutant(
             "a doubt leaves old acknowledgments in force",
@@ -162,7 +162,7 @@ class LivenessSimTest {
         new Mutant(
             "a restart ends the promises",
             PEER + "api.PeerStart",
-            "mayOweLease",
+            "mayBeBoundByLease",
             returnBoolean(false)));
   }
 

@@ -17,11 +17,11 @@ class MajorityLossSimTest {
   private static final int NIGHT_SEEDS = 200;
 
   @Test
-  void recoveryBringsBackEverySurvivingCopy() {
-    Long only = Long.getLong("rutile.seed");
-    long first = only == null ? Long.getLong("rutile.from", 1) : only;
+  void recoveryRestoresEverySurvivingCopy() {
+    Long replaySeed = Long.getLong("rutile.seed");
+    long first = replaySeed == null ? Long.getLong("rutile.from", 1) : replaySeed;
     int seeds =
-        only == null ? Integer.getInteger("rutile.seeds", Nightly.rounds(3, NIGHT_SEEDS)) : 1;
+        replaySeed == null ? Integer.getInteger("rutile.seeds", Nightly.rounds(3, NIGHT_SEEDS)) : 1;
     Probes probes = new Probes();
     List<ClusterViolation> violations = new ArrayList<>();
     for (long seed = first; seed < first + seeds; seed++) {
@@ -36,7 +36,7 @@ class MajorityLossSimTest {
         "RESULT MajorityLossSim seeds=%d violations=%d %s%n", seeds, violations.size(), probes);
     assertThat(violations).isEmpty();
     if (seeds >= NIGHT_SEEDS) {
-      assertThat(MajorityLossSim.PROBES).allMatch(place -> probes.count(place) > 0);
+      assertThat(MajorityLossSim.PROBES).allMatch(probe -> probes.count(probe) > 0);
     }
   }
 }

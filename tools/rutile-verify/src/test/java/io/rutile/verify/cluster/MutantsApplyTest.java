@@ -1,6 +1,6 @@
 package io.rutile.verify.cluster;
 
-import static io.rutile.base.mutant.Mutations.insteadOfCall;
+import static io.rutile.base.mutant.Mutations.replaceCall;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -25,13 +25,13 @@ class MutantsApplyTest {
             RaftMutants.all(),
             TxnMutants.all(),
             ClusterMutants.all(),
-            ClusterMutants.ofTwoSites(),
+            ClusterMutants.forTwoSites(),
             LivenessSimTest.mutants(),
             LivenessSimTest.outageMutants(),
             InterleavingMutants.ofLatches(),
             InterleavingMutants.ofMemoryLocks(),
             InterleavingMutants.ofStaging(),
-            DataMovementMutants.all().stream().map(DataMovementMutants.Fault::mutant).toList())
+            DataMovementMutants.all().stream().map(DataMovementMutants.MutantCase::mutant).toList())
         .flatMap(List::stream);
   }
 
@@ -48,7 +48,7 @@ class MutantsApplyTest {
             "stale",
             "io.rutile.store.peer.leadership.LeaseKeeper",
             "onProgress",
-            insteadOfCall("RaftNode", "noSuchMethod", code -> code.pop()));
+            replaceCall("RaftNode", "noSuchMethod", code -> code.pop()));
 
     assertThatIllegalArgumentException()
         .isThrownBy(() -> MutantLoader.classFile(stale))

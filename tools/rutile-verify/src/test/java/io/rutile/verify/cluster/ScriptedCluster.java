@@ -50,32 +50,32 @@ final class ScriptedCluster {
       return;
     }
     Peer.Builder peer = Peer.newBuilder().setId(cluster.pd().allocId()).setStoreId(storeId);
-    change(key, ConfChangeType.AddLearnerNode, peer.setRole(PeerRole.Learner).build());
+    changePeer(key, ConfChangeType.AddLearnerNode, peer.setRole(PeerRole.Learner).build());
     await(() -> cluster.pd().locate(key).getPendingPeersCount() == 0);
     if (voter) {
-      change(key, ConfChangeType.AddNode, peer.setRole(PeerRole.Voter).build());
+      changePeer(key, ConfChangeType.AddNode, peer.setRole(PeerRole.Voter).build());
     }
   }
 
-  private boolean has(byte[] key, Peer peer) {
+  private boolean hasPeer(byte[] key, Peer peer) {
     return cluster.pd().locate(key).getRegion().getPeersList().contains(peer);
   }
 
   /**
    * Resends the conf change until it takes effect, as PD does, since the leader may not be ready.
    */
-  private void change(byte[] key, ConfChangeType type, Peer peer) {
+  private void changePeer(byte[] key, ConfChangeType type, Peer peer) {
     long end = cluster.clock().monotonicNanos() + timeout;
-    while (!has(key, peer) && cluster.clock().monotonicNanos() < end) {
+    while (!hasPeer(key, peer) && cluster.clock().monotonicNanos() < end) {
       cluster
           .pd()
-          .order(
+          .sendOperator(
               cluster.pd().locate(key).getRegion().getId(),
               RegionHeartbeatResponse.newBuilder()
                   .setChangePeer(ChangePeer.newBuilder().setChangeType(type).setPeer(peer)));
-      cluster.runUntil(() -> has(key, peer), SimWorld.SECOND);
+      cluster.runUntil(() -> hasPeer(key, peer), SimWorld.SECOND);
     }
-    await(() -> has(key, peer));
+    await(() -> hasPeer(key, peer));
   }
 
   void await(BooleanSupplier condition) {
@@ -84,23 +84,24 @@ final class ScriptedCluster {
     }
   }
 
-  private static RegionContext context(RegionHeartbeatRequest known) {
+  private static RegionContext context(RegionHeartbeatRequest location) {
     return RegionContext.of(
         Context.newBuilder()
-            .setRegionId(known.getRegion().getId())
-            .setRegionEpoch(known.getRegion().getRegionEpoch())
-            .setPeer(known.getLeader())
+            .setRegionId(location.getRegion().getId())
+            .setRegionEpoch(location.getRegion().getRegionEpoch())
+            .setPeer(location.getLeader())
             .build());
   }
 
-  CompletableFuture<?> read(int store, RegionHeartbeatRequest known) {
-    return cluster.store(store).snapshot(context(known), ReadGuard.LEADER).toCompletableFuture();
+  CompletableFuture<?> read(int store, RegionHeartbeatRequest location) {
+    return cluster.store(store).snapshot(context(location), ReadGuard.LEADER).toCompletableFuture();
   }
 
-  CompletableFuture<?> write(int store, RegionHeartbeatRequest known, byte[] key) {
+  CompletableFuture<?> write(int store, RegionHeartbeatRequest location, byte[] key) {
     return cluster
         .store(store)
-        .propose(context(known), WriteBatchData.of(List.of(new Modify.Put(Cf.DEFAULT, key, key))))
+        .propose(
+            context(location), WriteBatchData.of(List.of(new Modify.Put(Cf.DEFAULT, key, key))))
         .toCompletableFuture();
   }
 }

@@ -61,13 +61,13 @@ public final class StaleEpochScenario {
 
   private void run() {
     script.replicate(LAST);
-    RegionHeartbeatRequest whole = cluster.pd().locate(LAST);
-    int leader = cluster.indexOf(whole.getLeader().getStoreId());
-    split(leader, whole.getRegion(), MIDDLE);
+    RegionHeartbeatRequest beforeSplit = cluster.pd().locate(LAST);
+    int leader = cluster.indexOf(beforeSplit.getLeader().getStoreId());
+    split(leader, beforeSplit.getRegion(), MIDDLE);
     script.await(() -> cluster.store(leader).regions().size() == 2);
-    script.await(() -> cluster.leased(leader, whole.getRegion().getId()));
-    requireRefused("a read", script.read(leader, whole));
-    requireRefused("a write", script.write(leader, whole, LAST));
+    script.await(() -> cluster.hasLease(leader, beforeSplit.getRegion().getId()));
+    assertEpochNotMatch("a read", script.read(leader, beforeSplit));
+    assertEpochNotMatch("a write", script.write(leader, beforeSplit, LAST));
     writeBehindUnappliedSplit();
   }
 
@@ -75,21 +75,21 @@ public final class StaleEpochScenario {
   private void writeBehindUnappliedSplit() {
     RegionHeartbeatRequest right = cluster.pd().locate(LAST);
     long regionId = right.getRegion().getId();
-    int old = cluster.indexOf(right.getLeader().getStoreId());
+    int oldLeader = cluster.indexOf(right.getLeader().getStoreId());
     for (int store = 0; store < STORES; store++) {
-      if (store != old) {
-        cluster.network().cut(cluster.storeId(store), cluster.storeId(old));
+      if (store != oldLeader) {
+        cluster.network().cut(cluster.storeId(store), cluster.storeId(oldLeader));
       }
     }
-    split(old, right.getRegion(), "q".getBytes(StandardCharsets.UTF_8));
+    split(oldLeader, right.getRegion(), "q".getBytes(StandardCharsets.UTF_8));
     cluster.runNanos(SECOND / 10);
-    cluster.crash(old);
+    cluster.crash(oldLeader);
     script.await(() -> leaderOf(regionId) >= 0);
-    int next = leaderOf(regionId);
-    Peer peer = cluster.store(next).region(regionId).orElseThrow().peer();
-    requireRefused(
+    int newLeader = leaderOf(regionId);
+    Peer peer = cluster.store(newLeader).region(regionId).orElseThrow().peer();
+    assertEpochNotMatch(
         "a write behind a split",
-        script.write(next, right.toBuilder().setLeader(peer).build(), LAST));
+        script.write(newLeader, right.toBuilder().setLeader(peer).build(), LAST));
   }
 
   private int leaderOf(long regionId) {
@@ -102,14 +102,14 @@ public final class StaleEpochScenario {
     return -1;
   }
 
-  private void split(int store, Region region, byte[] at) {
-    cluster.store(store).splitRegion(region.getId(), region.getRegionEpoch(), List.of(at));
+  private void split(int store, Region region, byte[] splitKey) {
+    cluster.store(store).splitRegion(region.getId(), region.getRegionEpoch(), List.of(splitKey));
   }
 
-  private void requireRefused(String what, CompletableFuture<?> call) {
+  private void assertEpochNotMatch(String description, CompletableFuture<?> call) {
     cluster.runUntil(call::isDone, SECOND);
-    assertThat(call).as(what).isCompletedExceptionally();
+    assertThat(call).as(description).isCompletedExceptionally();
     Error error = ((RegionErrorException) call.exceptionNow()).error();
-    assertThat(error.getEpochNotMatch().getCurrentRegionsList()).as(what).isNotEmpty();
+    assertThat(error.getEpochNotMatch().getCurrentRegionsList()).as(description).isNotEmpty();
   }
 }

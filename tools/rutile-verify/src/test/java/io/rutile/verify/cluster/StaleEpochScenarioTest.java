@@ -4,7 +4,7 @@ import static io.rutile.base.mutant.Mutations.replaceBody;
 import static io.rutile.base.mutant.Mutations.returnBoolean;
 
 import io.rutile.base.mutant.Mutant;
-import io.rutile.base.mutant.SeedHunt;
+import io.rutile.base.mutant.MutantRunner;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -23,8 +23,9 @@ class StaleEpochScenarioTest {
   /** Each of the three epoch checks is the only defense in some case. */
   @Test
   void everySkippedEpochCheckIsCaught() throws ReflectiveOperationException {
-    new SeedHunt(StaleEpochScenario.class, ClusterViolation.class, UNDER_TEST, 1, TIMEOUT_SECONDS)
-        .catchAll(
+    new MutantRunner(
+            StaleEpochScenario.class, ClusterViolation.class, UNDER_TEST, 1, TIMEOUT_SECONDS)
+        .assertAllCaught(
             "EpochMutants",
             List.of(
                 new Mutant(

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class StallChecks {
   private final SimCluster cluster;
   private final Map<String, CompletableFuture<?>> writes = new LinkedHashMap<>();
-  private final Map<Long, Long> marks = new LinkedHashMap<>();
+  private final Map<Long, Long> targetIndexes = new LinkedHashMap<>();
 
   StallChecks(SimCluster cluster) {
     this.cluster = cluster;
@@ -42,16 +42,17 @@ final class StallChecks {
   }
 
   void requireDisjointRanges(int store) {
-    List<Region> regions = stored(store).stream().map(RegionLocalState::getRegion).toList();
+    List<Region> regions =
+        liveRegionStates(store).stream().map(RegionLocalState::getRegion).toList();
     for (int i = 0; i < regions.size(); i++) {
-      Region one = regions.get(i);
+      Region region = regions.get(i);
       for (Region other : regions.subList(0, i)) {
         if (Bytes.overlap(
-            one.getStartKey().toByteArray(),
-            one.getEndKey().toByteArray(),
+            region.getStartKey().toByteArray(),
+            region.getEndKey().toByteArray(),
             other.getStartKey().toByteArray(),
             other.getEndKey().toByteArray())) {
-          throw violation("regions " + one.getId() + " and " + other.getId() + " overlap");
+          throw violation("regions " + region.getId() + " and " + other.getId() + " overlap");
         }
       }
     }
@@ -61,10 +62,10 @@ final class StallChecks {
    * Records the index that each region's replicas have to reach. A fixed target is needed because
    * log GC keeps adding entries.
    */
-  void markProgress() {
+  void recordTargetIndexes() {
     for (int store = 0; store < cluster.size(); store++) {
       for (RegionStatus status : cluster.store(store).regions()) {
-        marks.merge(status.region().getId(), status.appliedIndex(), Math::max);
+        targetIndexes.merge(status.region().getId(), status.appliedIndex(), Math::max);
       }
     }
   }
@@ -73,7 +74,7 @@ final class StallChecks {
    * Describes what has not recovered, or returns null if every replica is complete and none is
    * stale.
    */
-  @Nullable String unsettled() {
+  @Nullable String findUnrecovered() {
     byte[] key = Bytes.EMPTY;
     do {
       RegionHeartbeatRequest report = cluster.pd().locate(key);
@@ -86,7 +87,7 @@ final class StallChecks {
       key = report.getRegion().getEndKey().toByteArray();
     } while (key.length > 0);
     for (int store = 0; store < cluster.size(); store++) {
-      for (RegionLocalState state : stored(store)) {
+      for (RegionLocalState state : liveRegionStates(store)) {
         Region region = state.getRegion();
         if (state.getState() != PeerState.Normal || !isCurrent(region)) {
           return "a stale record of region " + region.getId() + " is left";
@@ -102,7 +103,7 @@ final class StallChecks {
         .flatMap(write ->
             Stream.of(write.getKey(), write.getKey().substring(0, 1))
                 .map(written ->
-                    difference(written, write.getValue().state() == Future.State.SUCCESS)))
+                    findMismatch(written, write.getValue().state() == Future.State.SUCCESS)))
         .filter(Objects::nonNull)
         .findFirst()
         .orElse(null);
@@ -114,18 +115,20 @@ final class StallChecks {
   }
 
   private boolean hasCaughtUp(Region region) {
-    long mark = marks.getOrDefault(region.getId(), Long.MAX_VALUE);
+    long targetIndex = targetIndexes.getOrDefault(region.getId(), Long.MAX_VALUE);
     for (Peer peer : region.getPeersList()) {
       RegionStatus status =
           cluster.store(cluster.indexOf(peer.getStoreId())).region(region.getId()).orElse(null);
-      if (status == null || status.appliedIndex() < mark || !status.region().equals(region)) {
+      if (status == null
+          || status.appliedIndex() < targetIndex
+          || !status.region().equals(region)) {
         return false;
       }
     }
     return true;
   }
 
-  private @Nullable String difference(String key, boolean acknowledged) {
+  private @Nullable String findMismatch(String key, boolean acknowledged) {
     byte[] bytes = key.getBytes(UTF_8);
     Set<String> values = new HashSet<>();
     for (Peer peer : cluster.pd().locate(bytes).getRegion().getPeersList()) {
@@ -146,7 +149,7 @@ final class StallChecks {
         .orElse(null);
   }
 
-  private List<RegionLocalState> stored(int store) {
+  private List<RegionLocalState> liveRegionStates(int store) {
     return LocalRecords.regionStates(cluster.engine(store)).stream()
         .filter(state -> state.getState() != PeerState.Tombstone)
         .toList();
@@ -161,11 +164,11 @@ final class StallChecks {
             status.hibernating() ? " hibernated" : "");
   }
 
-  IllegalStateException violation(String what) {
-    StringBuilder text = new StringBuilder(what);
+  IllegalStateException violation(String message) {
+    StringBuilder text = new StringBuilder(message);
     for (int store = 0; store < cluster.size(); store++) {
       text.append("\nstore ").append(store).append(':');
-      for (RegionLocalState state : stored(store)) {
+      for (RegionLocalState state : liveRegionStates(store)) {
         Region region = state.getRegion();
         text.append(
             "%n  %d [%s,%s) v%d %s"

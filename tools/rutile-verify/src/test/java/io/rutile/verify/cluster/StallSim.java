@@ -38,7 +38,7 @@ final class StallSim {
   private static final Logger LOG = LoggerFactory.getLogger(StallSim.class);
   private static final long SECOND = 1_000_000_000L;
   private static final int STORES = 3;
-  private static final int SLOW = 2;
+  private static final int SLOW_STORE = 2;
   private static final int ROUNDS = 3;
   private static final int STEPS = 300;
   private static final int RECOVERY_SECONDS = 300;
@@ -88,7 +88,7 @@ final class StallSim {
     StallSim sim = new StallSim(seed, directory);
     for (int round = 0; round < ROUNDS; round++) {
       sim.replicate();
-      sim.disturb();
+      sim.runWithFaults();
       sim.recover();
     }
     sim.cluster.close();
@@ -105,18 +105,21 @@ final class StallSim {
    * Each round picks its own mix of events, since a rare sequence occurs only if most other events
    * are absent.
    */
-  private void disturb() {
+  private void runWithFaults() {
     List<String> threads = List.of(pick(THREADS), pick(THREADS), pick(THREADS));
     List<Runnable> mix = new ArrayList<>();
-    add(mix, List.of(10, 20), this::split);
-    add(mix, List.of(20, 60), this::merge);
-    add(mix, List.of(20), () -> addPeer(anyRegion().getRegion()));
-    add(mix, List.of(0, 2, 6), this::removePeer);
-    add(mix, List.of(0, 5), this::transferLeader);
-    add(mix, List.of(2, 5), () -> stall(SLOW, pick(threads), 20));
-    add(mix, List.of(0, 30), () -> stall(random.nextInt(8) == 0 ? 1 : SLOW, pick(THREADS), 2));
-    add(mix, List.of(0, 2), this::isolate);
-    add(mix, List.of(0, 0, 1), this::crash);
+    addWeighted(mix, List.of(10, 20), this::split);
+    addWeighted(mix, List.of(20, 60), this::merge);
+    addWeighted(mix, List.of(20), () -> addPeer(anyRegion().getRegion()));
+    addWeighted(mix, List.of(0, 2, 6), this::removePeer);
+    addWeighted(mix, List.of(0, 5), this::transferLeader);
+    addWeighted(mix, List.of(2, 5), () -> stall(SLOW_STORE, pick(threads), 20));
+    addWeighted(
+        mix,
+        List.of(0, 30),
+        () -> stall(random.nextInt(8) == 0 ? 1 : SLOW_STORE, pick(THREADS), 2));
+    addWeighted(mix, List.of(0, 2), this::isolate);
+    addWeighted(mix, List.of(0, 0, 1), this::crash);
     cluster.network().delaySnapshots(pick(List.of(0L, 0L, 5 * SECOND)));
     for (int step = 0; step < STEPS; step++) {
       pick(mix).run();
@@ -124,11 +127,11 @@ final class StallSim {
       write(pick(KEYS));
       cluster.runNanos(SECOND / 50);
       repairUntil(cluster.clock().monotonicNanos());
-      checks.requireDisjointRanges(SLOW);
+      checks.requireDisjointRanges(SLOW_STORE);
     }
   }
 
-  private void add(List<Runnable> mix, List<Integer> weights, Runnable action) {
+  private void addWeighted(List<Runnable> mix, List<Integer> weights, Runnable action) {
     for (int i = pick(weights); i > 0; i--) {
       mix.add(action);
     }
@@ -138,39 +141,39 @@ final class StallSim {
     repairUntil(Long.MAX_VALUE);
     cluster.network().heal();
     for (int seconds = 0; ; seconds += 2) {
-      checks.markProgress();
+      checks.recordTargetIndexes();
       cluster.runNanos(2 * SECOND);
-      checks.requireDisjointRanges(SLOW);
-      String unsettled = checks.unsettled();
-      if (unsettled == null) {
+      checks.requireDisjointRanges(SLOW_STORE);
+      String problem = checks.findUnrecovered();
+      if (problem == null) {
         return;
       }
       if (seconds >= RECOVERY_SECONDS) {
-        throw checks.violation(unsettled);
+        throw checks.violation(problem);
       }
     }
   }
 
   // Faults.
 
-  private void stall(int store, String thread, int secondsMax) {
+  private void stall(int store, String thread, int maxSeconds) {
     SimLatency latency = cluster.latency(store);
     latency.stall(thread);
     repairWithin(
-        secondsMax, "stall of " + thread + " on store " + store, () -> latency.resume(thread));
+        maxSeconds, "stall of " + thread + " on store " + store, () -> latency.resume(thread));
   }
 
   private void isolate() {
-    for (int other = 0; other < SLOW; other++) {
-      cluster.network().cutBoth(cluster.storeId(SLOW), cluster.storeId(other));
+    for (int other = 0; other < SLOW_STORE; other++) {
+      cluster.network().cutBoth(cluster.storeId(SLOW_STORE), cluster.storeId(other));
     }
     repairWithin(6, "partition", cluster.network()::heal);
   }
 
   private void crash() {
     LOG.info("crashing the slow store");
-    cluster.crash(SLOW);
-    cluster.start(SLOW);
+    cluster.crash(SLOW_STORE);
+    cluster.start(SLOW_STORE);
   }
 
   private void repairWithin(int seconds, String fault, Runnable repair) {
@@ -197,31 +200,32 @@ final class StallSim {
    * that was applied out of order.
    */
   private void write(String key) {
-    RegionHeartbeatRequest at = cluster.pd().locate(key.getBytes(UTF_8));
-    if (at == null) {
+    RegionHeartbeatRequest location = cluster.pd().locate(key.getBytes(UTF_8));
+    if (location == null) {
       return;
     }
     String unique = key + writes++;
     byte[] value = unique.getBytes(UTF_8);
     Context context =
         Context.newBuilder()
-            .setRegionId(at.getRegion().getId())
-            .setRegionEpoch(at.getRegion().getRegionEpoch())
-            .setPeer(at.getLeader())
+            .setRegionId(location.getRegion().getId())
+            .setRegionEpoch(location.getRegion().getRegionEpoch())
+            .setPeer(location.getLeader())
             .build();
     List<Modify> puts =
         List.of(
             new Modify.Put(Cf.DEFAULT, key.getBytes(UTF_8), value),
             new Modify.Put(Cf.DEFAULT, value, value));
-    checks.onWrite(unique, leader(at).propose(RegionContext.of(context), WriteBatchData.of(puts)));
+    checks.onWrite(
+        unique, leader(location).propose(RegionContext.of(context), WriteBatchData.of(puts)));
   }
 
   private void split() {
     byte[] key = pick(KEYS).getBytes(UTF_8);
-    RegionHeartbeatRequest at = cluster.pd().locate(key);
-    if (at != null) {
-      Region region = at.getRegion();
-      var _ = leader(at).splitRegion(region.getId(), region.getRegionEpoch(), List.of(key));
+    RegionHeartbeatRequest location = cluster.pd().locate(key);
+    if (location != null) {
+      Region region = location.getRegion();
+      var _ = leader(location).splitRegion(region.getId(), region.getRegionEpoch(), List.of(key));
     }
   }
 
@@ -232,7 +236,9 @@ final class StallSim {
       boolean intoLeft = random.nextBoolean();
       Merge.Builder merge = Merge.newBuilder().setTarget(intoLeft ? left : next.getRegion());
       Region source = intoLeft ? next.getRegion() : left;
-      cluster.pd().order(source.getId(), RegionHeartbeatResponse.newBuilder().setMerge(merge));
+      cluster
+          .pd()
+          .sendOperator(source.getId(), RegionHeartbeatResponse.newBuilder().setMerge(merge));
     }
   }
 
@@ -243,11 +249,12 @@ final class StallSim {
       if (peer == null) {
         Peer.Builder learner =
             Peer.newBuilder().setId(cluster.pd().allocId()).setStoreId(cluster.storeId(store));
-        change(region, ConfChangeType.AddLearnerNode, learner.setRole(PeerRole.Learner).build());
+        changePeer(
+            region, ConfChangeType.AddLearnerNode, learner.setRole(PeerRole.Learner).build());
         return;
       }
       if (peer.getRole() == PeerRole.Learner) {
-        change(region, ConfChangeType.AddNode, peer);
+        changePeer(region, ConfChangeType.AddNode, peer);
         return;
       }
     }
@@ -255,21 +262,27 @@ final class StallSim {
 
   private void removePeer() {
     Region region = anyRegion().getRegion();
-    Peer peer = checks.peerOn(SLOW, region);
+    Peer peer = checks.peerOn(SLOW_STORE, region);
     if (peer != null) {
-      change(region, ConfChangeType.RemoveNode, peer);
+      changePeer(region, ConfChangeType.RemoveNode, peer);
     }
   }
 
-  private void change(Region region, ConfChangeType type, Peer peer) {
+  private void changePeer(Region region, ConfChangeType type, Peer peer) {
     ChangePeer.Builder change = ChangePeer.newBuilder().setChangeType(type).setPeer(peer);
-    cluster.pd().order(region.getId(), RegionHeartbeatResponse.newBuilder().setChangePeer(change));
+    cluster
+        .pd()
+        .sendOperator(region.getId(), RegionHeartbeatResponse.newBuilder().setChangePeer(change));
   }
 
   private void transferLeader() {
     Region region = anyRegion().getRegion();
-    TransferLeader.Builder to = TransferLeader.newBuilder().setPeer(pick(region.getPeersList()));
-    cluster.pd().order(region.getId(), RegionHeartbeatResponse.newBuilder().setTransferLeader(to));
+    TransferLeader.Builder transfer =
+        TransferLeader.newBuilder().setPeer(pick(region.getPeersList()));
+    cluster
+        .pd()
+        .sendOperator(
+            region.getId(), RegionHeartbeatResponse.newBuilder().setTransferLeader(transfer));
   }
 
   private RegionHeartbeatRequest anyRegion() {

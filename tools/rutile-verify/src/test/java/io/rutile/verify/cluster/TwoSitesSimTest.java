@@ -15,39 +15,39 @@ import org.junit.jupiter.api.Test;
 /** Runs seeds of {@link TwoSitesSim}; {@code -Drutile.seed=N} repeats one. */
 class TwoSitesSimTest {
   static final int FAULT_SECONDS = 240;
-  private static final int FEW = 3;
-  private static final int MANY = 40;
+  private static final int QUICK_SEEDS = 3;
+  private static final int NIGHTLY_SEEDS = 40;
 
   @Test
   void theSecondDataCenterKeepsEveryGuaranteedWrite() {
-    run("TwoSitesSim", SeedRange.of(FEW), 1);
+    run("TwoSitesSim", SeedRange.of(QUICK_SEEDS), 1);
   }
 
   @Test
   @Tag("night")
   void theSecondDataCenterKeepsEveryGuaranteedWriteForManySeeds() {
-    run("TwoSitesSimNight", SeedRange.nightly(MANY, Duration.ofMinutes(5)), 4);
+    run("TwoSitesSimNight", SeedRange.nightly(NIGHTLY_SEEDS, Duration.ofMinutes(5)), 4);
   }
 
-  private static void run(String name, SeedRange seeds, int statesMin) {
+  private static void run(String name, SeedRange seeds, int minStates) {
     List<TwoSitesSim.Outcome> outcomes = new ArrayList<>();
-    Set<DRAutoSyncState> ends = EnumSet.noneOf(DRAutoSyncState.class);
+    Set<DRAutoSyncState> endStates = EnumSet.noneOf(DRAutoSyncState.class);
     seeds.forEach(
         seed -> {
           outcomes.add(TwoSitesSim.run(seed, FAULT_SECONDS));
-          ends.add(outcomes.getLast().end());
+          endStates.add(outcomes.getLast().end());
         },
-        () -> ends.size() >= statesMin);
+        () -> endStates.size() >= minStates);
     int writes = outcomes.stream().mapToInt(TwoSitesSim.Outcome::writes).sum();
-    int promised = outcomes.stream().mapToInt(TwoSitesSim.Outcome::promised).sum();
+    int promised = outcomes.stream().mapToInt(TwoSitesSim.Outcome::guaranteed).sum();
     System.out.printf(
         "RESULT %s seeds=%d writes=%d promised=%d lost=0 ends=%s%n",
-        name, outcomes.size(), writes, promised, ends);
+        name, outcomes.size(), writes, promised, endStates);
     if (!SeedRange.isReplay()) {
       assertThat(promised).isPositive();
-      assertThat(ends)
+      assertThat(endStates)
           .as("states in which the first data center was lost")
-          .hasSizeGreaterThanOrEqualTo(statesMin);
+          .hasSizeGreaterThanOrEqualTo(minStates);
     }
   }
 }

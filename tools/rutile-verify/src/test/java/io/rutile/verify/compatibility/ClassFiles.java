@@ -17,14 +17,14 @@ final class ClassFiles {
   static Map<String, byte[]> ofModuleWith(Class<?> member) throws Exception {
     Path module = Path.of(member.getProtectionDomain().getCodeSource().getLocation().toURI());
     if (Files.isDirectory(module)) {
-      return below(module);
+      return readAll(module);
     }
     try (FileSystem jar = FileSystems.newFileSystem(module)) {
-      return below(jar.getPath("/"));
+      return readAll(jar.getPath("/"));
     }
   }
 
-  private static Map<String, byte[]> below(Path root) throws IOException {
+  private static Map<String, byte[]> readAll(Path root) throws IOException {
     Map<String, byte[]> classes = new TreeMap<>();
     try (Stream<Path> files = Files.walk(root.resolve("io/rutile"))) {
       for (Path file : files.filter(path -> path.toString().endsWith(".class")).toList()) {

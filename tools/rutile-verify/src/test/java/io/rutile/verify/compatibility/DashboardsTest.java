@@ -46,7 +46,7 @@ class DashboardsTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
   /** Alerts that have no series on a healthy store, with the reason. */
-  private static final Map<String, String> SILENT =
+  private static final Map<String, String> ALERTS_WITHOUT_SERIES =
       Map.of(
           "TiDB_tikvclient_gc_action_fail", "TiDB has this metric",
           "TiKV_thread_apply_worker_cpu_seconds",
@@ -57,14 +57,14 @@ class DashboardsTest {
           "PD_etcd_network_peer_latency", "needs several PD members, as in EtcdClientTest");
 
   /** The directory of the dashboard and alerts that ship with Rutile. */
-  private static final Path OWN = Path.of("../../metrics");
+  private static final Path BUNDLED_DIRECTORY = Path.of("../../metrics");
 
   private static final Pattern SELECTOR = Pattern.compile("\\b[a-z]+_[a-z0-9_]+\\{[^{}]*}");
 
   /**
    * Series that the bundled dashboard and alerts query, but that a healthy cluster does not export.
    */
-  private static final Set<String> RARE =
+  private static final Set<String> RARE_SERIES =
       Set.of(
           "pd_schedule_operators_count{}",
           "tikv_scheduler_too_busy_total{}",
@@ -106,7 +106,7 @@ class DashboardsTest {
 
   @AfterAll
   static void stop() throws Exception {
-    assertThat(node.fatal).isEmpty();
+    assertThat(node.fatalErrors).isEmpty();
     node.close();
   }
 
@@ -114,13 +114,13 @@ class DashboardsTest {
   private static void scrape() throws IOException {
     series =
         Stream.of("http://" + node.store.statusAddress(), node.pd.clientUrl())
-            .flatMap(server -> page(server + "/metrics").lines())
+            .flatMap(server -> fetch(server + "/metrics").lines())
             .filter(line -> !line.startsWith("#"))
             .map(line -> parse(line))
             .toList();
   }
 
-  private static String page(String url) {
+  private static String fetch(String url) {
     try (HttpClient http = HttpClient.newHttpClient()) {
       HttpRequest request = HttpRequest.newBuilder(URI.create(url)).build();
       return http.send(request, HttpResponse.BodyHandlers.ofString()).body();
@@ -149,44 +149,44 @@ class DashboardsTest {
 
   private static void checkAlerts() throws IOException {
     scrape();
-    List<String> silent = new ArrayList<>();
+    List<String> missing = new ArrayList<>();
     for (String line : lines("alerts.txt")) {
       String[] parts = line.split(" ");
       for (int i = 1; i < parts.length; i++) {
         if (!isExported(parts[i])) {
-          silent.add(parts[0]);
+          missing.add(parts[0]);
         }
       }
     }
-    assertThat(silent).containsExactlyInAnyOrderElementsOf(SILENT.keySet());
+    assertThat(missing).containsExactlyInAnyOrderElementsOf(ALERTS_WITHOUT_SERIES.keySet());
   }
 
   private static boolean isExported(String selector) {
     String name = selector.replaceFirst("\\{.*", "");
     return series.stream()
-        .filter(one -> one.name().equals(name))
-        .anyMatch(one ->
+        .filter(candidate -> candidate.name().equals(name))
+        .anyMatch(candidate ->
             LABEL
                 .matcher(selector)
                 .results()
-                .allMatch(wanted -> {
-                  String value = one.labels().getOrDefault(wanted.group(1), "");
-                  return wanted.group(2).equals("=~")
-                      ? value.matches(wanted.group(3))
-                      : value.equals(wanted.group(3));
+                .allMatch(label -> {
+                  String value = candidate.labels().getOrDefault(label.group(1), "");
+                  return label.group(2).equals("=~")
+                      ? value.matches(label.group(3))
+                      : value.equals(label.group(3));
                 }));
   }
 
   @Test
   void bundledDashboardAndAlertsQueryExportedSeries() {
-    await().atMost(TIMEOUT).untilAsserted(DashboardsTest::checkOwn);
+    await().atMost(TIMEOUT).untilAsserted(DashboardsTest::checkBundled);
   }
 
-  private static void checkOwn() throws IOException {
+  private static void checkBundled() throws IOException {
     scrape();
-    Set<String> silent = new TreeSet<>();
+    Set<String> missing = new TreeSet<>();
     for (String file : List.of("rutile.json", "rutile.rules.yml")) {
-      String text = Files.readString(OWN.resolve(file)).replace("\\\"", "\"");
+      String text = Files.readString(BUNDLED_DIRECTORY.resolve(file)).replace("\\\"", "\"");
       List<String> selectors =
           SELECTOR
               .matcher(text.replaceAll("(, )?(instance|job)=~?\"[^\"]*\"", ""))
@@ -194,9 +194,9 @@ class DashboardsTest {
               .map(found -> found.group())
               .toList();
       assertThat(selectors).as(file).hasSizeGreaterThan(10);
-      selectors.stream().filter(selector -> !isExported(selector)).forEach(silent::add);
+      selectors.stream().filter(selector -> !isExported(selector)).forEach(missing::add);
     }
-    assertThat(silent).isSubsetOf(RARE);
+    assertThat(missing).isSubsetOf(RARE_SERIES);
   }
 
   @Test
@@ -218,8 +218,8 @@ class DashboardsTest {
   private static void checkDashboards() throws IOException {
     scrape();
     Set<String> names = new TreeSet<>();
-    series.forEach(one -> names.add(one.name()));
-    List<String> boards =
+    series.forEach(candidate -> names.add(candidate.name()));
+    List<String> dashboards =
         List.of(
             "tikv_details",
             "tikv_summary",
@@ -229,19 +229,19 @@ class DashboardsTest {
             "performance_read",
             "performance_write",
             "pd");
-    int[] queried = new int[boards.size()];
-    int[] exported = new int[boards.size()];
+    int[] queried = new int[dashboards.size()];
+    int[] exported = new int[dashboards.size()];
     for (String line : lines("dashboards.txt")) {
       String[] parts = line.split(" ");
       for (String number : parts[1].split(",")) {
-        int board = Integer.parseInt(number) - 1;
-        queried[board]++;
-        exported[board] += names.contains(parts[0]) ? 1 : 0;
+        int dashboard = Integer.parseInt(number) - 1;
+        queried[dashboard]++;
+        exported[dashboard] += names.contains(parts[0]) ? 1 : 0;
       }
     }
     StringBuilder table = new StringBuilder("| dashboard | exported | total |\n|---|---|---|\n");
     for (int i = 0; i < queried.length; i++) {
-      table.append("| ").append(boards.get(i)).append(" | ").append(exported[i]);
+      table.append("| ").append(dashboards.get(i)).append(" | ").append(exported[i]);
       table.append(" | ").append(queried[i]).append(" |\n");
     }
     checkTable(table.toString());
@@ -259,11 +259,12 @@ class DashboardsTest {
     List<String> found = table.lines().toList();
     assertThat(listed).hasSameSizeAs(found);
     for (int i = 2; i < found.size(); i++) {
-      String[] manual = listed.get(i).split(" \\| ");
-      String[] store = found.get(i).split(" \\| ");
-      assertThat(store[0]).isEqualTo(manual[0]);
-      assertThat(store[2]).isEqualTo(manual[2]);
-      assertThat(Integer.parseInt(store[1])).isGreaterThanOrEqualTo(Integer.parseInt(manual[1]));
+      String[] documented = listed.get(i).split(" \\| ");
+      String[] actual = found.get(i).split(" \\| ");
+      assertThat(actual[0]).isEqualTo(documented[0]);
+      assertThat(actual[2]).isEqualTo(documented[2]);
+      assertThat(Integer.parseInt(actual[1]))
+          .isGreaterThanOrEqualTo(Integer.parseInt(documented[1]));
     }
   }
 

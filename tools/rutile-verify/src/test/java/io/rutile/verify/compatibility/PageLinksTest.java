@@ -26,8 +26,9 @@ class PageLinksTest {
     List<Path> pages = pages();
     for (Path page : pages) {
       for (MatchResult link : LINK.matcher(Files.readString(page)).results().toList()) {
-        Path to = link.group(1).isEmpty() ? page : page.resolveSibling(link.group(1));
-        if (!Files.exists(to) || link.group(2) != null && !headings(to).contains(link.group(2))) {
+        Path target = link.group(1).isEmpty() ? page : page.resolveSibling(link.group(1));
+        if (!Files.exists(target)
+            || link.group(2) != null && !headings(target).contains(link.group(2))) {
           broken.add(page + ": " + link.group());
         }
       }

@@ -65,19 +65,19 @@ record PublicApi(SortedMap<String, SortedSet<String>> types) {
   }
 
   /** The changes since {@code released} that can break an application written for it. */
-  List<String> breaksSince(PublicApi released) {
+  List<String> breakingChangesSince(PublicApi released) {
     List<String> breaks = new ArrayList<>();
     released.types.forEach((type, before) -> {
-      Set<String> now = types.get(type);
-      if (now == null) {
+      Set<String> current = types.get(type);
+      if (current == null) {
         breaks.add(type + " was removed");
         return;
       }
       before.stream()
-          .filter(signature -> !signature.startsWith(REQUIRES) && !now.contains(signature))
+          .filter(signature -> !signature.startsWith(REQUIRES) && !current.contains(signature))
           .forEach(signature -> breaks.add(type + " lost: " + signature));
       if (before.contains(EXTENSIBLE)) {
-        now.stream()
+        current.stream()
             .filter(signature -> signature.startsWith(REQUIRES) && !before.contains(signature))
             .forEach(signature -> breaks.add(type + " now " + signature));
       }
@@ -130,7 +130,10 @@ record PublicApi(SortedMap<String, SortedSet<String>> types) {
     for (Method method : owner.getDeclaredMethods()) {
       int modifiers = method.getModifiers();
       boolean inherited = owner == type || !owner.isInterface() || !Modifier.isStatic(modifiers);
-      if (inherited && isAccessible(modifiers) && !method.isSynthetic() && !isOfObject(method)) {
+      if (inherited
+          && isAccessible(modifiers)
+          && !method.isSynthetic()
+          && !isObjectMethod(method)) {
         String result = name(method.getGenericReturnType());
         signatures.add(prefix(modifiers) + method.getName() + parameters(method) + ": " + result);
       }
@@ -174,11 +177,11 @@ record PublicApi(SortedMap<String, SortedSet<String>> types) {
     return type.getTypeName().replaceAll("\\bjava\\.(?:[a-z]+\\.)+", "");
   }
 
-  private static boolean isOfObject(Method method) {
+  private static boolean isObjectMethod(Method method) {
     return Arrays.stream(Object.class.getMethods())
-        .anyMatch(own ->
-            own.getName().equals(method.getName())
-                && Arrays.equals(own.getParameterTypes(), method.getParameterTypes()));
+        .anyMatch(objectMethod ->
+            objectMethod.getName().equals(method.getName())
+                && Arrays.equals(objectMethod.getParameterTypes(), method.getParameterTypes()));
   }
 
   private static boolean isJdk(Class<?> type) {

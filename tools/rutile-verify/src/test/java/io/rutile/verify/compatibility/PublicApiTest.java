@@ -62,24 +62,24 @@ class PublicApiTest {
     PublicApi released = PublicApi.parse(Files.readAllLines(list));
 
     assertThat(released.types()).isNotEmpty();
-    assertThat(current.breaksSince(released)).as("changes that break %s", list).isEmpty();
+    assertThat(current.breakingChangesSince(released)).as("changes that break %s", list).isEmpty();
   }
 
   @Test
   void removalsAndNewAbstractMethodsAreBreakingChanges() {
-    assertThat(breaks(Released.class, Broken.class))
+    assertThat(breakingChanges(Released.class, Broken.class))
         .containsExactlyInAnyOrder(
             "Api lost: extends Runnable", "Api lost: size(): int", "Api now requires clear()");
   }
 
   @Test
   void additionsAndNewDefaultMethodsAreCompatible() {
-    assertThat(breaks(Released.class, Extended.class)).isEmpty();
+    assertThat(breakingChanges(Released.class, Extended.class)).isEmpty();
   }
 
   /** Compares two types as if they were two versions of the same type. */
-  private static List<String> breaks(Class<?> before, Class<?> after) {
-    return renamed(after).breaksSince(PublicApi.parse(renamed(before).lines()));
+  private static List<String> breakingChanges(Class<?> before, Class<?> after) {
+    return renamed(after).breakingChangesSince(PublicApi.parse(renamed(before).lines()));
   }
 
   private static PublicApi renamed(Class<?> type) {

@@ -69,14 +69,14 @@ class ReferencePagesTest {
 
   @Test
   void everyRpcThatChangesDataHasARowInThePairTable() throws Exception {
-    List<String> changing = new ArrayList<>();
-    RpcReference.overriddenMethods()
+    List<String> mutatingRpcs = new ArrayList<>();
+    RpcReference.servedRpcs()
         .forEach((service, rpcs) ->
             rpcs.stream()
-                .filter(rpc -> !RpcReference.isOutsideStores(service))
+                .filter(rpc -> !RpcReference.isPdOrDiagnosticsService(service))
                 .filter(rpc -> !PairsReference.changesNoRows(service, rpc))
-                .forEach(changing::add));
-    assertThat(changing)
+                .forEach(mutatingRpcs::add));
+    assertThat(mutatingRpcs)
         .as("RPCs of a store: name each in a Change, or in PairsReference if it changes no rows")
         .hasSameElementsAs(Stream.of(Change.values()).flatMap(row -> row.rpcs().stream()).toList());
   }
@@ -190,8 +190,8 @@ class ReferencePagesTest {
       subcommands.forEach(subcommand -> describe(subcommand, page));
     } else if (!subcommands.isEmpty()) {
       page.append("\n| subcommand | description |\n|---|---|\n");
-      subcommands.forEach(
-          one -> page.append(row("`" + one.getCommandName() + "`", summary(one.getCommandSpec()))));
+      subcommands.forEach(child ->
+          page.append(row("`" + child.getCommandName() + "`", summary(child.getCommandSpec()))));
     }
   }
 
@@ -207,7 +207,7 @@ class ReferencePagesTest {
 
   /** The status routes of a store, built on stubs that are never called. */
   private static Router statusRoutes() {
-    OnlineConfig none =
+    OnlineConfig stubConfig =
         new OnlineConfig() {
           @Override
           public Object tree() {
@@ -237,11 +237,12 @@ class ReferencePagesTest {
         };
     MetricRegistry metrics = new MetricRegistry();
     Router router =
-        new StatusRoutes(metrics, new Readiness(), none, id -> Optional.empty(), () -> "").router();
+        new StatusRoutes(metrics, new Readiness(), stubConfig, id -> Optional.empty(), () -> "")
+            .router();
     new ScrubRoutes(() -> null).addTo(router);
     new MetadataRoute(null, Clock.system()).addTo(router);
     LoadSampler load = new LoadSampler(Clock.system(), metrics);
-    new DashboardRoutes(Clock.system(), load, none, Map::of, Optional::empty, () -> null)
+    new DashboardRoutes(Clock.system(), load, stubConfig, Map::of, Optional::empty, () -> null)
         .addTo(router);
     return router;
   }

@@ -46,7 +46,7 @@ final class ReleaseData {
     return changes;
   }
 
-  static SortedMap<Bytes, Bytes> after(String prefix, Round last) {
+  static SortedMap<Bytes, Bytes> dataAfter(String prefix, Round last) {
     SortedMap<Bytes, Bytes> data = new TreeMap<>();
     for (int i = 0; i <= last.ordinal(); i++) {
       changes(prefix, Round.values()[i])

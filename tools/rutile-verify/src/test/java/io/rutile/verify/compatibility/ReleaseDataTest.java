@@ -59,19 +59,19 @@ class ReleaseDataTest {
         Connections cluster = new Connections(node.pd.clientUrl())) {
       Rutile db = cluster.db();
       assertThat(Connections.withRetries(() -> read(db.raw().scan(prefix(ReleaseData.RAW)))))
-          .isEqualTo(ReleaseData.after(ReleaseData.RAW, Round.RAFT_LOG_ONLY));
+          .isEqualTo(ReleaseData.dataAfter(ReleaseData.RAW, Round.RAFT_LOG_ONLY));
       for (Round round : Round.values()) {
         long ts =
             db.raw().get(Bytes.of(ReleaseData.TIMESTAMP + round.ordinal())).orElseThrow().toLong();
         assertThat(db.timestamp()).isGreaterThan(ts);
         assertThat(read(db.snapshot(ts).scan(prefix(ReleaseData.TXN))))
             .as("after round %s", round)
-            .isEqualTo(ReleaseData.after(ReleaseData.TXN, round));
+            .isEqualTo(ReleaseData.dataAfter(ReleaseData.TXN, round));
       }
       Bytes key = Bytes.of(ReleaseData.TXN + 1);
       db.update(txn -> txn.put(key, key));
       assertThat(db.snapshot().get(key)).contains(key);
-      assertThat(node.fatal).isEmpty();
+      assertThat(node.fatalErrors).isEmpty();
     }
   }
 

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  * {@code compatibility-notes.txt}.
  */
 final class RpcReference {
-  private static final Set<String> TABLES =
+  private static final Set<String> HANDLER_TABLES =
       Set.of("io.rutile.server.service.Commands", "io.rutile.importer.service.ImportSstService");
   private static final String PARTLY = "partly: ";
 
@@ -66,7 +66,7 @@ final class RpcReference {
   /**
    * Whether a service is served only by PD, or is the diagnostics service that every server has.
    */
-  static boolean isOutsideStores(String service) {
+  static boolean isPdOrDiagnosticsService(String service) {
     List<String> listed = List.copyOf(SERVICES.keySet());
     return listed.indexOf(service) >= listed.indexOf("pdpb.PD")
         || Set.of("pdmetapb.PdPeer", "diagnosticspb.Diagnostics").contains(service);
@@ -74,7 +74,7 @@ final class RpcReference {
 
   static String tables() throws Exception {
     Map<String, String> notes = notes();
-    Map<String, Set<String>> overridden = overriddenMethods();
+    Map<String, Set<String>> overridden = servedRpcs();
     StringBuilder tables = new StringBuilder();
     for (var service : SERVICES.entrySet()) {
       Set<String> methods = new TreeSet<>();
@@ -103,7 +103,7 @@ final class RpcReference {
   }
 
   /** Maps each service name to the RPCs that Rutile implements. */
-  static Map<String, Set<String>> overriddenMethods() throws Exception {
+  static Map<String, Set<String>> servedRpcs() throws Exception {
     Map<String, Set<String>> served = new TreeMap<>();
     for (JavaClass type :
         new ClassFileImporter()
@@ -117,23 +117,24 @@ final class RpcReference {
                 "io.rutile.meta",
                 "io.rutile.rpc.diagnostics")) {
       Class<?> loaded = Class.forName(type.getName(), false, RpcReference.class.getClassLoader());
-      if (TABLES.contains(type.getName())) {
-        addNamed(type, served);
+      if (HANDLER_TABLES.contains(type.getName())) {
+        addReferencedRpcs(type, served);
       }
       if (!BindableService.class.isAssignableFrom(loaded)) {
         continue;
       }
       ServiceDescriptor descriptor =
-          (ServiceDescriptor) generated(loaded).getMethod("getServiceDescriptor").invoke(null);
+          (ServiceDescriptor)
+              generatedGrpcClass(loaded).getMethod("getServiceDescriptor").invoke(null);
       // A large service has one of our own classes between it and the generated base class.
-      Set<String> own = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
-      for (Class<?> part = loaded;
-          part != Object.class && part.getEnclosingClass() == null;
-          part = part.getSuperclass()) {
-        Arrays.stream(part.getDeclaredMethods()).map(Method::getName).forEach(own::add);
+      Set<String> methodNames = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+      for (Class<?> current = loaded;
+          current != Object.class && current.getEnclosingClass() == null;
+          current = current.getSuperclass()) {
+        Arrays.stream(current.getDeclaredMethods()).map(Method::getName).forEach(methodNames::add);
       }
       for (MethodDescriptor<?, ?> method : descriptor.getMethods()) {
-        if (own.contains(method.getBareMethodName().replace("_", ""))) {
+        if (methodNames.contains(method.getBareMethodName().replace("_", ""))) {
           served
               .computeIfAbsent(descriptor.getName(), name -> new TreeSet<>())
               .add(method.getBareMethodName());
@@ -145,7 +146,7 @@ final class RpcReference {
   }
 
   /** Adds the RPCs whose method descriptors the class references. */
-  private static void addNamed(JavaClass commands, Map<String, Set<String>> served)
+  private static void addReferencedRpcs(JavaClass commands, Map<String, Set<String>> served)
       throws Exception {
     for (JavaMethodCall call : commands.getMethodCallsFromSelf()) {
       if (call.getTarget().getRawReturnType().isEquivalentTo(MethodDescriptor.class)) {
@@ -162,7 +163,7 @@ final class RpcReference {
   }
 
   /** The generated outer class that encloses the service's base class or interface. */
-  private static Class<?> generated(Class<?> service) {
+  private static Class<?> generatedGrpcClass(Class<?> service) {
     for (Class<?> type = service; type != null; type = type.getSuperclass()) {
       Optional<Class<?>> found =
           Stream.concat(Stream.of(type), Arrays.stream(type.getInterfaces()))

@@ -26,24 +26,24 @@ class TransactionCasesTest {
   private static final Pattern ROW = Pattern.compile("\\| ([A-Z]\\d+[a-z]?) \\|.*\\| (.+) \\|");
   private static final Pattern CITATION = Pattern.compile("`([^`]+)`");
   private static final Pattern TEST = Pattern.compile("(\\w+)\\.(\\w+)");
-  private static final String NOT_THERE = "not there: ";
+  private static final String NOT_APPLICABLE = "not there: ";
 
   @Test
   void everyCaseIsListedOnce() throws IOException {
     List<String> expected = new ArrayList<>();
-    number(expected, "S", 16);
-    number(expected, "W", 12);
+    addNumberedCases(expected, "S", 16);
+    addNumberedCases(expected, "W", 12);
     expected.addAll(List.of("W13a", "W13b", "W13c", "W13d", "W13e"));
     IntStream.rangeClosed(14, 17).forEach(row -> expected.add("W" + row));
-    number(expected, "I", 9);
-    number(expected, "E", 10);
-    number(expected, "T", 33);
-    number(expected, "P", 14);
+    addNumberedCases(expected, "I", 9);
+    addNumberedCases(expected, "E", 10);
+    addNumberedCases(expected, "T", 33);
+    addNumberedCases(expected, "P", 14);
     List<String> listed = Files.readAllLines(PAGE).stream().flatMap(this::cases).toList();
     assertThat(listed).containsExactlyElementsOf(expected);
   }
 
-  private static void number(List<String> cases, String letter, int last) {
+  private static void addNumberedCases(List<String> cases, String letter, int last) {
     IntStream.rangeClosed(1, last).forEach(number -> cases.add(letter + number));
   }
 
@@ -58,7 +58,7 @@ class TransactionCasesTest {
     List<String> missing = new ArrayList<>();
     for (String line : Files.readAllLines(PAGE)) {
       Matcher row = ROW.matcher(line);
-      if (!row.matches() || row.group(2).startsWith(NOT_THERE)) {
+      if (!row.matches() || row.group(2).startsWith(NOT_APPLICABLE)) {
         continue;
       }
       List<String> citations =

@@ -40,18 +40,18 @@ final class Convergence {
   private final Map<String, Optional<String>> acknowledged;
   private final Set<String> ingested;
 
-  Convergence(CrashRun run, Operator operator) {
+  Convergence(CrashRun run, ClusterDriver driver) {
     this.run = run;
     this.cluster = run.cluster();
-    this.acknowledged = operator.acknowledged();
-    this.ingested = operator.ingested();
+    this.acknowledged = driver.acknowledged();
+    this.ingested = driver.ingested();
   }
 
   void await() {
-    run.await(this::obstacle, () -> {});
+    run.await(this::findProblem, () -> {});
   }
 
-  private @Nullable String obstacle() {
+  private @Nullable String findProblem() {
     List<Region> regions =
         cluster.pd().reports().stream().map(RegionHeartbeatRequest::getRegion).toList();
     if (!coverKeySpace(regions)) {
@@ -59,15 +59,15 @@ final class Convergence {
     }
     for (int store = 0; store < cluster.size(); store++) {
       long storeId = cluster.storeId(store);
-      List<Region> own =
+      List<Region> storeRegions =
           regions.stream()
               .filter(region ->
                   region.getPeersList().stream().anyMatch(peer -> peer.getStoreId() == storeId))
               .toList();
-      String found = wrongRecords(store, own);
-      found = found == null ? wrongData(store, own) : found;
-      if (found != null) {
-        return "store " + store + " " + found;
+      String problem = checkRecords(store, storeRegions);
+      problem = problem == null ? checkData(store, storeRegions) : problem;
+      if (problem != null) {
+        return "store " + store + " " + problem;
       }
     }
     return null;
@@ -86,19 +86,19 @@ final class Convergence {
     return !sorted.isEmpty() && next.isEmpty();
   }
 
-  private @Nullable String wrongRecords(int store, List<Region> own) {
+  private @Nullable String checkRecords(int store, List<Region> storeRegions) {
     List<RegionLocalState> live =
         LocalRecords.regionStates(cluster.engine(store)).stream()
             .filter(state -> state.getState() != PeerState.Tombstone)
             .toList();
-    if (!live.stream().map(RegionLocalState::getRegion).toList().equals(own)
+    if (!live.stream().map(RegionLocalState::getRegion).toList().equals(storeRegions)
         || live.stream().anyMatch(state -> state.getState() != PeerState.Normal)) {
-      return "has " + live + " instead of " + own;
+      return "has " + live + " instead of " + storeRegions;
     }
     List<Long> logs = new ArrayList<>();
     cluster.log(store).forEachGroup(logs::add);
     logs.removeIf(id -> cluster.log(store).lastIndex(id) == 0);
-    own.forEach(region -> logs.remove(region.getId()));
+    storeRegions.forEach(region -> logs.remove(region.getId()));
     if (!logs.isEmpty()) {
       return "keeps the Raft logs of regions " + logs;
     }
@@ -109,11 +109,11 @@ final class Convergence {
     }
   }
 
-  private @Nullable String wrongData(int store, List<Region> own) {
-    Map<String, String> all = new TreeMap<>();
-    own.forEach(region -> all.putAll(expected(region)));
+  private @Nullable String checkData(int store, List<Region> storeRegions) {
+    Map<String, String> expectedData = new TreeMap<>();
+    storeRegions.forEach(region -> expectedData.putAll(expected(region)));
     for (Cf cf : Cf.data()) {
-      Map<String, String> expected = new TreeMap<>(all);
+      Map<String, String> expected = new TreeMap<>(expectedData);
       Map<String, String> found = read(store, cf, Region.getDefaultInstance());
       if (cf == Cf.LOCK) {
         expected.keySet().removeAll(ingested);

@@ -82,13 +82,13 @@ class CrashAtEveryWriteTest {
   private static boolean crashAt(long seed, Operation operation, int point, Outage outage) {
     CrashRun run = new CrashRun(seed, point, outage);
     try {
-      Operator operator = new Operator(run);
-      Convergence convergence = new Convergence(run, operator);
-      operation.perform(run, operator);
+      ClusterDriver driver = new ClusterDriver(run);
+      Convergence convergence = new Convergence(run, driver);
+      operation.perform(run, driver);
       convergence.await();
       run.blackout();
-      operator.put("c", "recovered");
-      operator.put("x", "recovered");
+      driver.put("c", "recovered");
+      driver.put("x", "recovered");
       convergence.await();
     } catch (RuntimeException | AssertionError e) {
       AssertionError failure =

@@ -68,7 +68,7 @@ final class CrashPoints {
   }
 
   private int countdown;
-  private @Nullable Crash unwinding;
+  private @Nullable Crash activeCrash;
 
   /** Schedules a crash at the given point, counting from 1 at the next point. */
   void arm(int point) {
@@ -78,11 +78,11 @@ final class CrashPoints {
   /** Disables further crashes, and lets a store that has crashed write again. */
   void disarm() {
     countdown = 0;
-    unwinding = null;
+    activeCrash = null;
   }
 
   /** Wraps one of a store's storage interfaces. */
-  <T> T around(int store, Class<T> type, T target) {
+  <T> T wrap(int store, Class<T> type, T target) {
     return type.cast(
         Proxy.newProxyInstance(
             type.getClassLoader(),
@@ -92,36 +92,36 @@ final class CrashPoints {
                 return invoke(target, method, arguments);
               }
               String name = type.getSimpleName() + "." + method.getName();
-              pass(store, "before ", name);
+              reachPoint(store, "before ", name);
               Object result = invoke(target, method, arguments);
-              pass(store, "after ", name);
+              reachPoint(store, "after ", name);
               return result;
             }));
   }
 
   /** Applies a change to one of a store's files, followed by a crash point. */
-  void file(int store, Path path, String name, Runnable write) {
-    stopIfDead(store);
+  void changeFile(int store, Path path, String name, Runnable write) {
+    throwIfCrashed(store);
     write.run();
-    pass(store, "after ", name + " of " + path);
+    reachPoint(store, "after ", name + " of " + path);
   }
 
   /** Rethrows a crash that a future has swallowed. */
   void rethrow() {
-    if (unwinding != null) {
-      throw unwinding;
+    if (activeCrash != null) {
+      throw activeCrash;
     }
   }
 
-  private void pass(int store, String side, String name) {
+  private void reachPoint(int store, String side, String name) {
     if (countdown > 0 && --countdown == 0) {
-      unwinding = new Crash(store, side + name);
+      activeCrash = new Crash(store, side + name);
     }
-    stopIfDead(store);
+    throwIfCrashed(store);
   }
 
-  private void stopIfDead(int store) {
-    Crash crash = unwinding;
+  private void throwIfCrashed(int store) {
+    Crash crash = activeCrash;
     if (crash != null && crash.store == store) {
       // This also stops writes from a finally block, which a dead process would not run.
       throw new Crash(crash);

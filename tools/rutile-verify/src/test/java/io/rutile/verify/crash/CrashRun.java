@@ -47,12 +47,12 @@ final class CrashRun {
 
   private final CrashPoints points = new CrashPoints();
   private final SimFiles files =
-      new SimFiles((path, name, write) -> points.file(storeOf(path), path, name, write));
+      new SimFiles((path, name, write) -> points.changeFile(storeOf(path), path, name, write));
   private final Map<Integer, Machine> machines = new HashMap<>();
   private final SimCluster cluster;
   private final int point;
   private final Outage outage;
-  private final boolean staysDown;
+  private final boolean delayRestart;
   private final boolean crashesInRecovery;
   private @Nullable Crash crash;
 
@@ -60,7 +60,7 @@ final class CrashRun {
     this.point = point;
     this.outage = outage;
     SplittableRandom random = new SplittableRandom(seed * 1_000_003 + point * 31L);
-    this.staysDown = random.nextBoolean();
+    this.delayRestart = random.nextBoolean();
     this.crashesInRecovery = random.nextBoolean();
     this.cluster = new SimCluster(seed, 0, 0, CONFIG, files.root(), this::boot, SimPd::new);
   }
@@ -134,9 +134,9 @@ final class CrashRun {
   void await(Supplier<@Nullable String> unmetCondition, Runnable request) {
     long deadline = now() + TIMEOUT_NANOS;
     long nextRetry = now();
-    for (String found = unmetCondition.get(); found != null; found = unmetCondition.get()) {
+    for (String problem = unmetCondition.get(); problem != null; problem = unmetCondition.get()) {
       if (now() >= deadline) {
-        throw new AssertionError(found);
+        throw new AssertionError(problem);
       }
       if (now() >= nextRetry) {
         runAndRecover(request);
@@ -161,25 +161,25 @@ final class CrashRun {
     try {
       action.run();
       points.rethrow();
-    } catch (Crash reached) {
-      crash = reached;
+    } catch (Crash e) {
+      crash = e;
       points.disarm();
       List<Integer> down = new ArrayList<>();
       for (int store = 0; store < cluster.size(); store++) {
-        if (outage.hits(store, reached.store)) {
+        if (outage.affects(store, e.store)) {
           injectOutage(outage, store);
           down.add(store);
         }
       }
-      runFor(staysDown ? DOWNTIME_NANOS : 0);
+      runFor(delayRestart ? DOWNTIME_NANOS : 0);
       down.forEach(this::restart);
     }
   }
 
   private void injectOutage(Outage kind, int store) {
-    kind.strike(cluster, store);
-    kind.strike(files, snapshotDirectory(store));
-    kind.strike(files, importDirectory(store));
+    kind.inject(cluster, store);
+    kind.inject(files, snapshotDirectory(store));
+    kind.inject(files, importDirectory(store));
   }
 
   private void restart(int store) {
@@ -187,7 +187,7 @@ final class CrashRun {
       points.arm(crashesInRecovery ? next : 0);
       try {
         cluster.start(store);
-      } catch (Crash again) {
+      } catch (Crash e) {
         injectOutage(outage, store);
       }
       points.disarm();

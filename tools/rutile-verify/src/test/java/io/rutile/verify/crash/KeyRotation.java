@@ -38,7 +38,7 @@ final class KeyRotation {
 
   private final CrashPoints points = new CrashPoints();
   private final SimFiles disk =
-      new SimFiles((path, name, write) -> points.file(0, path, name, write));
+      new SimFiles((path, name, write) -> points.changeFile(0, path, name, write));
   private final Path data = disk.root().resolve("db");
   private final ManualClock clock = new ManualClock(0);
   private final List<Path> acknowledged = new ArrayList<>();
@@ -91,13 +91,13 @@ final class KeyRotation {
     EncryptionSettings settings = new EncryptionSettings(method, PERIOD, master, previous);
     try {
       startAndWrite(settings);
-    } catch (Crash crash) {
+    } catch (Crash e) {
       crashed = true;
       points.disarm();
-      outage.strike(disk, disk.root());
+      outage.inject(disk, disk.root());
       startAndWrite(settings);
     }
-    Outage.POWER_CUT.strike(disk, disk.root());
+    Outage.POWER_CUT.inject(disk, disk.root());
   }
 
   private void startAndWrite(EncryptionSettings settings) throws IOException {

@@ -23,7 +23,7 @@ import io.rutile.store.testing.SimDisk;
 import java.nio.file.Path;
 
 /** One incarnation of a store: its storage, wrapped in crash points, and its importer. */
-final class Machine implements SimCluster.Upper {
+final class Machine implements SimCluster.UpperLayer {
   private static final long MEMORY_BYTES = 64 << 20;
 
   private final int store;
@@ -58,13 +58,13 @@ final class Machine implements SimCluster.Upper {
   }
 
   @Override
-  public KvEngine around(KvEngine engine) {
-    return points.around(store, KvEngine.class, engine);
+  public KvEngine wrap(KvEngine engine) {
+    return points.wrap(store, KvEngine.class, engine);
   }
 
   @Override
-  public RaftLog around(RaftLog log) {
-    return points.around(store, RaftLog.class, log);
+  public RaftLog wrap(RaftLog log) {
+    return points.wrap(store, RaftLog.class, log);
   }
 
   @Override
@@ -76,9 +76,9 @@ final class Machine implements SimCluster.Upper {
   public void onOpened(Store opened, KvEngine engine) {
     importer =
         new Importer(
-            new Importer.Parts(
+            new Importer.Dependencies(
                 opened,
-                around(engine),
+                wrap(engine),
                 files,
                 replicas,
                 UnloggedWrites.UNRECORDED,

@@ -26,106 +26,106 @@ enum Operation {
   LOG_TRUNCATION(Operation::logTruncation);
 
   /** The store that joins, leaves or falls behind. */
-  private static final int LAST = 2;
+  private static final int LAST_STORE = 2;
 
   @SuppressWarnings("ImmutableEnumChecker") // references to static methods
-  private final BiConsumer<CrashRun, Operator> script;
+  private final BiConsumer<CrashRun, ClusterDriver> script;
 
-  Operation(BiConsumer<CrashRun, Operator> script) {
+  Operation(BiConsumer<CrashRun, ClusterDriver> script) {
     this.script = script;
   }
 
-  void perform(CrashRun run, Operator operator) {
-    script.accept(run, operator);
+  void perform(CrashRun run, ClusterDriver driver) {
+    script.accept(run, driver);
   }
 
-  private static void bootstrap(CrashRun run, Operator operator) {
+  private static void bootstrap(CrashRun run, ClusterDriver driver) {
     run.begin();
-    setUp(run, operator, 1);
+    setUp(run, driver, 1);
   }
 
-  private static void split(CrashRun run, Operator operator) {
-    setUp(run, operator, 3);
-    begin(run, operator);
-    operator.put("a", "before");
-    operator.split("m");
-    overwriteAndDrain(operator);
+  private static void split(CrashRun run, ClusterDriver driver) {
+    setUp(run, driver, 3);
+    begin(run, driver);
+    driver.put("a", "before");
+    driver.split("m");
+    overwriteAndDrain(driver);
   }
 
   /**
    * Overwrites key "a", which has moved to another staging lane, and fills the new lane so that it
    * drains before the old one.
    */
-  private static void overwriteAndDrain(Operator operator) {
-    operator.put("a", "after");
+  private static void overwriteAndDrain(ClusterDriver driver) {
+    driver.put("a", "after");
     for (int i = 0; i < IndexOptions.SMALL.stagedKeys() / Cf.data().length; i++) {
-      operator.put("a" + i, "staged");
+      driver.put("a" + i, "staged");
     }
   }
 
-  private static void merge(CrashRun run, Operator operator) {
-    setUp(run, operator, 3);
-    operator.split("m");
-    begin(run, operator);
-    operator.put("a", "before");
-    operator.merge("a", "z");
-    overwriteAndDrain(operator);
+  private static void merge(CrashRun run, ClusterDriver driver) {
+    setUp(run, driver, 3);
+    driver.split("m");
+    begin(run, driver);
+    driver.put("a", "before");
+    driver.merge("a", "z");
+    overwriteAndDrain(driver);
   }
 
-  private static void addReplica(CrashRun run, Operator operator) {
-    setUp(run, operator, 2);
-    begin(run, operator);
-    operator.addReplica("a", LAST);
+  private static void addReplica(CrashRun run, ClusterDriver driver) {
+    setUp(run, driver, 2);
+    begin(run, driver);
+    driver.addReplica("a", LAST_STORE);
   }
 
   /** The neighbouring region stays, and must keep its data. */
-  private static void removeReplica(CrashRun run, Operator operator) {
-    setUp(run, operator, 3);
-    operator.split("m");
-    begin(run, operator);
-    operator.removeReplica("a", LAST);
+  private static void removeReplica(CrashRun run, ClusterDriver driver) {
+    setUp(run, driver, 3);
+    driver.split("m");
+    begin(run, driver);
+    driver.removeReplica("a", LAST_STORE);
   }
 
   /** The new peer replaces the old one on the same store. */
-  private static void replaceReplica(CrashRun run, Operator operator) {
-    setUp(run, operator, 3);
-    begin(run, operator);
-    operator.removeReplica("a", LAST);
-    operator.delete("a");
-    operator.addReplica("a", LAST);
+  private static void replaceReplica(CrashRun run, ClusterDriver driver) {
+    setUp(run, driver, 3);
+    begin(run, driver);
+    driver.removeReplica("a", LAST_STORE);
+    driver.delete("a");
+    driver.addReplica("a", LAST_STORE);
   }
 
-  private static void snapshot(CrashRun run, Operator operator) {
-    setUp(run, operator, 3);
-    miss(run, operator, () -> {});
+  private static void snapshot(CrashRun run, ClusterDriver driver) {
+    setUp(run, driver, 3);
+    lagUntilSnapshot(run, driver, () -> {});
   }
 
-  private static void snapshotAfterMissedSplit(CrashRun run, Operator operator) {
-    setUp(run, operator, 3);
-    miss(run, operator, () -> operator.split("m"));
+  private static void snapshotAfterMissedSplit(CrashRun run, ClusterDriver driver) {
+    setUp(run, driver, 3);
+    lagUntilSnapshot(run, driver, () -> driver.split("m"));
   }
 
-  private static void snapshotAfterMissedMerge(CrashRun run, Operator operator) {
-    setUp(run, operator, 3);
-    operator.split("m");
-    miss(run, operator, () -> operator.merge("a", "z"));
+  private static void snapshotAfterMissedMerge(CrashRun run, ClusterDriver driver) {
+    setUp(run, driver, 3);
+    driver.split("m");
+    lagUntilSnapshot(run, driver, () -> driver.merge("a", "z"));
   }
 
   /** An ingest that is replayed after a crash must not undo the write that followed it. */
-  private static void ingest(CrashRun run, Operator operator) {
-    setUp(run, operator, 3);
-    begin(run, operator);
-    operator.ingest("a", "ingested");
-    operator.ingest("z", "ingested");
-    operator.put("z", "overwritten");
+  private static void ingest(CrashRun run, ClusterDriver driver) {
+    setUp(run, driver, 3);
+    begin(run, driver);
+    driver.ingest("a", "ingested");
+    driver.ingest("z", "ingested");
+    driver.put("z", "overwritten");
   }
 
-  private static void flashback(CrashRun run, Operator operator) {
-    setUp(run, operator, 3);
-    begin(run, operator);
-    operator.setFlashback("a", 100);
+  private static void flashback(CrashRun run, ClusterDriver driver) {
+    setUp(run, driver, 3);
+    begin(run, driver);
+    driver.setFlashback("a", 100);
     SimCluster cluster = run.cluster();
-    long id = operator.region("a").orElseThrow().getId();
+    long id = driver.region("a").orElseThrow().getId();
     run.retryUntil(
         "every replica is in flashback",
         () ->
@@ -133,40 +133,40 @@ enum Operation {
                 .mapToObj(store -> LocalRecords.regionState(cluster.engine(store), id))
                 .allMatch(state -> state.getRegion().getFlashbackStartTs() == 100),
         () -> {});
-    operator.setFlashback("a", 0);
-    operator.put("a", "after");
+    driver.setFlashback("a", 0);
+    driver.put("a", "after");
   }
 
-  private static void logTruncation(CrashRun run, Operator operator) {
-    setUp(run, operator, 3);
+  private static void logTruncation(CrashRun run, ClusterDriver driver) {
+    setUp(run, driver, 3);
     SimCluster cluster = run.cluster();
-    long id = operator.region("a").orElseThrow().getId();
+    long id = driver.region("a").orElseThrow().getId();
     long last = cluster.log(0).lastIndex(id);
     for (int i = 0; i < 8; i++) {
-      operator.put("k" + i, "logged");
+      driver.put("k" + i, "logged");
     }
     run.begin();
     run.retryUntil(
         "every log is truncated",
         () ->
             IntStream.range(0, cluster.size()).allMatch(i -> cluster.log(i).firstIndex(id) > last),
-        () -> operator.put("a", "again"));
+        () -> driver.put("a", "again"));
   }
 
   /** Creates three stores, and one region with data and {@code replicas} replicas. */
-  private static void setUp(CrashRun run, Operator operator, int replicas) {
-    for (int store = 0; store <= LAST; store++) {
+  private static void setUp(CrashRun run, ClusterDriver driver, int replicas) {
+    for (int store = 0; store <= LAST_STORE; store++) {
       run.addStore();
     }
-    operator.put("a", "first");
-    operator.put("z", "last");
+    driver.put("a", "first");
+    driver.put("z", "last");
     for (int store = 1; store < replicas; store++) {
-      operator.addReplica("a", store);
+      driver.addReplica("a", store);
     }
   }
 
-  private static void begin(CrashRun run, Operator operator) {
-    new Convergence(run, operator).await();
+  private static void begin(CrashRun run, ClusterDriver driver) {
+    new Convergence(run, driver).await();
     run.begin();
   }
 
@@ -174,23 +174,24 @@ enum Operation {
    * Partitions the last store while {@code event} runs, and until it is so far behind that it needs
    * a snapshot.
    */
-  private static void miss(CrashRun run, Operator operator, Runnable event) {
-    new Convergence(run, operator).await();
+  private static void lagUntilSnapshot(CrashRun run, ClusterDriver driver, Runnable event) {
+    new Convergence(run, driver).await();
     SimCluster cluster = run.cluster();
-    for (int store = 0; store < LAST; store++) {
-      cluster.network().cutBoth(cluster.storeId(store), cluster.storeId(LAST));
+    for (int store = 0; store < LAST_STORE; store++) {
+      cluster.network().cutBoth(cluster.storeId(store), cluster.storeId(LAST_STORE));
     }
     event.run();
-    operator.delete("a");
-    long id = operator.region("z").orElseThrow().getId();
+    driver.delete("a");
+    long id = driver.region("z").orElseThrow().getId();
     long missed = cluster.log(0).lastIndex(id);
     for (int i = 0; i < 40; i++) {
-      operator.put("z", "missed " + i);
+      driver.put("z", "missed " + i);
     }
     run.retryUntil(
         "the missed entries are truncated",
         () ->
-            IntStream.range(0, LAST).allMatch(store -> cluster.log(store).firstIndex(id) > missed),
+            IntStream.range(0, LAST_STORE)
+                .allMatch(store -> cluster.log(store).firstIndex(id) > missed),
         () -> {});
     cluster.network().heal();
     run.begin();

@@ -28,22 +28,22 @@ enum Outage {
     this.losesLogWrites = losesLogWrites;
   }
 
-  boolean hits(int store, int crashed) {
+  boolean affects(int store, int crashed) {
     return this == BLACKOUT || store == crashed;
   }
 
-  void strike(SimCluster cluster, int store) {
-    cluster.crash(store, new Survivors(losesEngineWrites), new Survivors(losesLogWrites));
+  void inject(SimCluster cluster, int store) {
+    cluster.crash(store, new SurvivorPicker(losesEngineWrites), new SurvivorPicker(losesLogWrites));
   }
 
-  void strike(SimFiles files, Path directory) {
+  void inject(SimFiles files, Path directory) {
     if (this != KILL) {
       files.cutPower(directory, this != POWER_CUT_LOSING_ENGINE_WRITES);
     }
   }
 
   /** A fake random generator that keeps either none or all of the unsynced writes. */
-  private record Survivors(boolean none) implements RandomGenerator {
+  private record SurvivorPicker(boolean none) implements RandomGenerator {
     @Override
     public int nextInt(int bound) {
       return none ? 0 : bound - 1;

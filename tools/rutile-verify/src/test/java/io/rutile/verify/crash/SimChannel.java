@@ -24,28 +24,28 @@ final class SimChannel extends FileChannel {
   }
 
   @Override
-  public int read(ByteBuffer into) {
-    int read = read(into, position);
+  public int read(ByteBuffer dst) {
+    int read = read(dst, position);
     position += Math.max(0, read);
     return read;
   }
 
   @Override
-  public int read(ByteBuffer into, long at) {
-    return file.read(into, Math.toIntExact(at));
+  public int read(ByteBuffer dst, long filePosition) {
+    return file.read(dst, Math.toIntExact(filePosition));
   }
 
   @Override
-  public int write(ByteBuffer from) {
-    int written = write(from, position);
+  public int write(ByteBuffer src) {
+    int written = write(src, position);
     position += written;
     return written;
   }
 
   @Override
-  public int write(ByteBuffer from, long at) {
-    int length = from.remaining();
-    observer.write(path, "write", () -> file.write(from, Math.toIntExact(at)));
+  public int write(ByteBuffer src, long filePosition) {
+    int length = src.remaining();
+    observer.write(path, "write", () -> file.write(src, Math.toIntExact(filePosition)));
     return length;
   }
 
@@ -66,8 +66,8 @@ final class SimChannel extends FileChannel {
   }
 
   @Override
-  public FileChannel position(long at) {
-    position = at;
+  public FileChannel position(long filePosition) {
+    position = filePosition;
     return this;
   }
 
@@ -80,37 +80,37 @@ final class SimChannel extends FileChannel {
   protected void implCloseChannel() {}
 
   @Override
-  public long read(ByteBuffer[] into, int offset, int length) {
+  public long read(ByteBuffer[] dst, int offset, int length) {
     throw new UnsupportedOperationException();
   }
 
   @Override
-  public long write(ByteBuffer[] from, int offset, int length) {
+  public long write(ByteBuffer[] src, int offset, int length) {
     throw new UnsupportedOperationException();
   }
 
   @Override
-  public long transferTo(long at, long count, WritableByteChannel target) {
+  public long transferTo(long filePosition, long count, WritableByteChannel target) {
     throw new UnsupportedOperationException();
   }
 
   @Override
-  public long transferFrom(ReadableByteChannel source, long at, long count) {
+  public long transferFrom(ReadableByteChannel source, long filePosition, long count) {
     throw new UnsupportedOperationException();
   }
 
   @Override
-  public MappedByteBuffer map(MapMode mode, long at, long size) {
+  public MappedByteBuffer map(MapMode mode, long filePosition, long size) {
     throw new UnsupportedOperationException();
   }
 
   @Override
-  public FileLock lock(long at, long size, boolean shared) {
+  public FileLock lock(long filePosition, long size, boolean shared) {
     throw new UnsupportedOperationException();
   }
 
   @Override
-  public FileLock tryLock(long at, long size, boolean shared) {
+  public FileLock tryLock(long filePosition, long size, boolean shared) {
     throw new UnsupportedOperationException();
   }
 }

@@ -14,18 +14,18 @@ final class SimFile {
     return contents.length;
   }
 
-  int read(ByteBuffer into, int at) {
-    if (at >= contents.length) {
+  int read(ByteBuffer dst, int position) {
+    if (position >= contents.length) {
       return -1;
     }
-    int length = Math.min(into.remaining(), contents.length - at);
-    into.put(contents, at, length);
+    int length = Math.min(dst.remaining(), contents.length - position);
+    dst.put(contents, position, length);
     return length;
   }
 
-  void write(ByteBuffer from, int at) {
-    contents = Arrays.copyOf(contents, Math.max(contents.length, at + from.remaining()));
-    from.get(contents, at, from.remaining());
+  void write(ByteBuffer src, int position) {
+    contents = Arrays.copyOf(contents, Math.max(contents.length, position + src.remaining()));
+    src.get(contents, position, src.remaining());
   }
 
   void truncate(int size) {

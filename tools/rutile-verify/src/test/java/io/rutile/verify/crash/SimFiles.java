@@ -81,7 +81,7 @@ final class SimFiles extends FileSystemProvider {
     }
     boolean exclusive = options.contains(StandardOpenOption.CREATE_NEW);
     if (exclusive || (options.contains(StandardOpenOption.CREATE) && !names.containsKey(path))) {
-      requireFree(path);
+      requireCreatable(path);
       observer.write(path, "create", () -> names.put(path, new SimFile()));
     }
     SimFile file = file(path);
@@ -110,14 +110,14 @@ final class SimFiles extends FileSystemProvider {
 
   @Override
   public void createDirectory(Path path, FileAttribute<?>... attributes) throws IOException {
-    requireFree(path);
+    requireCreatable(path);
     observer.write(path, "mkdir", () -> directories.add(path));
   }
 
   @Override
   public void createLink(Path link, Path existing) throws IOException {
     SimFile file = file(existing);
-    requireFree(link);
+    requireCreatable(link);
     observer.write(link, "link", () -> names.put(link, file));
   }
 
@@ -125,7 +125,7 @@ final class SimFiles extends FileSystemProvider {
   public void move(Path source, Path target, CopyOption... options) throws IOException {
     file(source);
     if (options.length == 0) {
-      requireFree(target);
+      requireCreatable(target);
     }
     observer.write(target, "rename", () -> names.put(target, names.remove(source)));
   }
@@ -185,7 +185,7 @@ final class SimFiles extends FileSystemProvider {
     return file;
   }
 
-  private void requireFree(Path path) throws IOException {
+  private void requireCreatable(Path path) throws IOException {
     if (names.containsKey(path) || directories.contains(path)) {
       throw new FileAlreadyExistsException(path.toString());
     }

@@ -25,7 +25,7 @@ final class SimPaths extends FileSystem {
     this.files = files;
   }
 
-  private record Name(SimPaths paths, Path syntax) implements InvocationHandler {
+  private record PathHandler(SimPaths paths, Path delegate) implements InvocationHandler {
     @Override
     public Object invoke(Object path, Method method, Object[] arguments) throws Throwable {
       if (method.isDefault()) {
@@ -35,24 +35,26 @@ final class SimPaths extends FileSystem {
         case "getFileSystem" -> paths;
         case "toRealPath" -> path;
         default -> {
-          Object[] plain =
+          Object[] unwrapped =
               arguments == null ? null : Arrays.stream(arguments).map(SimPaths::unwrap).toArray();
-          Object result = method.invoke(syntax, plain);
+          Object result = method.invoke(delegate, unwrapped);
           yield result instanceof Path other ? paths.wrap(other) : result;
         }
       };
     }
   }
 
-  private Path wrap(Path syntax) {
+  private Path wrap(Path delegate) {
     return (Path)
         Proxy.newProxyInstance(
-            SimPaths.class.getClassLoader(), new Class<?>[] {Path.class}, new Name(this, syntax));
+            SimPaths.class.getClassLoader(),
+            new Class<?>[] {Path.class},
+            new PathHandler(this, delegate));
   }
 
   private static Object unwrap(Object value) {
-    return value instanceof Proxy && Proxy.getInvocationHandler(value) instanceof Name name
-        ? name.syntax
+    return value instanceof Proxy && Proxy.getInvocationHandler(value) instanceof PathHandler name
+        ? name.delegate
         : value;
   }
 

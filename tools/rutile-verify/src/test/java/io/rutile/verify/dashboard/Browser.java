@@ -30,7 +30,7 @@ final class Browser implements AutoCloseable {
   Browser(Path profile) {
     ChromeOptions options =
         new ChromeOptions()
-            .setBinary(onPath("chromium"))
+            .setBinary(findExecutable("chromium"))
             .addArguments(
                 "--headless",
                 "--disable-gpu",
@@ -47,11 +47,13 @@ final class Browser implements AutoCloseable {
     }
     driver =
         new ChromeDriver(
-            new ChromeDriverService.Builder().usingDriverExecutable(onPath("chromedriver")).build(),
+            new ChromeDriverService.Builder()
+                .usingDriverExecutable(findExecutable("chromedriver"))
+                .build(),
             options);
   }
 
-  private static File onPath(String program) {
+  private static File findExecutable(String program) {
     Optional<Path> found =
         Arrays.stream(
                 Objects.requireNonNullElse(System.getenv("PATH"), "").split(File.pathSeparator))

@@ -33,7 +33,7 @@ class DashboardBrowserTest {
   }
 
   @AfterEach
-  void noScriptHasFailed() {
+  void assertNoScriptErrors() {
     if (browser != null) {
       assertThat(browser.scriptErrors()).isEmpty();
     }

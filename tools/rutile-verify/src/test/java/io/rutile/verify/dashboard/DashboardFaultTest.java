@@ -26,10 +26,10 @@ class DashboardFaultTest {
    * time that detection by heartbeats would take. {@code StoreWatchTest} pins the exact detection
    * time.
    */
-  private static final Duration PROMPTLY = Duration.ofSeconds(10);
+  private static final Duration DETECTION_TIMEOUT = Duration.ofSeconds(10);
 
-  private static final String FIRST = "#alerts .finding:first-child";
-  private static final String FAST_LOG =
+  private static final String TOP_ALERT = "#alerts .finding:first-child";
+  private static final String FAST_LOG_BACKUP =
       """
       [log-backup]
       max-flush-interval = "1s"
@@ -43,7 +43,7 @@ class DashboardFaultTest {
   @BeforeAll
   static void start() {
     browser = new Browser(directory.resolve("profile"));
-    cluster = ClusterProcesses.start(directory, 3, 1, FAST_LOG);
+    cluster = ClusterProcesses.start(directory, 3, 1, FAST_LOG_BACKUP);
   }
 
   @AfterAll
@@ -61,19 +61,20 @@ class DashboardFaultTest {
   }
 
   @AfterEach
-  void noScriptHasFailed() {
+  void assertNoScriptErrors() {
     assertThat(browser.scriptErrors()).isEmpty();
   }
 
   private static void awaitHealthy() {
-    browser.awaitText(FIRST, "Every store is up and every region is available");
+    browser.awaitText(TOP_ALERT, "Every store is up and every region is available");
   }
 
   @Test
   void killedStoreIsTheTopAlertAndItsRestartAppearsInEvents() {
     String name = "(" + cluster.address(0) + ")";
     cluster.kill(0);
-    browser.awaitText(PROMPTLY, FIRST, name + " is down", "restart it", "pd-ctl store delete");
+    browser.awaitText(
+        DETECTION_TIMEOUT, TOP_ALERT, name + " is down", "restart it", "pd-ctl store delete");
     browser.awaitText("#alerts", "under-replicated");
     browser.awaitText("main", "Down", "2 of 3");
 
@@ -91,7 +92,11 @@ class DashboardFaultTest {
     cluster.pause(2);
     try {
       browser.awaitText(
-          PROMPTLY, FIRST, "unavailable: a majority", "All keys", "unsafe remove-failed-stores");
+          DETECTION_TIMEOUT,
+          TOP_ALERT,
+          "unavailable: a majority",
+          "All keys",
+          "unsafe remove-failed-stores");
       assertThat(browser.text("#status")).isEqualTo("Critical");
       browser.click("Show regions");
       browser.awaitMatch("main .peers", "(?s)down.*down");
@@ -115,14 +120,15 @@ class DashboardFaultTest {
     browser.click("Overview");
 
     Files.move(log, directory.resolve("unmounted"));
-    browser.awaitText(PROMPTLY, FIRST, "Log backup", "is failing", "cannot be restored", "Store ");
+    browser.awaitText(
+        DETECTION_TIMEOUT, TOP_ALERT, "Log backup", "is failing", "cannot be restored", "Store ");
 
     rutile("log-backup", "stop");
     awaitHealthy();
   }
 
-  private static void rutile(String... words) throws IOException {
-    List<String> command = new ArrayList<>(List.of(words));
+  private static void rutile(String... arguments) throws IOException {
+    List<String> command = new ArrayList<>(List.of(arguments));
     command.addAll(List.of("--pd", cluster.pdEndpoint()));
     Path output = Files.createTempFile(directory, "command", ".out");
     try (RutileProcess process = RutileProcess.start(output, command)) {

@@ -145,7 +145,7 @@ class ArchiveTest {
     return await(url)
         .atMost(Duration.ofSeconds(60))
         .pollInterval(Duration.ofMillis(300))
-        .until(() -> Programs.attempt("curl", "-fsS", url), result -> result.exitCode() == 0)
+        .until(() -> Programs.tryRun("curl", "-fsS", url), result -> result.exitCode() == 0)
         .output();
   }
 }

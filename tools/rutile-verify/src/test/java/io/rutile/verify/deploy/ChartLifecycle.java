@@ -12,7 +12,7 @@ import tools.jackson.databind.JsonNode;
  * previous one.
  */
 final class ChartLifecycle {
-  static final String SMALL = "store.config=storage.reserve-space = 0";
+  static final String NO_RESERVED_SPACE = "store.config=storage.reserve-space = 0";
 
   private final Kubernetes kubernetes;
   private final LoadedCluster cluster;
@@ -21,7 +21,8 @@ final class ChartLifecycle {
   /** Installs the last release's chart. */
   ChartLifecycle(Kubernetes kubernetes) throws Exception {
     this.kubernetes = kubernetes;
-    kubernetes.helm("install db", Manifests.RELEASED_CHART, "--set", SMALL + ",image.tag=previous");
+    kubernetes.helm(
+        "install db", Manifests.RELEASED_CHART, "--set", NO_RESERVED_SPACE + ",image.tag=previous");
     kubernetes.awaitRollouts();
     cluster = new LoadedCluster(kubernetes, "db-pd", "db-store");
     clusterId = cluster.api("cluster").get("id");
@@ -48,9 +49,10 @@ final class ChartLifecycle {
 
   /** The disruption budgets block the drain until the rollout itself reaches the node. */
   void upgradeWhileANodeIsDrained() throws Exception {
-    assertRefused("store.config=storage.block-cache.capacity = 'lots'", "store.config is invalid");
-    List<PodWorker> old = kubernetes.serving("db-");
-    upgrade(size(3, 3));
+    assertUpgradeRejected(
+        "store.config=storage.block-cache.capacity = 'lots'", "store.config is invalid");
+    List<PodWorker> oldPods = kubernetes.serving("db-");
+    upgrade(sizeValues(3, 3));
     Path log = kubernetes.pods().volume(Kubernetes.VOLUME).resolve("drain.log");
     Process drain =
         kubernetes
@@ -59,7 +61,7 @@ final class ChartLifecycle {
     kubernetes.await("the drain ends", () -> !drain.isAlive());
     assertThat(log).content().contains("would violate the pod's disruption budget");
     assertThat(drain.exitValue()).as("exit status in %s", log).isZero();
-    assertThat(old)
+    assertThat(oldPods)
         .hasSize(6)
         .allSatisfy(
             pod -> assertThat(pod.container().process().exitValue()).as(pod.name()).isZero());
@@ -71,30 +73,30 @@ final class ChartLifecycle {
    * Kubernetes deletes a second pod of each StatefulSet, so only the stop hooks of those pods
    * preserve the quorums.
    */
-  void restartWhileTheNodeIsAway() throws Exception {
-    assertRefused(size(3, 3), "db-pd-0 is not ready");
-    List<PodWorker> next = List.of(kubernetes.pod("db-pd-2"), kubernetes.pod("db-store-2"));
+  void restartWhileTheNodeIsDrained() throws Exception {
+    assertUpgradeRejected(sizeValues(3, 3), "db-pd-0 is not ready");
+    List<PodWorker> stoppingPods = List.of(kubernetes.pod("db-pd-2"), kubernetes.pod("db-store-2"));
     kubernetes.kubectl("rollout restart statefulset");
     kubernetes.await(
         "the stop hooks run",
-        () -> next.stream().allMatch(pod -> pod.state() == PodWorker.State.IN_STOP_HOOK));
+        () -> stoppingPods.stream().allMatch(pod -> pod.state() == PodWorker.State.IN_STOP_HOOK));
     cluster.awaitCommits(3);
   }
 
   /**
    * The stop hooks must keep waiting during the whole recovery, and then let the rollout finish.
    */
-  void returnTheNodeWithoutItsVolumes() throws Exception {
-    long lost = cluster.storeId("db-store-0");
+  void uncordonTheNodeWithoutItsVolumes() throws Exception {
+    long lostStoreId = cluster.storeId("db-store-0");
     kubernetes.loseVolumes("db-pd-0", "db-store-0");
     kubernetes.kubectl("uncordon node-0");
     kubernetes.awaitLog("db-pd-0", "missing data");
     cluster.pdCtl("member delete name db-pd-0");
-    String command = "store delete " + lost + " --force";
+    String command = "store delete " + lostStoreId + " --force";
     kubernetes.awaitLog("db-store-0", "pd-ctl " + command);
     assertThat(kubernetes.pod("db-store-2").state()).isEqualTo(PodWorker.State.IN_STOP_HOOK);
     cluster.pdCtl(command);
-    cluster.awaitTombstone(lost);
+    cluster.awaitTombstone(lostStoreId);
     kubernetes.awaitRollouts();
     JsonNode members =
         kubernetes.pod("db-pd-0").container().json("http://127.0.0.1:2379/pd/api/v1/members");
@@ -105,17 +107,17 @@ final class ChartLifecycle {
 
   void scaleOutAndIn() throws Exception {
     List<PodWorker> untouched = kubernetes.serving("db-");
-    upgrade(size(4, 4));
+    upgrade(sizeValues(4, 4));
     kubernetes.awaitRollouts();
     cluster.awaitSize(4);
-    assertRefused(size(4, 3), "would stop db-store-3");
+    assertUpgradeRejected(sizeValues(4, 3), "would stop db-store-3");
     assertCheckFails("rollback", "would stop db-pd-3", kubernetes.command("helm rollback db 3"));
 
-    long added = cluster.storeId("db-store-3");
-    cluster.moveAReplicaTo(added);
+    long addedStoreId = cluster.storeId("db-store-3");
+    cluster.moveAReplicaTo(addedStoreId);
     cluster.pdCtl("store delete addr db-store-3.db-store-peer" + Kubernetes.DOMAIN + ":20160");
     cluster.pdCtl("member delete name db-pd-3");
-    cluster.awaitTombstone(added);
+    cluster.awaitTombstone(addedStoreId);
     assertCheckPasses("rollback", kubernetes.command("helm rollback db 3"));
     kubernetes.awaitRollouts();
     cluster.awaitSize(3);
@@ -126,15 +128,19 @@ final class ChartLifecycle {
     cluster.assertNoTransactionFailed("chart");
   }
 
-  private static String size(int members, int stores) {
-    return SMALL + ",stopWaitSeconds=600,pd.replicas=" + members + ",store.replicas=" + stores;
+  private static String sizeValues(int members, int stores) {
+    return NO_RESERVED_SPACE
+        + ",stopWaitSeconds=600,pd.replicas="
+        + members
+        + ",store.replicas="
+        + stores;
   }
 
   private void upgrade(String values) throws Exception {
     assertCheckPasses("upgrade", upgradeCommand(values));
   }
 
-  private void assertRefused(String values, String reason) throws Exception {
+  private void assertUpgradeRejected(String values, String reason) throws Exception {
     assertCheckFails("upgrade", reason, upgradeCommand(values));
   }
 
@@ -143,12 +149,12 @@ final class ChartLifecycle {
   }
 
   private void assertCheckPasses(String event, List<Object> helm) throws Exception {
-    Programs.Result result = Programs.attempt(helm.toArray());
+    Programs.Result result = Programs.tryRun(helm.toArray());
     assertThat(result.exitCode()).as("%s%s", result.output(), checkLogs(event)).isZero();
   }
 
   private void assertCheckFails(String event, String reason, List<Object> helm) throws Exception {
-    Programs.Result result = Programs.attempt(helm.toArray());
+    Programs.Result result = Programs.tryRun(helm.toArray());
     assertThat(result.exitCode()).as(result.output()).isOne();
     assertThat(checkLogs(event)).as(result.output()).contains(reason);
   }

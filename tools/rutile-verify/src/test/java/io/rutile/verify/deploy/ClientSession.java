@@ -11,8 +11,8 @@ import io.rutile.verify.check.ListAppendChecker;
 import io.rutile.verify.check.ListAppendChecker.Attempt;
 import io.rutile.verify.check.Operation;
 import io.rutile.verify.check.RegisterModel;
-import io.rutile.verify.check.RegisterModel.Answer;
 import io.rutile.verify.check.RegisterModel.Call;
+import io.rutile.verify.check.RegisterModel.Response;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,9 +50,9 @@ final class ClientSession {
 
   private final String name;
   private final Process process;
-  private final List<Operation<Call, Answer>> registers = new ArrayList<>();
+  private final List<Operation<Call, Response>> registers = new ArrayList<>();
   private final List<Append> appends = new ArrayList<>();
-  private final AtomicInteger streak = new AtomicInteger();
+  private final AtomicInteger consecutiveSuccesses = new AtomicInteger();
   private final CountDownLatch stop = new CountDownLatch(1);
   private final FutureTask<Void> rounds = new FutureTask<>(this::run);
 
@@ -68,26 +68,27 @@ final class ClientSession {
   }
 
   /** Waits until every client has used every shard without an error, counting from now. */
-  static void awaitProgress(List<ClientSession> sessions, String after) {
-    sessions.forEach(session -> session.streak.set(0));
+  static void awaitProgress(List<ClientSession> sessions, String event) {
+    sessions.forEach(session -> session.consecutiveSuccesses.set(0));
     for (ClientSession session : sessions) {
-      await(session.name + " works after " + after)
+      await(session.name + " works after " + event)
           .atMost(Duration.ofMinutes(4))
           .until(() -> {
             if (session.rounds.isDone()) {
               session.rounds.get();
             }
-            return session.streak.get() > SHARDS;
+            return session.consecutiveSuccesses.get() > SHARDS;
           });
     }
   }
 
   private Void run() throws IOException, InterruptedException {
     for (int round = 0; !stop.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS); round++) {
-      boolean put = put(key(round, "raw"), "v" + round);
-      boolean got = get(key(round + 1, "raw"));
-      boolean appended = append("e" + round, key(round, "list"), key(round + 1, "list"));
-      streak.updateAndGet(good -> put && got && appended ? good + 1 : 0);
+      boolean putOk = put(key(round, "raw"), "v" + round);
+      boolean getOk = get(key(round + 1, "raw"));
+      boolean appendOk = append("e" + round, key(round, "list"), key(round + 1, "list"));
+      consecutiveSuccesses.updateAndGet(
+          successes -> putOk && getOk && appendOk ? successes + 1 : 0);
     }
     return null;
   }
@@ -97,30 +98,34 @@ final class ClientSession {
   }
 
   private boolean put(String key, String value) throws IOException {
-    long called = System.nanoTime();
+    long callNanos = System.nanoTime();
     String outcome = send("put", key, value)[0];
     if (!outcome.equals("failed")) {
       long returned = outcome.equals("ok") ? System.nanoTime() : Operation.OPEN;
       registers.add(
           new Operation<>(
-              registers.size(), new Call.Put(key, value), called, Answer.DONE, returned));
+              registers.size(), new Call.Put(key, value), callNanos, Response.DONE, returned));
     }
     return outcome.equals("ok");
   }
 
   private boolean get(String key) throws IOException {
-    long called = System.nanoTime();
+    long callNanos = System.nanoTime();
     String[] reply = send("get", key);
     if (reply[0].equals("ok")) {
-      recordRead(key, called, Optional.of(reply[1]).filter(value -> !value.isEmpty()));
+      recordRead(key, callNanos, Optional.of(reply[1]).filter(value -> !value.isEmpty()));
     }
     return reply[0].equals("ok");
   }
 
-  private void recordRead(String key, long called, Optional<String> value) {
+  private void recordRead(String key, long callNanos, Optional<String> value) {
     registers.add(
         new Operation<>(
-            registers.size(), new Call.Get(key), called, Answer.read(value), System.nanoTime()));
+            registers.size(),
+            new Call.Get(key),
+            callNanos,
+            Response.read(value),
+            System.nanoTime()));
   }
 
   private boolean append(String element, String... keys) throws IOException {

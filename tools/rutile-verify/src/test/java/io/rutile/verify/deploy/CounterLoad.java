@@ -17,7 +17,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class CounterLoad {
   private static final List<Bytes> KEYS = List.of(Bytes.of("a"), Bytes.of("s"), Bytes.of("z"));
-  private static final Duration PACE = Duration.ofMillis(400);
+  private static final Duration INTERVAL = Duration.ofMillis(400);
   private static final Duration LIFETIME = Duration.ofHours(1);
 
   private CounterLoad() {}
@@ -26,20 +26,20 @@ final class CounterLoad {
     Security.setProperty("networkaddress.cache.ttl", "1"); // Pod addresses change on restart.
     try (Rutile db = connect(args[0])) {
       long acknowledged = 0;
-      int unknown = 0;
+      int undetermined = 0;
       Instant end = Instant.now().plus(LIFETIME);
       while (Instant.now().isBefore(end)) {
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         try {
-          acknowledged = increment(db, acknowledged, unknown);
-          unknown = 0;
+          acknowledged = increment(db, acknowledged, undetermined);
+          undetermined = 0;
           System.out.println(
-              "committed " + Instant.now() + " " + (System.nanoTime() - began) / 1_000_000);
+              "committed " + Instant.now() + " " + (System.nanoTime() - startNanos) / 1_000_000);
         } catch (UnavailableException | UndeterminedException e) {
-          unknown += e instanceof UndeterminedException ? 1 : 0;
+          undetermined += e instanceof UndeterminedException ? 1 : 0;
           System.out.println("failed " + Instant.now() + " " + e);
         }
-        LockSupport.parkNanos(PACE.toNanos());
+        LockSupport.parkNanos(INTERVAL.toNanos());
       }
     }
   }
@@ -51,18 +51,18 @@ final class CounterLoad {
         return Rutile.connect(pd);
       } catch (UnavailableException e) {
         System.out.println("not connected yet: " + e.getMessage());
-        LockSupport.parkNanos(PACE.toNanos());
+        LockSupport.parkNanos(INTERVAL.toNanos());
       }
     }
   }
 
-  private static long increment(Rutile db, long acknowledged, int unknown) {
+  private static long increment(Rutile db, long acknowledged, int undetermined) {
     return db.run(tx -> {
       List<Long> counts =
           KEYS.stream().map(key -> tx.get(key).map(Bytes::toLong).orElse(0L)).toList();
       long count = counts.getFirst();
       if (count < acknowledged
-          || count > acknowledged + unknown
+          || count > acknowledged + undetermined
           || counts.stream().anyMatch(other -> other != count)) {
         throw new AssertionError("read " + counts + " after " + acknowledged + " commits");
       }

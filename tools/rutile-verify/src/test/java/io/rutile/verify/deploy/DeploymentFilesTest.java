@@ -61,10 +61,10 @@ class DeploymentFilesTest {
   @Tag("night")
   void theChartPassesHelmsLinter() throws Exception {
     Programs.assumeInstalled("helm");
-    String others = "tlsSecret=tls,antiAffinity=preferred,store.config=storage.api-version = 2";
+    String overrides = "tlsSecret=tls,antiAffinity=preferred,store.config=storage.api-version = 2";
     Programs.run("helm", "lint", "--strict", CHART);
-    Programs.run("helm", "lint", "--strict", CHART, "--set", others);
-    assertThat(Programs.run("helm", "template", "db", CHART, "--set", others))
+    Programs.run("helm", "lint", "--strict", CHART, "--set", overrides);
+    assertThat(Programs.run("helm", "template", "db", CHART, "--set", overrides))
         .contains("https://db-pd.default.svc.cluster.local:2379", "api-version = 2", "ca-path");
   }
 
@@ -122,7 +122,7 @@ class DeploymentFilesTest {
         . "$0/common.sh"; . "$0/check.sh"
         """;
     Programs.Result result =
-        Programs.attempt("bash", "-c", script, CHART.resolve("files"), failingSeconds, replicas);
+        Programs.tryRun("bash", "-c", script, CHART.resolve("files"), failingSeconds, replicas);
     assertThat(result.exitCode()).as(result.output()).isEqualTo(exitCode);
     assertThat(result.output()).contains(reason);
   }
@@ -181,7 +181,7 @@ class DeploymentFilesTest {
           """)
   void chartRejectsInvalidValues(String release, String value, String reason) throws Exception {
     Programs.assumeInstalled("helm");
-    Programs.Result helm = Programs.attempt("helm", "template", release, CHART, "--set", value);
+    Programs.Result helm = Programs.tryRun("helm", "template", release, CHART, "--set", value);
     assertThat(helm.exitCode()).isOne();
     assertThat(helm.output()).contains(reason);
   }

@@ -39,8 +39,8 @@ import picocli.CommandLine;
  */
 @Tag("night")
 class GatewayClientsTest {
-  private static final int NEAR_PORT = 4000;
-  private static final String NEAR = "127.0.0.1:" + NEAR_PORT;
+  private static final int FORWARDED_PORT = 4000;
+  private static final String FORWARDED_ADDRESS = "127.0.0.1:" + FORWARDED_PORT;
   private static final Path RELAY = Path.of("src/test/python/relay.py");
   private static final Path RUTILE = Programs.DISTRIBUTION.resolve("bin/rutile");
   private static final Duration TIMEOUT = Duration.ofMinutes(4);
@@ -55,7 +55,7 @@ class GatewayClientsTest {
   private final int port = FreePorts.next();
   private final String pdAddress = "127.0.0.1:" + FreePorts.next();
   private final int pdPeerPort = FreePorts.next();
-  private final List<Process> started = new ArrayList<>();
+  private final List<Process> processes = new ArrayList<>();
   private final List<StoreNode> stores = new ArrayList<>();
   private final Queue<String> fatal = new ConcurrentLinkedQueue<>();
   private PdServer pd;
@@ -63,7 +63,7 @@ class GatewayClientsTest {
 
   @AfterEach
   void stop() throws IOException {
-    started.forEach(process -> process.destroyForcibly().onExit().join());
+    processes.forEach(process -> process.destroyForcibly().onExit().join());
     stores.forEach(StoreNode::close);
     if (pd != null) {
       pd.close();
@@ -78,7 +78,10 @@ class GatewayClientsTest {
     startStore("first");
     Process gateway = startGateway("gateway");
     startPortForward();
-    start("watch", "Watching", outside(RUTILE, "kv", "watch", "--pd", NEAR, "--timeout=2m"));
+    start(
+        "watch",
+        "Watching",
+        inClientNamespace(RUTILE, "kv", "watch", "--pd", FORWARDED_ADDRESS, "--timeout=2m"));
     List<ClientSession> sessions = startSessions();
     try (Connections direct = new Connections(pdAddress)) {
       String victimAddress = "127.0.0.1:" + FreePorts.next();
@@ -92,11 +95,13 @@ class GatewayClientsTest {
         byte[] key = MemComparable.encode(Integer.toString(shard).getBytes(UTF_8));
         await("a split").atMost(TIMEOUT).until(() -> direct.split(key));
       }
-      leadFirstShard(direct, direct.storeAt(victimAddress));
+      transferFirstShardLeader(direct, direct.storeIdByAddress(victimAddress));
       ClientSession.awaitProgress(sessions, "the splits");
 
       victim.destroyForcibly().waitFor();
-      Programs.run(outside(RUTILE, "kv", "put", "0/cli", "e,", "--pd", NEAR, "--timeout=2m"));
+      Programs.run(
+          inClientNamespace(
+              RUTILE, "kv", "put", "0/cli", "e,", "--pd", FORWARDED_ADDRESS, "--timeout=2m"));
       ClientSession.awaitProgress(sessions, "a store's death");
 
       pd.close();
@@ -155,7 +160,7 @@ class GatewayClientsTest {
         "--data-dir=" + directory.resolve("third"));
   }
 
-  private void leadFirstShard(Connections direct, long store) {
+  private void transferFirstShardLeader(Connections direct, long store) {
     await("a leader transfer")
         .atMost(TIMEOUT)
         .pollInterval(POLL)
@@ -170,8 +175,9 @@ class GatewayClientsTest {
 
   private void startPortForward() throws IOException {
     start("far", "listening", "python3", RELAY, socket, port);
-    String near = "ip link set lo up && exec python3 " + RELAY + " " + NEAR_PORT + " " + socket;
-    namespace = start("near", "listening", "unshare", "-rn", "sh", "-c", near).pid();
+    String relayCommand =
+        "ip link set lo up && exec python3 " + RELAY + " " + FORWARDED_PORT + " " + socket;
+    namespace = start("near", "listening", "unshare", "-rn", "sh", "-c", relayCommand).pid();
   }
 
   private void installClients() throws Exception {
@@ -210,12 +216,12 @@ class GatewayClientsTest {
 
   private Process start(String name, String readyText, Object... command) throws IOException {
     Path log = directory.resolve(name + ".log");
-    started.add(Programs.start(log, command));
+    processes.add(Programs.start(log, command));
     await().atMost(TIMEOUT).until(() -> Files.readString(log), text -> text.contains(readyText));
-    return started.getLast();
+    return processes.getLast();
   }
 
-  private Object[] outside(Object... command) {
+  private Object[] inClientNamespace(Object... command) {
     return Stream.concat(
             Stream.of("nsenter", "-t", namespace, "-U", "-n", "--preserve-credentials"),
             Stream.of(command))
@@ -224,8 +230,8 @@ class GatewayClientsTest {
 
   private List<ClientSession> startSessions() throws IOException {
     List<ClientSession> sessions = new ArrayList<>();
-    sessions.add(session("go", directory.resolve("go"), NEAR));
-    sessions.add(session("python", "python3", "src/test/python/session.py", NEAR));
+    sessions.add(session("go", directory.resolve("go"), FORWARDED_ADDRESS));
+    sessions.add(session("python", "python3", "src/test/python/session.py", FORWARDED_ADDRESS));
     Path java = Path.of(System.getProperty("java.home"), "bin/java");
     for (String client : List.of("rutile", "tikv")) {
       sessions.add(
@@ -236,17 +242,18 @@ class GatewayClientsTest {
               "-XX:TieredStopAtLevel=1",
               JavaSession.class.getName(),
               client,
-              NEAR));
+              FORWARDED_ADDRESS));
     }
     return sessions;
   }
 
   private ClientSession session(String name, Object... command) throws IOException {
-    var builder = new ProcessBuilder(Stream.of(outside(command)).map(String::valueOf).toList());
+    var builder =
+        new ProcessBuilder(Stream.of(inClientNamespace(command)).map(String::valueOf).toList());
     builder.environment().put("CLASSPATH", System.getProperty("java.class.path"));
     builder.environment().put("PYTHONPATH", directory.resolve("pip").toString());
-    started.add(builder.redirectError(directory.resolve(name + ".log").toFile()).start());
-    return new ClientSession(name, started.getLast());
+    processes.add(builder.redirectError(directory.resolve(name + ".log").toFile()).start());
+    return new ClientSession(name, processes.getLast());
   }
 
   /** The last element of each version that the watch has printed, by key. */

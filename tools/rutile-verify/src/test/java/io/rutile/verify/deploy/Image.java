@@ -18,10 +18,13 @@ record Image(Path root, JsonNode config) {
   static Image unpack(Path directory) throws IOException, InterruptedException {
     Programs.assumeInstalled("mmdebstrap", "dnsmasq", "ip", "unshare", "nsenter");
     assumeTrue(
-        Programs.attempt("unshare", "-nmu", "ip", "link", "add", "type", "veth").exitCode() == 0,
+        Programs.tryRun("unshare", "-nmu", "ip", "link", "add", "type", "veth").exitCode() == 0,
         "namespaces need root");
-    String given = System.getProperty("rutile.image", "");
-    Path archive = given.isEmpty() ? Programs.makePackage("image", directory) : Path.of(given);
+    String configuredArchive = System.getProperty("rutile.image", "");
+    Path archive =
+        configuredArchive.isEmpty()
+            ? Programs.makePackage("image", directory)
+            : Path.of(configuredArchive);
     Programs.run("tar", "-xf", archive, "-C", directory);
     Path root = Files.createDirectory(directory.resolve("root"));
     Programs.run("tar", "-xf", directory.resolve("layer.tar"), "-C", root);

@@ -79,11 +79,12 @@ class ImageTest {
     Files.writeString(pods.volume("config").resolve("pd.toml"), "");
     Files.writeString(pods.volume("config").resolve("tikv.toml"), "storage.reserve-space = 0\n");
     Process discovery = pods.serve("discovery", "db-discovery.test.svc", 10261);
-    answer("db-pd-0", "--initial-cluster=db-pd-0=http://db-pd-0.db-pd-peer.test.svc:2380");
-    answer("db-pd-1", "--join=http://db-pd-0.db-pd-peer.test.svc:2379");
+    setDiscoveryResponse(
+        "db-pd-0", "--initial-cluster=db-pd-0=http://db-pd-0.db-pd-peer.test.svc:2380");
+    setDiscoveryResponse("db-pd-1", "--join=http://db-pd-0.db-pd-peer.test.svc:2379");
     Pod first = operatorPod("pd", 0);
     first.curl(PD_API + "v2/ready");
-    pods.name("db-pd", first.address());
+    pods.setDnsRecord("db-pd", first.address());
     Pod second = operatorPod("pd", 1);
     // The Operator creates no store until this succeeds.
     long cluster = first.json(PD_API + "v1/cluster").get("id").asLong();
@@ -110,7 +111,7 @@ class ImageTest {
     assertThat(first.stop(GRACE)).isZero();
     first = operatorPod("pd", 0);
     operatorPod("pd", 1);
-    pods.name("db-pd", first.address());
+    pods.setDnsRecord("db-pd", first.address());
     assertThat(first.json(PD_API + "v1/cluster").get("id").asLong()).isEqualTo(cluster);
     awaitHealthyMembers(first, PD_API, 2);
     assertThat(store.stop(GRACE)).isZero();
@@ -118,7 +119,7 @@ class ImageTest {
   }
 
   /** Sets the discovery service's response for a new PD pod. */
-  private void answer(String pod, String flag) throws IOException {
+  private void setDiscoveryResponse(String pod, String flag) throws IOException {
     byte[] address = (pod + ".db-pd-peer.test.svc:2380\n").getBytes(UTF_8);
     Path page = pods.volume("discovery/new").resolve(Base64.getEncoder().encodeToString(address));
     Files.writeString(page, flag);
@@ -193,8 +194,8 @@ class ImageTest {
     try (var kubernetes = new Kubernetes(pods, ChartLifecycle.images(pods))) {
       var release = new ChartLifecycle(kubernetes);
       release.upgradeWhileANodeIsDrained();
-      release.restartWhileTheNodeIsAway();
-      release.returnTheNodeWithoutItsVolumes();
+      release.restartWhileTheNodeIsDrained();
+      release.uncordonTheNodeWithoutItsVolumes();
       release.scaleOutAndIn();
     }
   }
@@ -207,13 +208,14 @@ class ImageTest {
             + " --key /etc/rutile-tls/tls.key https://127.0.0.1:2379/pd/api/";
     try (var kubernetes = new Kubernetes(pods, Map.of())) {
       kubernetes.kubectl("create secret generic tls --from-file", createCertificate());
-      String values = ChartLifecycle.SMALL + ",tlsSecret=tls,pd.replicas=2,store.replicas=2";
+      String values =
+          ChartLifecycle.NO_RESERVED_SPACE + ",tlsSecret=tls,pd.replicas=2,store.replicas=2";
       kubernetes.helm("install db", Manifests.CHART, "--set", values);
       kubernetes.awaitRollouts();
       Pod pd = kubernetes.pod("db-pd-1").container();
       awaitHealthyMembers(pd, api, 2);
       JsonNode clusterId = pd.json(api + "v1/cluster").get("id");
-      assertThat(words(pd.json(api + "v1/config/rule/pd/default").get("location_labels")))
+      assertThat(strings(pd.json(api + "v1/config/rule/pd/default").get("location_labels")))
           .containsExactly("zone", "host");
       assertThat(kubernetes.pod("db-store-0").log()).doesNotContain("UnknownHostException");
       assertThat(kubernetes.pod("db-store-0").runStopHook(Duration.ofMinutes(1)))
@@ -257,18 +259,18 @@ class ImageTest {
     for (String name : services.propertyNames()) {
       JsonNode service = services.get(name);
       String volume = pods.writable(name, service.at("/volumes/0/target").asString());
-      List<String> command = new ArrayList<>(words(service.get("entrypoint")).toList());
-      command.addAll(words(service.get("command")).toList());
+      List<String> command = new ArrayList<>(strings(service.get("entrypoint")).toList());
+      command.addAll(strings(service.get("command")).toList());
       started.put(
           name, pods.start(name, service.get("mem_limit").asLong(), List.of(volume), command));
     }
     started.forEach((name, pod) ->
-        pod.awaitSuccess(words(services.get(name).at("/healthcheck/test")).skip(1).toList()));
+        pod.awaitSuccess(strings(services.get(name).at("/healthcheck/test")).skip(1).toList()));
     awaitHealthyMembers(started.get("pd0"), PD_API, 3);
     assertThat(started.get("pd0").json(PD_API + "v1/stores").get("count").asInt()).isEqualTo(3);
   }
 
-  private static Stream<String> words(JsonNode array) {
+  private static Stream<String> strings(JsonNode array) {
     return array.valueStream().map(JsonNode::asString);
   }
 

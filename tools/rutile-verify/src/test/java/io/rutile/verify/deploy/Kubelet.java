@@ -30,7 +30,7 @@ final class Kubelet implements AutoCloseable {
   private final List<Future<?>> tasks = new CopyOnWriteArrayList<>();
   private final Map<String, PodWorker> byName = new ConcurrentHashMap<>();
   private final Map<String, PodWorker> byUid = new HashMap<>();
-  private Map<String, String> records = Map.of();
+  private Map<String, String> dnsRecords = Map.of();
 
   Kubelet(Pods pods, KubeApi api, Map<String, List<String>> images) throws IOException {
     this.pods = pods;
@@ -143,23 +143,25 @@ final class Kubelet implements AutoCloseable {
         }
       }
     }
-    for (String name : records.keySet()) {
+    for (String name : dnsRecords.keySet()) {
       if (!next.containsKey(name)) {
-        pods.name(name + Kubernetes.DOMAIN);
+        pods.setDnsRecord(name + Kubernetes.DOMAIN);
       }
     }
     for (var record : next.entrySet()) {
-      if (!record.getValue().equals(records.get(record.getKey()))) {
-        pods.name(record.getKey() + Kubernetes.DOMAIN, record.getValue());
+      if (!record.getValue().equals(dnsRecords.get(record.getKey()))) {
+        pods.setDnsRecord(record.getKey() + Kubernetes.DOMAIN, record.getValue());
       }
     }
-    records = next;
+    dnsRecords = next;
   }
 
   @Override
   public void close() {
     threads.shutdownNow();
-    byName.values().forEach(PodWorker::breakDown); // Killing the containers also ends their hooks.
+    byName
+        .values()
+        .forEach(PodWorker::killPermanently); // Killing the containers also ends their hooks.
     threads.close();
   }
 }

@@ -48,13 +48,13 @@ final class Kubernetes implements AutoCloseable {
         "curl");
     this.pods = pods;
     home = pods.volume(VOLUME);
-    Process plane =
+    Process controlPlane =
         pods.launch(
             home.resolve("start.log"), pods.onNetwork("sh", pods.script("control-plane"), home));
     invariants.add(
-        () -> assertThat(plane.isAlive()).as("the control plane in %s runs", home).isTrue());
+        () -> assertThat(controlPlane.isAlive()).as("the control plane in %s runs", home).isTrue());
     // A socket's path is limited to about 100 bytes.
-    api = new KubeApi(Path.of("/proc/" + plane.pid() + "/cwd/api.sock"));
+    api = new KubeApi(Path.of("/proc/" + controlPlane.pid() + "/cwd/api.sock"));
     await(
         "the API is ready",
         () -> Files.readString(home.resolve("start.log")).contains("Starting to serve"));
@@ -79,24 +79,24 @@ final class Kubernetes implements AutoCloseable {
   }
 
   /**
-   * Runs kubectl, which must succeed. {@code words} is split at spaces, whereas {@code more} is
-   * passed as is.
+   * Runs kubectl, which must succeed. {@code commandLine} is split at spaces, whereas {@code
+   * extraArgs} is passed as is.
    */
-  String kubectl(String words, Object... more) throws IOException, InterruptedException {
-    return Programs.run(command("kubectl " + words, more).toArray());
+  String kubectl(String commandLine, Object... extraArgs) throws IOException, InterruptedException {
+    return Programs.run(command("kubectl " + commandLine, extraArgs).toArray());
   }
 
-  String helm(String words, Object... more) throws IOException, InterruptedException {
-    return Programs.run(command("helm " + words, more).toArray());
+  String helm(String commandLine, Object... extraArgs) throws IOException, InterruptedException {
+    return Programs.run(command("helm " + commandLine, extraArgs).toArray());
   }
 
   /** The command line of a Kubernetes client. */
-  List<Object> command(String words, Object... more) {
+  List<Object> command(String commandLine, Object... extraArgs) {
     List<Object> command =
         new ArrayList<>(
             pods.onNetwork("env", "HOME=" + home, "KUBECONFIG=" + home.resolve("kubeconfig")));
-    command.addAll(List.of(words.split(" ")));
-    command.addAll(List.of(more));
+    command.addAll(List.of(commandLine.split(" ")));
+    command.addAll(List.of(extraArgs));
     return command;
   }
 
@@ -119,20 +119,20 @@ final class Kubernetes implements AutoCloseable {
    * Kills pods of the chart and deletes them with their claims, following the documented procedure.
    */
   void loseVolumes(String... names) throws IOException, InterruptedException {
-    Stream.of(names).forEach(name -> pod(name).breakDown());
+    Stream.of(names).forEach(name -> pod(name).killPermanently());
     kubectl(
         "delete --wait=false",
         Stream.of(names).flatMap(name -> Stream.of("pvc/data-" + name, "pod/" + name)).toArray());
   }
 
   /** Adds an assertion that every later {@link #await} checks on each poll. */
-  void always(Runnable invariant) {
+  void addInvariant(Runnable invariant) {
     invariants.add(invariant);
   }
 
-  void await(String what, Callable<Boolean> condition) {
-    trace("waiting until " + what);
-    Awaitility.await(what)
+  void await(String description, Callable<Boolean> condition) {
+    trace("waiting until " + description);
+    Awaitility.await(description)
         .atMost(TIMEOUT)
         .pollInSameThread()
         .pollDelay(Duration.ZERO)
@@ -155,12 +155,12 @@ final class Kubernetes implements AutoCloseable {
                 .allMatch(Kubernetes::isRolledOut));
   }
 
-  private static boolean isRolledOut(JsonNode set) {
-    JsonNode status = set.path("status");
-    return status.path("observedGeneration").equals(set.at("/metadata/generation"))
+  private static boolean isRolledOut(JsonNode statefulSet) {
+    JsonNode status = statefulSet.path("status");
+    return status.path("observedGeneration").equals(statefulSet.at("/metadata/generation"))
         && Stream.of("replicas", "updatedReplicas", "readyReplicas")
             .map(status::path)
-            .allMatch(set.at("/spec/replicas")::equals);
+            .allMatch(statefulSet.at("/spec/replicas")::equals);
   }
 
   @Override

@@ -43,12 +43,12 @@ final class LoadedCluster {
                 "/opt/rutile/lib/*:/classes",
                 CounterLoad.class.getName(),
                 pd));
-    kubernetes.always(() ->
+    kubernetes.addInvariant(() ->
         assertThat(client.process().isAlive()).as("no wrong count in %s", client.log()).isTrue());
     awaitReplicated();
     awaitCommits(3);
     for (String prefix : List.of(members, stores)) {
-      kubernetes.always(() ->
+      kubernetes.addInvariant(() ->
           assertThat(kubernetes.serving(prefix))
               .map(PodWorker::name)
               .as("a majority")

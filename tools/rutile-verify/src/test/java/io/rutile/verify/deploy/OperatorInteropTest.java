@@ -31,7 +31,7 @@ import tools.jackson.databind.json.JsonMapper;
 class OperatorInteropTest {
   private static final String STORE_CONFIG =
       "[storage]\nreserve-space = '0MB'\n[raftstore]\nmax-peer-down-duration = '30s'\n";
-  private static final String CHANGE = "[log]\nformat = 'json'\n";
+  private static final String CONFIG_CHANGE = "[log]\nformat = 'json'\n";
 
   /** Sets a field of the spec of {@code pd} or {@code tikv}. */
   private interface Editor {
@@ -70,9 +70,9 @@ class OperatorInteropTest {
     scaleOutAndIn(editor);
 
     cluster.pdCtl("config set max-store-down-time 30s");
-    long dead = cluster.storeId("db-tikv-1");
-    kubernetes.pod("db-tikv-1").breakDown();
-    awaitReplacement(dead);
+    long deadStoreId = cluster.storeId("db-tikv-1");
+    kubernetes.pod("db-tikv-1").killPermanently();
+    awaitReplacement(deadStoreId);
     cluster.assertNoTransactionFailed("operator-1");
   }
 
@@ -94,11 +94,11 @@ class OperatorInteropTest {
 
     // This version has no automatic failover.
     PodWorker victim = kubernetes.serving("db-tikv").getFirst();
-    long dead = cluster.storeId(victim.name());
-    victim.breakDown();
+    long deadStoreId = cluster.storeId(victim.name());
+    victim.killPermanently();
     kubernetes.kubectl("delete --wait=false tikv", victim.name().replace("-tikv", ""));
-    awaitReplacement(dead);
-    cluster.awaitTombstone(dead);
+    awaitReplacement(deadStoreId);
+    cluster.awaitTombstone(deadStoreId);
     kubernetes.await("the dead pod is deleted", () -> victim.state() == PodWorker.State.STOPPED);
     cluster.assertNoTransactionFailed("operator-2");
   }
@@ -123,7 +123,7 @@ class OperatorInteropTest {
             List.of(
                 "ro:" + programs + ":/operator", pods.readOnly(Kubernetes.VOLUME, "/kubernetes")),
             List.of((variables + " /operator/" + commandLine).split(" ")));
-    kubernetes.always(() ->
+    kubernetes.addInvariant(() ->
         assertThat(operator.process().isAlive()).as("no crash in %s", operator.log()).isTrue());
   }
 
@@ -141,19 +141,19 @@ class OperatorInteropTest {
   }
 
   private void rollAConfigChange(Editor editor) throws Exception {
-    List<PodWorker> old =
+    List<PodWorker> oldPods =
         Stream.of("db-pd", "db-tikv")
             .flatMap(prefix -> kubernetes.serving(prefix).stream())
             .toList();
-    editor.set("pd", "config", CHANGE);
-    editor.set("tikv", "config", STORE_CONFIG + CHANGE);
-    for (PodWorker pod : old) {
+    editor.set("pd", "config", CONFIG_CHANGE);
+    editor.set("tikv", "config", STORE_CONFIG + CONFIG_CHANGE);
+    for (PodWorker pod : oldPods) {
       Process process = pod.container().process();
       kubernetes.await(pod.name() + " is replaced", () -> !process.isAlive());
       assertThat(process.exitValue()).as("exit status of %s", pod.name()).isZero();
     }
     awaitPods(3);
-    old.forEach(pod -> kubernetes.awaitLog(pod.name(), "\"level\":"));
+    oldPods.forEach(pod -> kubernetes.awaitLog(pod.name(), "\"level\":"));
     kubernetes.await(
         "every store may lead again",
         () -> !cluster.api("schedulers").toString().contains("evict-leader"));
@@ -175,8 +175,9 @@ class OperatorInteropTest {
     cluster.awaitSize(count);
   }
 
-  private void awaitReplacement(long dead) {
-    kubernetes.await("store " + dead + " has no replicas", () -> cluster.replicasOn(dead) == 0);
+  private void awaitReplacement(long deadStoreId) {
+    kubernetes.await(
+        "store " + deadStoreId + " has no replicas", () -> cluster.replicasOn(deadStoreId) == 0);
     awaitPods(3);
     cluster.awaitReplicated();
   }

@@ -40,7 +40,7 @@ record Pod(Process process, String address, Path log) {
     }
     String enter =
         "nsenter -t " + init.get().pid() + " -n -m -u -p -r -w -S 1000 -G 1000 /usr/bin/env -i";
-    return Programs.attempt(
+    return Programs.tryRun(
         Stream.of(
                 List.of(enter.split(" ")), List.of("PATH=/usr/bin", Programs.QUICK_START), command)
             .flatMap(List::stream)

@@ -41,7 +41,7 @@ final class PodWorker implements Callable<Void> {
   private volatile JsonNode pod;
   private volatile Optional<Pod> container = Optional.empty();
   private volatile State state = State.STARTING;
-  private volatile boolean broken;
+  private volatile boolean killed;
 
   PodWorker(Pods pods, KubeApi api, Map<String, List<String>> images, JsonNode pod) {
     assertThat(pod.at("/spec/containers")).hasSize(1);
@@ -74,8 +74,8 @@ final class PodWorker implements Callable<Void> {
   }
 
   /** Kills the container, and never restarts it. */
-  void breakDown() {
-    broken = true;
+  void killPermanently() {
+    killed = true;
     container.ifPresent(Pod::kill);
   }
 
@@ -89,11 +89,11 @@ final class PodWorker implements Callable<Void> {
     if (pod.at("/spec/restartPolicy").asString().equals("Never")) {
       container = Optional.of(start(spec));
       report(container().process().waitFor() == 0 ? "Succeeded" : "Failed", false);
-      enter(State.STOPPED);
+      setState(State.STOPPED);
     }
     Instant nextStart = Instant.MIN;
     while (!isDeleted()) {
-      if (state != State.STOPPED && !broken && Instant.now().isAfter(nextStart)) {
+      if (state != State.STOPPED && !killed && Instant.now().isAfter(nextStart)) {
         container = Optional.of(start(spec));
         supervise();
         nextStart = Instant.now().plus(CRASH_BACKOFF);
@@ -159,13 +159,13 @@ final class PodWorker implements Callable<Void> {
         failures = passed ? 0 : failures + 1;
         if (passed != ready && (passed || failures >= probe.get("failureThreshold").asInt())) {
           ready = passed;
-          enter(State.SERVING);
+          setState(State.SERVING);
           report("Running", ready);
         }
         nextProbe = Instant.now().plusSeconds(ready ? probe.path("periodSeconds").asInt(1) : 1);
       }
     }
-    enter(State.STARTING);
+    setState(State.STARTING);
     report("Running", false);
   }
 
@@ -200,14 +200,14 @@ final class PodWorker implements Callable<Void> {
       Duration grace = Duration.ofSeconds(pod.at("/metadata/deletionGracePeriodSeconds").asInt());
       Instant deadline = Instant.now().plus(grace);
       if (spec.path("lifecycle").has("preStop")) {
-        enter(wasServing ? State.IN_STOP_HOOK : State.STARTING);
+        setState(wasServing ? State.IN_STOP_HOOK : State.STARTING);
         Kubernetes.trace(name() + " ran its stop hook: " + runStopHook(grace));
       }
-      enter(State.STOPPED);
+      setState(State.STOPPED);
       // A container gets two seconds even if its hook has used up the grace period.
-      Duration left =
+      Duration remaining =
           Collections.max(List.of(Instant.now().until(deadline), Duration.ofSeconds(2)));
-      Kubernetes.trace(name() + " exited with status " + container().stop(left));
+      Kubernetes.trace(name() + " exited with status " + container().stop(remaining));
     }
     state = State.STOPPED;
     api.call(
@@ -216,7 +216,7 @@ final class PodWorker implements Callable<Void> {
         "{\"gracePeriodSeconds\":0,\"preconditions\":{\"uid\":\"" + KubeApi.uid(pod) + "\"}}");
   }
 
-  private void enter(State next) {
+  private void setState(State next) {
     if (next != state) {
       Kubernetes.trace(name() + " is " + next);
     }

@@ -27,7 +27,7 @@ final class Pods implements AutoCloseable {
   private final Image image;
   private final Path directory;
   private final Process network;
-  private final List<Process> started = new CopyOnWriteArrayList<>();
+  private final List<Process> processes = new CopyOnWriteArrayList<>();
   private final AtomicInteger lastAddress = new AtomicInteger(1);
 
   /**
@@ -49,7 +49,7 @@ final class Pods implements AutoCloseable {
             + "\nsearch test.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5\n");
     Path log = directory.resolve("network.log");
     network = Programs.start(log, "unshare", "--net", "sh", script("network"), volume("hosts"));
-    started.add(network);
+    processes.add(network);
     await().until(() -> Files.readString(log), text -> text.contains("started"));
   }
 
@@ -72,7 +72,7 @@ final class Pods implements AutoCloseable {
   }
 
   /** Points a DNS name at addresses, as a Service does. */
-  void name(String name, String... addresses) throws IOException {
+  void setDnsRecord(String name, String... addresses) throws IOException {
     Files.write(
         volume("hosts").resolve(name),
         Stream.of(addresses).map(address -> address + " " + name).toList());
@@ -80,7 +80,7 @@ final class Pods implements AutoCloseable {
 
   /** Serves the files of a volume over HTTP under a DNS name. */
   Process serve(String volume, String name, int port) throws IOException {
-    name(name, GATEWAY);
+    setDnsRecord(name, GATEWAY);
     Path server = Path.of(System.getProperty("java.home"), "bin/jwebserver");
     return launch(
         directory.resolve(name + ".log"),
@@ -105,7 +105,7 @@ final class Pods implements AutoCloseable {
   Pod start(String name, long memoryBytes, List<String> mounts, List<String> command)
       throws IOException {
     String address = newAddress();
-    name(name, address);
+    setDnsRecord(name, address);
     return startAt(address, name, memoryBytes, mounts, command);
   }
 
@@ -138,12 +138,12 @@ final class Pods implements AutoCloseable {
   Process launch(Path log, List<?>... words) throws IOException {
     Process process =
         Programs.startPiped(log, List.of(words).stream().flatMap(List::stream).toArray());
-    started.add(process);
+    processes.add(process);
     return process;
   }
 
   @Override
   public void close() {
-    started.reversed().forEach(Programs::kill);
+    processes.reversed().forEach(Programs::kill);
   }
 }

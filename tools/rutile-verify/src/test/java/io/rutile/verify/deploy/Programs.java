@@ -26,7 +26,7 @@ final class Programs {
   /** A program's exit code and output, including its standard error. */
   record Result(int exitCode, String output) {}
 
-  static Result attempt(Object... command) throws IOException, InterruptedException {
+  static Result tryRun(Object... command) throws IOException, InterruptedException {
     Process process = builder(command).start();
     String output = new String(process.getInputStream().readAllBytes(), UTF_8);
     return new Result(process.waitFor(), output);
@@ -34,7 +34,7 @@ final class Programs {
 
   /** Runs a program that must succeed, and returns its output. */
   static String run(Object... command) throws IOException, InterruptedException {
-    Result result = attempt(command);
+    Result result = tryRun(command);
     assertThat(result.exitCode()).as("%s: %s", Arrays.toString(command), result.output()).isZero();
     return result.output();
   }
@@ -72,7 +72,7 @@ final class Programs {
   static void assumeInstalled(String... programs) throws IOException, InterruptedException {
     for (String program : programs) {
       assumeTrue(
-          attempt("sh", "-c", "command -v " + program).exitCode() == 0,
+          tryRun("sh", "-c", "command -v " + program).exitCode() == 0,
           program + " is not installed");
     }
   }

@@ -30,33 +30,33 @@ final class ApplyLanes extends ForwardingEngine {
 
   @Override
   public void write(WriteBatch batch, boolean sync) {
-    EncodedBatch whole = EncodedBatch.of(batch);
-    if (whole.deletesRanges() || whole.count() == 0) {
-      super.write(whole, sync);
+    EncodedBatch encoded = EncodedBatch.of(batch);
+    if (encoded.hasRangeDeletes() || encoded.count() == 0) {
+      super.write(encoded, sync);
     } else if (random.nextInt(WRITES_PER_HANDOVER) == 0) {
-      super.write(whole, sync);
+      super.write(encoded, sync);
       workers = 1 + random.nextInt(WriteBatch.MAX_LANES);
     } else {
-      byLane(whole)
-          .forEach((lane, part) -> {
-            part.setLane(lane);
-            super.write(part, sync);
+      splitByLane(encoded)
+          .forEach((lane, laneBatch) -> {
+            laneBatch.setLane(lane);
+            super.write(laneBatch, sync);
           });
     }
   }
 
-  private Map<Integer, EncodedBatch> byLane(EncodedBatch whole) {
-    Map<Integer, EncodedBatch> parts = new TreeMap<>();
-    whole.forEach(
+  private Map<Integer, EncodedBatch> splitByLane(EncodedBatch encoded) {
+    Map<Integer, EncodedBatch> laneBatches = new TreeMap<>();
+    encoded.forEach(
         new EncodedBatch.Visitor() {
           @Override
           public void put(Cf cf, byte[] key, byte[] value) {
-            partOf(key).put(cf, key, value);
+            batchFor(key).put(cf, key, value);
           }
 
           @Override
           public void delete(Cf cf, byte[] key) {
-            partOf(key).delete(cf, key);
+            batchFor(key).delete(cf, key);
           }
 
           @Override
@@ -64,12 +64,12 @@ final class ApplyLanes extends ForwardingEngine {
             throw new AssertionError("a range deletion belongs in the shared lane");
           }
 
-          private EncodedBatch partOf(byte[] key) {
-            return parts.computeIfAbsent(
+          private EncodedBatch batchFor(byte[] key) {
+            return laneBatches.computeIfAbsent(
                 1 + RegionSpread.indexOf(rowHash(key), workers), _ -> new EncodedBatch());
           }
         });
-    return parts;
+    return laneBatches;
   }
 
   /**

@@ -24,7 +24,7 @@ import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
 import io.rutile.txn.testing.SingleEngineKv;
-import io.rutile.verify.engine.KeySpace.Run;
+import io.rutile.verify.engine.KeySpace.KeyRun;
 import io.rutile.verify.engine.StoreModel.Version;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -40,14 +40,14 @@ import java.util.TreeMap;
  * records written by TiKV.
  */
 final class BulkLoads {
-  private final Fixture f;
+  private final Fixture fixture;
   private TreeMap<String, TreeMap<Long, Version>> backup = new TreeMap<>();
 
   /** The entries of the next load, by CF and engine key. */
   private final Map<Cf, TreeMap<byte[], byte[]>> entries = new HashMap<>();
 
-  BulkLoads(Fixture f) {
-    this.f = f;
+  BulkLoads(Fixture fixture) {
+    this.fixture = fixture;
   }
 
   private TreeMap<byte[], byte[]> entries(Cf cf) {
@@ -56,21 +56,21 @@ final class BulkLoads {
 
   /** Writes records with the hints and optional fields that a replica gets from a TiKV leader. */
   void writeAsTikv() {
-    StoreModel model = f.model;
-    boolean deletes = f.oneIn(2);
+    StoreModel model = fixture.model;
+    boolean deletes = fixture.oneIn(2);
     long deleteStartTs = model.nextTs();
     long deleteTs = model.nextTs();
     long rollbackTs = model.nextTs();
     long startTs = model.nextTs();
     long commitTs = model.nextTs();
-    for (String key : unlocked(f.txnKeys.run(f.random, 40))) {
+    for (String key : unlockedKeys(fixture.txnKeys.run(fixture.random, 40))) {
       if (deletes) {
         addVersion(key, deleteTs, new Version(deleteStartTs, null));
       }
-      addRecord(key, rollbackTs, Write.rollback(rollbackTs, f.oneIn(2)));
+      addRecord(key, rollbackTs, Write.rollback(rollbackTs, fixture.oneIn(2)));
       boolean absent = model.value(key) == null;
-      String value = f.newValue();
-      if (!absent && value.length() <= Lock.SHORT_VALUE_MAX && f.oneIn(4)) {
+      String value = fixture.newValue();
+      if (!absent && value.length() <= Lock.MAX_SHORT_VALUE_BYTES && fixture.oneIn(4)) {
         addRecord(
             key,
             commitTs,
@@ -82,7 +82,8 @@ final class BulkLoads {
         LastChange hint =
             absent
                 ? LastChange.NOT_EXIST
-                : new LastChange.Exist(model.versions(key).lastKey(), 1 + f.random.nextInt(16));
+                : new LastChange.Exist(
+                    model.versions(key).lastKey(), 1 + fixture.random.nextInt(16));
         addRecord(key, commitTs, new Write(WriteType.LOCK, startTs, null).withLastChange(hint));
       }
     }
@@ -91,39 +92,43 @@ final class BulkLoads {
 
   /** Loads the table's initial rows. */
   void fillTable() {
-    long startTs = f.model.nextTs();
-    long commitTs = f.model.nextTs();
-    for (String key : f.someOf(f.txnKeys.all().keys())) {
-      addVersion(key, commitTs, new Version(startTs, f.newValue()));
+    long startTs = fixture.model.nextTs();
+    long commitTs = fixture.model.nextTs();
+    for (String key : fixture.randomSubset(fixture.txnKeys.all().keys())) {
+      addVersion(key, commitTs, new Version(startTs, fixture.newValue()));
     }
-    load(f.oneIn(2));
+    load(fixture.oneIn(2));
   }
 
   void backUp() {
     backup = new TreeMap<>();
-    f.model.rows.forEach((key, versions) -> backup.put(key, new TreeMap<>(versions)));
+    fixture.model.rows.forEach((key, versions) -> backup.put(key, new TreeMap<>(versions)));
   }
 
   /**
    * Restores old versions with their timestamps: only the newest as BR does, or all of them as a
    * log restore does.
    */
-  void restore(Run emptied) {
-    boolean newestOnly = f.oneIn(2);
+  void restore(KeyRun deletedRange) {
+    boolean newestOnly = fixture.oneIn(2);
     backup
-        .subMap(emptied.start(), emptied.end())
+        .subMap(deletedRange.start(), deletedRange.end())
         .forEach((key, versions) ->
             versions.forEach((commitTs, old) -> {
               if (!newestOnly || commitTs.equals(versions.lastKey())) {
                 addVersion(key, commitTs, old);
               }
             }));
-    load(f.oneIn(2));
+    load(fixture.oneIn(2));
   }
 
   /** Imports unversioned RawKV entries. */
   void importRaw(RawWrites writes) {
-    f.rawKeys.run(f.random, 20).keys().forEach(key -> addRaw(key, writes.drawTtlSeconds()));
+    fixture
+        .rawKeys
+        .run(fixture.random, 20)
+        .keys()
+        .forEach(key -> addRaw(key, writes.drawTtlSeconds()));
     load(true);
   }
 
@@ -132,67 +137,68 @@ final class BulkLoads {
    * this store missed.
    */
   void installTxnSnapshot() {
-    Run run = f.txnKeys.run(f.random, f.pick(List.of(3, 60)));
+    KeyRun run = fixture.txnKeys.run(fixture.random, fixture.pick(List.of(3, 60)));
     copy(run.encoded());
-    long startTs = f.model.nextTs();
-    long commitTs = f.model.nextTs();
-    for (String key : f.someOf(unlocked(run))) {
-      addVersion(key, commitTs, new Version(startTs, f.oneIn(4) ? null : f.newValue()));
+    long startTs = fixture.model.nextTs();
+    long commitTs = fixture.model.nextTs();
+    for (String key : fixture.randomSubset(unlockedKeys(run))) {
+      addVersion(key, commitTs, new Version(startTs, fixture.oneIn(4) ? null : fixture.newValue()));
     }
     install(run.encoded());
   }
 
   /** Like {@link #installTxnSnapshot}, for a region of raw keys. */
   void installRawSnapshot(RawWrites writes) {
-    Run run = f.rawKeys.run(f.random, f.pick(List.of(3, 20)));
-    RawEntries format = new RawEntries(f.api);
+    KeyRun run = fixture.rawKeys.run(fixture.random, fixture.pick(List.of(3, 20)));
+    RawEntries format = new RawEntries(fixture.api);
     KeyRange range =
         new KeyRange(format.encodedKey(bytes(run.start())), format.encodedKey(bytes(run.end())));
     copy(range);
-    for (String key : f.someOf(run.keys())) {
+    for (String key : fixture.randomSubset(run.keys())) {
       byte[] first = KeyCodec.dataKey(format.encodedKey(bytes(key)));
       entries(Cf.DEFAULT).subMap(first, Bytes.prefixEnd(first)).clear();
-      f.model.raw.remove(key);
-      if (!f.oneIn(4)) {
+      fixture.model.raw.remove(key);
+      if (!fixture.oneIn(4)) {
         addRaw(key, writes.drawTtlSeconds());
       }
     }
     install(range);
   }
 
-  private List<String> unlocked(Run run) {
-    return run.keys().stream().filter(key -> f.model.locks(key).isEmpty()).toList();
+  private List<String> unlockedKeys(KeyRun run) {
+    return run.keys().stream().filter(key -> fixture.model.locks(key).isEmpty()).toList();
   }
 
-  private void addVersion(String key, long commitTs, Version added) {
-    byte[] value = added.value() == null ? null : bytes(added.value());
-    boolean isLong = value != null && value.length > Lock.SHORT_VALUE_MAX;
+  private void addVersion(String key, long commitTs, Version newVersion) {
+    byte[] value = newVersion.value() == null ? null : bytes(newVersion.value());
+    boolean isLong = value != null && value.length > Lock.MAX_SHORT_VALUE_BYTES;
     if (isLong) {
-      entries(Cf.DEFAULT).put(version(key, added.startTs()), value);
+      entries(Cf.DEFAULT).put(version(key, newVersion.startTs()), value);
     }
     WriteType type = value == null ? WriteType.DELETE : WriteType.PUT;
-    addRecord(key, commitTs, new Write(type, added.startTs(), isLong ? null : value));
-    f.model.addVersion(key, commitTs, added);
+    addRecord(key, commitTs, new Write(type, newVersion.startTs(), isLong ? null : value));
+    fixture.model.addVersion(key, commitTs, newVersion);
   }
 
   private void addRecord(String key, long timestamp, Write write) {
     entries(Cf.WRITE).put(version(key, timestamp), write.encode());
-    f.model.addRecord(key, timestamp);
+    fixture.model.addRecord(key, timestamp);
   }
 
   /** Adds a RawKV entry. In API V2, it is older than any entry that a client writes. */
   private void addRaw(String key, long ttlSeconds) {
-    String value = f.newValue();
+    String value = fixture.newValue();
     Modify.Put put =
-        new RawEntries(f.api).put(bytes(key), bytes(value), ttlSeconds, f.model.wallSeconds(), 1);
+        new RawEntries(fixture.api)
+            .put(bytes(key), bytes(value), ttlSeconds, fixture.model.wallSeconds(), 1);
     entries(Cf.DEFAULT).put(KeyCodec.dataKey(put.key()), put.value());
-    f.model.putRaw(key, value, ttlSeconds);
+    fixture.model.putRaw(key, value, ttlSeconds);
   }
 
   private void copy(KeyRange range) {
     byte[] start = KeyCodec.dataKey(range.start());
     byte[] end = KeyCodec.dataKey(range.end());
-    try (EngineSnapshot snapshot = f.stack.engine.snapshot()) {
+    try (EngineSnapshot snapshot = fixture.stack.engine.snapshot()) {
       for (Cf cf : Cf.data()) {
         try (EngineIterator stored = snapshot.iterator(cf, start, end, ReadOptions.DEFAULT)) {
           for (stored.seekToFirst(); stored.valid(); stored.next()) {
@@ -205,12 +211,12 @@ final class BulkLoads {
 
   /** Installs the entries as a Raft snapshot, sometimes deleting the old replica's data first. */
   private void install(KeyRange range) {
-    if (f.oneIn(4)) {
-      try (WriteBatch batch = f.stack.engine.newWriteBatch()) {
+    if (fixture.oneIn(4)) {
+      try (WriteBatch batch = fixture.stack.engine.newWriteBatch()) {
         for (Cf cf : Cf.data()) {
           batch.deleteRange(cf, KeyCodec.dataKey(range.start()), KeyCodec.dataKey(range.end()));
         }
-        f.stack.engine.write(batch, false);
+        fixture.stack.engine.write(batch, false);
       }
     }
     Region region =
@@ -219,10 +225,10 @@ final class BulkLoads {
             .setStartKey(ByteString.copyFrom(range.start()))
             .setEndKey(ByteString.copyFrom(range.end()))
             .build();
-    int index = f.nextSerial();
+    int index = fixture.nextSerial();
     String name = SnapshotFiles.key(region.getId(), 1, index);
     for (Cf cf : Cf.data()) {
-      Path file = SnapshotFiles.file(f.directory, SnapshotFiles.Kind.INCOMING, name, cf);
+      Path file = SnapshotFiles.file(fixture.directory, SnapshotFiles.Kind.INCOMING, name, cf);
       if (entries(cf).isEmpty()) {
         createEmpty(file);
       } else {
@@ -230,7 +236,7 @@ final class BulkLoads {
       }
     }
     entries.clear();
-    SnapshotInstaller.resume(f.stack.engine, f.directory, region, index, 1);
+    SnapshotInstaller.resume(fixture.stack.engine, fixture.directory, region, index, 1);
   }
 
   private static void createEmpty(Path file) {
@@ -241,11 +247,11 @@ final class BulkLoads {
     }
   }
 
-  private void load(boolean ingests) {
-    KvEngine engine = f.stack.engine;
+  private void load(boolean useIngest) {
+    KvEngine engine = fixture.stack.engine;
     for (Cf cf : List.of(Cf.DEFAULT, Cf.WRITE)) {
-      if (ingests && !entries(cf).isEmpty()) {
-        Path file = f.directory.resolve(f.nextSerial() + ".sst");
+      if (useIngest && !entries(cf).isEmpty()) {
+        Path file = fixture.directory.resolve(fixture.nextSerial() + ".sst");
         writeSst(cf, file);
         engine.ingest(cf, KeyRange.ALL, List.of(file), true);
       } else {
@@ -259,7 +265,7 @@ final class BulkLoads {
   }
 
   private void writeSst(Cf cf, Path file) {
-    try (SstWriter writer = f.stack.engine.newSstWriter(cf, file)) {
+    try (SstWriter writer = fixture.stack.engine.newSstWriter(cf, file)) {
       entries(cf).forEach(writer::put);
       writer.finish();
     }

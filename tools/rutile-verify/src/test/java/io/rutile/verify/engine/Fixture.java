@@ -67,14 +67,14 @@ final class Fixture implements AutoCloseable {
   }
 
   /** A random subset of the keys: usually all of them, sometimes with short or long gaps. */
-  List<String> someOf(List<String> keys) {
+  List<String> randomSubset(List<String> keys) {
     int gap = pick(List.of(1, 1, 1, 2, 6));
-    List<String> some = keys.stream().filter(key -> oneIn(gap)).toList();
-    return some.isEmpty() ? keys : some;
+    List<String> subset = keys.stream().filter(key -> oneIn(gap)).toList();
+    return subset.isEmpty() ? keys : subset;
   }
 
   /** The keys, occasionally shuffled. */
-  List<String> inAnyOrder(List<String> keys) {
+  List<String> maybeShuffle(List<String> keys) {
     List<String> copy = new ArrayList<>(keys);
     if (oneIn(5)) {
       Collections.shuffle(copy, random);
@@ -96,9 +96,10 @@ final class Fixture implements AutoCloseable {
   }
 
   /** Waits for the response, which must have no error. */
-  <R extends Message> R succeed(CompletionStage<R> request) {
+  <R extends Message> R awaitSuccess(CompletionStage<R> request) {
     R response = stack.await(request);
-    if (response.getAllFields().keySet().stream().anyMatch(f -> f.getName().contains("error"))) {
+    if (response.getAllFields().keySet().stream()
+        .anyMatch(field -> field.getName().contains("error"))) {
       throw new AssertionError("unexpected error in " + response);
     }
     return response;

@@ -9,49 +9,52 @@ import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
-import io.rutile.verify.engine.KeySpace.Run;
+import io.rutile.verify.engine.KeySpace.KeyRun;
 import io.rutile.verify.engine.StoreModel.Version;
 import java.util.List;
 
 /** Flashes a range of keys back to an earlier version. Both requests are sometimes repeated. */
-record Flashback(Fixture f, Run run, long toTs, long startTs) {
-  static Flashback draw(Fixture f) {
-    long toTs = f.random.nextLong(f.model.safePoint(), f.model.now() + 1);
-    return new Flashback(f, f.txnKeys.run(f.random, 60), toTs, f.model.nextTs());
+record Flashback(Fixture fixture, KeyRun run, long toTs, long startTs) {
+  static Flashback draw(Fixture fixture) {
+    long toTs = fixture.random.nextLong(fixture.model.safePoint(), fixture.model.now() + 1);
+    return new Flashback(
+        fixture, fixture.txnKeys.run(fixture.random, 60), toTs, fixture.model.nextTs());
   }
 
   /**
-   * @param meanwhile work that the store does between the requests
+   * @param betweenRequests work that the store does between the requests
    */
-  void run(Runnable meanwhile) {
+  void run(Runnable betweenRequests) {
     prepare();
-    for (long open : f.model.openTransactions()) {
-      f.model.finish(open, 0, f.model.keysOf(open).stream().filter(run::contains).toList());
+    for (long openTs : fixture.model.openTransactions()) {
+      fixture.model.finish(
+          openTs, 0, fixture.model.keysOf(openTs).stream().filter(run::contains).toList());
     }
-    if (f.oneIn(3)) {
-      meanwhile.run();
+    if (fixture.oneIn(3)) {
+      betweenRequests.run();
       prepare();
     }
-    meanwhile.run();
+    betweenRequests.run();
     // The locked key always gets a version. Which key is locked depends on what GC has left.
     List<String> locked =
         run.keys().stream()
             .filter(key ->
-                f.stack.engine.get(Cf.LOCK, KeyCodec.dataKey(KeyCodec.encode(bytes(key)))) != null)
+                fixture.stack.engine.get(Cf.LOCK, KeyCodec.dataKey(KeyCodec.encode(bytes(key))))
+                    != null)
             .toList();
     assertThat(locked).as("keys that a flashback has locked").hasSizeLessThan(2);
-    long commitTs = f.model.nextTs();
+    long commitTs = fixture.model.nextTs();
     finish(commitTs);
     for (String key : run.keys()) {
-      String old = f.model.valueAt(key, toTs);
+      String old = fixture.model.valueAt(key, toTs);
       boolean changed =
-          f.model.versions(key).higherKey(toTs) != null
-              && (old != null || f.model.value(key) != null);
+          fixture.model.versions(key).higherKey(toTs) != null
+              && (old != null || fixture.model.value(key) != null);
       if (changed || locked.contains(key)) {
-        f.model.addVersion(key, commitTs, new Version(startTs, old));
+        fixture.model.addVersion(key, commitTs, new Version(startTs, old));
       }
     }
-    if (f.oneIn(3)) {
+    if (fixture.oneIn(3)) {
       prepare();
       finish(commitTs);
     }
@@ -66,7 +69,7 @@ record Flashback(Fixture f, Run run, long toTs, long startTs) {
             .setStartTs(startTs)
             .setVersion(toTs)
             .build();
-    f.succeed(f.stack.txn().prepareFlashbackToVersion(request));
+    fixture.awaitSuccess(fixture.stack.txn().prepareFlashbackToVersion(request));
   }
 
   private void finish(long commitTs) {
@@ -79,6 +82,6 @@ record Flashback(Fixture f, Run run, long toTs, long startTs) {
             .setCommitTs(commitTs)
             .setVersion(toTs)
             .build();
-    f.succeed(f.stack.txn().flashbackToVersion(request));
+    fixture.awaitSuccess(fixture.stack.txn().flashbackToVersion(request));
   }
 }

@@ -19,7 +19,7 @@ final class KeySpace {
   static final Context CONTEXT = Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID).build();
 
   /** A run of adjacent keys, and its exclusive end key. */
-  record Run(List<String> keys, String end) {
+  record KeyRun(List<String> keys, String end) {
     String start() {
       return keys.getFirst();
     }
@@ -69,17 +69,17 @@ final class KeySpace {
     return new KeySpace("raw-", 40, random);
   }
 
-  Run all() {
+  KeyRun all() {
     return run(0, keys.size() - 1);
   }
 
-  Run run(SplittableRandom random, int maxLength) {
+  KeyRun run(SplittableRandom random, int maxLength) {
     int from = random.nextInt(keys.size() - 1);
     return run(from, Math.min(keys.size() - 1, from + 1 + random.nextInt(maxLength)));
   }
 
-  private Run run(int from, int to) {
-    return new Run(keys.subList(from, to), keys.get(to));
+  private KeyRun run(int from, int to) {
+    return new KeyRun(keys.subList(from, to), keys.get(to));
   }
 
   static ByteString wire(String text) {

@@ -3,7 +3,7 @@ package io.rutile.verify.engine;
 import static io.rutile.verify.engine.KeySpace.CONTEXT;
 import static io.rutile.verify.engine.KeySpace.text;
 import static io.rutile.verify.engine.KeySpace.wire;
-import static io.rutile.verify.engine.ReadChecks.same;
+import static io.rutile.verify.engine.ReadChecks.assertSameResults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -14,24 +14,24 @@ import io.rutile.proto.kvrpcpb.PessimisticLockKeyResult;
 import io.rutile.proto.kvrpcpb.PessimisticLockRequest;
 import io.rutile.proto.kvrpcpb.PessimisticLockResponse;
 import io.rutile.proto.kvrpcpb.PessimisticLockWakeUpMode;
-import io.rutile.verify.engine.StoreModel.Intent;
+import io.rutile.verify.engine.StoreModel.ModelLock;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Takes pessimistic locks. The model predicts each error, and each value that a lock returns. */
-record Locking(Fixture f, long startTs, String primary) {
+record Locking(Fixture fixture, long startTs, String primary) {
   private static final long NO_WAIT = -1;
 
   /**
    * Locks all keys or none.
    *
    * @param forUpdateTs must be new if the transaction already holds one of the keys
-   * @param careless whether the request may claim that an existing key is absent
+   * @param ignoresModel whether the request may claim that an existing key is absent
    */
-  void lock(List<String> keys, long forUpdateTs, boolean shared, boolean careless) {
-    boolean returnValues = f.oneIn(2);
+  void lock(List<String> keys, long forUpdateTs, boolean shared, boolean ignoresModel) {
+    boolean returnValues = fixture.oneIn(2);
     PessimisticLockRequest.Builder request =
         PessimisticLockRequest.newBuilder()
             .setContext(CONTEXT)
@@ -41,13 +41,13 @@ record Locking(Fixture f, long startTs, String primary) {
             .setLockTtl(Transactions.LOCK_TTL_MILLIS)
             .setWaitTimeout(NO_WAIT)
             .setReturnValues(returnValues)
-            .setCheckExistence(f.oneIn(2))
-            .setLockOnlyIfExists(returnValues && f.oneIn(6));
-    if (keys.size() == 1 && f.oneIn(2)) {
+            .setCheckExistence(fixture.oneIn(2))
+            .setLockOnlyIfExists(returnValues && fixture.oneIn(6));
+    if (keys.size() == 1 && fixture.oneIn(2)) {
       request.setWakeUpMode(PessimisticLockWakeUpMode.WakeUpModeForceLock);
     }
     for (String key : keys) {
-      boolean inserts = (f.model.value(key) == null || careless) && f.oneIn(8);
+      boolean inserts = (fixture.model.value(key) == null || ignoresModel) && fixture.oneIn(8);
       request
           .addMutationsBuilder()
           .setKey(wire(key))
@@ -60,13 +60,15 @@ record Locking(Fixture f, long startTs, String primary) {
   private void send(PessimisticLockRequest request, List<String> keys) {
     List<String> errors =
         request.getMutationsList().stream()
-            .map(mutation -> refusal(request, mutation))
+            .map(mutation -> expectedError(request, mutation))
             .filter(Objects::nonNull)
             .findFirst()
             .stream()
             .toList();
-    PessimisticLockResponse response = f.stack.await(f.stack.txn().pessimisticLock(request));
-    same(Fixture.describe(response.getErrorsList()), errors, () -> "errors of " + request);
+    PessimisticLockResponse response =
+        fixture.stack.await(fixture.stack.txn().pessimisticLock(request));
+    assertSameResults(
+        Fixture.describe(response.getErrorsList()), errors, () -> "errors of " + request);
     if (errors.isEmpty()) {
       checkValues(request, response, keys);
       request.getMutationsList().forEach(mutation -> addLock(request, mutation));
@@ -77,22 +79,24 @@ record Locking(Fixture f, long startTs, String primary) {
    * The expected error, if any. An exclusive request that is blocked by shared locks also closes
    * the key to new shared locks.
    */
-  private @Nullable String refusal(PessimisticLockRequest request, Mutation mutation) {
+  private @Nullable String expectedError(PessimisticLockRequest request, Mutation mutation) {
     String key = text(mutation.getKey());
     boolean shared = mutation.getOp() == Op.SharedPessimisticLock;
-    TreeMap<Long, Intent> holders = f.model.locks(key);
-    boolean holds = holders.containsKey(startTs);
-    boolean amongSharers = !holders.isEmpty() && holders.firstEntry().getValue().isShared();
-    if (amongSharers && !shared && holders.size() > (holds ? 1 : 0)) {
-      f.model.closedToSharers.add(key);
+    TreeMap<Long, ModelLock> holders = fixture.model.locks(key);
+    boolean isHolder = holders.containsKey(startTs);
+    boolean isSharedLock = !holders.isEmpty() && holders.firstEntry().getValue().isShared();
+    if (isSharedLock && !shared && holders.size() > (isHolder ? 1 : 0)) {
+      fixture.model.closedSharedLocks.add(key);
       return key + " locked";
     }
-    if (!holds && !holders.isEmpty() && (!amongSharers || f.model.closedToSharers.contains(key))) {
+    if (!isHolder
+        && !holders.isEmpty()
+        && (!isSharedLock || fixture.model.closedSharedLocks.contains(key))) {
       return key + " locked";
     }
-    boolean exists = f.model.value(key) != null;
+    boolean exists = fixture.model.value(key) != null;
     boolean isDuplicate = exists && mutation.getAssertion() == Assertion.NotExist;
-    if (f.model.newestRecordTs(key) > request.getForUpdateTs()
+    if (fixture.model.newestRecordTs(key) > request.getForUpdateTs()
         && (!isForced(request) || isDuplicate || isSkipped(request, mutation))) {
       return key + " conflict";
     }
@@ -106,20 +110,22 @@ record Locking(Fixture f, long startTs, String primary) {
   private boolean isSkipped(PessimisticLockRequest request, Mutation mutation) {
     return request.getLockOnlyIfExists()
         && mutation.getOp() == Op.PessimisticLock
-        && f.model.value(text(mutation.getKey())) == null;
+        && fixture.model.value(text(mutation.getKey())) == null;
   }
 
   private void checkValues(
       PessimisticLockRequest request, PessimisticLockResponse response, List<String> keys) {
-    List<Boolean> absent = keys.stream().map(key -> f.model.value(key) == null).toList();
+    List<Boolean> absent = keys.stream().map(key -> fixture.model.value(key) == null).toList();
     List<ByteString> values =
-        keys.stream().map(key -> wire(Objects.requireNonNullElse(f.model.value(key), ""))).toList();
+        keys.stream()
+            .map(key -> wire(Objects.requireNonNullElse(fixture.model.value(key), "")))
+            .toList();
     List<Boolean> foundAbsent = response.getNotFoundsList();
     List<ByteString> foundValues = response.getValuesList();
     boolean returnsValues = request.getReturnValues();
     if (isForced(request)) {
       PessimisticLockKeyResult result = response.getResults(0);
-      long newest = f.model.newestRecordTs(keys.getFirst());
+      long newest = fixture.model.newestRecordTs(keys.getFirst());
       assertThat(result.getLockedWithConflictTs())
           .isEqualTo(newest > request.getForUpdateTs() ? newest : 0);
       returnsValues |= result.getLockedWithConflictTs() != 0;
@@ -127,23 +133,24 @@ record Locking(Fixture f, long startTs, String primary) {
       foundValues = List.of(result.getValue());
     }
     if (returnsValues || request.getCheckExistence()) {
-      same(foundAbsent, absent, () -> "absence of the locked keys " + keys);
+      assertSameResults(foundAbsent, absent, () -> "absence of the locked keys " + keys);
     }
     if (returnsValues) {
-      same(foundValues, values, () -> "values of the locked keys " + keys);
+      assertSameResults(foundValues, values, () -> "values of the locked keys " + keys);
     }
   }
 
   /** An exclusive lock stays exclusive, even if its holder requests a shared one. */
   private void addLock(PessimisticLockRequest request, Mutation mutation) {
     String key = text(mutation.getKey());
-    Intent held = f.model.locks(key).get(startTs);
+    ModelLock held = fixture.model.locks(key).get(startTs);
     if (isSkipped(request, mutation) || (held != null && !held.isShared())) {
       return;
     }
     if (mutation.getOp() == Op.PessimisticLock) {
-      f.model.closedToSharers.remove(key);
+      fixture.model.closedSharedLocks.remove(key);
     }
-    f.model.lock(key, new Intent(startTs, mutation.getOp(), null, primary, 0, Intent.Mode.PLAIN));
+    fixture.model.lock(
+        key, new ModelLock(startTs, mutation.getOp(), null, primary, 0, ModelLock.Mode.PLAIN));
   }
 }

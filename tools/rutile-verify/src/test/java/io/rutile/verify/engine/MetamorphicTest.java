@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @DrawsThresholds
 class MetamorphicTest {
-  private static final Duration NIGHT = Duration.ofMinutes(5);
+  private static final Duration NIGHTLY_DURATION = Duration.ofMinutes(5);
 
   @Test
   void transactionsMatchTheModel(@TempDir Path directory) {
@@ -40,13 +40,13 @@ class MetamorphicTest {
   @Test
   @Tag("night")
   void transactionsMatchTheModelInLongHistories(@TempDir Path directory) {
-    run(SeedRange.nightly(Nightly.rounds(1, 3), NIGHT), directory, true, 400);
+    run(SeedRange.nightly(Nightly.rounds(1, 3), NIGHTLY_DURATION), directory, true, 400);
   }
 
   @Test
   @Tag("night")
   void rawKeysMatchTheModelInLongHistories(@TempDir Path directory) {
-    run(SeedRange.nightly(Nightly.rounds(1, 4), NIGHT), directory, false, 400);
+    run(SeedRange.nightly(Nightly.rounds(1, 4), NIGHTLY_DURATION), directory, false, 400);
   }
 
   private static void run(SeedRange seeds, Path root, boolean transactional, int steps) {
@@ -56,9 +56,9 @@ class MetamorphicTest {
     seeds.forEach(seed -> {
       Thresholds.draw(seed);
       SplittableRandom random = new SplittableRandom(new SplittableRandom(seed).nextLong() + steps);
-      APIVersion usual = transactional ? APIVersion.V1 : APIVersion.V1TTL;
+      APIVersion defaultApi = transactional ? APIVersion.V1 : APIVersion.V1TTL;
       Path directory = root.resolve("seed-" + seed);
-      Fixture fixture = new Fixture(directory, seed % 3 == 0 ? APIVersion.V2 : usual, random);
+      Fixture fixture = new Fixture(directory, seed % 3 == 0 ? APIVersion.V2 : defaultApi, random);
       run(new RandomHistory(fixture, transactional), steps);
       Directories.delete(directory);
     });

@@ -11,7 +11,7 @@ import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.DeleteRangeRequest;
 import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeRequest;
-import io.rutile.verify.engine.KeySpace.Run;
+import io.rutile.verify.engine.KeySpace.KeyRun;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,59 +24,62 @@ import org.jspecify.annotations.Nullable;
 final class RandomHistory implements AutoCloseable {
   private record Operation(String name, int weight, Runnable action) {}
 
-  private final Fixture f;
+  private final Fixture fixture;
   private final boolean transactional;
   private final Resolutions resolutions;
   private final BulkLoads loads;
   private final List<Operation> operations = new ArrayList<>();
-  private final List<String> done = new ArrayList<>();
+  private final List<String> appliedOperations = new ArrayList<>();
   private @Nullable EngineSnapshot pinned;
 
   /**
    * @param transactional false for a history of raw keys alone
    */
-  RandomHistory(Fixture f, boolean transactional) {
-    this.f = f;
+  RandomHistory(Fixture fixture, boolean transactional) {
+    this.fixture = fixture;
     this.transactional = transactional;
-    resolutions = new Resolutions(f);
-    loads = new BulkLoads(f);
+    resolutions = new Resolutions(fixture);
+    loads = new BulkLoads(fixture);
     if (transactional) {
       addTransactionalOperations();
       loads.fillTable();
     }
     addRawOperations(transactional ? 1 : 4);
-    add("GC", 5, this::collect);
-    add("flush", 4, () -> f.stack.engine.flush());
+    add("GC", 5, this::runGc);
+    add("flush", 4, () -> fixture.stack.engine.flush());
     add("compact", transactional ? 5 : 10, this::compactAndCheck);
-    add("maintain", 4, () -> f.stack.engine.maintain());
+    add("maintain", 4, () -> fixture.stack.engine.maintain());
     add("pin a snapshot", 2, this::togglePin);
     add("reopen", 1, this::reopen);
   }
 
   private void addTransactionalOperations() {
-    Transactions transactions = new Transactions(f, resolutions);
-    add("transaction", 36, transactions::one);
-    add("age", 6, thenCheck(transactions::age));
+    Transactions transactions = new Transactions(fixture, resolutions);
+    add("transaction", 36, transactions::runOne);
+    add("age", 6, thenCheck(transactions::runMany));
     add("resume", 12, transactions::resume);
-    add("revisit", 8, resolutions::revisit);
+    add("revisit", 8, resolutions::sendLateRequests);
     add("flashback", 2, this::flashBack);
     add("TiKV's records", 6, loads::writeAsTikv);
-    add("delete range", 1, () -> deleteRange(f.txnKeys.run(f.random, 40)));
+    add("delete range", 1, () -> deleteRange(fixture.txnKeys.run(fixture.random, 40)));
     add("backup", 2, loads::backUp);
     add("restore", 3, this::restore);
     add("snapshot", 2, thenCheck(loads::installTxnSnapshot));
   }
 
   private void addRawOperations(int share) {
-    RawWrites writes = new RawWrites(f);
+    RawWrites writes = new RawWrites(fixture);
     add("raw write", 4 * share, transactional ? writes::write : thenCheck(writes::write));
-    add("raw age", 1, writes::age);
+    add("raw age", 1, writes::overwriteRepeatedly);
     add("raw snapshot", share, thenCheck(() -> loads.installRawSnapshot(writes)));
-    if (f.api != APIVersion.V2) {
+    if (fixture.api != APIVersion.V2) {
       add("raw import", 1, () -> loads.importRaw(writes));
     }
-    if (f.api != APIVersion.V1) {
-      add("wait", 2 * share, () -> f.stack.advance(Duration.ofSeconds(f.random.nextInt(40))));
+    if (fixture.api != APIVersion.V1) {
+      add(
+          "wait",
+          2 * share,
+          () -> fixture.stack.advance(Duration.ofSeconds(fixture.random.nextInt(40))));
     }
   }
 
@@ -85,7 +88,7 @@ final class RandomHistory implements AutoCloseable {
    * operation.
    */
   private void add(String name, int weight, Runnable action) {
-    operations.add(new Operation(name, weight * (1 + f.random.nextInt(3)), action));
+    operations.add(new Operation(name, weight * (1 + fixture.random.nextInt(3)), action));
   }
 
   /**
@@ -100,67 +103,71 @@ final class RandomHistory implements AutoCloseable {
   }
 
   void step() {
-    f.stack.asClient(this::applyRandomOperation);
+    fixture.stack.asClient(this::applyRandomOperation);
   }
 
   private void applyRandomOperation() {
-    int pick = f.random.nextInt(operations.stream().mapToInt(Operation::weight).sum());
+    int pick = fixture.random.nextInt(operations.stream().mapToInt(Operation::weight).sum());
     for (Operation operation : operations) {
       pick -= operation.weight();
       if (pick < 0) {
-        done.add(operation.name());
+        appliedOperations.add(operation.name());
         operation.action().run();
         break;
       }
     }
-    checkSome();
+    checkSample();
   }
 
-  private void checkSome() {
+  private void checkSample() {
     if (transactional) {
-      new ReadChecks(f).some();
-      new ScanChecks(f).some();
+      new ReadChecks(fixture).checkSample();
+      new ScanChecks(fixture).checkSample();
     }
-    if (!transactional || f.oneIn(3)) {
-      new RawChecks(f).some();
+    if (!transactional || fixture.oneIn(3)) {
+      new RawChecks(fixture).checkSample();
     }
   }
 
   void checkEverything() {
     if (transactional) {
-      new ReadChecks(f).everything();
+      new ReadChecks(fixture).checkAll();
     }
-    new RawChecks(f).everything();
+    new RawChecks(fixture).checkAll();
   }
 
-  private void deleteRange(Run run) {
+  private void deleteRange(KeyRun run) {
     resolutions.releasePessimisticLocks();
     ByteString start = wire(run.start());
     ByteString end = wire(run.end());
-    if (f.oneIn(3)) {
+    if (fixture.oneIn(3)) {
       UnsafeDestroyRangeRequest.Builder request =
           UnsafeDestroyRangeRequest.newBuilder().setContext(CONTEXT);
-      f.succeed(
-          f.stack.txn().unsafeDestroyRange(request.setStartKey(start).setEndKey(end).build()));
+      fixture.awaitSuccess(
+          fixture
+              .stack
+              .txn()
+              .unsafeDestroyRange(request.setStartKey(start).setEndKey(end).build()));
     } else {
       DeleteRangeRequest.Builder request = DeleteRangeRequest.newBuilder().setContext(CONTEXT);
-      f.succeed(f.stack.txn().deleteRange(request.setStartKey(start).setEndKey(end).build()));
+      fixture.awaitSuccess(
+          fixture.stack.txn().deleteRange(request.setStartKey(start).setEndKey(end).build()));
     }
-    f.model.deleteRange(run);
+    fixture.model.deleteRange(run);
   }
 
   private void flashBack() {
     resolutions.releasePessimisticLocks();
-    Flashback.draw(f).run(this::compact);
+    Flashback.draw(fixture).run(this::compact);
   }
 
   private void restore() {
-    Run run = f.txnKeys.run(f.random, 60);
+    KeyRun run = fixture.txnKeys.run(fixture.random, 60);
     deleteRange(run);
-    switch (f.random.nextInt(12)) {
+    switch (fixture.random.nextInt(12)) {
       case 0 -> reopen();
       case 1 -> compactAndCheck();
-      case 2, 3, 4 -> checkSome();
+      case 2, 3, 4 -> checkSample();
       default -> {}
     }
     loads.restore(run);
@@ -169,14 +176,14 @@ final class RandomHistory implements AutoCloseable {
   /**
    * The safe point may stop anywhere in the history, so that only part of the garbage is collected.
    */
-  private void collect() {
-    StoreModel model = f.model;
+  private void runGc() {
+    StoreModel model = fixture.model;
     model.advanceSafePoint(
-        f.oneIn(2)
-            ? model.now() - f.random.nextInt(30)
-            : f.random.nextLong(model.safePoint(), model.now() + 1));
-    f.stack.releaseSnapshot();
-    f.stack.collect();
+        fixture.oneIn(2)
+            ? model.now() - fixture.random.nextInt(30)
+            : fixture.random.nextLong(model.safePoint(), model.now() + 1));
+    fixture.stack.releaseSnapshot();
+    fixture.stack.runGc();
     checkEverything();
   }
 
@@ -186,14 +193,14 @@ final class RandomHistory implements AutoCloseable {
   }
 
   private void compact() {
-    Run run = f.txnKeys.run(f.random, 60);
-    boolean whole = !transactional || f.oneIn(2);
-    f.stack.releaseSnapshot();
-    f.stack.engine.compactRange(
-        transactional ? f.pick(List.of(Cf.WRITE, Cf.WRITE, Cf.DEFAULT, Cf.LOCK)) : Cf.DEFAULT,
-        whole ? Bytes.EMPTY : version(run.start(), -1),
-        whole ? Bytes.EMPTY : version(run.end(), -1),
-        f.oneIn(2));
+    KeyRun run = fixture.txnKeys.run(fixture.random, 60);
+    boolean wholeRange = !transactional || fixture.oneIn(2);
+    fixture.stack.releaseSnapshot();
+    fixture.stack.engine.compactRange(
+        transactional ? fixture.pick(List.of(Cf.WRITE, Cf.WRITE, Cf.DEFAULT, Cf.LOCK)) : Cf.DEFAULT,
+        wholeRange ? Bytes.EMPTY : version(run.start(), -1),
+        wholeRange ? Bytes.EMPTY : version(run.end(), -1),
+        fixture.oneIn(2));
   }
 
   /**
@@ -201,7 +208,7 @@ final class RandomHistory implements AutoCloseable {
    */
   private void togglePin() {
     if (pinned == null) {
-      pinned = f.stack.engine.snapshot();
+      pinned = fixture.stack.engine.snapshot();
     } else {
       pinned.close();
       pinned = null;
@@ -210,19 +217,28 @@ final class RandomHistory implements AutoCloseable {
 
   private void reopen() {
     resolutions.releasePessimisticLocks();
-    f.reopen();
+    fixture.reopen();
     pinned = null;
     checkEverything();
   }
 
   @Override
   public String toString() {
-    List<String> last = done.subList(Math.max(0, done.size() - 12), done.size());
-    return "step " + done.size() + ", after " + last + ", with " + f.api + " " + f.stack;
+    List<String> last =
+        appliedOperations.subList(
+            Math.max(0, appliedOperations.size() - 12), appliedOperations.size());
+    return "step "
+        + appliedOperations.size()
+        + ", after "
+        + last
+        + ", with "
+        + fixture.api
+        + " "
+        + fixture.stack;
   }
 
   @Override
   public void close() {
-    f.close();
+    fixture.close();
   }
 }

@@ -25,7 +25,7 @@ import io.rutile.proto.kvrpcpb.ScanRequest;
 import io.rutile.proto.kvrpcpb.ScanResponse;
 import io.rutile.txn.mvcc.MvccInfos;
 import io.rutile.txn.mvcc.RangeProperties;
-import io.rutile.verify.engine.KeySpace.Run;
+import io.rutile.verify.engine.KeySpace.KeyRun;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -36,30 +36,36 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /** Compares the transactional read RPCs with the model. */
-record ReadChecks(Fixture f) {
-  void some() {
+record ReadChecks(Fixture fixture) {
+  void checkSample() {
     for (int i = 0; i < 2; i++) {
-      scan(f.oneIn(2) ? f.txnKeys.all() : f.txnKeys.run(f.random, 60), View.draw(f));
+      checkScan(
+          fixture.oneIn(2) ? fixture.txnKeys.all() : fixture.txnKeys.run(fixture.random, 60),
+          View.draw(fixture));
     }
-    gets(f.txnKeys.run(f.random, 8).keys(), View.draw(f).withCommitTs(f.oneIn(4)));
-    Run run = f.oneIn(4) ? f.txnKeys.all() : f.txnKeys.run(f.random, 60);
-    batchGet(f.inAnyOrder(f.someOf(run.keys())), View.draw(f).withCommitTs(f.oneIn(4)));
-    if (f.oneIn(4)) {
-      scanLocks(f.txnKeys.run(f.random, 80));
-      countVersions(f.txnKeys.run(f.random, 20));
-      listVersions(f.txnKeys.run(f.random, 1).start());
+    checkGets(
+        fixture.txnKeys.run(fixture.random, 8).keys(),
+        View.draw(fixture).withCommitTs(fixture.oneIn(4)));
+    KeyRun run = fixture.oneIn(4) ? fixture.txnKeys.all() : fixture.txnKeys.run(fixture.random, 60);
+    checkBatchGet(
+        fixture.maybeShuffle(fixture.randomSubset(run.keys())),
+        View.draw(fixture).withCommitTs(fixture.oneIn(4)));
+    if (fixture.oneIn(4)) {
+      checkScanLock(fixture.txnKeys.run(fixture.random, 80));
+      checkMvccProperties(fixture.txnKeys.run(fixture.random, 20));
+      checkMvccInfo(fixture.txnKeys.run(fixture.random, 1).start());
     }
   }
 
-  void everything() {
-    for (long readTs : List.of(f.model.safePoint(), f.model.now())) {
-      batchGet(f.txnKeys.all().keys(), View.at(f.model, readTs));
-      scan(f.txnKeys.all(), View.at(f.model, readTs));
+  void checkAll() {
+    for (long readTs : List.of(fixture.model.safePoint(), fixture.model.now())) {
+      checkBatchGet(fixture.txnKeys.all().keys(), View.at(fixture.model, readTs));
+      checkScan(fixture.txnKeys.all(), View.at(fixture.model, readTs));
     }
   }
 
   /** Reads the keys individually, or as one batch of commands. */
-  private void gets(List<String> keys, View view) {
+  private void checkGets(List<String> keys, View view) {
     GetRequest.Builder request =
         GetRequest.newBuilder()
             .setContext(view.context())
@@ -68,9 +74,11 @@ record ReadChecks(Fixture f) {
     List<GetRequest> requests =
         keys.stream().map(key -> request.setKey(wire(key)).build()).toList();
     List<GetResponse> responses =
-        f.oneIn(2)
-            ? f.stack.awaitFrame(requests, f.stack.txn()::getAll)
-            : requests.stream().map(one -> f.stack.await(f.stack.txn().get(one))).toList();
+        fixture.oneIn(2)
+            ? fixture.stack.awaitFrame(requests, fixture.stack.txn()::getAll)
+            : requests.stream()
+                .map(get -> fixture.stack.await(fixture.stack.txn().get(get)))
+                .toList();
     List<String> found = new ArrayList<>();
     for (int i = 0; i < keys.size(); i++) {
       GetResponse response = responses.get(i);
@@ -83,7 +91,7 @@ record ReadChecks(Fixture f) {
     compareByKey("gets", keys, view, found);
   }
 
-  private void batchGet(List<String> keys, View view) {
+  private void checkBatchGet(List<String> keys, View view) {
     BatchGetRequest request =
         BatchGetRequest.newBuilder()
             .setContext(view.context())
@@ -92,24 +100,29 @@ record ReadChecks(Fixture f) {
             .addAllKeys(wire(keys))
             .build();
     compareByKey(
-        "batch get", keys, view, rows(f.succeed(f.stack.txn().batchGet(request)).getPairsList()));
+        "batch get",
+        keys,
+        view,
+        rows(fixture.awaitSuccess(fixture.stack.txn().batchGet(request)).getPairsList()));
   }
 
-  private static void compareByKey(String what, List<String> keys, View view, List<String> found) {
+  private static void compareByKey(
+      String description, List<String> keys, View view, List<String> found) {
     List<String> expected = new ArrayList<>();
     for (String key : keys) {
-      boolean refused = view.mayConflict(key) && found.contains(key + " conflict");
-      expected.addAll(refused ? List.of(key + " conflict") : view.rows(List.of(key), false));
+      boolean conflicted = view.mayConflict(key) && found.contains(key + " conflict");
+      expected.addAll(conflicted ? List.of(key + " conflict") : view.rows(List.of(key), false));
     }
-    same(found, expected, () -> what + " of " + keys.size() + " keys " + view);
+    assertSameResults(found, expected, () -> description + " of " + keys.size() + " keys " + view);
   }
 
-  private void scan(Run run, View view) {
-    boolean reverse = f.oneIn(3);
-    boolean keyOnly = f.oneIn(6);
-    boolean unbounded = run.equals(f.txnKeys.all()) && f.api == APIVersion.V1 && f.oneIn(2);
-    int sampleStep = f.oneIn(12) ? 1 + f.random.nextInt(3) : 0;
-    int limit = f.oneIn(3) ? 1 + f.random.nextInt(40) : 999;
+  private void checkScan(KeyRun run, View view) {
+    boolean reverse = fixture.oneIn(3);
+    boolean keyOnly = fixture.oneIn(6);
+    boolean unbounded =
+        run.equals(fixture.txnKeys.all()) && fixture.api == APIVersion.V1 && fixture.oneIn(2);
+    int sampleStep = fixture.oneIn(12) ? 1 + fixture.random.nextInt(3) : 0;
+    int limit = fixture.oneIn(3) ? 1 + fixture.random.nextInt(40) : 999;
     ScanRequest request =
         ScanRequest.newBuilder()
             .setContext(view.context())
@@ -121,7 +134,7 @@ record ReadChecks(Fixture f) {
             .setLimit(limit)
             .setVersion(view.readTs())
             .build();
-    ScanResponse response = f.stack.await(f.stack.txn().scan(request));
+    ScanResponse response = fixture.stack.await(fixture.stack.txn().scan(request));
     if (response.getError().hasConflict()
         && view.mayConflict(text(response.getError().getConflict().getKey()))) {
       return;
@@ -135,12 +148,12 @@ record ReadChecks(Fixture f) {
             .limit(limit)
             .mapToObj(all::get)
             .toList();
-    same(rows(response.getPairsList()), expected, () -> "scan " + request);
+    assertSameResults(rows(response.getPairsList()), expected, () -> "scan " + request);
   }
 
-  private void scanLocks(Run run) {
-    long maxVersion = f.model.now() - f.random.nextInt(20);
-    int limit = f.oneIn(3) ? 1 + f.random.nextInt(10) : 0;
+  private void checkScanLock(KeyRun run) {
+    long maxVersion = fixture.model.now() - fixture.random.nextInt(20);
+    int limit = fixture.oneIn(3) ? 1 + fixture.random.nextInt(10) : 0;
     ScanLockRequest request =
         ScanLockRequest.newBuilder()
             .setContext(CONTEXT)
@@ -150,58 +163,60 @@ record ReadChecks(Fixture f) {
             .setLimit(limit)
             .build();
     List<String> found = new ArrayList<>();
-    for (LockInfo lock : f.succeed(f.stack.txn().scanLock(request)).getLocksList()) {
+    for (LockInfo lock :
+        fixture.awaitSuccess(fixture.stack.txn().scanLock(request)).getLocksList()) {
       int holders = Math.max(1, lock.getSharedLockInfosCount());
       found.addAll(Collections.nCopies(holders, text(lock.getKey())));
     }
     List<String> expected =
         run.keys().stream()
-            .flatMap(
-                key -> f.model.locks(key).headMap(maxVersion, true).keySet().stream().map(_ -> key))
+            .flatMap(key ->
+                fixture.model.locks(key).headMap(maxVersion, true).keySet().stream().map(_ -> key))
             .limit(limit == 0 ? Long.MAX_VALUE : limit)
             .toList();
-    same(found, expected, () -> "lock scan " + request);
+    assertSameResults(found, expected, () -> "lock scan " + request);
   }
 
   /** The MVCC debug RPCs must list at least the versions above the safe point. */
-  private void listVersions(String key) {
+  private void checkMvccInfo(String key) {
     MvccGetByKeyRequest request =
         MvccGetByKeyRequest.newBuilder().setContext(CONTEXT).setKey(wire(key)).build();
     List<MvccInfo> listings = new ArrayList<>();
-    listings.add(f.succeed(f.stack.txn().mvccGetByKey(request)).getInfo());
+    listings.add(fixture.awaitSuccess(fixture.stack.txn().mvccGetByKey(request)).getInfo());
     byte[] dataKey = KeyCodec.dataKey(KeyCodec.encode(bytes(key)));
-    try (EngineSnapshot snapshot = f.stack.engine.snapshot()) {
+    try (EngineSnapshot snapshot = fixture.stack.engine.snapshot()) {
       MvccInfos.scan(
           snapshot,
           dataKey,
-          version(f.txnKeys.all().end(), 0),
+          version(fixture.txnKeys.all().end(), 0),
           MemoryAccount.UNLIMITED,
           (listed, info) -> Arrays.equals(listed, dataKey) && listings.add(info));
     }
-    Set<Long> expected = f.model.versions(key).tailMap(f.model.safePoint(), false).keySet();
+    Set<Long> expected =
+        fixture.model.versions(key).tailMap(fixture.model.safePoint(), false).keySet();
     assertThat(listings.size() == 2 || expected.isEmpty()).as("%s is listed", key).isTrue();
     for (MvccInfo listing : listings) {
       List<Long> found =
           listing.getWritesList().reversed().stream()
               .filter(write -> write.getType() == Op.Put || write.getType() == Op.Del)
               .map(MvccWrite::getCommitTs)
-              .filter(commitTs -> commitTs > f.model.safePoint())
+              .filter(commitTs -> commitTs > fixture.model.safePoint())
               .toList();
-      same(found, List.copyOf(expected), () -> "versions of " + key);
+      assertSameResults(found, List.copyOf(expected), () -> "versions of " + key);
     }
   }
 
   /** A range's MVCC properties must count at least the versions that GC has to keep. */
-  private void countVersions(Run run) {
+  private void checkMvccProperties(KeyRun run) {
     Map<String, String> found =
-        RangeProperties.of(f.stack.engine, version(run.start(), -1), version(run.end(), -1));
-    long safePoint = f.model.safePoint();
-    long newest = run.keys().stream().mapToLong(f.model::newestRecordTs).max().orElseThrow();
+        RangeProperties.of(fixture.stack.engine, version(run.start(), -1), version(run.end(), -1));
+    long safePoint = fixture.model.safePoint();
+    long newest = run.keys().stream().mapToLong(fixture.model::newestRecordTs).max().orElseThrow();
     assertThat(Math.max(safePoint, Long.parseLong(found.get("mvcc.max_ts"))))
         .isEqualTo(Math.max(safePoint, newest));
     assertThat(Long.parseLong(found.get("mvcc.num_rows")))
         .isBetween(
-            run.keys().stream().filter(key -> f.model.value(key) != null).count(),
+            run.keys().stream().filter(key -> fixture.model.value(key) != null).count(),
             (long) run.keys().size());
   }
 
@@ -215,16 +230,16 @@ record ReadChecks(Fixture f) {
   }
 
   /** Reports only the first difference, since the lists are long. */
-  static <T> void same(List<T> found, List<T> expected, Supplier<String> what) {
-    int at = Arrays.mismatch(found.toArray(), expected.toArray());
-    if (at >= 0) {
+  static <T> void assertSameResults(List<T> found, List<T> expected, Supplier<String> description) {
+    int index = Arrays.mismatch(found.toArray(), expected.toArray());
+    if (index >= 0) {
       throw new AssertionError(
           "%s: result %d is %s, but should be %s"
               .formatted(
-                  what.get().replaceAll("\\s+", " "),
-                  at,
-                  at < found.size() ? found.get(at) : "missing",
-                  at < expected.size() ? expected.get(at) : "missing")
+                  description.get().replaceAll("\\s+", " "),
+                  index,
+                  index < found.size() ? found.get(index) : "missing",
+                  index < expected.size() ? expected.get(index) : "missing")
               .replaceAll("\\.{9,}", "..."));
     }
   }

@@ -3,7 +3,7 @@ package io.rutile.verify.engine;
 import static io.rutile.verify.engine.KeySpace.CONTEXT;
 import static io.rutile.verify.engine.KeySpace.text;
 import static io.rutile.verify.engine.KeySpace.wire;
-import static io.rutile.verify.engine.ReadChecks.same;
+import static io.rutile.verify.engine.ReadChecks.assertSameResults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.codec.TimeStamp;
@@ -26,8 +26,8 @@ import io.rutile.proto.kvrpcpb.ResolveLockRequest;
 import io.rutile.proto.kvrpcpb.TxnHeartBeatRequest;
 import io.rutile.proto.kvrpcpb.TxnHeartBeatResponse;
 import io.rutile.txn.storage.TxnKv;
-import io.rutile.verify.engine.KeySpace.Run;
-import io.rutile.verify.engine.StoreModel.Intent;
+import io.rutile.verify.engine.KeySpace.KeyRun;
+import io.rutile.verify.engine.StoreModel.ModelLock;
 import io.rutile.verify.engine.StoreModel.Outcome;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,42 +35,42 @@ import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 
 /** Checks the status of transactions and finishes them, through every RPC that clients use. */
-record Resolutions(Fixture f) {
+record Resolutions(Fixture fixture) {
   boolean isBeforePrewrite(long startTs, List<String> keys) {
-    return keys.stream().allMatch(key -> f.model.locks(key).get(startTs).isPessimistic());
+    return keys.stream().allMatch(key -> fixture.model.locks(key).get(startTs).isPessimistic());
   }
 
   /** Ends the transactions whose locks the store may keep only in memory. */
   void releasePessimisticLocks() {
-    for (long startTs : f.model.openTransactions()) {
-      if (f.model.keysOf(startTs).stream()
-          .anyMatch(key -> f.model.locks(key).get(startTs).op() == Op.PessimisticLock)) {
-        finish(startTs, f.oneIn(2));
+    for (long startTs : fixture.model.openTransactions()) {
+      if (fixture.model.keysOf(startTs).stream()
+          .anyMatch(key -> fixture.model.locks(key).get(startTs).op() == Op.PessimisticLock)) {
+        finish(startTs, fixture.oneIn(2));
       }
     }
   }
 
   void finish(long startTs, boolean rollsBack) {
-    List<String> keys = f.model.keysOf(startTs);
+    List<String> keys = fixture.model.keysOf(startTs);
     if (keys.isEmpty()) {
       return;
     }
-    boolean early = isBeforePrewrite(startTs, keys);
-    if (early && !f.oneIn(3)) {
+    boolean beforePrewrite = isBeforePrewrite(startTs, keys);
+    if (beforePrewrite && !fixture.oneIn(3)) {
       unlock(startTs, keys);
       return;
     }
-    long commitTs = rollsBack || early ? 0 : f.model.nextTs();
-    if (f.oneIn(4)) {
+    long commitTs = rollsBack || beforePrewrite ? 0 : fixture.model.nextTs();
+    if (fixture.oneIn(4)) {
       resolve(startTs, commitTs, keys);
     } else if (commitTs != 0) {
-      f.succeed(commit(startTs, commitTs, f.inAnyOrder(keys)));
-    } else if (keys.size() < 4 && f.oneIn(4)) {
-      keys.forEach(key -> f.succeed(cleanUp(startTs, key, 0)));
+      fixture.awaitSuccess(commit(startTs, commitTs, fixture.maybeShuffle(keys)));
+    } else if (keys.size() < 4 && fixture.oneIn(4)) {
+      keys.forEach(key -> fixture.awaitSuccess(cleanUp(startTs, key, 0)));
     } else {
-      f.succeed(rollBack(startTs, f.inAnyOrder(keys)));
+      fixture.awaitSuccess(rollBack(startTs, fixture.maybeShuffle(keys)));
     }
-    f.model.finish(startTs, commitTs, keys);
+    fixture.model.finish(startTs, commitTs, keys);
   }
 
   /** Rolls back pessimistic locks by key, by range, or in the whole region. */
@@ -79,75 +79,77 @@ record Resolutions(Fixture f) {
         PessimisticRollbackRequest.newBuilder()
             .setContext(CONTEXT)
             .setStartVersion(startTs)
-            .setForUpdateTs(f.model.now());
-    switch (f.random.nextInt(3)) {
+            .setForUpdateTs(fixture.model.now());
+    switch (fixture.random.nextInt(3)) {
       case 0 -> request.addAllKeys(wire(keys));
       case 1 -> request.setScope(rangesOf(keys));
       default -> {}
     }
-    f.succeed(f.stack.txn().pessimisticRollback(request.build()));
-    keys.forEach(key -> f.model.unlock(key, startTs));
+    fixture.awaitSuccess(fixture.stack.txn().pessimisticRollback(request.build()));
+    keys.forEach(key -> fixture.model.unlock(key, startTs));
   }
 
   private void resolve(long startTs, long commitTs, List<String> keys) {
     ResolveLockRequest.Builder request = ResolveLockRequest.newBuilder().setContext(CONTEXT);
     request.setStartVersion(startTs).setCommitVersion(commitTs);
-    switch (f.random.nextInt(4)) {
+    switch (fixture.random.nextInt(4)) {
       case 0 -> request.addAllKeys(wire(keys));
       case 1 -> request.setScope(rangesOf(keys));
       case 2 ->
           request.clearStartVersion().addTxnInfosBuilder().setTxn(startTs).setStatus(commitTs);
       default -> {}
     }
-    f.succeed(f.stack.txn().resolveLock(request.build()));
+    fixture.awaitSuccess(fixture.stack.txn().resolveLock(request.build()));
   }
 
   private static KeyRanges rangesOf(List<String> keys) {
     KeyRanges.Builder ranges = KeyRanges.newBuilder();
-    keys.forEach(key -> ranges.addRanges(new Run(List.of(key), key + "\0").toProto()));
+    keys.forEach(key -> ranges.addRanges(new KeyRun(List.of(key), key + "\0").toProto()));
     return ranges.build();
   }
 
   /** Sends a request about an open transaction that does not end it. */
   void inspect(long startTs, List<String> keys) {
-    String key = f.oneIn(2) ? keys.getFirst() : f.pick(keys);
-    Intent lock = f.model.locks(key).get(startTs);
-    switch (f.random.nextInt(4)) {
+    String key = fixture.oneIn(2) ? keys.getFirst() : fixture.pick(keys);
+    ModelLock lock = fixture.model.locks(key).get(startTs);
+    switch (fixture.random.nextInt(4)) {
       case 0 ->
-          assertThat(f.stack.await(cleanUp(startTs, key, startTs)).getError().hasLocked()).isTrue();
+          assertThat(fixture.stack.await(cleanUp(startTs, key, startTs)).getError().hasLocked())
+              .isTrue();
       case 1 -> heartBeat(key, lock);
-      case 2 -> push(key, lock);
-      default -> readOwnWrites(startTs, f.txnKeys.all().keys());
+      case 2 -> pushMinCommitTs(key, lock);
+      default -> readOwnWrites(startTs, fixture.txnKeys.all().keys());
     }
   }
 
-  private void heartBeat(String key, Intent lock) {
+  private void heartBeat(String key, ModelLock lock) {
     TxnHeartBeatRequest request =
         TxnHeartBeatRequest.newBuilder()
             .setContext(CONTEXT)
             .setStartVersion(lock.startTs())
             .setPrimaryLock(wire(key))
-            .setAdviseLockTtl(f.random.nextLong(2 * Transactions.LOCK_TTL_MILLIS))
-            .setMinCommitTs(f.oneIn(2) ? f.model.nextTs() : 0)
+            .setAdviseLockTtl(fixture.random.nextLong(2 * Transactions.LOCK_TTL_MILLIS))
+            .setMinCommitTs(fixture.oneIn(2) ? fixture.model.nextTs() : 0)
             .build();
-    TxnHeartBeatResponse response = f.stack.await(f.stack.txn().txnHeartBeat(request));
+    TxnHeartBeatResponse response = fixture.stack.await(fixture.stack.txn().txnHeartBeat(request));
     assertThat(response.getError().hasPrimaryMismatch()).isEqualTo(lock.isShared());
-    if (lock.mode() == Intent.Mode.PIPELINED && request.getMinCommitTs() != 0) {
-      f.model.lock(key, lock.withMinCommitTs(request.getMinCommitTs()));
+    if (lock.mode() == ModelLock.Mode.PIPELINED && request.getMinCommitTs() != 0) {
+      fixture.model.lock(key, lock.withMinCommitTs(request.getMinCommitTs()));
     }
   }
 
   /** A reader raises the lock's min_commit_ts above its own timestamp, if the lock has one. */
-  private void push(String key, Intent lock) {
-    long callerTs = f.oneIn(4) ? TimeStamp.MAX : f.model.nextTs();
+  private void pushMinCommitTs(String key, ModelLock lock) {
+    long callerTs = fixture.oneIn(4) ? TimeStamp.MAX : fixture.model.nextTs();
     CheckTxnStatusRequest request =
-        status(lock.startTs(), key)
+        statusRequest(lock.startTs(), key)
             .setCallerStartTs(callerTs)
-            .setCurrentTs(f.model.nextTs())
-            .setVerifyIsPrimary(f.oneIn(2))
+            .setCurrentTs(fixture.model.nextTs())
+            .setVerifyIsPrimary(fixture.oneIn(2))
             .setResolvingPessimisticLock(lock.isPessimistic())
             .build();
-    CheckTxnStatusResponse response = f.stack.await(f.stack.txn().checkTxnStatus(request));
+    CheckTxnStatusResponse response =
+        fixture.stack.await(fixture.stack.txn().checkTxnStatus(request));
     boolean mismatch =
         lock.isShared() || (request.getVerifyIsPrimary() && !lock.primary().equals(key));
     assertThat(response.getError().hasPrimaryMismatch()).isEqualTo(mismatch);
@@ -155,8 +157,8 @@ record Resolutions(Fixture f) {
     if (!mismatch
         && lock.minCommitTs() != 0
         && callerTs != TimeStamp.MAX
-        && lock.mode() != Intent.Mode.ASYNC_COMMIT) {
-      f.model.lock(key, lock.withMinCommitTs(request.getCurrentTs()));
+        && lock.mode() != ModelLock.Mode.ASYNC_COMMIT) {
+      fixture.model.lock(key, lock.withMinCommitTs(request.getCurrentTs()));
     }
   }
 
@@ -165,18 +167,19 @@ record Resolutions(Fixture f) {
         BufferBatchGetRequest.newBuilder()
             .setContext(CONTEXT)
             .setVersion(startTs)
-            .addAllKeys(wire(f.inAnyOrder(keys)))
-            .addKeys(wire(f.pick(keys)))
+            .addAllKeys(wire(fixture.maybeShuffle(keys)))
+            .addKeys(wire(fixture.pick(keys)))
             .build();
     List<String> expected = new ArrayList<>();
     for (String key : keys) {
-      Intent lock = f.model.pendingChange(key);
+      ModelLock lock = fixture.model.pendingChange(key);
       if (lock != null && lock.startTs() == startTs) {
         expected.add(View.row(key, Objects.requireNonNullElse(lock.value(), ""), 0));
       }
     }
-    same(
-        ReadChecks.rows(f.succeed(f.stack.txn().bufferBatchGet(request)).getPairsList()),
+    assertSameResults(
+        ReadChecks.rows(
+            fixture.awaitSuccess(fixture.stack.txn().bufferBatchGet(request)).getPairsList()),
         expected,
         () -> "writes of transaction " + startTs);
   }
@@ -185,25 +188,27 @@ record Resolutions(Fixture f) {
    * Sends late requests for a finished transaction. They must find its records, and must not change
    * any value.
    */
-  void revisit() {
-    if (f.model.outcomes.isEmpty()) {
+  void sendLateRequests() {
+    if (fixture.model.outcomes.isEmpty()) {
       return;
     }
-    Outcome outcome = f.pick(f.model.outcomes);
+    Outcome outcome = fixture.pick(fixture.model.outcomes);
     if (outcome.commitTs() == 0) {
-      CommitResponse late =
-          f.stack.await(commit(outcome.startTs(), f.model.nextTs(), outcome.keys()));
-      assertThat(late.getError().hasTxnLockNotFound()).as("late commit of %s", outcome).isTrue();
+      CommitResponse lateCommit =
+          fixture.stack.await(commit(outcome.startTs(), fixture.model.nextTs(), outcome.keys()));
+      assertThat(lateCommit.getError().hasTxnLockNotFound())
+          .as("late commit of %s", outcome)
+          .isTrue();
     } else {
-      revisitCommitted(outcome, f.pick(outcome.keys()));
+      sendLateRequestsForCommitted(outcome, fixture.pick(outcome.keys()));
     }
   }
 
-  private void revisitCommitted(Outcome outcome, String key) {
+  private void sendLateRequestsForCommitted(Outcome outcome, String key) {
     long startTs = outcome.startTs();
-    TxnKv txn = f.stack.txn();
-    f.succeed(commit(startTs, outcome.commitTs(), outcome.keys()));
-    assertThat(f.stack.await(rollBack(startTs, outcome.keys())).getError().getAbort())
+    TxnKv txn = fixture.stack.txn();
+    fixture.awaitSuccess(commit(startTs, outcome.commitTs(), outcome.keys()));
+    assertThat(fixture.stack.await(rollBack(startTs, outcome.keys())).getError().getAbort())
         .as("rollback of %s", outcome)
         .contains("Committed");
     CheckSecondaryLocksRequest secondaries =
@@ -214,25 +219,27 @@ record Resolutions(Fixture f) {
             .build();
     assertThat(
             List.of(
-                f.succeed(cleanUp(startTs, key, 0)).getCommitVersion(),
-                f.succeed(txn.checkTxnStatus(status(startTs, key).build())).getCommitVersion(),
-                f.succeed(txn.checkSecondaryLocks(secondaries)).getCommitTs()))
+                fixture.awaitSuccess(cleanUp(startTs, key, 0)).getCommitVersion(),
+                fixture
+                    .awaitSuccess(txn.checkTxnStatus(statusRequest(startTs, key).build()))
+                    .getCommitVersion(),
+                fixture.awaitSuccess(txn.checkSecondaryLocks(secondaries)).getCommitTs()))
         .as("status of %s on %s", outcome, key)
         .containsOnly(outcome.commitTs());
-    boolean known = !f.oneIn(4);
+    boolean known = !fixture.oneIn(4);
     MvccGetByStartTsRequest search =
         MvccGetByStartTsRequest.newBuilder()
             .setContext(CONTEXT)
-            .setStartTs(known ? startTs : f.model.nextTs())
+            .setStartTs(known ? startTs : fixture.model.nextTs())
             .build();
-    assertThat(text(f.succeed(txn.mvccGetByStartTs(search)).getKey()))
+    assertThat(text(fixture.awaitSuccess(txn.mvccGetByStartTs(search)).getKey()))
         .isEqualTo(known ? outcome.keys().getFirst() : "");
     // Rolls back a transaction whose start_ts equals this commit_ts, which sets an overlapped
     // rollback with a GC fence.
-    f.succeed(cleanUp(outcome.commitTs(), key, 0));
+    fixture.awaitSuccess(cleanUp(outcome.commitTs(), key, 0));
   }
 
-  private static CheckTxnStatusRequest.Builder status(long startTs, String key) {
+  private static CheckTxnStatusRequest.Builder statusRequest(long startTs, String key) {
     return CheckTxnStatusRequest.newBuilder()
         .setContext(CONTEXT)
         .setLockTs(startTs)
@@ -240,21 +247,23 @@ record Resolutions(Fixture f) {
   }
 
   private CompletionStage<CommitResponse> commit(long startTs, long commitTs, List<String> keys) {
-    return f.stack
+    return fixture
+        .stack
         .txn()
         .commit(
             CommitRequest.newBuilder()
                 .setContext(CONTEXT)
                 .setStartVersion(startTs)
                 .setCommitVersion(commitTs)
-                .setCommitRole(f.oneIn(2) ? CommitRole.Secondary : CommitRole.Unknown)
+                .setCommitRole(fixture.oneIn(2) ? CommitRole.Secondary : CommitRole.Unknown)
                 .addAllKeys(wire(keys))
                 .build());
   }
 
   private CompletionStage<BatchRollbackResponse> rollBack(long startTs, List<String> keys) {
     BatchRollbackRequest.Builder request = BatchRollbackRequest.newBuilder().setContext(CONTEXT);
-    return f.stack
+    return fixture
+        .stack
         .txn()
         .batchRollback(request.setStartVersion(startTs).addAllKeys(wire(keys)).build());
   }
@@ -262,6 +271,9 @@ record Resolutions(Fixture f) {
   private CompletionStage<CleanupResponse> cleanUp(long startTs, String key, long currentTs) {
     CleanupRequest.Builder request =
         CleanupRequest.newBuilder().setContext(CONTEXT).setKey(wire(key));
-    return f.stack.txn().cleanup(request.setStartVersion(startTs).setCurrentTs(currentTs).build());
+    return fixture
+        .stack
+        .txn()
+        .cleanup(request.setStartVersion(startTs).setCurrentTs(currentTs).build());
   }
 }

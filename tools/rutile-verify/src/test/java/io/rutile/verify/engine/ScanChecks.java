@@ -3,7 +3,7 @@ package io.rutile.verify.engine;
 import static io.rutile.verify.engine.KeySpace.bytes;
 import static io.rutile.verify.engine.KeySpace.text;
 import static io.rutile.verify.engine.KeySpace.wire;
-import static io.rutile.verify.engine.ReadChecks.same;
+import static io.rutile.verify.engine.ReadChecks.assertSameResults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -26,8 +26,8 @@ import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.raw.Crc64;
 import io.rutile.txn.scan.Change;
 import io.rutile.txn.scan.DeltaScanner;
-import io.rutile.verify.engine.KeySpace.Run;
-import io.rutile.verify.engine.StoreModel.Intent;
+import io.rutile.verify.engine.KeySpace.KeyRun;
+import io.rutile.verify.engine.StoreModel.ModelLock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -36,33 +36,33 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Compares queries, checksums, backups and CDC's incremental scan with the model. */
-record ScanChecks(Fixture f) {
+record ScanChecks(Fixture fixture) {
   private static final int DAG = 103;
   private static final int CHECKSUM = 105;
   private static final Pattern COLUMN_VALUE = Pattern.compile("v\\d+\\.*;");
 
-  void some() {
-    Run run = f.oneIn(2) ? f.txnKeys.all() : f.txnKeys.run(f.random, 60);
-    switch (f.random.nextInt(5)) {
-      case 0, 1 -> query(run);
-      case 2 -> checksum(run);
-      case 3 -> backup(run);
-      default -> changes(run);
+  void checkSample() {
+    KeyRun run = fixture.oneIn(2) ? fixture.txnKeys.all() : fixture.txnKeys.run(fixture.random, 60);
+    switch (fixture.random.nextInt(5)) {
+      case 0, 1 -> checkQuery(run);
+      case 2 -> checkChecksum(run);
+      case 3 -> checkBackup(run);
+      default -> checkIncrementalScan(run);
     }
   }
 
   /** Scans the run as ranges, as the point ranges of an index lookup, or as a mix. */
-  private void query(Run run) {
-    List<Run> ranges = new ArrayList<>();
-    int pointPercent = f.pick(List.of(0, 70, 100));
-    for (int from = 0; from < run.keys().size(); from += f.oneIn(8) ? 1 : 0) {
-      boolean point = f.random.nextInt(100) < pointPercent;
-      int to = Math.min(run.keys().size(), from + (point ? 1 : 1 + f.random.nextInt(80)));
+  private void checkQuery(KeyRun run) {
+    List<KeyRun> ranges = new ArrayList<>();
+    int pointPercent = fixture.pick(List.of(0, 70, 100));
+    for (int from = 0; from < run.keys().size(); from += fixture.oneIn(8) ? 1 : 0) {
+      boolean point = fixture.random.nextInt(100) < pointPercent;
+      int to = Math.min(run.keys().size(), from + (point ? 1 : 1 + fixture.random.nextInt(80)));
       List<String> keys = run.keys().subList(from, to);
-      ranges.add(new Run(keys, keys.getLast() + "\0"));
+      ranges.add(new KeyRun(keys, keys.getLast() + "\0"));
       from = to;
     }
-    boolean reverse = f.oneIn(4);
+    boolean reverse = fixture.oneIn(4);
     ColumnInfo.Builder column =
         ColumnInfo.newBuilder().setColumnId(Fixture.VALUE_COLUMN).setTp(MysqlType.VARCHAR);
     TableScan.Builder scan = TableScan.newBuilder().setDesc(reverse).addColumns(column);
@@ -71,8 +71,8 @@ record ScanChecks(Fixture f) {
             .addExecutors(Executor.newBuilder().setTp(ExecType.TypeTableScan).setTblScan(scan))
             .addOutputOffsets(0)
             .build();
-    View view = View.draw(f);
-    List<Run> inOrder = reverse ? ranges.reversed() : ranges;
+    View view = View.draw(fixture);
+    List<KeyRun> inOrder = reverse ? ranges.reversed() : ranges;
     List<String> keys = ranges.stream().flatMap(range -> range.keys().stream()).toList();
     Response response = serve(DAG, plan, ranges, view);
     List<String> expected = view.rows(reverse ? keys.reversed() : keys, false);
@@ -83,7 +83,7 @@ record ScanChecks(Fixture f) {
     SelectResponse result = parse(response, SelectResponse.parser());
     assertThat(result.hasError()).as("%s", result.getError()).isFalse();
     result.getChunksList().forEach(chunk -> data.append(text(chunk.getRowsData())));
-    same(
+    assertSameResults(
         columnValues(data.toString()),
         columnValues(String.join("", expected)),
         () -> "query of " + inOrder + " " + view);
@@ -93,14 +93,14 @@ record ScanChecks(Fixture f) {
     return COLUMN_VALUE.matcher(rows).results().map(MatchResult::group).toList();
   }
 
-  private void checksum(Run run) {
-    View view = View.draw(f);
+  private void checkChecksum(KeyRun run) {
+    View view = View.draw(fixture);
     Response response = serve(CHECKSUM, ChecksumRequest.getDefaultInstance(), List.of(run), view);
     List<String> rows = view.rows(run.keys(), false);
     if (!failedAsExpected(response, run.keys(), view, rows)) {
-      ChecksumResponse sum = parse(response, ChecksumResponse.parser());
-      same(
-          List.of(sum.getTotalKvs(), sum.getChecksum()),
+      ChecksumResponse result = parse(response, ChecksumResponse.parser());
+      assertSameResults(
+          List.of(result.getTotalKvs(), result.getChecksum()),
           List.of((long) rows.size(), checksumOf(rows)),
           () -> "checksum of " + run + " " + view);
     }
@@ -114,17 +114,18 @@ record ScanChecks(Fixture f) {
     return checksum;
   }
 
-  private Response serve(int type, Message plan, List<Run> ranges, View view) {
+  private Response serve(int type, Message plan, List<KeyRun> ranges, View view) {
     Request.Builder request =
         Request.newBuilder()
             .setContext(view.context())
             .setTp(type)
             .setStartTs(view.readTs())
             .setData(plan.toByteString())
-            .setIsCacheEnabled(f.oneIn(2));
+            .setIsCacheEnabled(fixture.oneIn(2));
     ranges.forEach(
         run -> request.addRangesBuilder().setStart(wire(run.start())).setEnd(wire(run.end())));
-    return f.stack.await(f.stack.coprocessor.serve(request.setCacheIfMatchVersion(-1).build()));
+    return fixture.stack.await(
+        fixture.stack.coprocessor.serve(request.setCacheIfMatchVersion(-1).build()));
   }
 
   /**
@@ -137,7 +138,7 @@ record ScanChecks(Fixture f) {
       return true;
     }
     assertThat(response.getOtherError()).isEmpty();
-    same(
+    assertSameResults(
         response.hasLocked() ? List.of(text(response.getLocked().getKey()) + " locked") : List.of(),
         expected.stream().filter(row -> !row.contains("=")).limit(1).toList(),
         () -> "errors of a coprocessor request " + view);
@@ -156,57 +157,62 @@ record ScanChecks(Fixture f) {
    * A full backup contains the current values. An incremental one contains the newest changes,
    * including Deletes.
    */
-  private void backup(Run run) {
-    long toTs = timestampSince(f.model.safePoint());
-    long afterTs = f.oneIn(2) ? 0 : f.random.nextLong(f.model.safePoint(), toTs + 1);
+  private void checkBackup(KeyRun run) {
+    long toTs = timestampSince(fixture.model.safePoint());
+    long afterTs =
+        fixture.oneIn(2) ? 0 : fixture.random.nextLong(fixture.model.safePoint(), toTs + 1);
     List<String> expected = new ArrayList<>();
     for (String key : run.keys()) {
-      Long commitTs = f.model.versions(key).floorKey(toTs);
-      String value = f.model.valueAt(key, toTs);
+      Long commitTs = fixture.model.versions(key).floorKey(toTs);
+      String value = fixture.model.valueAt(key, toTs);
       if (commitTs != null && commitTs > afterTs && (value != null || afterTs != 0)) {
         expected.add(View.row(key, Objects.requireNonNullElse(value, ""), 0));
       }
     }
-    try (RegionSnapshot snapshot = f.stack.regionSnapshot()) {
-      same(
-          ReadChecks.rows(BackupProbe.transactional(snapshot, run.encoded(), afterTs, toTs)),
+    try (RegionSnapshot snapshot = fixture.stack.regionSnapshot()) {
+      assertSameResults(
+          ReadChecks.rows(BackupProbe.readTxnRows(snapshot, run.encoded(), afterTs, toTs)),
           expected,
           () -> "backup of " + run + " in (" + afterTs + ", " + toTs + "]");
     }
   }
 
   private long timestampSince(long oldest) {
-    return f.oneIn(2) ? f.model.now() : f.random.nextLong(oldest, f.model.now() + 1);
+    return fixture.oneIn(2)
+        ? fixture.model.now()
+        : fixture.random.nextLong(oldest, fixture.model.now() + 1);
   }
 
   /**
    * Checks an incremental scan: the prewrites, then every version since a checkpoint. The scan
    * pauses as CDC's does.
    */
-  private void changes(Run run) {
-    long afterTs = f.oneIn(2) ? f.model.safePoint() : timestampSince(f.model.safePoint());
+  private void checkIncrementalScan(KeyRun run) {
+    long afterTs =
+        fixture.oneIn(2) ? fixture.model.safePoint() : timestampSince(fixture.model.safePoint());
     List<String> prewrites = new ArrayList<>();
     List<String> commits = new ArrayList<>();
     for (String key : run.keys()) {
-      Intent lock = f.model.pendingChange(key);
+      ModelLock lock = fixture.model.pendingChange(key);
       if (lock != null) {
         prewrites.add(change(key, lock.startTs(), 0, lock.value()));
       }
-      f.model
+      fixture
+          .model
           .versions(key)
           .tailMap(afterTs, false)
-          .forEach(
-              (commitTs, one) -> commits.add(change(key, one.startTs(), commitTs, one.value())));
+          .forEach((commitTs, version) ->
+              commits.add(change(key, version.startTs(), commitTs, version.value())));
     }
     List<String> found = new ArrayList<>();
     KeyRange range = run.encoded();
-    int pauseEvery = f.pick(List.of(3, 50, 1_000_000));
-    try (RegionSnapshot snapshot = f.stack.regionSnapshot();
+    int pauseEvery = fixture.pick(List.of(3, 50, 1_000_000));
+    try (RegionSnapshot snapshot = fixture.stack.regionSnapshot();
         DeltaScanner scanner =
             DeltaScanner.allChanges(snapshot, range.start(), range.end(), afterTs)) {
       for (Change change = scanner.next(); change != null; change = scanner.next()) {
         int length = scanner.valueLength(change);
-        if (f.oneIn(pauseEvery)) {
+        if (fixture.oneIn(pauseEvery)) {
           scanner.releaseCursors();
         }
         byte[] value = scanner.value(change);
@@ -220,7 +226,7 @@ record ScanChecks(Fixture f) {
       }
     }
     prewrites.addAll(commits);
-    same(found, prewrites, () -> "changes of " + run + " after " + afterTs);
+    assertSameResults(found, prewrites, () -> "changes of " + run + " after " + afterTs);
   }
 
   private static String change(String key, long startTs, long commitTs, @Nullable String value) {

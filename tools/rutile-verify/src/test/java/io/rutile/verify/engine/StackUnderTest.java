@@ -26,12 +26,12 @@ import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
 import io.rutile.raft.core.LeaderLease;
 import io.rutile.region.Applied;
+import io.rutile.region.OldValue;
 import io.rutile.region.RaftKv;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.region.RowCacheReader;
-import io.rutile.region.ValueBefore;
 import io.rutile.region.WriteBatchData;
 import io.rutile.store.read.StoreRegionSnapshot;
 import io.rutile.store.region.ReadView;
@@ -79,12 +79,12 @@ final class StackUnderTest implements AutoCloseable {
   private final StoreModel model;
   private final ManualTimers timers;
   private final DeferredPool pool = new DeferredPool();
-  private final Gate gate = new Gate();
+  private final LocalRaftKv raftKv = new LocalRaftKv();
   private final SingleEngineKv writes;
   private final TxnStorage storage;
   private final String options;
   private final boolean inline;
-  private final boolean notesOldValues;
+  private final boolean wantsOldValues;
 
   StackUnderTest(Path directory, APIVersion api, StoreModel model, SplittableRandom random) {
     this.model = model;
@@ -96,16 +96,17 @@ final class StackUnderTest implements AutoCloseable {
                 1 + random.nextInt(8),
                 2 << random.nextInt(8),
                 8 << random.nextInt(8))
-            .withEnabled(mostly(random), mostly(random), mostly(random), mostly(random));
+            .withEnabled(
+                usuallyTrue(random), usuallyTrue(random), usuallyTrue(random), usuallyTrue(random));
     Map<String, String> gc =
         new TreeMap<>(
             Map.of(
-                "gc.enable-compaction-filter", "" + mostly(random),
+                "gc.enable-compaction-filter", "" + usuallyTrue(random),
                 "gc.batch-keys", random.nextBoolean() ? "3" : "512",
                 "gc.auto-compaction.redundant-rows-threshold",
                     random.nextBoolean() ? "5" : "50000"));
-    inline = mostly(random);
-    notesOldValues = random.nextBoolean();
+    inline = usuallyTrue(random);
+    wantsOldValues = random.nextBoolean();
     options = indexes + " " + rocks + " " + gc + " inline=" + inline;
 
     MetricRegistry metrics = new MetricRegistry();
@@ -116,7 +117,7 @@ final class StackUnderTest implements AutoCloseable {
             : Map.of(Cf.WRITE, filter);
     long seed = random.nextLong();
     engine =
-        IndexedEngine.over(
+        IndexedEngine.wrap(
             new ErraticEngine(
                 RocksKvEngine.open(directory, RocksConfig.small().with(rocks), filters, null),
                 seed),
@@ -126,7 +127,7 @@ final class StackUnderTest implements AutoCloseable {
         TxnStorage.start(
             new StorageOptions(
                 StorageOptions.Settings.defaults(api, 1),
-                gate,
+                raftKv,
                 engine,
                 count -> CompletableFuture.completedFuture(model.allocate(count)),
                 DeadlockTransport.NONE,
@@ -144,14 +145,14 @@ final class StackUnderTest implements AutoCloseable {
   private void startGc(APIVersion api, VersionFilter filter, GcSettings settings) {
     LocalRegions local =
         () -> List.of(new LocalRegion(1, Bytes.EMPTY, Bytes.EMPTY, engine.changeCount()));
-    RawCollector.LedRegions led =
+    RawCollector.LeaderRegions ledRegions =
         () ->
             List.of(
-                new RawCollector.LedRegion(
+                new RawCollector.LeaderRegion(
                     CONTEXT, Bytes.EMPTY, Bytes.EMPTY, engine.changeCount()));
     GcWorker worker =
         storage.startGc(
-            led,
+            ledRegions,
             local,
             () -> CompletableFuture.completedFuture(SafePoints.ofCluster(model.safePoint())),
             filter,
@@ -162,7 +163,7 @@ final class StackUnderTest implements AutoCloseable {
       SafePoints noBarriers = SafePoints.ofCluster(TimeStamp.MAX).exclusive();
       storage.startRawExpiry(
           worker,
-          led,
+          ledRegions,
           () -> CompletableFuture.completedFuture(noBarriers),
           () -> Duration.ofMinutes(1));
     }
@@ -171,15 +172,15 @@ final class StackUnderTest implements AutoCloseable {
   /** With tiny levels, a history's data spreads over all of them. */
   private static Map<String, String> rocksSettings(SplittableRandom random) {
     Map<String, String> settings = new TreeMap<>();
-    settings.put("rocksdb.enable-block-reader", "" + mostly(random));
+    settings.put("rocksdb.enable-block-reader", "" + usuallyTrue(random));
     settings.put("rocksdb.point-deletes-max", random.nextInt(4) == 0 ? "4096" : "4");
-    settings.put("rocksdb.titan.enabled", "" + !mostly(random));
+    settings.put("rocksdb.titan.enabled", "" + !usuallyTrue(random));
     settings.put("rocksdb.defaultcf.titan.min-blob-size", "300B");
     boolean tinyLevels = random.nextBoolean();
     for (String cf : List.of("rocksdb.defaultcf.", "rocksdb.writecf.", "rocksdb.lockcf.")) {
       settings.put(cf + "block-size", "1KB");
       settings.put(cf + "write-buffer-size", random.nextBoolean() ? "64KB" : "1MB");
-      settings.put(cf + "bloom-filter-bits-per-key", mostly(random) ? "10" : "0");
+      settings.put(cf + "bloom-filter-bits-per-key", usuallyTrue(random) ? "10" : "0");
       settings.put(cf + "level0-file-num-compaction-trigger", random.nextBoolean() ? "2" : "8");
       if (tinyLevels) {
         settings.put(cf + "max-bytes-for-level-base", "2KB");
@@ -190,7 +191,7 @@ final class StackUnderTest implements AutoCloseable {
     return settings;
   }
 
-  private static boolean mostly(SplittableRandom random) {
+  private static boolean usuallyTrue(SplittableRandom random) {
     return random.nextInt(4) > 0;
   }
 
@@ -233,9 +234,11 @@ final class StackUnderTest implements AutoCloseable {
     TreeMap<Integer, R> responses = new TreeMap<>();
     call.accept(
         requests,
-        (indexes, some) -> {
+        (indexes, batchResponses) -> {
           for (int i = 0; i < indexes.length; i++) {
-            assertThat(responses.put(indexes[i], some.get(i))).as("an earlier response").isNull();
+            assertThat(responses.put(indexes[i], batchResponses.get(i)))
+                .as("an earlier response")
+                .isNull();
           }
         });
     pool.drain();
@@ -245,11 +248,11 @@ final class StackUnderTest implements AutoCloseable {
 
   /** A snapshot of the region, as backups and CDC read it. */
   RegionSnapshot regionSnapshot() {
-    return await(gate.snapshot(RegionContext.of(CONTEXT), ReadGuard.LEADER));
+    return await(raftKv.snapshot(RegionContext.of(CONTEXT), ReadGuard.LEADER));
   }
 
   /** Lets GC fetch the safe point and run a round. */
-  void collect() {
+  void runGc() {
     advance(GcSettings.defaults().pollInterval());
   }
 
@@ -281,7 +284,7 @@ final class StackUnderTest implements AutoCloseable {
   /**
    * A RaftKv that reads through the store's real snapshot classes, and applies writes immediately.
    */
-  private final class Gate implements RaftKv {
+  private final class LocalRaftKv implements RaftKv {
     private final RegionHandle handle = new RegionHandle(SingleEngineKv.REGION_ID, 1, 0);
     private long flashbackStartTs;
 
@@ -314,28 +317,28 @@ final class StackUnderTest implements AutoCloseable {
     @Override
     public CompletionStage<Applied> propose(
         RegionContext context, WriteBatchData data, Runnable onProposed) {
-      data.before().forEach(this::checkOldValue);
+      data.oldValues().forEach(this::checkOldValue);
       return writes.propose(context, data, onProposed);
     }
 
     @Override
-    public boolean wantsBefore(long regionId) {
-      return notesOldValues;
+    public boolean needsOldValues(long regionId) {
+      return wantsOldValues;
     }
 
     /** Checks the old-value hint that a prewrite passes to CDC. */
-    private void checkOldValue(ValueBefore hint) {
+    private void checkOldValue(OldValue hint) {
       String key = text(KeyCodec.decode(hint.key()));
       Map.Entry<Long, Version> last = model.versions(key).lastEntry();
-      boolean right =
+      boolean isCorrect =
           switch (hint) {
-            case ValueBefore.Known known ->
+            case OldValue.Known known ->
                 text(known.value()).equals(Objects.requireNonNullElse(model.value(key), ""));
-            case ValueBefore.Long stored -> stored.startTs() == last.getValue().startTs();
-            case ValueBefore.Version version -> version.commitTs() == last.getKey();
-            case ValueBefore.Unknown _ -> true;
+            case OldValue.Long stored -> stored.startTs() == last.getValue().startTs();
+            case OldValue.Version version -> version.commitTs() == last.getKey();
+            case OldValue.Unknown _ -> true;
           };
-      assertThat(right).as("old value %s of %s, which has %s", hint, key, last).isTrue();
+      assertThat(isCorrect).as("old value %s of %s, which has %s", hint, key, last).isTrue();
     }
 
     @Override

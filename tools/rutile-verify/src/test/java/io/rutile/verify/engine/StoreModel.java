@@ -2,7 +2,7 @@ package io.rutile.verify.engine;
 
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.proto.kvrpcpb.Op;
-import io.rutile.verify.engine.KeySpace.Run;
+import io.rutile.verify.engine.KeySpace.KeyRun;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -21,7 +21,7 @@ final class StoreModel {
   record Version(long startTs, @Nullable String value) {}
 
   /** A transaction's lock on a key. */
-  record Intent(
+  record ModelLock(
       long startTs, Op op, @Nullable String value, String primary, long minCommitTs, Mode mode) {
     enum Mode {
       PLAIN,
@@ -41,8 +41,8 @@ final class StoreModel {
       return op == Op.Put || op == Op.Del;
     }
 
-    Intent withMinCommitTs(long timestamp) {
-      return new Intent(startTs, op, value, primary, timestamp, mode);
+    ModelLock withMinCommitTs(long timestamp) {
+      return new ModelLock(startTs, op, value, primary, timestamp, mode);
     }
   }
 
@@ -59,13 +59,13 @@ final class StoreModel {
   final TreeMap<String, TreeMap<Long, Version>> rows = new TreeMap<>();
 
   /** Keys whose shared lock accepts no new holders. */
-  final Set<String> closedToSharers = new HashSet<>();
+  final Set<String> closedSharedLocks = new HashSet<>();
 
   final List<Outcome> outcomes = new ArrayList<>();
   final TreeMap<String, RawEntry> raw = new TreeMap<>();
 
   /** The locks, by key and start_ts. Only shared locks have several holders. */
-  private final TreeMap<String, TreeMap<Long, Intent>> locks = new TreeMap<>();
+  private final TreeMap<String, TreeMap<Long, ModelLock>> locks = new TreeMap<>();
 
   /** The timestamp of each key's newest record, Lock and Rollback records included. */
   private final TreeMap<String, Long> newestRecords = new TreeMap<>();
@@ -91,11 +91,11 @@ final class StoreModel {
     return safePoint;
   }
 
-  /** Advances the safe point towards {@code wanted}, but not past a lock. */
-  void advanceSafePoint(long wanted) {
+  /** Advances the safe point towards {@code target}, but not past a lock. */
+  void advanceSafePoint(long target) {
     List<Long> open = openTransactions();
-    long limit = open.isEmpty() ? wanted : open.getFirst() - 1;
-    safePoint = Math.max(safePoint, Math.min(wanted, limit));
+    long limit = open.isEmpty() ? target : open.getFirst() - 1;
+    safePoint = Math.max(safePoint, Math.min(target, limit));
     outcomes.removeIf(outcome -> outcome.startTs() <= safePoint);
   }
 
@@ -127,26 +127,26 @@ final class StoreModel {
     return valueAt(key, now);
   }
 
-  TreeMap<Long, Intent> locks(String key) {
+  TreeMap<Long, ModelLock> locks(String key) {
     return locks.computeIfAbsent(key, absent -> new TreeMap<>());
   }
 
   /** The lock that will change the key's value, if there is one. */
-  @Nullable Intent pendingChange(String key) {
-    Map.Entry<Long, Intent> lock = locks(key).firstEntry();
+  @Nullable ModelLock pendingChange(String key) {
+    Map.Entry<Long, ModelLock> lock = locks(key).firstEntry();
     return lock != null && lock.getValue().changesValue() ? lock.getValue() : null;
   }
 
-  void lock(String key, Intent intent) {
-    locks(key).put(intent.startTs(), intent);
+  void lock(String key, ModelLock lock) {
+    locks(key).put(lock.startTs(), lock);
   }
 
-  Intent unlock(String key, long startTs) {
-    Intent intent = locks(key).remove(startTs);
+  ModelLock unlock(String key, long startTs) {
+    ModelLock lock = locks(key).remove(startTs);
     if (locks(key).isEmpty()) {
-      closedToSharers.remove(key);
+      closedSharedLocks.remove(key);
     }
-    return intent;
+    return lock;
   }
 
   /** The start_ts of every transaction that holds a lock, oldest first. */
@@ -164,14 +164,14 @@ final class StoreModel {
   void finish(long startTs, long commitTs, List<String> keys) {
     List<String> recorded = new ArrayList<>();
     for (String key : keys) {
-      Intent intent = unlock(key, startTs);
-      if (commitTs != 0 && intent.isPessimistic()) {
+      ModelLock lock = unlock(key, startTs);
+      if (commitTs != 0 && lock.isPessimistic()) {
         continue;
       }
       recorded.add(key);
       addRecord(key, commitTs == 0 ? startTs : commitTs);
-      if (commitTs != 0 && intent.changesValue()) {
-        versions(key).put(commitTs, new Version(startTs, intent.value()));
+      if (commitTs != 0 && lock.changesValue()) {
+        versions(key).put(commitTs, new Version(startTs, lock.value()));
       }
     }
     if (!recorded.isEmpty()) {
@@ -179,11 +179,11 @@ final class StoreModel {
     }
   }
 
-  void deleteRange(Run run) {
+  void deleteRange(KeyRun run) {
     rows.subMap(run.start(), run.end()).clear();
     locks.subMap(run.start(), run.end()).clear();
     newestRecords.subMap(run.start(), run.end()).clear();
-    closedToSharers.removeIf(run::contains);
+    closedSharedLocks.removeIf(run::contains);
     outcomes.removeIf(outcome -> outcome.keys().stream().anyMatch(run::contains));
   }
 

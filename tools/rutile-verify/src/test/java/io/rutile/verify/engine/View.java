@@ -5,7 +5,7 @@ import static io.rutile.verify.engine.KeySpace.CONTEXT;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.IsolationLevel;
-import io.rutile.verify.engine.StoreModel.Intent;
+import io.rutile.verify.engine.StoreModel.ModelLock;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -16,28 +16,28 @@ record View(StoreModel model, long readTs, Context context, boolean needCommitTs
    * Draws mostly current reads, which fill the indexes, and some older ones, which the indexes must
    * not affect.
    */
-  static View draw(Fixture f) {
-    StoreModel model = f.model;
+  static View draw(Fixture fixture) {
+    StoreModel model = fixture.model;
     long readTs =
-        switch (f.random.nextInt(9)) {
-          case 0, 1 -> f.random.nextLong(model.safePoint(), model.now() + 1);
-          case 2, 3 -> Math.max(model.safePoint(), model.now() - f.random.nextInt(12));
+        switch (fixture.random.nextInt(9)) {
+          case 0, 1 -> fixture.random.nextLong(model.safePoint(), model.now() + 1);
+          case 2, 3 -> Math.max(model.safePoint(), model.now() - fixture.random.nextInt(12));
           case 4 -> TimeStamp.MAX;
           default -> model.now();
         };
-    Context.Builder context = CONTEXT.toBuilder().setNotFillCache(f.oneIn(8));
-    switch (f.random.nextInt(16)) {
+    Context.Builder context = CONTEXT.toBuilder().setNotFillCache(fixture.oneIn(8));
+    switch (fixture.random.nextInt(16)) {
       case 0 -> context.setIsolationLevel(IsolationLevel.RC);
       case 1, 2 -> context.setIsolationLevel(IsolationLevel.RCCheckTS);
       default -> {}
     }
-    switch (f.random.nextInt(12)) {
+    switch (fixture.random.nextInt(12)) {
       case 0 -> context.setReplicaRead(true);
       case 1 -> context.setStaleRead(true);
       default -> {}
     }
     for (long startTs : model.openTransactions()) {
-      switch (f.random.nextInt(4)) {
+      switch (fixture.random.nextInt(4)) {
         case 0 -> context.addResolvedLocks(startTs);
         case 1 -> context.addCommittedLocks(startTs);
         default -> {}
@@ -50,8 +50,8 @@ record View(StoreModel model, long readTs, Context context, boolean needCommitTs
     return new View(model, readTs, CONTEXT, false);
   }
 
-  View withCommitTs(boolean wanted) {
-    return new View(model, readTs, context, wanted);
+  View withCommitTs(boolean enabled) {
+    return new View(model, readTs, context, enabled);
   }
 
   View withoutLocks() {
@@ -79,11 +79,11 @@ record View(StoreModel model, long readTs, Context context, boolean needCommitTs
    */
   boolean mayConflict(String key) {
     return context.getIsolationLevel() == IsolationLevel.RCCheckTS
-        && (model.newestRecordTs(key) > timestamp() || unresolved(key) != null);
+        && (model.newestRecordTs(key) > timestamp() || unresolvedLock(key) != null);
   }
 
   private @Nullable String read(String key, boolean keyOnly) {
-    Intent lock = unresolved(key);
+    ModelLock lock = unresolvedLock(key);
     IsolationLevel isolation = context.getIsolationLevel();
     if (isolation == IsolationLevel.RCCheckTS && (lock != null || changesLater(key))) {
       return key + " conflict";
@@ -112,18 +112,18 @@ record View(StoreModel model, long readTs, Context context, boolean needCommitTs
         .anyMatch(later -> exists || later.value() != null);
   }
 
-  private @Nullable Intent unresolved(String key) {
-    Intent lock = model.pendingChange(key);
+  private @Nullable ModelLock unresolvedLock(String key) {
+    ModelLock lock = model.pendingChange(key);
     return lock == null || context.getResolvedLocksList().contains(lock.startTs()) ? null : lock;
   }
 
-  private boolean blocks(String key, Intent lock) {
-    boolean passesPrimary =
+  private boolean blocks(String key, ModelLock lock) {
+    boolean bypassesPrimary =
         readTs == TimeStamp.MAX
             && !context.getReplicaRead()
-            && lock.mode() != Intent.Mode.ASYNC_COMMIT
+            && lock.mode() != ModelLock.Mode.ASYNC_COMMIT
             && lock.primary().equals(key);
-    return lock.startTs() <= timestamp() && lock.minCommitTs() <= timestamp() && !passesPrimary;
+    return lock.startTs() <= timestamp() && lock.minCommitTs() <= timestamp() && !bypassesPrimary;
   }
 
   /** The read timestamp, for signed comparisons. */

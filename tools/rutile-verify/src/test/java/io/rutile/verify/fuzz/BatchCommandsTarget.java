@@ -114,30 +114,31 @@ final class BatchCommandsTarget implements FuzzTarget {
 
   @Override
   public void check(byte[] input) {
-    @Nullable BatchCommandsRequest frame = parsed(input);
-    if (frame != null && frame.getRequestsList().stream().anyMatch(this::asksForDelay)) {
+    @Nullable BatchCommandsRequest frame = tryParse(input);
+    if (frame != null && frame.getRequestsList().stream().anyMatch(this::hasDelay)) {
       return;
     }
-    ByteStream.End end = ByteStream.call(channel, BATCH, MethodType.BIDI_STREAMING, input);
+    ByteStream.CallResult result =
+        ByteStream.call(channel, BATCH, MethodType.BIDI_STREAMING, input);
     if (frame == null) {
-      assertThat(end.status().getCode()).isEqualTo(Code.UNKNOWN);
-    } else if (end.status().isOk()) {
-      assertThat(answered(end.answers()))
+      assertThat(result.status().getCode()).isEqualTo(Code.UNKNOWN);
+    } else if (result.status().isOk()) {
+      assertThat(responseIds(result.responses()))
           .containsExactlyInAnyOrderElementsOf(
               frame
                   .getRequestIdsList()
                   .subList(0, Math.min(frame.getRequestIdsCount(), frame.getRequestsCount())));
     } else {
-      assertThat(end.status().getCode())
-          .as(end.status().toString())
+      assertThat(result.status().getCode())
+          .as(result.status().toString())
           .isEqualTo(Code.INVALID_ARGUMENT);
     }
     byte[] get = RawGetRequest.newBuilder().setContext(context).setKey(KEY).build().toByteArray();
     assertThat(ByteStream.call(channel, RAW_GET, MethodType.UNARY, get).status().isOk()).isTrue();
-    assertThat(node.fatal).isEmpty();
+    assertThat(node.fatalErrors).isEmpty();
   }
 
-  private static @Nullable BatchCommandsRequest parsed(byte[] input) {
+  private static @Nullable BatchCommandsRequest tryParse(byte[] input) {
     try {
       return BatchCommandsRequest.parseFrom(UnsafeByteOperations.unsafeWrap(input));
     } catch (InvalidProtocolBufferException e) {
@@ -146,11 +147,11 @@ final class BatchCommandsTarget implements FuzzTarget {
   }
 
   /** Whether it is a test request with a delay, which the store would honor. */
-  private boolean asksForDelay(Request request) {
+  private boolean hasDelay(Request request) {
     return request.getEmpty().getDelayTime() != 0;
   }
 
-  private static List<Long> answered(List<byte[]> frames) {
+  private static List<Long> responseIds(List<byte[]> frames) {
     List<Long> ids = new ArrayList<>();
     for (byte[] frame : frames) {
       try {

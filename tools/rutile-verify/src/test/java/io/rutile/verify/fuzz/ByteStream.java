@@ -34,7 +34,7 @@ final class ByteStream {
           null);
 
   /** A call's final status, and the responses before it. */
-  record End(Status status, List<byte[]> answers) {}
+  record CallResult(Status status, List<byte[]> responses) {}
 
   private ByteStream() {}
 
@@ -43,15 +43,15 @@ final class ByteStream {
    *
    * @param name {@code package.Service/Method}
    */
-  static End call(Channel channel, String name, MethodType type, byte[] request) {
+  static CallResult call(Channel channel, String name, MethodType type, byte[] request) {
     MethodDescriptor<byte[], byte[]> method = ByteCalls.method(name, type);
     CompletableFuture<Status> end = new CompletableFuture<>();
-    ConcurrentLinkedQueue<byte[]> answers = new ConcurrentLinkedQueue<>();
+    ConcurrentLinkedQueue<byte[]> responses = new ConcurrentLinkedQueue<>();
     StreamObserver<byte[]> observer =
         new StreamObserver<>() {
           @Override
-          public void onNext(byte[] answer) {
-            answers.add(answer);
+          public void onNext(byte[] response) {
+            responses.add(response);
           }
 
           @Override
@@ -73,14 +73,14 @@ final class ByteStream {
       requests.onNext(request);
       requests.onCompleted();
     }
-    return new End(end.join(), List.copyOf(answers));
+    return new CallResult(end.join(), List.copyOf(responses));
   }
 
   /**
    * Sends the requests, and cancels the call at the first response. For streams that outlive a
    * half-close.
    */
-  static Status firstAnswer(Channel channel, String name, byte[]... requests) {
+  static Status awaitFirstResponse(Channel channel, String name, byte[]... requests) {
     CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     ClientCall<byte[], byte[]> call =
         channel.newCall(ByteCalls.method(name, MethodType.BIDI_STREAMING), options);
@@ -88,7 +88,7 @@ final class ByteStream {
     call.start(
         new ClientCall.Listener<>() {
           @Override
-          public void onMessage(byte[] answer) {
+          public void onMessage(byte[] response) {
             outcome.complete(Status.OK);
           }
 

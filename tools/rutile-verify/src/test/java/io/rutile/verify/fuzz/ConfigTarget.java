@@ -51,8 +51,8 @@ final class ConfigTarget implements FuzzTarget {
     for (ConfigMapper<?> mapper : mappers) {
       try {
         mapper.parse("fuzz.toml", text);
-      } catch (ConfigException declared) {
-        assertThat(declared.getMessage()).isNotEmpty();
+      } catch (ConfigException e) {
+        assertThat(e.getMessage()).isNotEmpty();
       }
     }
   }

@@ -44,7 +44,7 @@ class CoverageFuzzTest {
     assertThat(done.find()).as("Jazzer finished:%n%s", output).isTrue();
     System.out.printf(
         "RESULT jazzer target=%s inputs=%s seconds=%s coverage=%s%n",
-        name, done.group(1), done.group(2), last(COVERED, output));
+        name, done.group(1), done.group(2), lastMatch(COVERED, output));
   }
 
   private String run(String name, Path corpus, long seconds)
@@ -79,7 +79,7 @@ class CoverageFuzzTest {
     return output;
   }
 
-  private static String last(Pattern pattern, String text) {
+  private static String lastMatch(Pattern pattern, String text) {
     String found = "unknown";
     for (Matcher matcher = pattern.matcher(text); matcher.find(); ) {
       found = matcher.group(1);

@@ -41,10 +41,10 @@ class DecoderFuzzTest {
   @MethodSource("io.rutile.verify.fuzz.FuzzTargets#names")
   void propertiesHoldForMutatedInputs(String name) {
     Long seconds = Long.getLong("rutile.fuzz.seconds");
-    Duration each = seconds == null ? Duration.ofMillis(MILLIS) : Duration.ofSeconds(seconds);
+    Duration duration = seconds == null ? Duration.ofMillis(MILLIS) : Duration.ofSeconds(seconds);
     long seed = Long.getLong("rutile.seed", seconds == null ? FirstSeed.get() : System.nanoTime());
     try (FuzzTarget target = FuzzTargets.named(name, directory)) {
-      long inputs = run(target, seed, each);
+      long inputs = run(target, seed, duration);
       System.out.printf("RESULT fuzz target=%s inputs=%d seed=%d%n", name, inputs, seed);
       assertThat(inputs).isPositive();
     }
@@ -57,16 +57,16 @@ class DecoderFuzzTest {
     long inputs = 0;
     while (System.nanoTime() < end) {
       byte[] input = mutator.next();
-      byte[] given = input.clone();
+      byte[] original = input.clone();
       try {
         target.check(input);
       } catch (RuntimeException | AssertionError e) {
         throw new AssertionError(
             "fuzz target %s, seed %d, input %s"
-                .formatted(target.name(), seed, HexFormat.of().formatHex(given)),
+                .formatted(target.name(), seed, HexFormat.of().formatHex(original)),
             e);
       }
-      assertThat(input).as("%s changed its input", target.name()).isEqualTo(given);
+      assertThat(input).as("%s changed its input", target.name()).isEqualTo(original);
       inputs++;
     }
     return inputs;

@@ -47,7 +47,7 @@ final class EtcdTarget implements FuzzTarget {
   private static final String ADDRESS = "127.0.0.1";
 
   /** The statuses with which etcd rejects requests. */
-  private static final Set<Code> REFUSALS =
+  private static final Set<Code> REJECTION_CODES =
       Set.of(Code.INVALID_ARGUMENT, Code.OUT_OF_RANGE, Code.NOT_FOUND, Code.FAILED_PRECONDITION);
 
   private record Method(String name, MethodType type, Parser<? extends MessageLite> parser) {
@@ -59,7 +59,7 @@ final class EtcdTarget implements FuzzTarget {
       return new Method("etcdserverpb." + name, MethodType.BIDI_STREAMING, parser);
     }
 
-    boolean isMessage(byte[] bytes) {
+    boolean canParse(byte[] bytes) {
       try {
         parser.parseFrom(bytes);
         return true;
@@ -84,7 +84,7 @@ final class EtcdTarget implements FuzzTarget {
           Method.stream("Watch/Watch", WatchRequest.parser()));
 
   /** Sent after a fuzzed watch request, which may get no response itself. */
-  private static final byte[] ANSWERED_WATCH =
+  private static final byte[] SENTINEL_WATCH =
       WatchRequest.newBuilder()
           .setCreateRequest(WatchCreateRequest.getDefaultInstance())
           .build()
@@ -185,15 +185,15 @@ final class EtcdTarget implements FuzzTarget {
     Method method = METHODS.get((input[0] & 0xFF) % METHODS.size());
     byte[] request = Arrays.copyOfRange(input, 1, input.length);
     var channel = channels.channel(ADDRESS + ':' + server.port());
-    boolean valid = method.isMessage(request);
+    boolean valid = method.canParse(request);
     Status status =
         valid && method.name().endsWith("/Watch")
-            ? ByteStream.firstAnswer(channel, method.name(), request, ANSWERED_WATCH)
+            ? ByteStream.awaitFirstResponse(channel, method.name(), request, SENTINEL_WATCH)
             : ByteStream.call(channel, method.name(), method.type(), request).status();
     if (!valid) {
       assertThat(status.getCode()).isEqualTo(Code.UNKNOWN);
     } else if (!status.isOk()) {
-      assertThat(status.getCode()).as(status.toString()).isIn(REFUSALS);
+      assertThat(status.getCode()).as(status.toString()).isIn(REJECTION_CODES);
     }
     assertThat(pd.fatal).isEmpty();
   }

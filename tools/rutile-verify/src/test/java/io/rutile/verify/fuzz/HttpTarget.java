@@ -55,8 +55,8 @@ final class HttpTarget implements FuzzTarget {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       socket.setSoTimeout(TIMEOUT_MILLIS);
       socket.getOutputStream().write(request.getBytes(ISO_8859_1));
-      String answer = new String(socket.getInputStream().readAllBytes(), ISO_8859_1);
-      assertThat(answer).matches("(?s)HTTP/1\\.[01] [234]\\d\\d .*");
+      String response = new String(socket.getInputStream().readAllBytes(), ISO_8859_1);
+      assertThat(response).matches("(?s)HTTP/1\\.[01] [234]\\d\\d .*");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

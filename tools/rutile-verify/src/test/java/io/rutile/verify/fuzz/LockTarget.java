@@ -43,10 +43,10 @@ final class LockTarget implements FuzzTarget {
     LockRecord record;
     try {
       record = LockCodec.decode(input);
-    } catch (CorruptionException declared) {
+    } catch (CorruptionException e) {
       return;
     }
-    byte[] written = record.encode();
-    assertThat(LockCodec.decode(written).encode()).isEqualTo(written);
+    byte[] encoded = record.encode();
+    assertThat(LockCodec.decode(encoded).encode()).isEqualTo(encoded);
   }
 }

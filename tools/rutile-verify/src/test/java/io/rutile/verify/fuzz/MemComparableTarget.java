@@ -32,7 +32,7 @@ final class MemComparableTarget implements FuzzTarget {
     assertThat(MemComparable.decode(MemComparable.encode(input))).isEqualTo(input);
     try {
       assertThat(MemComparable.encode(MemComparable.decode(input))).isEqualTo(input);
-    } catch (CorruptionException declared) {
+    } catch (CorruptionException e) {
       // The input is not a valid encoding.
     }
     byte[] left = Arrays.copyOfRange(input, 0, input.length / 2);
@@ -48,7 +48,7 @@ final class MemComparableTarget implements FuzzTarget {
       byte[] key = KeyCodec.truncateTimestamp(input);
       assertThat(KeyCodec.appendTimestamp(key, timestamp)).isEqualTo(input);
       assertThat(KeyCodec.isVersionOf(input, key)).isTrue();
-    } catch (CorruptionException declared) {
+    } catch (CorruptionException e) {
       assertThat(input.length).isLessThan(KeyCodec.TIMESTAMP_LENGTH);
     }
   }

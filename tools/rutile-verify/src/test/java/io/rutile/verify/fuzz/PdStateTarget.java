@@ -54,8 +54,8 @@ final class PdStateTarget implements FuzzTarget {
     try {
       Files.write(file, stored.array());
       MetaStateProbe.check(snapshot.load());
-    } catch (CorruptionException declared) {
-      assertThat(declared.getMessage()).containsAnyOf(file.toString(), "snapshot of PD's state");
+    } catch (CorruptionException corruption) {
+      assertThat(corruption.getMessage()).containsAnyOf(file.toString(), "snapshot of PD's state");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -67,17 +67,17 @@ final class RaftFramesTarget implements FuzzTarget {
 
   @Override
   public void check(byte[] input) {
-    @Nullable BatchRaftMessage wanted = parsed(input);
+    @Nullable BatchRaftMessage expected = tryParse(input);
     try {
-      BatchRaftMessage read = RaftFrames.MARSHALLER.parse(new ByteArrayInputStream(input));
-      assertThat(parsed(read.toByteArray())).isEqualTo(wanted);
-    } catch (StatusRuntimeException refused) {
-      assertThat(refused.getStatus().getCode()).isEqualTo(Code.INTERNAL);
-      assertThat(wanted).isNull();
+      BatchRaftMessage actual = RaftFrames.MARSHALLER.parse(new ByteArrayInputStream(input));
+      assertThat(tryParse(actual.toByteArray())).isEqualTo(expected);
+    } catch (StatusRuntimeException e) {
+      assertThat(e.getStatus().getCode()).isEqualTo(Code.INTERNAL);
+      assertThat(expected).isNull();
     }
   }
 
-  private static @Nullable BatchRaftMessage parsed(byte[] input) {
+  private static @Nullable BatchRaftMessage tryParse(byte[] input) {
     try {
       return GENERATED.parseFrom(input);
     } catch (InvalidProtocolBufferException e) {

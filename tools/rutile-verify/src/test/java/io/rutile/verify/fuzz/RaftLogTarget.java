@@ -39,7 +39,7 @@ final class RaftLogTarget implements FuzzTarget {
                 .max(Comparator.comparingLong(file -> file.toFile().length()))
                 .orElseThrow();
         segment = largest.getFileName().toString();
-        seed = trimmed(Files.readAllBytes(largest));
+        seed = trimTrailingZeros(Files.readAllBytes(largest));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -64,7 +64,7 @@ final class RaftLogTarget implements FuzzTarget {
   }
 
   /** Strips the trailing zeros left by preallocation. */
-  private static byte[] trimmed(byte[] file) {
+  private static byte[] trimTrailingZeros(byte[] file) {
     int end = file.length;
     while (end > 0 && file[end - 1] == 0) {
       end--;
@@ -104,10 +104,10 @@ final class RaftLogTarget implements FuzzTarget {
         }
         log.state(group);
       });
-    } catch (CorruptionException declared) {
-      assertThat(declared.getMessage()).contains(directory.toString());
-    } catch (EngineException declared) {
-      assertThat(declared.kind()).isEqualTo(EngineException.Kind.INVALID_ARGUMENT);
+    } catch (CorruptionException e) {
+      assertThat(e.getMessage()).contains(directory.toString());
+    } catch (EngineException e) {
+      assertThat(e.kind()).isEqualTo(EngineException.Kind.INVALID_ARGUMENT);
     }
   }
 

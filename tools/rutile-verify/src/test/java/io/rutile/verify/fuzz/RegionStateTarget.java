@@ -35,36 +35,37 @@ final class RegionStateTarget implements FuzzTarget {
 
   @Override
   public List<byte[]> seeds() {
-    RegionLocalState whole = InitialStates.regionState(InitialStates.firstRegion(REGION, 3, STORE));
+    RegionLocalState unbounded =
+        InitialStates.regionState(InitialStates.firstRegion(REGION, 3, STORE));
     RegionLocalState bounded =
-        whole.toBuilder()
+        unbounded.toBuilder()
             .setRegion(
-                whole.getRegion().toBuilder()
+                unbounded.getRegion().toBuilder()
                     .setStartKey(ByteString.copyFromUtf8("a"))
                     .setEndKey(ByteString.copyFromUtf8("b")))
             .build();
-    RegionLocalState gone = whole.toBuilder().setState(PeerState.Tombstone).build();
+    RegionLocalState tombstone = unbounded.toBuilder().setState(PeerState.Tombstone).build();
     byte[] applied = InitialStates.applyState().toByteArray();
     byte[] raft = InitialStates.raftState(RaftLocalState.getDefaultInstance()).toByteArray();
     return List.of(
-        Parts.join(whole.toByteArray(), applied, raft),
-        Parts.join(bounded.toByteArray(), applied, new byte[0]),
-        Parts.join(gone.toByteArray(), applied, raft));
+        CompositeInput.join(unbounded.toByteArray(), applied, raft),
+        CompositeInput.join(bounded.toByteArray(), applied, new byte[0]),
+        CompositeInput.join(tombstone.toByteArray(), applied, raft));
   }
 
   @Override
   public void check(byte[] input) {
-    byte[][] parts = Parts.split(input, 3);
+    byte[][] parts = CompositeInput.split(input, 3);
     try (MemoryKvEngine engine = new MemoryKvEngine();
         MemoryRaftLog log = new MemoryRaftLog()) {
       write(engine, log, parts);
       RegionDirectory directory = new RegionDirectory();
-      PeerLoader starts = new PeerLoader(STORE, engine, log, directory);
-      for (RegionLocalState state : starts.stored()) {
-        checkStart(starts.restarted(state, 0), state, directory);
+      PeerLoader loader = new PeerLoader(STORE, engine, log, directory);
+      for (RegionLocalState state : loader.readLive()) {
+        checkStart(loader.loadExisting(state, 0), state, directory);
       }
-    } catch (CorruptionException declared) {
-      assertThat(declared.getMessage()).contains("region");
+    } catch (CorruptionException corruption) {
+      assertThat(corruption.getMessage()).contains("region");
     } catch (InvalidProtocolBufferException e) {
       throw new AssertionError("the loaded region state does not round-trip", e);
     }

@@ -63,18 +63,18 @@ final class SnapshotTarget implements FuzzTarget {
         data.toBuilder()
             .setMeta(SnapshotMeta.newBuilder().addCfFiles(file("lock", second)))
             .build();
-    SnapshotCFFile endless = file("write", second).toBuilder().setSize(-5).build();
-    RaftSnapshotData beyond =
-        data.toBuilder().setMeta(SnapshotMeta.newBuilder().addCfFiles(endless)).build();
-    RaftSnapshotData local =
+    SnapshotCFFile negativeSize = file("write", second).toBuilder().setSize(-5).build();
+    RaftSnapshotData withNegativeSize =
+        data.toBuilder().setMeta(SnapshotMeta.newBuilder().addCfFiles(negativeSize)).build();
+    RaftSnapshotData withRaftCf =
         data.toBuilder()
             .setMeta(SnapshotMeta.newBuilder().addCfFiles(file("raft", second)))
             .build();
     return List.of(
-        Parts.join(data.toByteArray(), new byte[] {1, 2, 3, 4, 5, 6, 7}),
-        Parts.join(small.toByteArray(), second),
-        Parts.join(beyond.toByteArray(), second),
-        Parts.join(local.toByteArray(), second));
+        CompositeInput.join(data.toByteArray(), new byte[] {1, 2, 3, 4, 5, 6, 7}),
+        CompositeInput.join(small.toByteArray(), second),
+        CompositeInput.join(withNegativeSize.toByteArray(), second),
+        CompositeInput.join(withRaftCf.toByteArray(), second));
   }
 
   private static SnapshotCFFile file(String cf, byte[] content) {
@@ -89,7 +89,7 @@ final class SnapshotTarget implements FuzzTarget {
 
   @Override
   public void check(byte[] input) {
-    byte[][] parts = Parts.split(input, 2);
+    byte[][] parts = CompositeInput.split(input, 2);
     RaftMessage head =
         RaftMessage.newBuilder()
             .setRegionId(1)
@@ -104,7 +104,7 @@ final class SnapshotTarget implements FuzzTarget {
     SnapshotSink sink;
     try {
       sink = registry.receive(head, delivered::add);
-    } catch (CorruptionException | SnapshotFiles.SnapshotException declared) {
+    } catch (CorruptionException | SnapshotFiles.SnapshotException e) {
       assertThat(registry.receivingCount()).isZero();
       return;
     }
@@ -112,17 +112,17 @@ final class SnapshotTarget implements FuzzTarget {
       sink.write(parts[1]);
       sink.complete();
       assertThat(delivered).containsExactly(head);
-      assertThat(stored()).isEqualTo(parts[1].length);
+      assertThat(storedBytes()).isEqualTo(parts[1].length);
       registry.discard(SnapshotRegistry.keyOf(1, head.getMessage().getSnapshot()));
-    } catch (SnapshotFiles.SnapshotException declared) {
+    } catch (SnapshotFiles.SnapshotException e) {
       assertThat(delivered).isEmpty();
       sink.abort();
     }
     assertThat(registry.receivingCount()).isZero();
-    assertThat(stored()).as("bytes left behind").isZero();
+    assertThat(storedBytes()).as("bytes left behind").isZero();
   }
 
-  private long stored() {
+  private long storedBytes() {
     try (Stream<Path> files = Files.list(directory)) {
       return files.mapToLong(file -> file.toFile().length()).sum();
     } catch (IOException e) {

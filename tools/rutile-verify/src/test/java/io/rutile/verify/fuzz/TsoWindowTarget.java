@@ -40,7 +40,7 @@ final class TsoWindowTarget implements FuzzTarget {
     try {
       bound = window.load();
       window.save(bound + 1);
-    } catch (TsoException declared) {
+    } catch (TsoException e) {
       return;
     }
     assertThat(bound).isNotNegative();

@@ -31,14 +31,14 @@ final class UnitsTarget implements FuzzTarget {
     try {
       ReadableSize size = ReadableSize.parse(text);
       assertThat(ReadableSize.parse(size.toString())).isEqualTo(size);
-    } catch (IllegalArgumentException declared) {
-      assertThat(declared).hasMessageContaining("size");
+    } catch (IllegalArgumentException e) {
+      assertThat(e).hasMessageContaining("size");
     }
     try {
       ReadableDuration duration = ReadableDuration.parse(text);
       assertThat(ReadableDuration.parse(duration.toString())).isEqualTo(duration);
-    } catch (IllegalArgumentException declared) {
-      assertThat(declared).hasMessageContaining("duration");
+    } catch (IllegalArgumentException e) {
+      assertThat(e).hasMessageContaining("duration");
     }
   }
 }

@@ -31,11 +31,11 @@ final class WriteTarget implements FuzzTarget {
     Write write;
     try {
       write = WriteCodec.decode(input);
-    } catch (CorruptionException declared) {
+    } catch (CorruptionException e) {
       return;
     }
-    byte[] written = write.encode();
-    assertThat(WriteCodec.decode(written)).isEqualTo(write);
-    assertThat(WriteCodec.decode(written).encode()).isEqualTo(written);
+    byte[] encoded = write.encode();
+    assertThat(WriteCodec.decode(encoded)).isEqualTo(write);
+    assertThat(WriteCodec.decode(encoded).encode()).isEqualTo(encoded);
   }
 }

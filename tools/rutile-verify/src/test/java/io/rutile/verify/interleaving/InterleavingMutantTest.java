@@ -22,13 +22,14 @@ class InterleavingMutantTest {
 
   static Stream<Arguments> mutants() {
     return Stream.of(
-            pair(InterleavingMutants.ofLatches(), LatchScenario.class),
-            pair(InterleavingMutants.ofMemoryLocks(), MemoryLockScenario.class),
-            pair(InterleavingMutants.ofStaging(), StagingScenario.class))
+            withScenario(InterleavingMutants.ofLatches(), LatchScenario.class),
+            withScenario(InterleavingMutants.ofMemoryLocks(), MemoryLockScenario.class),
+            withScenario(InterleavingMutants.ofStaging(), StagingScenario.class))
         .flatMap(List::stream);
   }
 
-  private static List<Arguments> pair(List<Mutant> mutants, Class<? extends Runnable> scenario) {
+  private static List<Arguments> withScenario(
+      List<Mutant> mutants, Class<? extends Runnable> scenario) {
     return mutants.stream().map(mutant -> Arguments.of(mutant, scenario)).toList();
   }
 
@@ -42,6 +43,8 @@ class InterleavingMutantTest {
 
     InterleavingProcess process = InterleavingProcess.run(directory, scenario, INTERLEAVINGS);
 
-    assertThat(process.exitCode()).as(process.output()).isEqualTo(InterleavingRun.FOUND);
+    assertThat(process.exitCode())
+        .as(process.output())
+        .isEqualTo(InterleavingRun.VIOLATION_EXIT_CODE);
   }
 }

@@ -1,8 +1,8 @@
 package io.rutile.verify.interleaving;
 
 import static io.rutile.base.mutant.Mutations.dropAssignment;
-import static io.rutile.base.mutant.Mutations.insteadOfCall;
 import static io.rutile.base.mutant.Mutations.replaceBody;
+import static io.rutile.base.mutant.Mutations.replaceCall;
 import static java.lang.constant.ConstantDescs.CD_int;
 import static java.lang.constant.ConstantDescs.CD_long;
 import static java.lang.constant.ConstantDescs.CD_void;
@@ -32,17 +32,17 @@ public final class InterleavingMutants {
             "wake-up lost: a command queues for a latch that became free",
             LATCHES,
             "markContended",
-            insteadOfCall("AtomicIntegerArray", "compareAndSet", InterleavingMutants::setSlot)),
+            replaceCall("AtomicIntegerArray", "compareAndSet", InterleavingMutants::setSlot)),
         new Mutant(
             "wake-up lost: a latch is freed although a command has begun to wait",
             LATCHES,
             "releaseLatch",
-            insteadOfCall("AtomicIntegerArray", "compareAndSet", InterleavingMutants::setSlot)),
+            replaceCall("AtomicIntegerArray", "compareAndSet", InterleavingMutants::setSlot)),
         new Mutant(
             "a latch is checked and taken in two steps",
             LATCHES,
             "acquireLatch",
-            insteadOfCall("AtomicIntegerArray", "compareAndSet", InterleavingMutants::takeFree)));
+            replaceCall("AtomicIntegerArray", "compareAndSet", InterleavingMutants::takeFree)));
   }
 
   /** Mutants that {@link StagingScenario} must detect. */
@@ -62,7 +62,7 @@ public final class InterleavingMutants {
             "max_ts goes back when two raise it",
             MANAGER,
             "raiseMaxTs",
-            insteadOfCall("AtomicLong", "compareAndSet", InterleavingMutants::setLong)),
+            replaceCall("AtomicLong", "compareAndSet", InterleavingMutants::setLong)),
         new Mutant(
             "a lock is gone before its write is applied",
             MANAGER + "$Slot",

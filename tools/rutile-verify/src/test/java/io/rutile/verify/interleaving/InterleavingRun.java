@@ -14,7 +14,7 @@ import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
  */
 final class InterleavingRun {
   /** The exit code if an interleaving violated an invariant. The interleaving is printed. */
-  static final int FOUND = 3;
+  static final int VIOLATION_EXIT_CODE = 3;
 
   /**
    * The first interleaving instruments every class that it reaches, which takes seconds of CPU. On
@@ -34,15 +34,15 @@ final class InterleavingRun {
     loadClasses(scenario);
     try {
       int interleavings = Integer.parseInt(arguments[1]);
-      if (scenario instanceof TwoThreadScenario threads) {
-        explore(threads, interleavings);
+      if (scenario instanceof TwoThreadScenario twoThreads) {
+        explore(twoThreads, interleavings);
       } else {
         Lincheck.runConcurrentTest(interleavings, scenario);
       }
-    } catch (LincheckAssertionError found) {
-      System.out.println(found.getMessage());
+    } catch (LincheckAssertionError e) {
+      System.out.println(e.getMessage());
       // A hang does not count as a finding, since a slow machine looks the same.
-      System.exit(found.getMessage().contains("has hung") ? 1 : FOUND);
+      System.exit(e.getMessage().contains("has hung") ? 1 : VIOLATION_EXIT_CODE);
     }
   }
 
@@ -76,11 +76,11 @@ final class InterleavingRun {
   private static void loadClasses(Runnable scenario) {
     try {
       scenario.run();
-    } catch (IllegalStateException broken) {
+    } catch (IllegalStateException e) {
       if (scenario instanceof TwoThreadScenario) {
-        throw broken; // Lincheck would accept the sequential result as the correct one.
+        throw e; // Lincheck would accept the sequential result as the correct one.
       }
-      System.out.println("fails without Lincheck: " + broken.getMessage());
+      System.out.println("fails without Lincheck: " + e.getMessage());
     }
   }
 }

@@ -1,6 +1,6 @@
 package io.rutile.verify.interleaving;
 
-import io.rutile.txn.latch.LatchHold;
+import io.rutile.txn.latch.LatchRequest;
 import io.rutile.txn.latch.Latches;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicIntegerArray;
@@ -37,9 +37,9 @@ public final class LatchScenario implements Runnable {
 
   private static final class Run {
     private final Latches latches = new Latches(1);
-    private final AtomicIntegerArray inside = new AtomicIntegerArray(KEYS);
+    private final AtomicIntegerArray holders = new AtomicIntegerArray(KEYS);
     private final AtomicIntegerArray runs = new AtomicIntegerArray(COMMANDS.size());
-    private final LatchHold[] holds = new LatchHold[COMMANDS.size()];
+    private final LatchRequest[] holds = new LatchRequest[COMMANDS.size()];
 
     Run() {
       for (int i = 0; i < holds.length; i++) {
@@ -57,11 +57,11 @@ public final class LatchScenario implements Runnable {
     private void process(int command) {
       List<byte[]> keys = COMMANDS.get(command);
       for (byte[] key : keys) {
-        require(inside.incrementAndGet(key == LEFT ? 0 : 1) == 1, "two commands on one key");
+        require(holders.incrementAndGet(key == LEFT ? 0 : 1) == 1, "two commands on one key");
       }
       runs.incrementAndGet(command);
       for (byte[] key : keys) {
-        inside.lazySet(key == LEFT ? 0 : 1, 0);
+        holders.lazySet(key == LEFT ? 0 : 1, 0);
       }
       latches.release(holds[command]);
     }
@@ -73,9 +73,9 @@ public final class LatchScenario implements Runnable {
       require(latches.acquire(latches.prepare(List.of(LEFT, RIGHT), () -> {})), "latch not free");
     }
 
-    private static void require(boolean held, String otherwise) {
-      if (!held) {
-        throw new IllegalStateException(otherwise);
+    private static void require(boolean condition, String message) {
+      if (!condition) {
+        throw new IllegalStateException(message);
       }
     }
   }

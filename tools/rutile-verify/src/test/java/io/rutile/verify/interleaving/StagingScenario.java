@@ -42,21 +42,21 @@ public final class StagingScenario implements TwoThreadScenario {
 
   @Override
   public void first() {
-    move(engine, 1, 1, 1, false);
+    moveLock(engine, 1, 1, 1, false);
     int seen = read(engine, 2, 0);
-    move(engine, 1, 2, WriteBatch.SHARED_LANE, false);
+    moveLock(engine, 1, 2, WriteBatch.SHARED_LANE, false);
     read(engine, 1, 2);
-    move(engine, 1, 3, 3, false);
+    moveLock(engine, 1, 3, 3, false);
     read(engine, 2, seen);
   }
 
   @Override
   public void second() {
-    move(engine, 2, 1, 2, false);
+    moveLock(engine, 2, 1, 2, false);
     int seen = read(engine, 1, 0);
-    move(engine, 2, 2, 2, true);
+    moveLock(engine, 2, 2, 2, true);
     read(engine, 1, seen);
-    move(engine, 2, 3, 2, false);
+    moveLock(engine, 2, 3, 2, false);
     engine.sync();
   }
 
@@ -67,7 +67,7 @@ public final class StagingScenario implements TwoThreadScenario {
     read(stored, 2, STEPS);
   }
 
-  private static void move(KvEngine engine, int owner, int step, int lane, boolean large) {
+  private static void moveLock(KvEngine engine, int owner, int step, int lane, boolean large) {
     WriteBatch batch = engine.newWriteBatch();
     batch.setLane(lane);
     batch.delete(Cf.LOCK, key(owner, step - 1));
@@ -82,12 +82,12 @@ public final class StagingScenario implements TwoThreadScenario {
   /**
    * Checks that a snapshot of the owner's keys is consistent, and returns the step that it shows.
    */
-  private static int read(KvEngine engine, int owner, int atLeast) {
+  private static int read(KvEngine engine, int owner, int minStep) {
     try (EngineSnapshot snapshot = engine.snapshot()) {
       byte[] state = snapshot.get(Cf.RAFT, key(owner, 0));
       int step = state == null ? 0 : state[0];
-      if (step < atLeast) {
-        throw new IllegalStateException("read step " + step + " after step " + atLeast);
+      if (step < minStep) {
+        throw new IllegalStateException("read step " + step + " after step " + minStep);
       }
       for (int lock = 1; lock <= STEPS; lock++) {
         if ((snapshot.get(Cf.LOCK, key(owner, lock)) != null) != (lock == step)) {

@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class GoCommits implements AutoCloseable {
   private static final Path SOURCE = Path.of("src/test/go");
-  private static final long MINUTES_MAX = 10;
+  private static final long MAX_MINUTES = 10;
 
   enum Outcome {
     COMMITTED,
@@ -49,7 +49,7 @@ final class GoCommits implements AutoCloseable {
             .redirectOutput(output.toFile())
             .start();
     try {
-      boolean built = go.waitFor(MINUTES_MAX, TimeUnit.MINUTES) && go.exitValue() == 0;
+      boolean built = go.waitFor(MAX_MINUTES, TimeUnit.MINUTES) && go.exitValue() == 0;
       assertThat(built).as("go build: %s", Files.readString(output)).isTrue();
     } finally {
       go.destroyForcibly();
@@ -70,7 +70,7 @@ final class GoCommits implements AutoCloseable {
     commands = process.outputWriter(UTF_8);
     replies = process.inputReader(UTF_8);
     // Reading from a pipe cannot be interrupted, so a program that hangs has to be killed.
-    CompletableFuture.delayedExecutor(MINUTES_MAX, TimeUnit.MINUTES)
+    CompletableFuture.delayedExecutor(MAX_MINUTES, TimeUnit.MINUTES)
         .execute(process::destroyForcibly);
   }
 

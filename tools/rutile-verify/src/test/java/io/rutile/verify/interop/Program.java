@@ -16,7 +16,7 @@ final class Program implements AutoCloseable {
   static final String BR = "rutile.br";
   static final String CDC = "rutile.cdc";
 
-  private static final long RUN_MINUTES_MAX = 10;
+  private static final long MAX_RUN_MINUTES = 10;
 
   private final Process process;
   private final Path output;
@@ -38,7 +38,7 @@ final class Program implements AutoCloseable {
   /** Waits for a successful exit and returns what the program printed. */
   String finish() throws InterruptedException {
     try {
-      assertThat(process.waitFor(RUN_MINUTES_MAX, TimeUnit.MINUTES)).as(this::output).isTrue();
+      assertThat(process.waitFor(MAX_RUN_MINUTES, TimeUnit.MINUTES)).as(this::output).isTrue();
       assertThat(process.exitValue()).as(this::output).isZero();
       return output();
     } finally {

@@ -123,7 +123,7 @@ class ReleasedGoClientTest {
     private int leader() {
       long storeId = connections.leaderStoreOf(PREFIX.getBytes(UTF_8)).orElseThrow();
       return IntStream.range(0, STORES)
-          .filter(store -> connections.storeAt(cluster.address(store)) == storeId)
+          .filter(store -> connections.storeIdByAddress(cluster.address(store)) == storeId)
           .findFirst()
           .orElseThrow();
     }

@@ -66,10 +66,10 @@ class ReleasedJavaClientTest {
         cluster.link(from, (from + 1) % STORES, Links.State.STALL);
         cluster.link(from, (from + 2) % STORES, Links.State.STALL);
       }
-      CompletableFuture<?> inDoubt = write.apply("no-quorum");
+      CompletableFuture<?> undetermined = write.apply("no-quorum");
       cluster.await("a write is undetermined", () -> anyUndetermined(cluster));
       cluster.healLinks();
-      inDoubt.join();
+      undetermined.join();
 
       cluster.kill(leader(cluster, connections));
       write.apply("killed").join();
@@ -91,7 +91,7 @@ class ReleasedJavaClientTest {
   private static int leader(ClusterProcesses cluster, Connections connections) {
     long storeId = connections.leaderStoreOf("txn/".getBytes(UTF_8)).orElseThrow();
     return IntStream.range(0, STORES)
-        .filter(store -> connections.storeAt(cluster.address(store)) == storeId)
+        .filter(store -> connections.storeIdByAddress(cluster.address(store)) == storeId)
         .findFirst()
         .orElseThrow();
   }

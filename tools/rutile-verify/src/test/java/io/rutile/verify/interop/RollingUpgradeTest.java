@@ -56,9 +56,9 @@ class RollingUpgradeTest {
         cluster.awaitServing();
         writeAndCheck(db);
         cluster.kill(step % cluster.size());
-        int answered = registers.answered();
+        int answered = registers.callCount();
         cluster.restart(step % cluster.size());
-        cluster.await("clients are served", () -> registers.answered() > answered + 100);
+        cluster.await("clients are served", () -> registers.callCount() > answered + 100);
       }
       cluster.awaitServing();
       writeAndCheck(db);

@@ -15,7 +15,7 @@ import java.util.List;
 
 /** A {@code tidb-server} running on a cluster. Each call uses a new session. */
 final class Tidb implements AutoCloseable {
-  private static final long STATEMENT_MILLIS_MAX = 300_000;
+  private static final long MAX_STATEMENT_MILLIS = 300_000;
 
   private final int port = FreePorts.next();
   private final Program server;
@@ -66,7 +66,7 @@ final class Tidb implements AutoCloseable {
         "jdbc:mariadb://127.0.0.1:"
             + port
             + "/test?user=root&socketTimeout="
-            + STATEMENT_MILLIS_MAX);
+            + MAX_STATEMENT_MILLIS);
   }
 
   /** Runs the statements in one session; returns the cells of the last result, row by row. */

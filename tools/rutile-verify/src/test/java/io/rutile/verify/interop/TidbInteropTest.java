@@ -226,9 +226,9 @@ class TidbInteropTest {
 
   /** A BR built from source has no version number, so its version check is off. */
   private Program br(ClusterProcesses cluster, String... arguments) throws IOException {
-    List<String> all = new ArrayList<>(List.of(arguments));
-    all.addAll(
+    List<String> command = new ArrayList<>(List.of(arguments));
+    command.addAll(
         List.of("--pd=" + cluster.pdEndpoint(), "--log-file=br.log", "--check-requirements=false"));
-    return new Program(Program.BR, directory.resolve("br"), all.toArray(String[]::new));
+    return new Program(Program.BR, directory.resolve("br"), command.toArray(String[]::new));
   }
 }

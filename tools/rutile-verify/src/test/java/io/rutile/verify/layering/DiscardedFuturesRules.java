@@ -33,15 +33,15 @@ abstract class DiscardedFuturesRules {
     for (JavaClass type : ProductClasses.ALL) {
       if (!type.isEquivalentTo(Async.class)
           && !type.getName().matches("io\\.rutile\\.(bench|verify)\\..*")) {
-        violations.addAll(discards(type.getName()));
+        violations.addAll(findDiscards(type.getName()));
       }
     }
     assertThat(violations).as("calls that Async should replace").isEmpty();
-    assertThat(discards(Async.class.getName())).as("the one permitted discard").hasSize(1);
+    assertThat(findDiscards(Async.class.getName())).as("the one permitted discard").hasSize(1);
   }
 
   @Test
-  void asyncLogsWhatWouldBeLost() {
+  void asyncLogsUnhandledExceptions() {
     Logger logger = (Logger) LoggerFactory.getLogger(Async.class);
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     log.start();
@@ -64,7 +64,7 @@ abstract class DiscardedFuturesRules {
         .doesNotContain("handled");
   }
 
-  private static List<String> discards(String type) throws IOException {
+  private static List<String> findDiscards(String type) throws IOException {
     List<String> found = new ArrayList<>();
     try (InputStream file =
         Async.class.getResourceAsStream("/" + type.replace('.', '/') + ".class")) {

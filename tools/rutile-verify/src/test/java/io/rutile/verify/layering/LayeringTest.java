@@ -199,8 +199,8 @@ class LayeringTest {
           .forEach(dependency ->
               LIBRARIES.forEach((library, allowed) -> {
                 String target = dependency.getTargetClass().getPackageName();
-                if (within(target, library)
-                    && allowed.stream().noneMatch(p -> within(type.getPackageName(), p))) {
+                if (isInPackage(target, library)
+                    && allowed.stream().noneMatch(p -> isInPackage(type.getPackageName(), p))) {
                   violations.add(type.getName() + " -> " + library);
                 }
               }));
@@ -212,12 +212,12 @@ class LayeringTest {
   void clocksSleepAndRandomnessAreNotUsedDirectly() {
     Set<String> violations = new TreeSet<>();
     for (JavaClass type : ProductClasses.ALL) {
-      if (MAY_BE_NONDETERMINISTIC.stream().anyMatch(p -> within(type.getPackageName(), p))) {
+      if (MAY_BE_NONDETERMINISTIC.stream().anyMatch(p -> isInPackage(type.getPackageName(), p))) {
         continue;
       }
       for (JavaAccess<?> call : type.getAccessesFromSelf()) {
         String target = call.getTargetOwner().getName() + "." + call.getName();
-        if (NONDETERMINISM.contains(target) || unseededRandom(call)) {
+        if (NONDETERMINISM.contains(target) || isUnseededRandom(call)) {
           violations.add(type.getName() + " calls " + target);
         }
       }
@@ -254,7 +254,7 @@ class LayeringTest {
     };
   }
 
-  private static boolean unseededRandom(JavaAccess<?> access) {
+  private static boolean isUnseededRandom(JavaAccess<?> access) {
     return access instanceof JavaConstructorCall call
         && call.getTargetOwner().getName().equals("java.util.Random")
         && call.getTarget().getRawParameterTypes().isEmpty();
@@ -266,7 +266,7 @@ class LayeringTest {
     return dot < 0 ? rest : rest.substring(0, dot);
   }
 
-  private static boolean within(String packageName, String root) {
+  private static boolean isInPackage(String packageName, String root) {
     return packageName.equals(root) || packageName.startsWith(root + ".");
   }
 }

@@ -10,7 +10,7 @@ import java.util.TreeSet;
 
 /** A package dependency graph that records the classes behind each edge. Not thread-safe. */
 final class PackageGraph {
-  private static final int CLASSES_SHOWN = 5;
+  private static final int MAX_CLASSES_SHOWN = 5;
 
   /** The class dependencies, by source and target package. */
   private final Map<String, Map<String, Set<String>>> uses = new TreeMap<>();
@@ -27,17 +27,17 @@ final class PackageGraph {
   Set<String> cycles() {
     Map<Set<String>, String> found = new HashMap<>();
     for (String start : uses.keySet()) {
-      Map<String, String> cameFrom = pathsFrom(start);
-      if (cameFrom.containsKey(start)) {
+      Map<String, String> predecessors = pathsFrom(start);
+      if (predecessors.containsKey(start)) {
         Set<String> members = new TreeSet<>();
         String text = "";
-        String at = start;
+        String current = start;
         do {
-          String before = cameFrom.get(at);
-          text = "\n  " + before + " -> " + at + ": " + classes(before, at) + text;
-          members.add(at);
-          at = before;
-        } while (!at.equals(start));
+          String previous = predecessors.get(current);
+          text = "\n  " + previous + " -> " + current + ": " + classes(previous, current) + text;
+          members.add(current);
+          current = previous;
+        } while (!current.equals(start));
         found.putIfAbsent(members, "package cycle" + text);
       }
     }
@@ -46,25 +46,25 @@ final class PackageGraph {
 
   /** Maps each reachable package to its predecessor on a shortest path. */
   private Map<String, String> pathsFrom(String start) {
-    Map<String, String> cameFrom = new HashMap<>();
-    Queue<String> open = new ArrayDeque<>();
-    open.add(start);
-    while (!open.isEmpty()) {
-      String at = open.remove();
-      for (String next : uses.getOrDefault(at, Map.of()).keySet()) {
-        if (cameFrom.putIfAbsent(next, at) == null && !next.equals(start)) {
-          open.add(next);
+    Map<String, String> predecessors = new HashMap<>();
+    Queue<String> queue = new ArrayDeque<>();
+    queue.add(start);
+    while (!queue.isEmpty()) {
+      String current = queue.remove();
+      for (String next : uses.getOrDefault(current, Map.of()).keySet()) {
+        if (predecessors.putIfAbsent(next, current) == null && !next.equals(start)) {
+          queue.add(next);
         }
       }
     }
-    return cameFrom;
+    return predecessors;
   }
 
   private String classes(String from, String to) {
     Set<String> all = uses.get(from).get(to);
-    String shown = String.join(", ", all.stream().limit(CLASSES_SHOWN).toList());
-    return all.size() > CLASSES_SHOWN
-        ? shown + " and " + (all.size() - CLASSES_SHOWN) + " more"
+    String shown = String.join(", ", all.stream().limit(MAX_CLASSES_SHOWN).toList());
+    return all.size() > MAX_CLASSES_SHOWN
+        ? shown + " and " + (all.size() - MAX_CLASSES_SHOWN) + " more"
         : shown;
   }
 }

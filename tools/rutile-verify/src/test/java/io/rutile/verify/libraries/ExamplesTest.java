@@ -41,16 +41,16 @@ class ExamplesTest {
   @BeforeAll
   static void installLibraries() throws IOException {
     assumeTrue(
-        VERSION != null && Files.exists(built("rutile-test", "-javadoc.jar")),
+        VERSION != null && Files.exists(artifactPath("rutile-test", "-javadoc.jar")),
         "needs the finished libraries: run ./mvnw -Pnight package");
     install("rutile-parent", ROOT.resolve("pom.xml"), ".pom");
     for (String library : List.of("rutile-java", "rutile-test")) {
       install(library, LIBRARIES.get(library).resolve("pom.xml"), ".pom");
-      install(library, built(library, ".jar"), ".jar");
+      install(library, artifactPath(library, ".jar"), ".jar");
     }
   }
 
-  private static Path built(String library, String suffix) {
+  private static Path artifactPath(String library, String suffix) {
     return LIBRARIES.get(library).resolve("target").resolve(library + "-" + VERSION + suffix);
   }
 
@@ -62,14 +62,14 @@ class ExamplesTest {
 
   @Test
   void clientJarContainsNoUnshadedDependencies() throws IOException {
-    assertThat(files(built("rutile-java", ".jar")))
+    assertThat(files(artifactPath("rutile-java", ".jar")))
         .contains("io/rutile/client/Rutile.class")
         .noneMatch(name -> name.contains("/tipb/") || name.endsWith(".so"))
         .filteredOn(name -> !name.matches("io/rutile/(shaded/.*|client/[^/]*)"))
         .allMatch(name -> name.matches("META-INF/(MANIFEST.MF|rutile/.*|services/io.rutile.*)"));
-    assertThat(files(built("rutile-java", "-sources.jar")))
+    assertThat(files(artifactPath("rutile-java", "-sources.jar")))
         .contains("io/rutile/client/Rutile.java");
-    assertThat(files(built("rutile-java", "-javadoc.jar")))
+    assertThat(files(artifactPath("rutile-java", "-javadoc.jar")))
         .contains("io/rutile/client/Rutile.html");
   }
 

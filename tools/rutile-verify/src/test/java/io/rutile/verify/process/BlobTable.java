@@ -32,7 +32,7 @@ record BlobTable(long id) {
   private static final int BINARY = 63;
 
   ByteString key(long row) {
-    return ByteString.copyFrom(TableKeys.record(id, row));
+    return ByteString.copyFrom(TableKeys.recordKey(id, row));
   }
 
   List<ByteString> keys(int from, int to) {
@@ -60,7 +60,7 @@ record BlobTable(long id) {
   }
 
   /** A table scan followed by the given executors, which outputs the first column. */
-  DAGRequest.Builder plan(Executor... steps) {
+  DAGRequest.Builder plan(Executor... executors) {
     TableScan.Builder scan =
         TableScan.newBuilder()
             .setTableId(id)
@@ -70,7 +70,7 @@ record BlobTable(long id) {
         .setEncodeType(EncodeType.TypeChunk)
         .addOutputOffsets(0)
         .addExecutors(Executor.newBuilder().setTp(ExecType.TypeTableScan).setTblScan(scan))
-        .addAllExecutors(List.of(steps));
+        .addAllExecutors(List.of(executors));
   }
 
   static Executor groupBy(Expr key) {
@@ -82,7 +82,7 @@ record BlobTable(long id) {
         .build();
   }
 
-  static Executor top(long limit, Expr order) {
+  static Executor topN(long limit, Expr order) {
     return Executor.newBuilder()
         .setTp(ExecType.TypeTopN)
         .setTopN(TopN.newBuilder().setLimit(limit).addOrderBy(ByItem.newBuilder().setExpr(order)))

@@ -46,7 +46,7 @@ class ClusterFaultTest {
       long leader = connections.leaderStoreOf(Keys.key("probe", 0)).orElseThrow();
       int victim =
           IntStream.range(0, STORES)
-              .filter(store -> connections.storeAt(cluster.address(store)) == leader)
+              .filter(store -> connections.storeIdByAddress(cluster.address(store)) == leader)
               .findFirst()
               .orElseThrow();
       cluster.kill(victim);
@@ -57,10 +57,10 @@ class ClusterFaultTest {
       cluster.await("three replicas", () -> connections.replicated(STORES));
 
       probe.end();
-      assertThat(bank.end().wrong()).as("seed %d", seed).isEmpty();
+      assertThat(bank.end().violations()).as("seed %d", seed).isEmpty();
       RegisterWorkload.Result history = registers.end();
       assertThat(history.verdict())
-          .as("seed %d: %s", seed, history.culprit())
+          .as("seed %d: %s", seed, history.failedHistory())
           .isEqualTo(Verdict.LINEARIZABLE);
     }
   }
@@ -73,11 +73,11 @@ class ClusterFaultTest {
     long now = System.nanoTime();
     cluster.await(
         "all regions accept writes", Duration.ofMinutes(1), () -> probe.writtenAfter(now));
-    int calls = registers.answered();
-    int moves = bank.moves();
+    int calls = registers.callCount();
+    int moves = bank.transfers();
     cluster.await(
         "clients make progress",
         Duration.ofMinutes(1),
-        () -> registers.answered() > calls + 100 && bank.moves() > moves + 5);
+        () -> registers.callCount() > calls + 100 && bank.transfers() > moves + 5);
   }
 }

@@ -45,22 +45,22 @@ class CrashTest {
   }
 
   /** The client retries a write that the kill interrupts until the server is back. */
-  private void writeThroughAKill(Playground playground, int writesMin) {
-    int goal = acknowledged.size() + writesMin;
-    AtomicBoolean dead = new AtomicBoolean();
+  private void writeThroughAKill(Playground playground, int minWrites) {
+    int target = acknowledged.size() + minWrites;
+    AtomicBoolean stopped = new AtomicBoolean();
     List<Thread> writers = new ArrayList<>();
     try (Session session = new Session(playground)) {
       recordTimestamp(session.timestamp());
       for (int w = 0; w < WRITERS; w++) {
         String prefix = "writer" + w + "/";
-        writers.add(Thread.ofPlatform().start(() -> write(session, prefix, dead)));
+        writers.add(Thread.ofPlatform().start(() -> write(session, prefix, stopped)));
       }
       Awaitility.await()
           .atMost(60, TimeUnit.SECONDS)
           .pollInterval(5, TimeUnit.MILLISECONDS)
-          .until(() -> acknowledged.size() >= goal);
+          .until(() -> acknowledged.size() >= target);
       recordTimestamp(session.timestamp());
-      dead.set(true);
+      stopped.set(true);
       playground.process().kill();
       playground.restart();
       for (Thread writer : writers) {
@@ -69,8 +69,8 @@ class CrashTest {
     }
   }
 
-  private void write(Session session, String prefix, AtomicBoolean dead) {
-    for (int i = 0; !dead.get(); i++) {
+  private void write(Session session, String prefix, AtomicBoolean stopped) {
+    for (int i = 0; !stopped.get(); i++) {
       ByteString key = ByteString.copyFromUtf8(prefix + i);
       ByteString value = ByteString.copyFromUtf8("value of " + prefix + i);
       try {
@@ -82,25 +82,25 @@ class CrashTest {
     }
   }
 
-  private void verify(Playground playground, String when) {
+  private void verify(Playground playground, String description) {
     try (Session session = new Session(playground)) {
       recordTimestamp(session.timestamp());
     }
-    assertThat(lost(playground)).as(when).isEmpty();
+    assertThat(lostKeys(playground)).as(description).isEmpty();
   }
 
-  private List<ByteString> lost(Playground playground) {
+  private List<ByteString> lostKeys(Playground playground) {
     List<ByteString> lost = new ArrayList<>();
     try (Session session = new Session(playground)) {
       List<ByteString> keys = new ArrayList<>(acknowledged.keySet());
       for (int from = 0; from < keys.size(); from += 1000) {
-        List<ByteString> some =
+        List<ByteString> batch =
             new ArrayList<>(keys.subList(from, Math.min(keys.size(), from + 1000)));
         Map<ByteString, ByteString> found = new ConcurrentHashMap<>();
-        for (KvPair pair : session.raw.batchGet(some)) {
+        for (KvPair pair : session.raw.batchGet(batch)) {
           found.put(pair.getKey(), pair.getValue());
         }
-        for (ByteString key : some) {
+        for (ByteString key : batch) {
           if (!acknowledged.get(key).equals(found.get(key))) {
             lost.add(key);
           }

@@ -35,24 +35,24 @@ class DistributionTest {
   }
 
   @Test
-  void aClassThatWasCompiledLaterIsRefused() throws IOException {
+  void aClassThatWasCompiledLaterIsRejected() throws IOException {
     write("store/rutile-txn/target/classes/Latches.class", "", 1);
-    assertRefused("Latches.class");
+    assertRejected("Latches.class");
   }
 
   @Test
-  void aChangedLauncherIsRefused() throws IOException {
+  void aChangedLauncherIsRejected() throws IOException {
     write("tools/rutile-cli/src/main/dist/bin/rutile", "changed", 1);
-    assertRefused("dist/bin/rutile");
+    assertRejected("dist/bin/rutile");
   }
 
   @Test
-  void anUnfinishedBuildIsRefused() throws IOException {
+  void anUnfinishedBuildIsRejected() throws IOException {
     Files.delete(checkout.resolve(HOME + "/built"));
-    assertRefused("not built");
+    assertRejected("not built");
   }
 
-  private void assertRefused(String reason) {
+  private void assertRejected(String reason) {
     assertThatThrownBy(() -> Distribution.requireCurrent(checkout))
         .hasMessageContainingAll(reason, "bin/test");
   }

@@ -37,16 +37,18 @@ class LargeQueriesTest extends LargeRequestsFixture {
   }
 
   @Test
-  void pagedQueriesOverLargeRowsAreAnswered() {
+  void pagedQueriesOverLargeRowsSucceed() {
     concurrently(client ->
-        assertThat(rows(LARGE, LARGE.plan(BlobTable.groupBy(BlobTable.BLOB)).addOutputOffsets(1)))
+        assertThat(
+                countPagedRows(
+                    LARGE, LARGE.plan(BlobTable.groupBy(BlobTable.BLOB)).addOutputOffsets(1)))
             .isEqualTo(LARGE_ROWS));
-    concurrently(
-        client -> assertThat(rows(LARGE, LARGE.plan().addOutputOffsets(1))).isEqualTo(LARGE_ROWS));
+    concurrently(client ->
+        assertThat(countPagedRows(LARGE, LARGE.plan().addOutputOffsets(1))).isEqualTo(LARGE_ROWS));
   }
 
   @Test
-  void aWideTableIsAnswered() {
+  void aQueryOnAWideTableSucceeds() {
     DAGRequest.Builder plan = NARROW.plan();
     for (int column = 2; column < 102; column++) {
       plan.getExecutorsBuilder(0)
@@ -54,20 +56,21 @@ class LargeQueriesTest extends LargeRequestsFixture {
           .addColumns(BlobTable.column(column + 1, MysqlType.NEW_DECIMAL));
       plan.addOutputOffsets(column);
     }
-    assertThat(rows(NARROW, plan)).isEqualTo(NARROW_ROWS);
+    assertThat(countPagedRows(NARROW, plan)).isEqualTo(NARROW_ROWS);
   }
 
   @Test
-  void unpagedQueriesAreAnsweredIfTheirResultFits() {
+  void unpagedQueriesSucceedIfTheirResultFits() {
     Expr tenfold = BlobTable.repeat(BlobTable.BLOB, 10);
-    assertThat(rowsOf(query(LARGE, DAG, LARGE.plan(BlobTable.top(1, tenfold)).build()))).isOne();
-    for (Executor step :
+    assertThat(rowCount(query(LARGE, DAG, LARGE.plan(BlobTable.topN(1, tenfold)).build()))).isOne();
+    for (Executor executor :
         List.of(
             BlobTable.groupBy(BlobTable.BLOB),
-            BlobTable.top(LARGE_ROWS, BlobTable.BLOB),
+            BlobTable.topN(LARGE_ROWS, BlobTable.BLOB),
             BlobTable.groupBy(BlobTable.repeat(BlobTable.BLOB, 200)))) {
       concurrently(client ->
-          assertThat(query(LARGE, DAG, LARGE.plan(step).build()).getOtherError()).contains(QUOTA));
+          assertThat(query(LARGE, DAG, LARGE.plan(executor).build()).getOtherError())
+              .contains(QUOTA));
     }
   }
 
@@ -128,13 +131,13 @@ class LargeQueriesTest extends LargeRequestsFixture {
   }
 
   /** Counts the rows of all pages. */
-  private static int rows(BlobTable table, DAGRequest.Builder plan) {
+  private static int countPagedRows(BlobTable table, DAGRequest.Builder plan) {
     Request.Builder request =
         request(DAG, plan.build()).setPagingSize(TIDB_PAGE_ROWS).addRanges(table.range());
     int rows = 0;
     while (true) {
       Response page = send(table, request);
-      rows += rowsOf(page);
+      rows += rowCount(page);
       if (!page.hasRange()) {
         return rows;
       }
@@ -142,7 +145,7 @@ class LargeQueriesTest extends LargeRequestsFixture {
     }
   }
 
-  private static int rowsOf(Response page) {
+  private static int rowCount(Response page) {
     assertThat(page.getOtherError()).isEmpty();
     try {
       return SelectResponse.parseFrom(page.getData()).getChunksList().stream()

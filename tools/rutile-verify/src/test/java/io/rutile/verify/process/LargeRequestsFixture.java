@@ -56,7 +56,7 @@ abstract class LargeRequestsFixture {
   }
 
   @AfterEach
-  void theStoreStillServes() {
+  void assertStoreStillServes() {
     assertThat(store.playground.process().alive()).as(store.playground.process()::output).isTrue();
     store.put(List.of(SCRATCH.start()), BlobTable.row(0, 1));
   }

@@ -152,11 +152,13 @@ class LargeRequestsTest extends LargeRequestsFixture {
             .batchCommands();
     stream.write(frame.build());
     stream.halfClose();
-    int answered = 0;
-    for (BatchCommandsResponse answer = stream.read(); answer != null; answer = stream.read()) {
-      answered += answer.getResponsesCount();
+    int responses = 0;
+    for (BatchCommandsResponse response = stream.read();
+        response != null;
+        response = stream.read()) {
+      responses += response.getResponsesCount();
     }
-    assertThat(answered).isEqualTo(1280);
+    assertThat(responses).isEqualTo(1280);
   }
 
   @Test
@@ -189,11 +191,11 @@ class LargeRequestsTest extends LargeRequestsFixture {
         store.prewrite(SCRATCH.keys(MB, MB + locks), BlobTable.row(0, 1));
     call(SCRATCH, context -> store.tikv().kvPrewrite(prewrite.setContext(context).build()));
     ScanLockRequest.Builder scan = ScanLockRequest.newBuilder().setMaxVersion(store.timestamp());
-    Supplier<Integer> listed =
+    Supplier<Integer> lockCount =
         () ->
             call(SCRATCH, context -> store.tikv().kvScanLock(scan.setContext(context).build()))
                 .getLocksCount();
-    assertThat(listed.get()).isEqualTo(locks);
+    assertThat(lockCount.get()).isEqualTo(locks);
     call(
         SCRATCH,
         context ->
@@ -204,7 +206,7 @@ class LargeRequestsTest extends LargeRequestsFixture {
                         .setContext(context)
                         .setStartVersion(prewrite.getStartVersion())
                         .build()));
-    assertThat(listed.get()).isZero();
+    assertThat(lockCount.get()).isZero();
   }
 
   @Test
@@ -236,11 +238,11 @@ class LargeRequestsTest extends LargeRequestsFixture {
             .setVersion(version)
             .setStartTs(startTs)
             .setCommitTs(store.timestamp());
-    FlashbackToVersionResponse done =
+    FlashbackToVersionResponse response =
         call(
             SCRATCH,
             context -> store.tikv().kvFlashbackToVersion(flashback.setContext(context).build()));
-    assertThat(done.getError() + done.getRegionError()).isEmpty();
+    assertThat(response.getError() + response.getRegionError()).isEmpty();
     GetRequest.Builder get =
         GetRequest.newBuilder().setKey(keys.getLast()).setVersion(store.timestamp());
     assertThat(

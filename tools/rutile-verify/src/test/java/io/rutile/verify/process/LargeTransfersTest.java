@@ -68,14 +68,16 @@ class LargeTransfersTest extends LargeRequestsFixture {
     assertThatThrownBy(() -> DebugGrpc.newBlockingStub(store.channel()).scanMvcc(scan).next())
         .hasMessageContaining(QUOTA);
     long now = store.timestamp();
-    CommitRequest.Builder lost =
+    CommitRequest.Builder commitWithoutLock =
         CommitRequest.newBuilder()
             .setStartVersion(now)
             .setCommitVersion(now + 1)
             .addKeys(HISTORY.start())
             .setCommitRole(CommitRole.Secondary);
     assertThat(
-            call(HISTORY, context -> store.tikv().kvCommit(lost.setContext(context).build()))
+            call(
+                    HISTORY,
+                    context -> store.tikv().kvCommit(commitWithoutLock.setContext(context).build()))
                 .getError()
                 .hasTxnLockNotFound())
         .isTrue();

@@ -46,12 +46,12 @@ class ManyRegionsTest {
   private static final int READERS = 16;
   private static final long IDLE_SECONDS = 20;
   private static final double IDLE_MILLIS = TimeUnit.SECONDS.toMillis(IDLE_SECONDS);
-  private static final double COMPILER_IDLE_MAX = 0.01;
-  private static final long RESTART_MILLIS_MAX = 20_000;
-  private static final long RSS_MIB_MAX = 1_200;
+  private static final double MAX_IDLE_COMPILER_SHARE = 0.01;
+  private static final long MAX_RESTART_MILLIS = 20_000;
+  private static final long MAX_RSS_MIB = 1_200;
 
   /** The goal is 5%, but slow machines miss it: they have measured up to 5.5%. */
-  private static final double IDLE_CORE_MAX = 0.08;
+  private static final double MAX_IDLE_CORE_SHARE = 0.08;
 
   private static final Pattern PEERS =
       Pattern.compile("tikv_raftstore_hibernated_peer_state\\{state=\"(\\w+)\"[^}]*} ([0-9.eE]+)");
@@ -83,33 +83,33 @@ class ManyRegionsTest {
           Connections connections = new Connections("127.0.0.1:" + pdPort)) {
         await("the store serves", () -> responds(statusPort, "/ready"));
         for (int i = 1; i < REGIONS; i += SPLIT_KEYS) {
-          List<byte[]> part = keys.subList(i, Math.min(REGIONS, i + SPLIT_KEYS));
-          await("a split", () -> connections.split(part));
+          List<byte[]> splitKeys = keys.subList(i, Math.min(REGIONS, i + SPLIT_KEYS));
+          await("a split", () -> connections.split(splitKeys));
         }
         connections.raw().putAll(keys.stream().collect(Collectors.toMap(Bytes::of, Bytes::of)));
         await("all regions hibernate", this::allHibernated);
-        report("before", store);
+        measureIdleCpu("before", store);
         store.kill();
       }
-      long from = System.nanoTime();
+      long startNanos = System.nanoTime();
       try (RutileProcess store = startStore()) {
         await("the store serves", () -> responds(statusPort, "/ready"));
-        long ready = millisSince(from);
+        long readyMillis = millisSince(startNanos);
         try (Connections connections = new Connections("127.0.0.1:" + pdPort)) {
           readAll(connections.raw(), keys);
         }
-        long read = millisSince(from);
+        long readMillis = millisSince(startNanos);
         long rss = rssMib(store);
         await("all regions hibernate", this::allHibernated);
         System.out.printf(
             "RESULT many-regions regions=%d restartReadyMillis=%d restartReadMillis=%d"
                 + " restartRssMib=%d restartAsleepMillis=%d%n",
-            REGIONS, ready, read, rss, millisSince(from));
-        double idle = report("after", store);
-        assertThat(ready).isLessThan(RESTART_MILLIS_MAX);
-        assertThat(rss).isLessThan(RSS_MIB_MAX);
-        assertThat(rssMib(store)).isLessThan(RSS_MIB_MAX);
-        assertThat(idle).isLessThan(IDLE_CORE_MAX);
+            REGIONS, readyMillis, readMillis, rss, millisSince(startNanos));
+        double idle = measureIdleCpu("after", store);
+        assertThat(readyMillis).isLessThan(MAX_RESTART_MILLIS);
+        assertThat(rss).isLessThan(MAX_RSS_MIB);
+        assertThat(rssMib(store)).isLessThan(MAX_RSS_MIB);
+        assertThat(idle).isLessThan(MAX_IDLE_CORE_SHARE);
       }
     }
   }
@@ -140,8 +140,8 @@ class ManyRegionsTest {
    * Returns the share of a core that the idle store uses, in the first period in which the JIT
    * compilers were nearly idle.
    */
-  private double report(String when, RutileProcess store) {
-    long asleep = System.nanoTime();
+  private double measureIdleCpu(String phase, RutileProcess store) {
+    long hibernatedNanos = System.nanoTime();
     double[] share = new double[1];
     await(
         "the JIT compilers are idle",
@@ -150,16 +150,16 @@ class ManyRegionsTest {
           long compilers = compilerMillis(store);
           LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(IDLE_SECONDS));
           share[0] = (cpuMillis(store) - cpu) / IDLE_MILLIS;
-          return (compilerMillis(store) - compilers) / IDLE_MILLIS < COMPILER_IDLE_MAX;
+          return (compilerMillis(store) - compilers) / IDLE_MILLIS < MAX_IDLE_COMPILER_SHARE;
         });
     System.out.printf(
         "RESULT many-regions-idle when=%s regions=%d cpuPercentOfOneCore=%.1f rssMib=%d"
             + " afterSeconds=%d%n",
-        when,
+        phase,
         REGIONS,
         100 * share[0],
         rssMib(store),
-        TimeUnit.MILLISECONDS.toSeconds(millisSince(asleep)));
+        TimeUnit.MILLISECONDS.toSeconds(millisSince(hibernatedNanos)));
     return share[0];
   }
 
@@ -225,8 +225,8 @@ class ManyRegionsTest {
 
   private boolean responds(int port, String path) {
     try {
-      HttpResponse<String> answer = http.fetch("GET", "127.0.0.1:" + port, path);
-      return answer.statusCode() == 200;
+      HttpResponse<String> response = http.fetch("GET", "127.0.0.1:" + port, path);
+      return response.statusCode() == 200;
     } catch (IOException e) {
       return false;
     }
@@ -253,12 +253,12 @@ class ManyRegionsTest {
     }
   }
 
-  private void await(String what, BooleanSupplier condition) {
+  private void await(String description, BooleanSupplier condition) {
     long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(4);
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - deadline > 0) {
         throw new IllegalStateException(
-            "timed out waiting until: " + what + "; logs in " + directory);
+            "timed out waiting until: " + description + "; logs in " + directory);
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
     }

@@ -37,7 +37,7 @@ class MoveFromTikvTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final Duration PAUSE = Duration.ofMillis(200);
   private static final int STORES = 3;
-  private static final int MOVES = 100;
+  private static final int TRANSFERS = 100;
 
   private static final String CONFIG =
       """
@@ -69,7 +69,7 @@ class MoveFromTikvTest {
   private final List<Process> servers = new ArrayList<>();
 
   @AfterEach
-  void end() {
+  void killServers() {
     servers.forEach(server -> {
       server.descendants().forEach(ProcessHandle::destroyForcibly);
       server.destroyForcibly();
@@ -110,14 +110,14 @@ class MoveFromTikvTest {
       BankWorkload.Result result = bank.end();
       System.out.printf(
           "RESULT move-from-tikv seed=%d moves=%d failed=%d sums=%d%n",
-          seed, result.moves(), result.failed(), result.sums());
-      assertThat(result.wrong()).as("seed %d", seed).isEmpty();
+          seed, result.transfers(), result.failed(), result.sums());
+      assertThat(result.violations()).as("seed %d", seed).isEmpty();
     }
   }
 
   private void awaitProgress(BankWorkload bank) {
-    int before = bank.moves();
-    await("the bank makes progress", () -> bank.moves() > before + MOVES);
+    int before = bank.transfers();
+    await("the bank makes progress", () -> bank.transfers() > before + TRANSFERS);
   }
 
   private List<Process> start(String name, Launcher launcher) {
@@ -157,7 +157,7 @@ class MoveFromTikvTest {
     await(
         "all stores are known",
         () -> PdClient.await(connections.pd().getAllStores(true)).size() == 2 * STORES);
-    PdCtlRun ctl = new PdCtlRun(directory, List.of(pdEndpoint));
+    PdCtlRunner ctl = new PdCtlRunner(directory, List.of(pdEndpoint));
     for (Store store : stores(connections, kind)) {
       ctl.run("store", "delete", Long.toString(store.getId()));
       await(
@@ -190,8 +190,8 @@ class MoveFromTikvTest {
     }
   }
 
-  private void await(String what, BooleanSupplier condition) {
-    Awaitility.await(what)
+  private void await(String description, BooleanSupplier condition) {
+    Awaitility.await(description)
         .atMost(TIMEOUT)
         .pollInterval(PAUSE)
         .pollInSameThread()

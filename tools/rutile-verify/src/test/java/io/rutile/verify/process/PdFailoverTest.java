@@ -79,13 +79,13 @@ class PdFailoverTest {
         awaitTimestamps(watch, 500);
         watch.takeLongestGapMillis();
         inject(fault, group, leader(group, client), watch, random);
-        outages.computeIfAbsent(fault, none -> new ArrayList<>()).add(watch.takeLongestGapMillis());
+        outages.computeIfAbsent(fault, key -> new ArrayList<>()).add(watch.takeLongestGapMillis());
       }
       awaitTimestamps(watch, 500);
       violations = watch.end();
       System.out.printf(
           "RESULT pd-failover seed=%d faults=%d timestamps=%d outage-ms=%s violations=%d%n",
-          seed, faults, watch.answered(), outages, violations.size());
+          seed, faults, watch.responseCount(), outages, violations.size());
     }
     assertThat(violations).as("seed %d", seed).isEmpty();
   }
@@ -146,8 +146,10 @@ class PdFailoverTest {
         .until(() -> group.pdEndpoints().indexOf(client.leaderAddress()), member -> member >= 0);
   }
 
-  private static void awaitTimestamps(TimestampWatch watch, long more) {
-    long goal = watch.answered() + more;
-    Awaitility.await().pollInterval(Duration.ofMillis(10)).until(() -> watch.answered() >= goal);
+  private static void awaitTimestamps(TimestampWatch watch, long count) {
+    long target = watch.responseCount() + count;
+    Awaitility.await()
+        .pollInterval(Duration.ofMillis(10))
+        .until(() -> watch.responseCount() >= target);
   }
 }

@@ -40,7 +40,7 @@ class RollingRestartTest {
     long seed = FirstSeed.get();
     try (ClusterProcesses cluster = ClusterProcesses.start(directory, 3);
         Connections connections = new Connections(cluster.pdEndpoint())) {
-      PdCtlRun ctl = new PdCtlRun(directory, cluster.pdEndpoints());
+      PdCtlRunner ctl = new PdCtlRunner(directory, cluster.pdEndpoints());
       // By default, PD gives an empty store a leader only from a store that has at least 11
       // leaders.
       ctl.run("config", "set", "tolerant-size-ratio", "1");
@@ -54,24 +54,24 @@ class RollingRestartTest {
       puts.start(seed);
       int scattered = 0;
       for (int store = 0; store < cluster.size(); store++) {
-        long id = connections.storeAt(cluster.address(store));
+        long id = connections.storeIdByAddress(cluster.address(store));
         ctl.run("scheduler", "add", "evict-leader-scheduler", Long.toString(id));
-        cluster.await("store " + id + " has no leaders", () -> leaders(connections, id) == 0);
-        long from = pdLogLines(cluster);
+        cluster.await("store " + id + " has no leaders", () -> leaderCount(connections, id) == 0);
+        long firstLine = pdLogLines(cluster);
         for (int i = 0; i < SCATTERS; i++) {
-          int answered = registers.answered();
-          PdClient.await(connections.pd().scatterRegions(ids(connections), "table-" + i));
+          int answered = registers.callCount();
+          PdClient.await(connections.pd().scatterRegions(regionIds(connections), "table-" + i));
           scattered++;
-          cluster.await("clients make progress", () -> registers.answered() > answered + 200);
+          cluster.await("clients make progress", () -> registers.callCount() > answered + 200);
         }
-        assertThat(transfersTo(cluster, id, from)).as("seed %d", seed).isEmpty();
+        assertThat(transfersTo(cluster, id, firstLine)).as("seed %d", seed).isEmpty();
         // An election may have brought a leader back to the store.
-        cluster.await("store " + id + " has no leaders", () -> leaders(connections, id) == 0);
+        cluster.await("store " + id + " has no leaders", () -> leaderCount(connections, id) == 0);
         cluster.stop(store);
         cluster.restart(store);
         cluster.awaitServing();
         ctl.run("scheduler", "remove", "evict-leader-scheduler-" + id);
-        cluster.await("store " + id + " has leaders again", () -> leaders(connections, id) > 0);
+        cluster.await("store " + id + " has leaders again", () -> leaderCount(connections, id) > 0);
       }
       PutLatency.Window window = puts.take();
       puts.end();
@@ -83,11 +83,11 @@ class RollingRestartTest {
     }
   }
 
-  private static List<Long> ids(Connections connections) {
+  private static List<Long> regionIds(Connections connections) {
     return connections.regions().stream().map(info -> info.region().getId()).toList();
   }
 
-  private static long leaders(Connections connections, long store) {
+  private static long leaderCount(Connections connections, long store) {
     return connections.regions().stream()
         .map(RegionInfo::leader)
         .filter(leader -> leader != null && leader.getStoreId() == store)
@@ -102,11 +102,13 @@ class RollingRestartTest {
     }
   }
 
-  /** The operators in PD's log, from line {@code from} on, that transfer a leader to the store. */
-  private static List<String> transfersTo(ClusterProcesses cluster, long store, long from) {
+  /**
+   * The operators in PD's log, from line {@code firstLine} on, that transfer a leader to the store.
+   */
+  private static List<String> transfersTo(ClusterProcesses cluster, long store, long firstLine) {
     try (Stream<String> lines = Files.lines(cluster.pdLog())) {
       return lines
-          .skip(from)
+          .skip(firstLine)
           .filter(line -> line.contains("add operator"))
           .filter(
               line -> line.matches(".*transfer leader from store \\d+ to store " + store + "\\D.*"))

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.testing.FirstSeed;
 import io.rutile.verify.check.LinearizabilityChecker.Verdict;
+import io.rutile.verify.workload.BalanceTracker;
 import io.rutile.verify.workload.Connections;
-import io.rutile.verify.workload.Moves;
 import io.rutile.verify.workload.PutLatency;
 import io.rutile.verify.workload.RegisterWorkload;
 import java.io.IOException;
@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class ScaleOutTest {
   private static final int REGIONS = 80;
-  private static final double SPREAD_MAX = 0.1;
+  private static final double MAX_SPREAD = 0.1;
 
   /** Enough values per region that PD does not consider it empty. */
   private static final int VALUES = 320;
@@ -62,7 +62,7 @@ class ScaleOutTest {
     System.out.println("seed " + seed);
     try (ClusterProcesses cluster = ClusterProcesses.start(directory, 3, 1, SMALL_MEMTABLES);
         Connections connections = new Connections(cluster.pdEndpoint())) {
-      PdCtlRun ctl = new PdCtlRun(directory, cluster.pdEndpoints());
+      PdCtlRunner ctl = new PdCtlRunner(directory, cluster.pdEndpoints());
       ctl.run("config", "set", "tolerant-size-ratio", "1");
       cluster.await("three replicas", () -> connections.replicated(3));
       PutLatency puts = new PutLatency(connections, "load", REGIONS);
@@ -70,7 +70,7 @@ class ScaleOutTest {
           .skip(1)
           .forEach(key -> cluster.await("a split", () -> connections.split(key)));
       puts.fill(VALUES, VALUE_BYTES, seed);
-      awaitBalance(cluster, connections, new Moves(), 3);
+      awaitBalance(cluster, connections, new BalanceTracker(), 3);
       RegisterWorkload registers = new RegisterWorkload(connections, "registers");
       registers.start(seed);
       puts.start(seed);
@@ -79,7 +79,7 @@ class ScaleOutTest {
       cluster.await("clients make progress", () -> puts.puts() > PUTS);
       PutLatency.Window before = puts.take();
 
-      Moves moves = new Moves();
+      BalanceTracker moves = new BalanceTracker();
       moves.sample(connections.regions());
       ctl.run("scheduler", "pause", "all", "600");
       puts.take();
@@ -90,9 +90,9 @@ class ScaleOutTest {
       moves.sample(connections.regions());
       int movedEarly = moves.total();
       puts.take();
-      long from = System.nanoTime();
+      long startNanos = System.nanoTime();
       awaitBalance(cluster, connections, moves, 4);
-      long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - from);
+      long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
       PutLatency.Window during = puts.take();
       cluster.await("clients make progress", () -> puts.puts() > PUTS);
       moves.sample(connections.regions());
@@ -112,7 +112,7 @@ class ScaleOutTest {
           movedEarly,
           result.calls(),
           result.verdict());
-      printPdLog(cluster, moves.movedAgain());
+      printPdLog(cluster, moves.regionsMovedRepeatedly());
       System.out.printf(
           "RESULT scale-out-puts before=%s storeStarts=%s balancing=%s p99Ratio=%.2f%n",
           before, start, during, during.p99Millis() / before.p99Millis());
@@ -121,18 +121,18 @@ class ScaleOutTest {
       assertThat(moves.maxPerRegion()).as("seed %d", seed).isEqualTo(1);
       assertThat(moves.total())
           .as("seed %d, moves", seed)
-          .isLessThanOrEqualTo((int) (3 * regions / 4.0 * (1 + SPREAD_MAX)));
+          .isLessThanOrEqualTo((int) (3 * regions / 4.0 * (1 + MAX_SPREAD)));
     }
   }
 
   private static void awaitBalance(
-      ClusterProcesses cluster, Connections connections, Moves moves, int stores) {
+      ClusterProcesses cluster, Connections connections, BalanceTracker moves, int stores) {
     cluster.await(
         "stores within a tenth of the mean",
         TIMEOUT,
         () -> {
           moves.sample(connections.regions());
-          return moves.balanced(stores, SPREAD_MAX) && connections.replicated(3);
+          return moves.balanced(stores, MAX_SPREAD) && connections.replicated(3);
         });
   }
 

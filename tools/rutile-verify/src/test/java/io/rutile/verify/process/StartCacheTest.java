@@ -50,13 +50,13 @@ class StartCacheTest {
   @CsvSource({"start.aot,playground", "tools.aot,pd-ctl"})
   void anUnusableCacheIsIgnored(String cache, String command) throws Exception {
     List<String> help = List.of(command, "--help");
-    Output without = run("", help);
+    Output withoutCache = run("", help);
     byte[] garbage = new byte[100_000];
     new Random(1).nextBytes(garbage);
     train(cache, garbage);
 
-    assertThat(run("", help)).isEqualTo(without);
-    assertThat(without.text()).startsWith("Usage: rutile " + command);
+    assertThat(run("", help)).isEqualTo(withoutCache);
+    assertThat(withoutCache.text()).startsWith("Usage: rutile " + command);
     // Proves that the JVM was given the cache: it refuses to start if the cache is mandatory.
     assertThat(run("-XX:AOTMode=on", help).exitCode()).isNotZero();
   }

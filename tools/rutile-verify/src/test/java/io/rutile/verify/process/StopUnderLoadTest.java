@@ -44,22 +44,22 @@ class StopUnderLoadTest {
           advanceSafePoint(connections.pd());
           BankWorkload bank = new BankWorkload(connections, "stop" + stop);
           bank.start(seed + stop);
-          Thread compacting = Thread.ofPlatform().start(() -> compact(playground.kvEndpoint()));
+          Thread compactor = Thread.ofPlatform().start(() -> compact(playground.kvEndpoint()));
           Awaitility.await()
               .atMost(60, TimeUnit.SECONDS)
               .pollInterval(random.nextInt(1, 50), TimeUnit.MILLISECONDS)
-              .until(() -> bank.moves() >= MOVES_BEFORE_STOP);
-          long began = System.nanoTime();
+              .until(() -> bank.transfers() >= MOVES_BEFORE_STOP);
+          long startNanos = System.nanoTime();
           playground.process().stop();
-          slowest = Math.max(slowest, System.nanoTime() - began);
+          slowest = Math.max(slowest, System.nanoTime() - startNanos);
           assertThat(playground.process().exitCode())
               .as("seed %d: %s", seed, playground.process().output())
               .isZero();
-          join(compacting);
+          join(compactor);
           playground.restart();
           BankWorkload.Result result = bank.end();
-          assertThat(result.wrong()).as("seed %d, stop %d", seed, stop).isEmpty();
-          moves += result.moves();
+          assertThat(result.violations()).as("seed %d, stop %d", seed, stop).isEmpty();
+          moves += result.transfers();
         }
       }
     }

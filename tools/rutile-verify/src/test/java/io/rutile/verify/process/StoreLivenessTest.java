@@ -37,11 +37,11 @@ class StoreLivenessTest {
       probe.start();
       try {
         awaitWrites(cluster, probe);
-        int deaf = leader(cluster, connections);
+        int oldLeader = leader(cluster, connections);
         IntStream.range(0, STORES)
-            .filter(other -> other != deaf)
-            .forEach(other -> cluster.link(other, deaf, Links.State.CUT));
-        cluster.await("another leader", TIMEOUT, () -> leader(cluster, connections) != deaf);
+            .filter(other -> other != oldLeader)
+            .forEach(other -> cluster.link(other, oldLeader, Links.State.CUT));
+        cluster.await("another leader", TIMEOUT, () -> leader(cluster, connections) != oldLeader);
         awaitWrites(cluster, probe);
 
         cluster.healLinks();
@@ -61,7 +61,7 @@ class StoreLivenessTest {
   private static int leader(ClusterProcesses cluster, Connections connections) {
     long storeId = connections.leaderStoreOf(Keys.key("probe", 0)).orElseThrow();
     return IntStream.range(0, STORES)
-        .filter(store -> connections.storeAt(cluster.address(store)) == storeId)
+        .filter(store -> connections.storeIdByAddress(cluster.address(store)) == storeId)
         .findFirst()
         .orElseThrow();
   }

@@ -36,13 +36,13 @@ class UnsafeRecoveryProcessTest {
   private int runs;
 
   /** A loaded three-store cluster whose second and third stores have been killed permanently. */
-  private static final class Loss implements AutoCloseable {
+  private static final class DegradedCluster implements AutoCloseable {
     final ClusterProcesses cluster;
     final Connections connections;
     final List<byte[]> keys;
-    final List<Long> lost;
+    final List<Long> lostStores;
 
-    Loss(Path directory) {
+    DegradedCluster(Path directory) {
       cluster = ClusterProcesses.start(directory, 3);
       connections = new Connections(cluster.pdEndpoint());
       cluster.await("three replicas", () -> connections.replicated(3));
@@ -52,12 +52,14 @@ class UnsafeRecoveryProcessTest {
       keys = new PutLatency(connections, "kept", KEYS).keys();
       keys.forEach(key -> connections.raw().put(Bytes.of(key), Bytes.of(key)));
       commit(connections, "100");
-      cluster.await("all replicas have caught up", () -> equallyApplied(cluster, connections));
-      lost =
-          List.of(connections.storeAt(cluster.address(1)), connections.storeAt(cluster.address(2)));
+      cluster.await("all replicas have caught up", () -> appliedIndexesMatch(cluster, connections));
+      lostStores =
+          List.of(
+              connections.storeIdByAddress(cluster.address(1)),
+              connections.storeIdByAddress(cluster.address(2)));
       cluster.kill(1);
       cluster.kill(2);
-      for (long store : lost) {
+      for (long store : lostStores) {
         cluster.await(
             "PD marks the store disconnected",
             () -> cluster.stateInPd(store).equals("Disconnected"));
@@ -82,16 +84,16 @@ class UnsafeRecoveryProcessTest {
      * Adds two empty stores, and checks that every region gets three replicas, none on a lost
      * store.
      */
-    long refill() {
-      long from = System.nanoTime();
+    long addReplacementStores() {
+      long startNanos = System.nanoTime();
       cluster.addStore();
       cluster.addStore();
       cluster.await("three replicas again", () -> connections.replicated(3));
-      long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - from);
+      long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
       assertThat(connections.regions())
           .allSatisfy(region ->
               assertThat(region.region().getPeersList())
-                  .noneMatch(peer -> lost.contains(peer.getStoreId())));
+                  .noneMatch(peer -> lostStores.contains(peer.getStoreId())));
       for (byte[] key : keys) {
         assertThat(connections.raw().get(Bytes.of(key))).hasValue(NEW_VALUE);
       }
@@ -108,55 +110,59 @@ class UnsafeRecoveryProcessTest {
   @Test
   @Tag("night")
   void onlineRecoveryRestoresServiceOnOneStore() {
-    try (Loss loss = new Loss(directory)) {
-      ClusterProcesses cluster = loss.cluster;
-      long from = System.nanoTime();
-      PdCtlRun ctl = new PdCtlRun(directory, cluster.pdEndpoints());
-      String lost = loss.lost.get(0) + "," + loss.lost.get(1);
-      ctl.run("unsafe", "remove-failed-stores", lost, "--dry-run");
+    try (DegradedCluster degraded = new DegradedCluster(directory)) {
+      ClusterProcesses cluster = degraded.cluster;
+      long startNanos = System.nanoTime();
+      PdCtlRunner ctl = new PdCtlRunner(directory, cluster.pdEndpoints());
+      String lostStores = degraded.lostStores.get(0) + "," + degraded.lostStores.get(1);
+      ctl.run("unsafe", "remove-failed-stores", lostStores, "--dry-run");
       cluster.await("the plan", () -> stage(ctl).contains("Dry run finished"));
       assertThat(stage(ctl)).contains("comes from region").doesNotContain("is recreated empty");
-      assertThat(loss.lost).noneMatch(store -> cluster.stateInPd(store).equals("Tombstone"));
-      ctl.run("unsafe", "remove-failed-stores", lost);
+      assertThat(degraded.lostStores)
+          .noneMatch(store -> cluster.stateInPd(store).equals("Tombstone"));
+      ctl.run("unsafe", "remove-failed-stores", lostStores);
       cluster.await("the recovery ends", () -> stage(ctl).contains("Unsafe recovery f"));
       assertThat(stage(ctl)).contains("Unsafe recovery finished");
-      long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - from);
-      loss.assertReadableAndWritable();
-      long refillMillis = loss.refill();
+      long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+      degraded.assertReadableAndWritable();
+      long refillMillis = degraded.addReplacementStores();
       System.out.printf(
           "RESULT unsafe-recovery regions=%d keys=%d millis=%d refillMillis=%d%n",
-          loss.connections.regions().size(), KEYS, millis, refillMillis);
-      assertThat(loss.lost).allMatch(store -> cluster.stateInPd(store).equals("Tombstone"));
+          degraded.connections.regions().size(), KEYS, millis, refillMillis);
+      assertThat(degraded.lostStores)
+          .allMatch(store -> cluster.stateInPd(store).equals("Tombstone"));
     }
   }
 
   @Test
   @Tag("night")
   void offlineRecoveryRestoresServiceOnOneStore() {
-    try (Loss loss = new Loss(directory)) {
-      ClusterProcesses cluster = loss.cluster;
-      String lost = loss.lost.get(0) + "," + loss.lost.get(1);
-      String[] subcommand = {"unsafe-recover", "remove-fail-stores", "-s", lost, "--all-regions"};
+    try (DegradedCluster degraded = new DegradedCluster(directory)) {
+      ClusterProcesses cluster = degraded.cluster;
+      String lostStores = degraded.lostStores.get(0) + "," + degraded.lostStores.get(1);
+      String[] subcommand = {
+        "unsafe-recover", "remove-fail-stores", "-s", lostStores, "--all-regions"
+      };
       assertThat(tikvCtl(1, subcommand)).contains("is open in another process");
       cluster.stop(0);
-      long from = System.nanoTime();
+      long startNanos = System.nanoTime();
       assertThat(tikvCtl(0, "bad-regions")).contains("all regions are healthy");
       assertThat(tikvCtl(0, subcommand)).contains("removed the failed stores from");
       cluster.restart(0);
       cluster.awaitServing();
-      loss.assertReadableAndWritable();
-      long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - from);
+      degraded.assertReadableAndWritable();
+      long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
       System.out.printf(
           "RESULT offline-recovery regions=%d keys=%d millis=%d refillMillis=%d%n",
-          loss.connections.regions().size(), KEYS, millis, loss.refill());
+          degraded.connections.regions().size(), KEYS, millis, degraded.addReplacementStores());
     }
   }
 
   /** Runs a tikv-ctl subcommand on the first store's data, and returns its output. */
-  private String tikvCtl(int exitCode, String... words) {
+  private String tikvCtl(int exitCode, String... arguments) {
     List<String> command = new ArrayList<>();
     command.addAll(List.of("tikv-ctl", "--data-dir", directory.resolve("store-0").toString()));
-    command.addAll(List.of(words));
+    command.addAll(List.of(arguments));
     Path output = directory.resolve("tikv-ctl-" + runs++ + ".out");
     try (RutileProcess process = RutileProcess.start(output, command)) {
       process.await();
@@ -165,7 +171,7 @@ class UnsafeRecoveryProcessTest {
     }
   }
 
-  private static String stage(PdCtlRun ctl) {
+  private static String stage(PdCtlRunner ctl) {
     return ctl.run("unsafe", "remove-failed-stores", "show");
   }
 
@@ -178,18 +184,18 @@ class UnsafeRecoveryProcessTest {
   }
 
   /** Whether all stores have applied the same entries of every region. */
-  private static boolean equallyApplied(ClusterProcesses cluster, Connections connections) {
+  private static boolean appliedIndexesMatch(ClusterProcesses cluster, Connections connections) {
     return connections.regions().stream()
         .allMatch(region -> {
           long id = region.region().getId();
-          long first = applied(cluster.regionPage(0, id));
+          long first = appliedIndex(cluster.regionPage(0, id));
           return first > 0
-              && first == applied(cluster.regionPage(1, id))
-              && first == applied(cluster.regionPage(2, id));
+              && first == appliedIndex(cluster.regionPage(1, id))
+              && first == appliedIndex(cluster.regionPage(2, id));
         });
   }
 
-  private static long applied(String page) {
+  private static long appliedIndex(String page) {
     Matcher index = APPLIED.matcher(page);
     return index.find() ? Long.parseLong(index.group(1)) : -1;
   }

@@ -61,7 +61,7 @@ class WatchFaultTest {
   private final long seed = FirstSeed.get();
   private final Set<Write> acknowledged = ConcurrentHashMap.newKeySet();
   private final Set<Bytes> undeterminedValues = ConcurrentHashMap.newKeySet();
-  private final Queue<Change> prompt = new ConcurrentLinkedQueue<>();
+  private final Queue<Change> listenerChanges = new ConcurrentLinkedQueue<>();
   private volatile boolean writing = true;
 
   /** A committed write. Each transaction writes a unique value. */
@@ -85,7 +85,7 @@ class WatchFaultTest {
       cluster.await("three replicas", () -> admin.replicated(3));
       long fromTs = db.timestamp();
       Watch all = db.watch(Bytes.of("w/"), fromTs);
-      CompletableFuture<Void> listener = all.listen(Runnable::run, prompt::add);
+      CompletableFuture<Void> listener = all.listen(Runnable::run, listenerChanges::add);
       Watch narrow = db.watch(Bytes.of("w/4"), fromTs);
       Watch slow = small.watch(Bytes.of("w/"), fromTs);
       List<CompletableFuture<Void>> writers =
@@ -94,7 +94,7 @@ class WatchFaultTest {
                   CompletableFuture.runAsync(() -> write(db, writer), Thread::startVirtualThread))
               .toList();
       try {
-        disturb(cluster, admin);
+        injectFaults(cluster, admin);
       } finally {
         writing = false;
       }
@@ -104,7 +104,7 @@ class WatchFaultTest {
       all.close();
       listener.join();
 
-      List<Write> history = prompt.stream().map(Write::of).toList();
+      List<Write> history = listenerChanges.stream().map(Write::of).toList();
       verify(history, db.snapshot(endTs).scan(Range.prefix(Bytes.of("w/"))).toList());
       assertThat(readUpTo(slow, endTs)).as("seed %d", seed).isEqualTo(history);
       assertThat(readUpTo(narrow, endTs))
@@ -118,10 +118,10 @@ class WatchFaultTest {
     }
   }
 
-  private void disturb(ClusterProcesses cluster, Connections admin) {
+  private void injectFaults(ClusterProcesses cluster, Connections admin) {
     try (PdHttp pd = new PdHttp(cluster.pdEndpoint(), null)) {
       for (String key : List.of("w/2", "w/45", "w/7")) {
-        until(() -> admin.split(border(key)));
+        retryUntil(() -> admin.split(encodedKey(key)));
         awaitDelivery();
       }
       int killed = leaderOf("w/45", cluster, admin);
@@ -130,19 +130,19 @@ class WatchFaultTest {
       cluster.restart(killed);
       cluster.awaitServing();
       for (String key : List.of("w/45", "w/7")) {
-        until(() -> isMerged(pd, admin, border(key)));
+        retryUntil(() -> tryMerge(pd, admin, encodedKey(key)));
         awaitDelivery();
       }
-      int frozen = leaderOf("w/45", cluster, admin);
-      cluster.pause(frozen);
+      int paused = leaderOf("w/45", cluster, admin);
+      cluster.pause(paused);
       awaitDelivery();
-      cluster.kill(frozen);
-      until(() -> admin.split(border("w/5")));
+      cluster.kill(paused);
+      retryUntil(() -> admin.split(encodedKey("w/5")));
       awaitDelivery();
     }
   }
 
-  private static byte[] border(String key) {
+  private static byte[] encodedKey(String key) {
     return KeyCodec.encode(Bytes.of(key).toByteArray());
   }
 
@@ -150,10 +150,10 @@ class WatchFaultTest {
     long storeId =
         await()
             .atMost(LONG_TIMEOUT)
-            .until(() -> admin.leaderStoreOf(border(key)), Optional::isPresent)
+            .until(() -> admin.leaderStoreOf(encodedKey(key)), Optional::isPresent)
             .orElseThrow();
     return IntStream.range(0, cluster.size())
-        .filter(store -> admin.storeAt(cluster.address(store)) == storeId)
+        .filter(store -> admin.storeIdByAddress(cluster.address(store)) == storeId)
         .findFirst()
         .orElseThrow();
   }
@@ -161,7 +161,7 @@ class WatchFaultTest {
   /** Waits until a number of further writes have been delivered. */
   private void awaitDelivery() {
     int target = acknowledged.size() + 100;
-    await("seed " + seed).atMost(LONG_TIMEOUT).until(() -> prompt.size() >= target);
+    await("seed " + seed).atMost(LONG_TIMEOUT).until(() -> listenerChanges.size() >= target);
   }
 
   private void write(Rutile db, int writer) {
@@ -207,7 +207,7 @@ class WatchFaultTest {
     return changes.stream().map(Write::of).toList();
   }
 
-  private static void until(Callable<Boolean> condition) {
+  private static void retryUntil(Callable<Boolean> condition) {
     await().atMost(LONG_TIMEOUT).ignoreExceptionsInstanceOf(PdException.class).until(condition);
   }
 
@@ -215,12 +215,12 @@ class WatchFaultTest {
    * Asks PD to merge the region that begins at the key into its left neighbor. Returns true once
    * the merge has happened.
    */
-  private static boolean isMerged(PdHttp pages, Connections source, byte[] border) {
+  private static boolean tryMerge(PdHttp pd, Connections source, byte[] startKey) {
     List<RegionInfo> regions = source.regions();
     for (int i = 1; i < regions.size(); i++) {
       byte[] start = regions.get(i).region().getStartKey().toByteArray();
-      if (Arrays.equals(start, border)) {
-        order(pages, regions.get(i), regions.get(i - 1));
+      if (Arrays.equals(start, startKey)) {
+        requestMerge(pd, regions.get(i), regions.get(i - 1));
         return false;
       }
     }
@@ -228,15 +228,15 @@ class WatchFaultTest {
   }
 
   /** PD rejects the request while an earlier operator is in progress. */
-  private static void order(PdHttp pages, RegionInfo from, RegionInfo into) {
+  private static void requestMerge(PdHttp pd, RegionInfo source, RegionInfo target) {
     try {
       String unused =
-          pages.post(
+          pd.post(
               "/pd/api/v1/operators",
               Map.of(
                   "name", "merge-region",
-                  "source_region_id", from.region().getId(),
-                  "target_region_id", into.region().getId()));
+                  "source_region_id", source.region().getId(),
+                  "target_region_id", target.region().getId()));
     } catch (RutileException e) {
       // The next poll requests the merge again.
     }

@@ -13,18 +13,18 @@ import org.junit.jupiter.api.Test;
  */
 class RaftSimTest {
   private static final int FAULT_TICKS = 600;
-  private static final int FEW = 40;
-  private static final int MANY = 200;
+  private static final int QUICK_SEEDS = 40;
+  private static final int NIGHTLY_SEEDS = 200;
 
   @Test
   void invariantsHoldForTheFirstSeeds() {
-    run("RaftSim", SeedRange.of(FEW));
+    run("RaftSim", SeedRange.of(QUICK_SEEDS));
   }
 
   @Test
   @Tag("night")
   void invariantsHoldForManySeeds() {
-    run("RaftSimNight", SeedRange.nightly(MANY, Duration.ofMinutes(10)));
+    run("RaftSimNight", SeedRange.nightly(NIGHTLY_SEEDS, Duration.ofMinutes(10)));
   }
 
   @Test
@@ -59,7 +59,7 @@ class RaftSimTest {
     long confChanges;
     long snapshots;
     long transfers;
-    long electionTicksMax;
+    long maxElectionTicks;
 
     void add(RaftSim.Result result) {
       seeds++;
@@ -71,7 +71,7 @@ class RaftSimTest {
       confChanges += result.confChanges();
       snapshots += result.snapshots();
       transfers += result.transfers();
-      electionTicksMax = Math.max(electionTicksMax, result.electionTicks());
+      maxElectionTicks = Math.max(maxElectionTicks, result.electionTicks());
     }
 
     long rarestEventCount() {
@@ -94,7 +94,7 @@ class RaftSimTest {
               confChanges,
               snapshots,
               transfers,
-              electionTicksMax);
+              maxElectionTicks);
     }
   }
 }

@@ -47,14 +47,14 @@ class AccessControlClusterTest {
     Map<String, String> fixedPort = Map.of("server.addr", "127.0.0.1:" + FreePorts.next());
     StoreNode first = cluster.startStore("first", leader(), Map.of());
     StoreNode second = cluster.startStore("second", leader(), fixedPort);
-    cluster.change(follower(), "grant pd cluster", "grant tikv cluster");
+    cluster.changePolicy(follower(), "grant pd cluster", "grant tikv cluster");
     assertThat(cluster.access(follower(), "enable")).contains("your certificate \"root\"");
-    cluster.change(follower(), "grant root admin", "grant alice read --prefix=a/");
+    cluster.changePolicy(follower(), "grant root admin", "grant alice read --prefix=a/");
 
     second.close();
     assertThat(cluster.access(leader(), "enable"))
         .contains("store " + second.storeId() + " did not answer");
-    cluster.change(leader(), "enable --force");
+    cluster.changePolicy(leader(), "enable --force");
     second = cluster.startStore("second", leader(), fixedPort);
     assertConfined(second.address());
 
@@ -62,36 +62,37 @@ class AccessControlClusterTest {
     assertConfined(first.address(), "tikv-forwarded-host", second.address());
     OpenCall viaFollower =
         new OpenCall(
-            cluster.as("stranger").to(follower().clientUrl()),
+            cluster.as("stranger").channel(follower().clientUrl()),
             "pdpb.PD/GetMembers",
             "pd-forwarded-host",
             leader().clientUrl());
     assertThat(viaFollower.finish(GetMembersRequest.getDefaultInstance()).getCode())
         .isEqualTo(Status.Code.PERMISSION_DENIED);
 
-    revocationSurvivesAFailover(first);
+    checkRevocationAfterFailover(first);
     members.forEach(PdServer::close);
     assertThat(read("alice", first.address(), "a/1").getCode())
         .isEqualTo(Status.Code.PERMISSION_DENIED);
     assertThat(read("root", first.address(), "a/1").isOk()).isTrue();
-    aMemberWithoutQuorumEnforcesFromItsStart();
+    checkEnforcementWithoutQuorum();
     assertThat(cluster.fatal).isEmpty();
   }
 
-  private void revocationSurvivesAFailover(StoreNode store) throws Exception {
-    PdServer old = leader();
-    old.close();
-    members.remove(old);
+  private void checkRevocationAfterFailover(StoreNode store) throws Exception {
+    PdServer oldLeader = leader();
+    oldLeader.close();
+    members.remove(oldLeader);
     await().atMost(TIMEOUT).until(() -> members.stream().anyMatch(PdServer::isLeader));
-    cluster.change(leader(), "revoke alice");
+    cluster.changePolicy(leader(), "revoke alice");
     cluster.awaitPolicy(leader(), store.address());
   }
 
-  private void aMemberWithoutQuorumEnforcesFromItsStart() throws Exception {
-    try (PdServer alone = PdServer.start(configs.getFirst())) {
+  private void checkEnforcementWithoutQuorum() throws Exception {
+    try (PdServer isolated = PdServer.start(configs.getFirst())) {
       String page = "GET /pd/api/v1/status";
-      assertThat(cluster.as("stranger").send(alone.clientUrl(), page).statusCode()).isEqualTo(403);
-      assertThat(cluster.as("root").send(alone.clientUrl(), page).statusCode()).isEqualTo(200);
+      assertThat(cluster.as("stranger").send(isolated.clientUrl(), page).statusCode())
+          .isEqualTo(403);
+      assertThat(cluster.as("root").send(isolated.clientUrl(), page).statusCode()).isEqualTo(200);
     }
     PdServerConfig plain =
         PdServerConfig.single("pd0", configs.getFirst().dataDir(), "127.0.0.1", 0);
@@ -108,16 +109,16 @@ class AccessControlClusterTest {
     BatchCommandsRequest.Builder batch = BatchCommandsRequest.newBuilder().addRequestIds(1);
     batch.addRequestsBuilder().setRawGet(rawGet("b/1"));
     OpenCall stream =
-        new OpenCall(cluster.as("alice").to(address), "tikvpb.Tikv/BatchCommands", headers);
-    BatchCommandsResponse answer =
+        new OpenCall(cluster.as("alice").channel(address), "tikvpb.Tikv/BatchCommands", headers);
+    BatchCommandsResponse response =
         BatchCommandsResponse.parseFrom(stream.send(batch.build()).next());
-    assertThat(answer.getResponses(0).getRawGet().getError())
+    assertThat(response.getResponses(0).getRawGet().getError())
         .startsWith("PERMISSION_DENIED: \"alice\" may not read");
   }
 
   private Status read(String caller, String address, String key, String... headers)
       throws Exception {
-    return new OpenCall(cluster.as(caller).to(address), RAW_GET, headers).finish(rawGet(key));
+    return new OpenCall(cluster.as(caller).channel(address), RAW_GET, headers).finish(rawGet(key));
   }
 
   private static RawGetRequest rawGet(String key) {
@@ -133,7 +134,7 @@ class AccessControlClusterTest {
       String[] nameAndUrl = initialMember.split("=", 2);
       configs.add(
           cluster.member(nameAndUrl[0], "https://127.0.0.1:0", nameAndUrl[1], initialMembers));
-      members.add(cluster.opened(PdServer.start(configs.getLast())));
+      members.add(cluster.register(PdServer.start(configs.getLast())));
     }
     PdServer.awaitGroup(members);
   }

@@ -67,12 +67,12 @@ import org.junit.jupiter.api.io.TempDir;
 class AccessControlTest {
   private static final String BATCH = "tikvpb.Tikv/BatchCommands";
   private static final String FEED = "cdcpb.ChangeData/EventFeedV2";
-  private static final String WITHOUT_KEYS = ".*/(ScatterRegion|BroadcastTxnStatus)";
+  private static final String KEYLESS_RPCS = ".*/(ScatterRegion|BroadcastTxnStatus)";
   private static final Map<String, Right> RIGHT_BY_CALLER =
       Map.of("stranger", Right.ANYONE, "alice", Right.KEYS, "root", Right.ADMIN);
 
   /** Bytes fields in tenants' requests that do not select a key. */
-  private static final Set<String> NOT_KEYS =
+  private static final Set<String> NON_KEY_FIELDS =
       Set.of(
           "value",
           "previous_value",
@@ -93,9 +93,9 @@ class AccessControlTest {
     rpcs = AllRpcs.requestTypes();
     cluster = new SecuredCluster(directory);
     String anyPort = "https://127.0.0.1:0";
-    pd = cluster.opened(PdServer.start(cluster.member("pd", anyPort, anyPort, List.of())));
+    pd = cluster.register(PdServer.start(cluster.member("pd", anyPort, anyPort, List.of())));
     store = cluster.startStore("store", pd, Map.of());
-    cluster.change(
+    cluster.changePolicy(
         pd,
         "grant pd cluster",
         "grant tikv cluster",
@@ -113,7 +113,7 @@ class AccessControlTest {
    * region.
    */
   private static void awaitFirstRegion() throws Exception {
-    var lookups = PDGrpc.newBlockingStub(cluster.as("alice").to(pd.clientUrl()));
+    var lookups = PDGrpc.newBlockingStub(cluster.as("alice").channel(pd.clientUrl()));
     RequestHeader header = RequestHeader.newBuilder().setClusterId(pd.clusterId()).build();
     await()
         .atMost(TIMEOUT)
@@ -145,34 +145,34 @@ class AccessControlTest {
   }
 
   @Test
-  void everyRpcRefusesCallersWithoutItsRight() throws Exception {
-    Set<String> refused = new TreeSet<>();
+  void everyRpcDeniesCallersWithoutItsRight() throws Exception {
+    Set<String> denied = new TreeSet<>();
     for (String rpc : rpcs.keySet()) {
       for (var caller : RIGHT_BY_CALLER.entrySet()) {
         if (caller.getValue().compareTo(RpcRights.of(rpc)) < 0
-            && isRefused(caller.getKey(), rpc, Empty.getDefaultInstance())) {
-          refused.add(rpc);
+            && isDenied(caller.getKey(), rpc, Empty.getDefaultInstance())) {
+          denied.add(rpc);
         }
       }
     }
-    assertThat(refused)
+    assertThat(denied)
         .hasSizeGreaterThan(190)
         .contains("tikvpb.Tikv/BatchRaft", "pdmetapb.PdPeer/Send", "etcdserverpb.Watch/Watch");
   }
 
   @Test
-  void everyTenantRpcRefusesAnotherTenantsKeys() throws Exception {
+  void everyTenantRpcDeniesAnotherTenantsKeys() throws Exception {
     for (var rpc : rpcs.entrySet()) {
-      if (RpcRights.of(rpc.getKey()) == Right.KEYS && !rpc.getKey().matches(WITHOUT_KEYS)) {
+      if (RpcRights.of(rpc.getKey()) == Right.KEYS && !rpc.getKey().matches(KEYLESS_RPCS)) {
         Message request = AllRpcs.request(rpc.getValue(), field -> keyFor(field, "b/"));
-        assertThat(isRefused("alice", rpc.getKey(), inRegion(request))).as(rpc.getKey()).isTrue();
+        assertThat(isDenied("alice", rpc.getKey(), inRegion(request))).as(rpc.getKey()).isTrue();
       }
     }
-    assertThat(isRefused("reader", "pdpb.PD/ScatterRegion", Empty.getDefaultInstance())).isTrue();
+    assertThat(isDenied("reader", "pdpb.PD/ScatterRegion", Empty.getDefaultInstance())).isTrue();
   }
 
   @Test
-  void oneForeignKeyInAnyFieldIsEnough() throws Exception {
+  void oneForeignKeyInAnyFieldDeniesTheRequest() throws Exception {
     for (var rpc : rpcs.entrySet()) {
       String name = rpc.getKey();
       // Scans are narrowed to the tenant's keys instead of being denied.
@@ -183,25 +183,26 @@ class AccessControlTest {
       }
       Descriptor type = rpc.getValue();
       Set<String> fields = new TreeSet<>();
-      Message own =
+      Message ownRequest =
           AllRpcs.request(
               type,
               field -> {
                 fields.add(field);
                 return keyFor(field, "a/");
               });
-      assertThat(call("alice", store.address(), name, own).isOk()).as(name).isTrue();
-      fields.removeIf(f -> NOT_KEYS.contains(f) || NOT_KEYS.contains(type.getName() + "." + f));
+      assertThat(call("alice", store.address(), name, ownRequest).isOk()).as(name).isTrue();
+      fields.removeIf(
+          f -> NON_KEY_FIELDS.contains(f) || NON_KEY_FIELDS.contains(type.getName() + "." + f));
       for (String foreign : fields) {
         Message request = AllRpcs.request(type, f -> keyFor(f, f.equals(foreign) ? "b/" : "a/"));
-        assertThat(isRefused("alice", name, request)).as("%s %s", name, foreign).isTrue();
+        assertThat(isDenied("alice", name, request)).as("%s %s", name, foreign).isTrue();
       }
     }
   }
 
   @Test
   void batchItemsAreDeniedIndividuallyWithoutClosingTheStream() throws Exception {
-    OpenCall stream = new OpenCall(cluster.as("alice").to(store.address()), BATCH);
+    OpenCall stream = new OpenCall(cluster.as("alice").channel(store.address()), BATCH);
     for (FieldDescriptor kind : Request.getDescriptor().getFields()) {
       // These carry no keys.
       if (kind.getName().matches("Empty|GetHealthFeedback|BroadcastTxnStatus")) {
@@ -210,21 +211,21 @@ class AccessControlTest {
       Message request = inRegion(AllRpcs.request(kind.getMessageType(), f -> keyFor(f, "b/")));
       Message item =
           DynamicMessage.newBuilder(Request.getDescriptor()).setField(kind, request).build();
-      assertThat(answer(stream, Request.parseFrom(item.toByteString())))
+      assertThat(sendBatchItem(stream, Request.parseFrom(item.toByteString())))
           .as(kind.getName())
           .containsPattern("PERMISSION_DENIED: \\\\\"alice\\\\\" may not|is not supported");
     }
-    assertThat(answer(stream, Request.newBuilder().setGet(get("a/1")).build()))
+    assertThat(sendBatchItem(stream, Request.newBuilder().setGet(get("a/1")).build()))
         .contains("not_found");
     RawGetRequest.Builder locks = RawGetRequest.newBuilder().setKey(key("a/1")).setCf("lock");
-    assertThat(answer(stream, Request.newBuilder().setRawGet(locks).build()))
+    assertThat(sendBatchItem(stream, Request.newBuilder().setRawGet(locks).build()))
         .contains("column family");
   }
 
   @Test
   void httpRoutesRequireAdminExceptHealthAndMetadata() throws Exception {
-    Set<String> forAnyone = new TreeSet<>();
-    Set<String> forClients = new TreeSet<>();
+    Set<String> publicRoutes = new TreeSet<>();
+    Set<String> clientRoutes = new TreeSet<>();
     // The reference page lists the routes of both ports; another test keeps it complete.
     String address = store.statusAddress();
     for (String line : Files.readAllLines(Path.of("../../docs/reference/http.md"))) {
@@ -233,16 +234,16 @@ class AccessControlTest {
       } else if (line.startsWith("- `")) {
         String route = line.substring(3, line.length() - 1).replaceAll("\\{\\.*}", "1");
         if (!isForbidden("stranger", address, route)) {
-          forAnyone.add(route);
+          publicRoutes.add(route);
         } else if (!isForbidden("alice", address, route)) {
-          forClients.add(route);
+          clientRoutes.add(route);
         }
       }
     }
-    assertThat(forAnyone)
+    assertThat(publicRoutes)
         .allMatch(route -> route.matches("GET (/status|/health|.*/(ping|readyz?))"));
-    assertThat(forAnyone).contains("GET /ready", "GET /status", "GET /pd/api/v2/readyz");
-    assertThat(forClients)
+    assertThat(publicRoutes).contains("GET /ready", "GET /status", "GET /pd/api/v2/readyz");
+    assertThat(clientRoutes)
         .contains("GET /metrics")
         .allMatch(route ->
             route.matches(
@@ -259,7 +260,7 @@ class AccessControlTest {
         .contains("\"alice\" may not");
     OpenCall forged =
         new OpenCall(
-            cluster.as("alice").to(store.address()),
+            cluster.as("alice").channel(store.address()),
             "tikvpb.Tikv/KvGet",
             "rutile-caller",
             "bob,tikv");
@@ -268,11 +269,11 @@ class AccessControlTest {
 
   @Test
   void theJavaClientWorksAsATenant() throws Exception {
-    Bytes own = Bytes.of("b/java/1");
+    Bytes ownKey = Bytes.of("b/java/1");
     try (Rutile db = connect("bob")) {
-      db.update(txn -> txn.put(own, own));
+      db.update(txn -> txn.put(ownKey, ownKey));
       assertThat(db.snapshot().scan(Range.prefix(Bytes.of("b/java/")))).hasSize(1);
-      assertThatThrownBy(() -> db.update(txn -> txn.put(Bytes.of("a/java"), own)))
+      assertThatThrownBy(() -> db.update(txn -> txn.put(Bytes.of("a/java"), ownKey)))
           .isInstanceOf(PermissionDeniedException.class)
           .hasMessageContaining("\"bob\" may not write key");
       assertThatThrownBy(() -> db.raw().getAll(List.of(Bytes.of("a/java"))))
@@ -288,14 +289,14 @@ class AccessControlTest {
         if (RpcRights.of(rpc.getKey()) != Right.KEYS || !rpc.getKey().contains("Tikv/Kv")) {
           continue;
         }
-        long ahead = db.timestamp() + TimeStamp.compose(50_000, 0);
+        long futureTs = db.timestamp() + TimeStamp.compose(50_000, 0);
         Message.Builder request =
             AllRpcs.request(rpc.getValue(), f -> keyFor(f, "a/ahead/" + rpc.getKey())).toBuilder();
         for (FieldDescriptor field : rpc.getValue().getFields()) {
           if (field.getName().equals("context")) {
             request.setField(field, asTidb);
           } else if (field.getName().matches("(start_|max_)?version|.*(start|lock|update)_ts")) {
-            request.setField(field, ahead);
+            request.setField(field, futureTs);
           }
         }
         assertThat(call("alice", store.address(), rpc.getKey(), request.build()).isOk()).isTrue();
@@ -326,7 +327,7 @@ class AccessControlTest {
         RangeRequest.newBuilder().setKey(key("/tidb/store/gcworker/saved_safe_point")).build();
     assertThat(call("alice", pd.clientUrl(), "etcdserverpb.KV/Range", read).isOk()).isTrue();
     assertThat(
-            isRefused(
+            isDenied(
                 "alice", "etcdserverpb.KV/Range", read.toBuilder().setRangeEnd(key("\0")).build()))
         .isTrue();
   }
@@ -373,21 +374,21 @@ class AccessControlTest {
 
   @Test
   void policyChangesApplyToOpenStreams() throws Exception {
-    cluster.change(pd, "grant carol read --prefix=c/", "grant carol read --prefix=d/");
+    cluster.changePolicy(pd, "grant carol read --prefix=c/", "grant carol read --prefix=d/");
     cluster.awaitPolicy(pd, store.address());
     Request read = Request.newBuilder().setGet(get("c/1")).build();
-    OpenCall batch = new OpenCall(cluster.as("carol").to(store.address()), BATCH);
-    OpenCall timestamps = new OpenCall(cluster.as("carol").to(pd.clientUrl()), "pdpb.PD/Tso");
-    OpenCall feed = new OpenCall(cluster.as("carol").to(store.address()), FEED);
-    assertThat(answer(batch, read)).contains("not_found");
+    OpenCall batch = new OpenCall(cluster.as("carol").channel(store.address()), BATCH);
+    OpenCall timestamps = new OpenCall(cluster.as("carol").channel(pd.clientUrl()), "pdpb.PD/Tso");
+    OpenCall feed = new OpenCall(cluster.as("carol").channel(store.address()), FEED);
+    assertThat(sendBatchItem(batch, read)).contains("not_found");
     assertThat(feed.send(subscription("c/", "c0")).next()).isNotNull();
 
-    cluster.change(pd, "revoke carol --prefix=c/");
+    cluster.changePolicy(pd, "revoke carol --prefix=c/");
     assertThat(feed.status().getDescription()).contains("subscribe again");
-    assertThat(answer(batch, read)).contains("PERMISSION_DENIED");
-    assertThat(isRefused("carol", FEED, subscription("d/", "e"))).isTrue();
+    assertThat(sendBatchItem(batch, read)).contains("PERMISSION_DENIED");
+    assertThat(isDenied("carol", FEED, subscription("d/", "e"))).isTrue();
 
-    cluster.change(pd, "revoke carol");
+    cluster.changePolicy(pd, "revoke carol");
     assertThat(batch.status().getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
     assertThat(timestamps.status().getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
   }
@@ -415,8 +416,8 @@ class AccessControlTest {
   }
 
   @Test
-  void aServersFormerNameCannotBeRevokedWhileItsConnectionsLast() throws Exception {
-    cluster.change(pd, "grant renamed cluster");
+  void formerServerNameCannotBeRevokedWhileConnectionsUseIt() throws Exception {
+    cluster.changePolicy(pd, "grant renamed cluster");
     try {
       renameStore("renamed");
       assertThat(cluster.access(pd, "revoke tikv --force"))
@@ -444,8 +445,8 @@ class AccessControlTest {
    * Asserts that every port that serves the RPC denies the caller and names it in the error.
    * Returns whether any port serves the RPC.
    */
-  private static boolean isRefused(String caller, String rpc, Message request) throws Exception {
-    boolean refused = false;
+  private static boolean isDenied(String caller, String rpc, Message request) throws Exception {
+    boolean denied = false;
     for (String address : List.of(store.address(), pd.clientUrl(), pd.peerUrl())) {
       Status status = call(caller, address, rpc, request);
       if (status.getCode() != Status.Code.UNIMPLEMENTED
@@ -454,15 +455,15 @@ class AccessControlTest {
             .as("%s by %s", rpc, caller)
             .isEqualTo(Status.Code.PERMISSION_DENIED);
         assertThat(status.getDescription()).startsWith('"' + caller + "\" may not ");
-        refused = true;
+        denied = true;
       }
     }
-    return refused;
+    return denied;
   }
 
   private static Status call(String caller, String address, String rpc, Message request)
       throws Exception {
-    return new OpenCall(cluster.as(caller).to(address), rpc).finish(request);
+    return new OpenCall(cluster.as(caller).channel(address), rpc).finish(request);
   }
 
   private static boolean isForbidden(String caller, String address, String route) throws Exception {
@@ -473,7 +474,7 @@ class AccessControlTest {
             .startsWith("PERMISSION_DENIED: \"" + caller + "\" may not call " + route);
   }
 
-  private static String answer(OpenCall stream, Request item) throws Exception {
+  private static String sendBatchItem(OpenCall stream, Request item) throws Exception {
     stream.send(BatchCommandsRequest.newBuilder().addRequests(item).addRequestIds(1).build());
     return BatchCommandsResponse.parseFrom(stream.next()).getResponses(0).toString();
   }
@@ -492,7 +493,7 @@ class AccessControlTest {
   }
 
   private static TikvGrpc.TikvBlockingStub kv(String caller) throws Exception {
-    return TikvGrpc.newBlockingStub(cluster.as(caller).to(store.address()));
+    return TikvGrpc.newBlockingStub(cluster.as(caller).channel(store.address()));
   }
 
   private static GetRequest get(String key) {
@@ -546,9 +547,9 @@ class AccessControlTest {
   }
 
   private static List<String> lockedKeys(String caller, long startTs) throws Exception {
-    ScanLockRequest all =
+    ScanLockRequest request =
         ScanLockRequest.newBuilder().setContext(context).setMaxVersion(startTs).build();
-    return kv(caller).kvScanLock(all).getLocksList().stream()
+    return kv(caller).kvScanLock(request).getLocksList().stream()
         .filter(lock -> lock.getLockVersion() == startTs)
         .map(lock -> lock.getKey().toStringUtf8())
         .toList();

@@ -19,7 +19,7 @@ import java.util.function.Function;
 
 /** Lists every RPC of the generated services, and builds requests from their definitions. */
 final class AllRpcs {
-  private static final int NESTING_MAX = 2;
+  private static final int MAX_NESTING = 2;
 
   private AllRpcs() {}
 
@@ -69,7 +69,7 @@ final class AllRpcs {
         value = values.apply(path + field.getName());
       } else if (field.getType() == FieldDescriptor.Type.MESSAGE
           && field.isRepeated()
-          && depth < NESTING_MAX) {
+          && depth < MAX_NESTING) {
         value = request(field.getMessageType(), path + field.getName() + ".", depth + 1, values);
       } else {
         continue;

@@ -49,18 +49,18 @@ class BadRequestTest {
   /** The logger to which gRPC would write a stack trace for each invalid request. */
   private static final Logger GRPC = Logger.getLogger("io.grpc.internal.SerializingExecutor");
 
-  private static final Traces TRACES = new Traces();
+  private static final LogCapture GRPC_LOG_CAPTURE = new LogCapture();
 
   private static OneNode node;
   private static OneNode.Client client;
   private static Context context;
 
-  private static final class Traces extends Handler {
-    final ConcurrentLinkedQueue<String> written = new ConcurrentLinkedQueue<>();
+  private static final class LogCapture extends Handler {
+    final ConcurrentLinkedQueue<String> messages = new ConcurrentLinkedQueue<>();
 
     @Override
     public void publish(LogRecord event) {
-      written.add(event.getMessage());
+      messages.add(event.getMessage());
     }
 
     @Override
@@ -72,7 +72,7 @@ class BadRequestTest {
 
   @BeforeAll
   static void start() {
-    GRPC.addHandler(TRACES);
+    GRPC.addHandler(GRPC_LOG_CAPTURE);
     node = OneNode.start(directory, Map.of("server.grpc-memory-pool-quota", "1MB"));
     client = node.client();
     context = client.context(new byte[] {'k'});
@@ -82,15 +82,15 @@ class BadRequestTest {
   static void stop() {
     client.close();
     node.close();
-    GRPC.removeHandler(TRACES);
-    assertThat(TRACES.written).isEmpty();
+    GRPC.removeHandler(GRPC_LOG_CAPTURE);
+    assertThat(GRPC_LOG_CAPTURE.messages).isEmpty();
   }
 
   @AfterEach
-  void theConnectionStillWorks() {
+  void assertConnectionStillWorks() {
     client.put("k".getBytes(UTF_8), "v".getBytes(UTF_8));
     assertThat(rawGet("k")).isEqualTo("v");
-    assertThat(node.fatal).isEmpty();
+    assertThat(node.fatalErrors).isEmpty();
   }
 
   @ParameterizedTest
@@ -211,8 +211,11 @@ class BadRequestTest {
         .toStringUtf8();
   }
 
-  private static RawGetRequest get(Context with) {
-    return RawGetRequest.newBuilder().setContext(with).setKey(ByteString.copyFromUtf8("k")).build();
+  private static RawGetRequest get(Context requestContext) {
+    return RawGetRequest.newBuilder()
+        .setContext(requestContext)
+        .setKey(ByteString.copyFromUtf8("k"))
+        .build();
   }
 
   private static RawPutRequest put(byte[] key, byte[] value) {

@@ -99,7 +99,7 @@ public final class Certificates {
   private void write(String name, String type, byte[] der) throws IOException {
     String text = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
     String pem = "-----BEGIN " + type + "-----\n" + text + "\n-----END " + type + "-----\n";
-    Path fresh = Files.writeString(directory.resolve(name + ".new"), pem);
-    Files.move(fresh, directory.resolve(name), StandardCopyOption.REPLACE_EXISTING);
+    Path temporary = Files.writeString(directory.resolve(name + ".new"), pem);
+    Files.move(temporary, directory.resolve(name), StandardCopyOption.REPLACE_EXISTING);
   }
 }

@@ -30,21 +30,21 @@ class CompressionTest {
 
   @Test
   void compressedBatchesGiveTheSameResults(@TempDir Path directory) throws Exception {
-    Map<String, String> items =
+    Map<String, String> settings =
         Map.of(
             "server.grpc-compression-type", "gzip",
             "server.grpc-min-message-size-to-compress", "100");
-    try (OneNode node = OneNode.start(directory, items);
+    try (OneNode node = OneNode.start(directory, settings);
         OneNode.Client client = node.client(ChannelOptions.DEFAULT.withGzip(new Gzip(100)))) {
       Context context = client.context(KEY.toByteArray());
       RawPutRequest put =
           RawPutRequest.newBuilder().setContext(context).setKey(KEY).setValue(VALUE).build();
       assertThat(client.tikv().rawPut(put).getError()).isEmpty();
 
-      BlockingQueue<BatchCommandsResponse> answers = new LinkedBlockingQueue<>();
+      BlockingQueue<BatchCommandsResponse> responses = new LinkedBlockingQueue<>();
       StreamObserver<BatchCommandsRequest> frames =
           TikvGrpc.newStub(client.channels.channel(node.store.address()))
-              .batchCommands(new Answers(answers));
+              .batchCommands(new ResponseObserver(responses));
       RawGetRequest get = RawGetRequest.newBuilder().setContext(context).setKey(KEY).build();
       for (int i = 0; i < FRAMES; i++) {
         frames.onNext(
@@ -56,10 +56,10 @@ class CompressionTest {
                 .build());
       }
       int gets = 0;
-      for (int answered = 0; answered < 2 * FRAMES; ) {
-        BatchCommandsResponse frame = answers.poll(20, TimeUnit.SECONDS);
-        assertThat(frame).as("after %d responses", answered).isNotNull();
-        answered += frame.getResponsesCount();
+      for (int received = 0; received < 2 * FRAMES; ) {
+        BatchCommandsResponse frame = responses.poll(20, TimeUnit.SECONDS);
+        assertThat(frame).as("after %d responses", received).isNotNull();
+        received += frame.getResponsesCount();
         for (BatchCommandsResponse.Response response : frame.getResponsesList()) {
           if (response.hasRawGet()) {
             gets++;
@@ -72,7 +72,7 @@ class CompressionTest {
     }
   }
 
-  private record Answers(BlockingQueue<BatchCommandsResponse> queue)
+  private record ResponseObserver(BlockingQueue<BatchCommandsResponse> queue)
       implements StreamObserver<BatchCommandsResponse> {
     @Override
     public void onNext(BatchCommandsResponse frame) {

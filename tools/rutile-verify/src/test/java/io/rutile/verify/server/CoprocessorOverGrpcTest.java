@@ -82,7 +82,7 @@ class CoprocessorOverGrpcTest {
                 "resource-metering.report-receiver-interval",
                 "500ms"));
     client = node.client();
-    context = client.context(KeyCodec.encode(TableKeys.record(TABLE, 0)));
+    context = client.context(KeyCodec.encode(TableKeys.recordKey(TABLE, 0)));
     for (long handle = 1; handle <= 5; handle++) {
       committed = put(handle);
     }
@@ -99,7 +99,7 @@ class CoprocessorOverGrpcTest {
   }
 
   private static long lock(long handle) {
-    return lock(ByteString.copyFrom(TableKeys.record(TABLE, handle)), new byte[] {0});
+    return lock(ByteString.copyFrom(TableKeys.recordKey(TABLE, handle)), new byte[] {0});
   }
 
   private static long lock(ByteString key, byte[] value) {
@@ -125,7 +125,7 @@ class CoprocessorOverGrpcTest {
   }
 
   private static long put(long handle) {
-    return put(ByteString.copyFrom(TableKeys.record(TABLE, handle)), new byte[] {0});
+    return put(ByteString.copyFrom(TableKeys.recordKey(TABLE, handle)), new byte[] {0});
   }
 
   private static long put(ByteString key, byte[] value) {
@@ -171,17 +171,17 @@ class CoprocessorOverGrpcTest {
         .setData(plan.toByteString())
         .addRanges(
             KeyRange.newBuilder()
-                .setStart(ByteString.copyFrom(TableKeys.record(TABLE, from)))
-                .setEnd(ByteString.copyFrom(TableKeys.record(TABLE, to))));
+                .setStart(ByteString.copyFrom(TableKeys.recordKey(TABLE, from)))
+                .setEnd(ByteString.copyFrom(TableKeys.recordKey(TABLE, to))));
   }
 
   private static long rows(Response response) throws Exception {
     assertThat(response.getOtherError()).isEmpty();
     assertThat(response.hasRegionError()).isFalse();
     assertThat(response.hasLocked()).isFalse();
-    SelectResponse answer = SelectResponse.parseFrom(response.getData());
-    assertThat(answer.hasError()).isFalse();
-    return answer.getChunksList().stream().mapToInt(c -> c.getRowsData().size()).sum() / 9;
+    SelectResponse select = SelectResponse.parseFrom(response.getData());
+    assertThat(select.hasError()).isFalse();
+    return select.getChunksList().stream().mapToInt(c -> c.getRowsData().size()).sum() / 9;
   }
 
   @Test
@@ -189,9 +189,9 @@ class CoprocessorOverGrpcTest {
     assertThat(rows(client.tikv().coprocessor(query(timestamp(), 0, 6, 10).build()))).isEqualTo(5);
     assertThat(rows(client.tikv().coprocessor(query(timestamp(), 0, 6, 3).build()))).isEqualTo(3);
     assertThat(rows(client.tikv().coprocessor(query(committed - 1, 0, 6, 9).build()))).isEqualTo(4);
-    Response answer = client.tikv().coprocessor(query(timestamp(), 2, 3, 9).build());
-    assertThat(rows(answer)).isEqualTo(1);
-    assertThat(answer.getExecDetailsV2().getScanDetailV2().getProcessedVersions()).isEqualTo(1);
+    Response response = client.tikv().coprocessor(query(timestamp(), 2, 3, 9).build());
+    assertThat(rows(response)).isEqualTo(1);
+    assertThat(response.getExecDetailsV2().getScanDetailV2().getProcessedVersions()).isEqualTo(1);
   }
 
   @Test
@@ -205,7 +205,7 @@ class CoprocessorOverGrpcTest {
         .isPositive()
         .isLessThan(time.getProcessWallTimeNs() + time.getProcessSuspendWallTimeNs());
 
-    ByteString key = ByteString.copyFrom(TableKeys.record(TABLE + 50, 1));
+    ByteString key = ByteString.copyFrom(TableKeys.recordKey(TABLE + 50, 1));
     BatchRollbackRequest rollback =
         BatchRollbackRequest.newBuilder()
             .setContext(context)
@@ -249,7 +249,7 @@ class CoprocessorOverGrpcTest {
   }
 
   /** The key of an index entry with an integer handle. */
-  private static byte[] entry(long value, long handle) {
+  private static byte[] indexKey(long value, long handle) {
     return new ByteWriter()
         .writeByte('t')
         .writeComparableLong(TABLE)
@@ -268,7 +268,7 @@ class CoprocessorOverGrpcTest {
   @Test
   void indexLookupPushdownReturnsRows() throws Exception {
     for (long handle = 1; handle <= 3; handle++) {
-      put(ByteString.copyFrom(entry(10 - handle, handle)), new byte[] {'0'});
+      put(ByteString.copyFrom(indexKey(10 - handle, handle)), new byte[] {'0'});
     }
     ColumnInfo number = ColumnInfo.newBuilder().setColumnId(2).setTp(BIGINT).build();
     ColumnInfo handle =
@@ -296,12 +296,13 @@ class CoprocessorOverGrpcTest {
             .clearRanges()
             .addRanges(
                 KeyRange.newBuilder()
-                    .setStart(ByteString.copyFrom(entry(0, 0)))
-                    .setEnd(ByteString.copyFrom(entry(100, 0))))
+                    .setStart(ByteString.copyFrom(indexKey(0, 0)))
+                    .setEnd(ByteString.copyFrom(indexKey(100, 0))))
             .build();
-    Response answer = client.tikv().coprocessor(request);
-    assertThat(rows(answer)).isEqualTo(3);
-    assertThat(SelectResponse.parseFrom(answer.getData()).getIntermediateOutputs(0).getChunksList())
+    Response response = client.tikv().coprocessor(request);
+    assertThat(rows(response)).isEqualTo(3);
+    assertThat(
+            SelectResponse.parseFrom(response.getData()).getIntermediateOutputs(0).getChunksList())
         .isEmpty();
   }
 
@@ -315,11 +316,11 @@ class CoprocessorOverGrpcTest {
             .setContext(context)
             .setStartVersion(startTs)
             .setLockTtl(20_000)
-            .setPrimaryLock(ByteString.copyFrom(TableKeys.record(TABLE, 1000)));
+            .setPrimaryLock(ByteString.copyFrom(TableKeys.recordKey(TABLE, 1000)));
     CommitRequest.Builder commit =
         CommitRequest.newBuilder().setContext(context).setStartVersion(startTs);
     for (int i = 0; i < count; i++) {
-      ByteString key = ByteString.copyFrom(TableKeys.record(TABLE, 1000 + i));
+      ByteString key = ByteString.copyFrom(TableKeys.recordKey(TABLE, 1000 + i));
       rows.addMutations(
           Mutation.newBuilder()
               .setOp(Op.Put)
@@ -336,30 +337,30 @@ class CoprocessorOverGrpcTest {
       DAGRequest.Builder scan = plan.toBuilder().removeExecutors(1);
       scan.getExecutorsBuilder(0).getTblScanBuilder().setDesc(backward);
       List<Long> handles = new ArrayList<>();
-      int parts = 0;
-      Iterator<Response> answer =
+      int responseCount = 0;
+      Iterator<Response> responses =
           client.tikv().coprocessorStream(request.setData(scan.build().toByteString()).build());
-      while (answer.hasNext()) {
-        handles.addAll(handles(answer.next()));
-        parts++;
+      while (responses.hasNext()) {
+        handles.addAll(handles(responses.next()));
+        responseCount++;
       }
       List<Long> expected = LongStream.range(1000, 1000 + count).boxed().toList();
       assertThat(handles).isEqualTo(backward ? expected.reversed() : expected);
-      assertThat(parts).isGreaterThan(3);
+      assertThat(responseCount).isGreaterThan(3);
     }
-    Iterator<Response> whole =
+    Iterator<Response> withLimit =
         client.tikv().coprocessorStream(request.setData(plan.toByteString()).build());
-    assertThat(handles(whole.next())).hasSize(count);
-    assertThat(whole.hasNext()).isFalse();
+    assertThat(handles(withLimit.next())).hasSize(count);
+    assertThat(withLimit.hasNext()).isFalse();
     request.getContextBuilder().setRegionId(77_777);
-    Iterator<Response> refused = client.tikv().coprocessorStream(request.build());
-    assertThat(refused.next().getRegionError().hasRegionNotFound()).isTrue();
-    assertThat(refused.hasNext()).isFalse();
+    Iterator<Response> rejected = client.tikv().coprocessorStream(request.build());
+    assertThat(rejected.next().getRegionError().hasRegionNotFound()).isTrue();
+    assertThat(rejected.hasNext()).isFalse();
   }
 
-  private static List<Long> handles(Response part) throws Exception {
-    StreamResponse answer = StreamResponse.parseFrom(part.getData());
-    ByteReader rows = new ByteReader(Chunk.parseFrom(answer.getData()).getRowsData().toByteArray());
+  private static List<Long> handles(Response response) throws Exception {
+    StreamResponse stream = StreamResponse.parseFrom(response.getData());
+    ByteReader rows = new ByteReader(Chunk.parseFrom(stream.getData()).getRowsData().toByteArray());
     List<Long> handles = new ArrayList<>();
     while (rows.hasRemaining()) {
       assertThat(rows.readUnsignedByte()).isEqualTo(3);
@@ -371,9 +372,9 @@ class CoprocessorOverGrpcTest {
   @Test
   void aBlockingLockIsReported() {
     long startTs = lock(10);
-    Response answer = client.tikv().coprocessor(query(timestamp(), 6, 20, 9).build());
-    assertThat(answer.getLocked().getLockVersion()).isEqualTo(startTs);
-    assertThat(answer.getData()).isEmpty();
+    Response response = client.tikv().coprocessor(query(timestamp(), 6, 20, 9).build());
+    assertThat(response.getLocked().getLockVersion()).isEqualTo(startTs);
+    assertThat(response.getData()).isEmpty();
   }
 
   @Test
@@ -395,14 +396,14 @@ class CoprocessorOverGrpcTest {
         .setPeer(context.getPeer())
         .addAllRanges(query(0, 3, 6, 9).getRangesList());
     request.addTasks(request.getTasks(0).toBuilder().setTaskId(8).setRegionId(77_777));
-    Response answer = client.tikv().coprocessor(request.build());
-    assertThat(rows(answer)).isEqualTo(2);
-    assertThat(answer.getBatchResponsesList()).hasSize(2);
-    StoreBatchTaskResponse served = answer.getBatchResponses(0);
+    Response response = client.tikv().coprocessor(request.build());
+    assertThat(rows(response)).isEqualTo(2);
+    assertThat(response.getBatchResponsesList()).hasSize(2);
+    StoreBatchTaskResponse served = response.getBatchResponses(0);
     assertThat(served.getTaskId()).isEqualTo(7);
     assertThat(rows(Response.newBuilder().setData(served.getData()).build())).isEqualTo(3);
-    assertThat(answer.getBatchResponses(1).getTaskId()).isEqualTo(8);
-    assertThat(answer.getBatchResponses(1).getRegionError().hasRegionNotFound()).isTrue();
+    assertThat(response.getBatchResponses(1).getTaskId()).isEqualTo(8);
+    assertThat(response.getBatchResponses(1).getRegionError().hasRegionNotFound()).isTrue();
   }
 
   @Test
@@ -422,8 +423,8 @@ class CoprocessorOverGrpcTest {
 
   @Test
   void anInvalidRequestGetsAnError() {
-    Response answer = client.tikv().coprocessor(query(timestamp(), 0, 6, 9).setTp(7).build());
-    assertThat(answer.getOtherError()).isEqualTo("unsupported tp 7");
+    Response response = client.tikv().coprocessor(query(timestamp(), 0, 6, 9).setTp(7).build());
+    assertThat(response.getOtherError()).isEqualTo("unsupported tp 7");
     Response garbled =
         client
             .tikv()
@@ -434,19 +435,19 @@ class CoprocessorOverGrpcTest {
 
   @Test
   void aQueryWorksInBatchCommands() throws Exception {
-    CompletableFuture<BatchCommandsResponse> answer = new CompletableFuture<>();
+    CompletableFuture<BatchCommandsResponse> future = new CompletableFuture<>();
     StreamObserver<BatchCommandsRequest> stream =
         TikvGrpc.newStub(client.channels.channel(node.store.address()))
             .batchCommands(
                 new StreamObserver<>() {
                   @Override
                   public void onNext(BatchCommandsResponse response) {
-                    answer.complete(response);
+                    future.complete(response);
                   }
 
                   @Override
                   public void onError(Throwable failure) {
-                    answer.completeExceptionally(failure);
+                    future.completeExceptionally(failure);
                   }
 
                   @Override
@@ -459,7 +460,7 @@ class CoprocessorOverGrpcTest {
                 BatchCommandsRequest.Request.newBuilder()
                     .setCoprocessor(query(timestamp(), 0, 6, 9)))
             .build());
-    BatchCommandsResponse response = answer.get(20, TimeUnit.SECONDS);
+    BatchCommandsResponse response = future.get(20, TimeUnit.SECONDS);
     stream.onCompleted();
     assertThat(response.getRequestIdsList()).containsExactly(5L);
     assertThat(rows(response.getResponses(0).getCoprocessor())).isEqualTo(5);

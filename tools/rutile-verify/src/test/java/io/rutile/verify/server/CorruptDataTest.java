@@ -79,7 +79,7 @@ class CorruptDataTest {
   @AfterEach
   void stop() {
     node.pd.close();
-    assertThat(node.fatal).isEmpty();
+    assertThat(node.fatalErrors).isEmpty();
   }
 
   @Test
@@ -101,7 +101,7 @@ class CorruptDataTest {
     Path format = data.resolve("db").resolve("RUTILE");
     assertStartFails(
         format, file -> Files.writeString(file, "rutile-engine 99\n"), "rutile-engine 99");
-    restarted().close();
+    restartStore().close();
   }
 
   @Test
@@ -115,22 +115,22 @@ class CorruptDataTest {
         .hasMessageContainingAll(segment.toString(), "has no majority without it");
 
     flip(segment, 200);
-    restarted().close();
+    restartStore().close();
   }
 
   @Test
   void aStoreWithoutItsEngineOrRaftLogRefusesToStart() throws Exception {
     for (String name : List.of("db", "raft-engine")) {
-      Path lost = data.resolve(name);
-      Path away = Files.move(lost, directory.resolve("away"));
-      Files.createSymbolicLink(lost, directory.resolve("unmounted"));
-      assertThatThrownBy(() -> restarted().close())
-          .hasMessageContainingAll(lost.toString(), "symbolic link");
-      Files.delete(lost);
-      Files.createDirectory(lost);
-      assertThatThrownBy(() -> restarted().close())
-          .hasMessageContainingAll(lost.toString(), "mount or restore");
-      Files.move(away, lost, StandardCopyOption.REPLACE_EXISTING);
+      Path missing = data.resolve(name);
+      Path moved = Files.move(missing, directory.resolve("away"));
+      Files.createSymbolicLink(missing, directory.resolve("unmounted"));
+      assertThatThrownBy(() -> restartStore().close())
+          .hasMessageContainingAll(missing.toString(), "symbolic link");
+      Files.delete(missing);
+      Files.createDirectory(missing);
+      assertThatThrownBy(() -> restartStore().close())
+          .hasMessageContainingAll(missing.toString(), "mount or restore");
+      Files.move(moved, missing, StandardCopyOption.REPLACE_EXISTING);
     }
     Path current = data.resolve("db").resolve("CURRENT");
     byte[] contents = Files.readAllBytes(current);
@@ -141,7 +141,7 @@ class CorruptDataTest {
     Path foreign = Files.createDirectories(data.resolve("snap/lost+found/file"));
     Path backup = Files.createFile(data.resolve("backup/backupmeta"));
     Path stale = Files.createFile(data.resolve("snap/gen_2_5_6_lock.sst"));
-    restarted().close();
+    restartStore().close();
     assertThat(foreign).exists();
     assertThat(backup).exists();
     assertThat(stale).doesNotExist();
@@ -162,14 +162,14 @@ class CorruptDataTest {
       put(engine, key, new byte[] {(byte) 0xFF, 0x7F});
     }
     long region = ByteBuffer.wrap(key, 2, Long.BYTES).getLong();
-    assertThatThrownBy(() -> restarted().close())
+    assertThatThrownBy(() -> restartStore().close())
         .isInstanceOf(RutileException.class)
         .hasMessageContaining("region " + region)
         .hasMessageContaining(data.toString());
     try (RocksKvEngine engine = engine()) {
       put(engine, key, state);
     }
-    restarted().close();
+    restartStore().close();
   }
 
   @Test
@@ -183,7 +183,7 @@ class CorruptDataTest {
     Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
     log.start();
     root.addAppender(log);
-    StoreNode store = restarted();
+    StoreNode store = restartStore();
     try (OneNode.Client client = node.client()) {
       RawGetRequest get =
           RawGetRequest.newBuilder()
@@ -195,7 +195,7 @@ class CorruptDataTest {
       Awaitility.await()
           .untilAsserted(() -> {
             assertThat(stub.rawGet(get).getError()).contains("checksum", ".sst");
-            assertThat(List.copyOf(log.list)).anySatisfy(CorruptDataTest::namesADataFile);
+            assertThat(List.copyOf(log.list)).anySatisfy(CorruptDataTest::assertNamesAnSst);
           });
     } finally {
       store.close();
@@ -204,23 +204,24 @@ class CorruptDataTest {
   }
 
   /** Corrupts a file, checks that startup fails with an error that names it, and restores it. */
-  private void assertStartFails(Path file, Corruption corruption, String named) throws IOException {
-    byte[] whole = Files.readAllBytes(file);
-    corruption.to(file);
-    assertThatThrownBy(() -> restarted().close())
+  private void assertStartFails(Path file, Corruption corruption, String expectedMessage)
+      throws IOException {
+    byte[] original = Files.readAllBytes(file);
+    corruption.apply(file);
+    assertThatThrownBy(() -> restartStore().close())
         .as(file.toString())
         .isInstanceOf(RutileException.class)
-        .hasMessageContaining(named);
-    Files.write(file, whole);
+        .hasMessageContaining(expectedMessage);
+    Files.write(file, original);
   }
 
   private interface Corruption {
-    void to(Path file) throws IOException;
+    void apply(Path file) throws IOException;
   }
 
-  private StoreNode restarted() {
+  private StoreNode restartStore() {
     LiveConfig config = OneNode.storeConfig(node.pd, directory, NO_COMPACTIONS);
-    return StoreNode.start(config, (reason, cause) -> node.fatal.add(reason + ": " + cause));
+    return StoreNode.start(config, (reason, cause) -> node.fatalErrors.add(reason + ": " + cause));
   }
 
   private RocksKvEngine engine() {
@@ -244,8 +245,8 @@ class CorruptDataTest {
     return files("db", ".sst");
   }
 
-  private Set<Path> files(String below, String suffix) throws IOException {
-    try (Stream<Path> files = Files.list(data.resolve(below))) {
+  private Set<Path> files(String subdirectory, String suffix) throws IOException {
+    try (Stream<Path> files = Files.list(data.resolve(subdirectory))) {
       return new TreeSet<>(files.filter(file -> file.toString().endsWith(suffix)).toList());
     }
   }
@@ -262,10 +263,10 @@ class CorruptDataTest {
   private static void flip(Path file, long offset) throws IOException {
     try (FileChannel channel =
         FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-      ByteBuffer one = ByteBuffer.allocate(1);
-      channel.read(one, offset);
-      one.put(0, (byte) ~one.get(0)).rewind();
-      channel.write(one, offset);
+      ByteBuffer buffer = ByteBuffer.allocate(1);
+      channel.read(buffer, offset);
+      buffer.put(0, (byte) ~buffer.get(0)).rewind();
+      channel.write(buffer, offset);
     }
   }
 
@@ -279,7 +280,7 @@ class CorruptDataTest {
     return ("key-" + i).getBytes(UTF_8);
   }
 
-  private static void namesADataFile(ILoggingEvent event) {
+  private static void assertNamesAnSst(ILoggingEvent event) {
     assertThat(event.getLevel()).isEqualTo(Level.ERROR);
     assertThat(event.getThrowableProxy().getMessage()).contains(".sst");
   }

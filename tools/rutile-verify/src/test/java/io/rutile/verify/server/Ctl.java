@@ -13,24 +13,28 @@ import java.util.stream.Stream;
  * @param code the exit code
  */
 record Ctl(int code, String out, String err) {
-  static Ctl run(String... words) {
+  static Ctl run(String... arguments) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
-    String[] all = Stream.concat(Stream.of("tikv-ctl"), Stream.of(words)).toArray(String[]::new);
+    String[] command =
+        Stream.concat(Stream.of("tikv-ctl"), Stream.of(arguments)).toArray(String[]::new);
     int code =
-        Main.commandLine().setOut(new PrintWriter(out)).setErr(new PrintWriter(err)).execute(all);
-    return new Ctl(code, lines(out), lines(err));
+        Main.commandLine()
+            .setOut(new PrintWriter(out))
+            .setErr(new PrintWriter(err))
+            .execute(command);
+    return new Ctl(code, normalizeNewlines(out), normalizeNewlines(err));
   }
 
   /** Runs a command, which must succeed, and returns its output. */
-  static String done(String... words) {
-    Ctl run = run(words);
+  static String runOk(String... arguments) {
+    Ctl run = run(arguments);
     assertThat(run.err).isEmpty();
     assertThat(run.code).isZero();
     return run.out;
   }
 
-  private static String lines(StringWriter text) {
+  private static String normalizeNewlines(StringWriter text) {
     return text.toString().replace(System.lineSeparator(), "\n");
   }
 }

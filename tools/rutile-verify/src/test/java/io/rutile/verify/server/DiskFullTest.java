@@ -43,33 +43,33 @@ class DiskFullTest {
 
   @Test
   void writesFailReadsContinueAndNothingIsLost() {
-    Map<String, String> items = new HashMap<>();
-    items.put("raft-engine.target-file-size", "1MB");
-    items.put("raftstore.capacity", "96MB");
-    items.put("storage.reserve-space", "64MB");
-    try (OneNode node = OneNode.start(directory, items);
+    Map<String, String> settings = new HashMap<>();
+    settings.put("raft-engine.target-file-size", "1MB");
+    settings.put("raftstore.capacity", "96MB");
+    settings.put("storage.reserve-space", "64MB");
+    try (OneNode node = OneNode.start(directory, settings);
         OneNode.Client client = node.client()) {
       Context context = client.context(key(0));
-      assertThat(prewrite(client, context, 10)).isFalse();
+      assertThat(prewriteHitsDiskFull(client, context, 10)).isFalse();
       fill(client, context);
-      assertThat(importRefusal(client, context)).contains("DiskSpaceNotEnough");
+      assertThat(importError(client, context)).contains("DiskSpaceNotEnough");
       assertNothingLost(client, context);
-      assertThat(node.fatal).isEmpty();
+      assertThat(node.fatalErrors).isEmpty();
     }
-    try (OneNode node = OneNode.start(directory, items);
+    try (OneNode node = OneNode.start(directory, settings);
         OneNode.Client client = node.client()) {
       Context context = client.context(key(0));
       assertNothingLost(client, context);
       fill(client, context);
       assertNothingLost(client, context);
     }
-    items.put("raftstore.capacity", "0");
-    try (OneNode node = OneNode.start(directory, items);
+    settings.put("raftstore.capacity", "0");
+    try (OneNode node = OneNode.start(directory, settings);
         OneNode.Client client = node.client()) {
       Context context = client.context(key(0));
       assertNothingLost(client, context);
       assertThat(put(client, context)).isTrue();
-      assertThat(prewrite(client, context, 30_000)).isFalse();
+      assertThat(prewriteHitsDiskFull(client, context, 30_000)).isFalse();
     }
   }
 
@@ -84,7 +84,7 @@ class DiskFullTest {
           while (put(client, context)) {
             assertThat(acknowledged.size()).as("the disk never gets full").isLessThan(2_000);
           }
-          return prewrite(client, context, 10_000 + acknowledged.size());
+          return prewriteHitsDiskFull(client, context, 10_000 + acknowledged.size());
         });
   }
 
@@ -112,7 +112,8 @@ class DiskFullTest {
   }
 
   /** Prewrites a new transaction, and returns whether it was rejected with disk_full. */
-  private static boolean prewrite(OneNode.Client client, Context context, long startTs) {
+  private static boolean prewriteHitsDiskFull(
+      OneNode.Client client, Context context, long startTs) {
     ByteString key = ByteString.copyFromUtf8("key-of-txn-" + startTs);
     return client
         .tikv()
@@ -136,20 +137,20 @@ class DiskFullTest {
    * Starts an import and returns its error. Lightning stops on DiskSpaceNotEnough, and retries
    * other errors.
    */
-  private static String importRefusal(OneNode.Client client, Context context) {
-    CompletableFuture<String> refusal = new CompletableFuture<>();
+  private static String importError(OneNode.Client client, Context context) {
+    CompletableFuture<String> error = new CompletableFuture<>();
     StreamObserver<WriteRequest> stream =
         ImportSSTGrpc.newStub(client.tikv().getChannel())
             .write(
                 new StreamObserver<>() {
                   @Override
                   public void onNext(WriteResponse response) {
-                    refusal.complete("");
+                    error.complete("");
                   }
 
                   @Override
                   public void onError(Throwable failure) {
-                    refusal.complete(failure.toString());
+                    error.complete(failure.toString());
                   }
 
                   @Override
@@ -163,7 +164,7 @@ class DiskFullTest {
                     .setRegionId(context.getRegionId())
                     .setRegionEpoch(context.getRegionEpoch()))
             .build());
-    return refusal.join();
+    return error.join();
   }
 
   private void assertNothingLost(OneNode.Client client, Context context) {

@@ -38,21 +38,21 @@ class FlashbackCommandTest {
   static void stop() {
     client.close();
     node.close();
-    assertThat(node.fatal).isEmpty();
+    assertThat(node.fatalErrors).isEmpty();
   }
 
   @Test
   void onlyTheListedRegionsAreFlashedBack() {
     List<String> keys = List.of("a1", "t1", "z1");
     keys.forEach(key -> put(key, "old"));
-    long then = now();
+    long version = now();
     keys.forEach(key -> put(key, "new"));
     long first = context("a1").getRegionId();
     long last = context("z1").getRegionId();
-    assertThat(flashback(then, "-r", last + "," + first).out().lines())
+    assertThat(flashback(version, "-r", last + "," + first).out().lines())
         .containsExactly(
-            "region " + first + " flashed back to " + then,
-            "region " + last + " flashed back to " + then);
+            "region " + first + " flashed back to " + version,
+            "region " + last + " flashed back to " + version);
     assertThat(keys).map(FlashbackCommandTest::get).containsExactly("old", "new", "old");
   }
 
@@ -73,39 +73,40 @@ class FlashbackCommandTest {
   void resumedRunKeepsItsRangesAndWorksWithThePrimaryInFlashback() {
     List<String> keys = List.of("a3", "t3", "z3");
     keys.forEach(key -> put(key, "old"));
-    long then = now();
+    long version = now();
     put("z3", "new");
     long startTs = now();
     prewrite("a3", "new", "a3", startTs);
     prewrite("t3", "new", "a3", startTs);
     commit("a3", startTs);
     // Region 999 had the keys below z, and has since been merged.
-    interrupt(then, "-r 999", false, "-7A00000000000000F8", "a3");
-    assertThat(flashback(then).err()).contains("resume it with: flashback -v " + then + " -r 999");
+    simulateInterruptedRun(version, "-r 999", false, "-7A00000000000000F8", "a3");
+    assertThat(flashback(version).err())
+        .contains("resume it with: flashback -v " + version + " -r 999");
     assertThat(flashback(now(), "-r", "999").err()).contains("another flashback is unfinished");
-    assertThat(flashback(then, "-r", "999").err()).isEmpty();
+    assertThat(flashback(version, "-r", "999").err()).isEmpty();
     assertThat(keys).map(FlashbackCommandTest::get).containsExactly("old", "old", "new");
   }
 
   @Test
   void resumedRunSkipsRegionsThatAlreadyFinished() {
-    long then = now();
+    long version = now();
     put("z5", "bad");
-    interrupt(then, "", true, "-", "z5");
+    simulateInterruptedRun(version, "", true, "-", "z5");
     put("a5", "since");
-    long during = now();
-    assertThat(flashback(then).err()).isEmpty();
-    assertThat(get("z5", during)).as("it keeps its commit ts").isEmpty();
+    long duringFlashbackTs = now();
+    assertThat(flashback(version).err()).isEmpty();
+    assertThat(get("z5", duringFlashbackTs)).as("it keeps its commit ts").isEmpty();
     assertThat(List.of("a5", "z5")).map(FlashbackCommandTest::get).containsExactly("since", "");
   }
 
   @Test
   void interruptedRunIsAbandonedOnceGcPassesItsVersion() {
-    long then = now();
+    long version = now();
     put("z6", "kept");
-    interrupt(then, "", true, "-", "z6");
+    simulateInterruptedRun(version, "", true, "-", "z6");
     client.pdClient.updateGcSafePoint(now()).join();
-    assertThat(flashback(then).err()).contains("GC has overtaken");
+    assertThat(flashback(version).err()).contains("GC has overtaken");
     assertThat(flashback(now()).err()).isEmpty();
     assertThat(get("z6")).isEqualTo("kept");
   }
@@ -113,10 +114,10 @@ class FlashbackCommandTest {
   @Test
   void aRunThatDiedInItsLastRegionDoesNotAffectLaterOnes() {
     long first = now();
-    interrupt(first, "", true, "-");
+    simulateInterruptedRun(first, "", true, "-");
     put("a8", "since");
     assertThat(flashback(first).err()).contains("has already finished");
-    interrupt(first, "", true, "-");
+    simulateInterruptedRun(first, "", true, "-");
     long second = now();
     put("a8", "bad");
     assertThat(flashback(second).err()).isEmpty();
@@ -126,10 +127,10 @@ class FlashbackCommandTest {
   @Test
   void twoRangesThatNowShareARegionAreBothFlashedBack() {
     List<String> keys = List.of("b7", "c7", "d7");
-    long then = now();
+    long version = now();
     keys.forEach(key -> put(key, "new"));
-    interrupt(then, "-r 998,999", false, "62-63\n64-65\n7A-", "z7");
-    assertThat(flashback(then, "-r", "998,999").err()).isEmpty();
+    simulateInterruptedRun(version, "-r 998,999", false, "62-63\n64-65\n7A-", "z7");
+    assertThat(flashback(version, "-r", "998,999").err()).isEmpty();
     assertThat(keys).map(FlashbackCommandTest::get).containsExactly("", "new", "");
   }
 
@@ -137,10 +138,10 @@ class FlashbackCommandTest {
    * Leaves the state that an interrupted run would: its record in PD, and the regions of the given
    * keys in the flashback state.
    */
-  private static void interrupt(
-      long version, String flags, boolean prepared, String ranges, String... closed) {
+  private static void simulateInterruptedRun(
+      long version, String flags, boolean prepared, String ranges, String... preparedKeys) {
     long startTs = now();
-    for (String key : closed) {
+    for (String key : preparedKeys) {
       var prepare =
           PrepareFlashbackToVersionRequest.newBuilder()
               .setContext(context(key))
@@ -155,18 +156,18 @@ class FlashbackCommandTest {
   }
 
   @Test
-  void aTimestampThatGcHasPassedIsRefused() {
+  void aTimestampThatGcHasPassedIsRejected() {
     put("a4", "old");
-    long then = now();
+    long version = now();
     put("a4", "new");
     client.pdClient.updateGcSafePoint(now()).join();
-    assertThat(flashback(then).err()).contains("GC safe point", "has passed");
+    assertThat(flashback(version).err()).contains("GC safe point", "has passed");
     assertThat(get("a4")).isEqualTo("new");
     assertThat(client.pdClient.gcStates().join().toString()).doesNotContain("rutile-flashback");
   }
 
   @Test
-  void aFutureTimestampIsRefused() {
+  void aFutureTimestampIsRejected() {
     assertThat(
             Ctl.run("--pd", node.pd.clientUrl(), "reset-to-version", "-v", "" + Long.MAX_VALUE)
                 .err())

@@ -30,8 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("night")
 class GatewayAccessTest {
-  private static final Bytes OWN = Bytes.of("a/1");
-  private static final Bytes FOREIGN = Bytes.of("b/1");
+  private static final Bytes OWN_KEY = Bytes.of("a/1");
+  private static final Bytes FOREIGN_KEY = Bytes.of("b/1");
 
   @Test
   void callersAreAuthorizedByTheirOwnRightsNotTheGateways(@TempDir Path directory)
@@ -39,7 +39,7 @@ class GatewayAccessTest {
     try (SecuredCluster cluster = new SecuredCluster(directory)) {
       String anyPort = "https://127.0.0.1:0";
       PdServer pd =
-          cluster.opened(PdServer.start(cluster.member("pd", anyPort, anyPort, List.of())));
+          cluster.register(PdServer.start(cluster.member("pd", anyPort, anyPort, List.of())));
       StoreNode store =
           cluster.startStore(
               "store", pd, Map.of("security.cert-allowed-cn", "pd,tikv,root,gateway,alice,nobody"));
@@ -49,12 +49,12 @@ class GatewayAccessTest {
               null,
               List.of(pd.clientUrl()),
               cluster.as("gateway").identity().files());
-      String gateway = "127.0.0.1:" + cluster.opened(Gateway.start(config)).port();
+      String gateway = "127.0.0.1:" + cluster.register(Gateway.start(config)).port();
       Reader reader = new Reader(cluster, gateway, store.storeId());
-      assertThat(reader.denial("stranger", "rutile-gateway-caller", "root"))
+      assertThat(reader.denialMessage("stranger", "rutile-gateway-caller", "root"))
           .contains("not allowed by this server");
 
-      cluster.change(
+      cluster.changePolicy(
           pd,
           "grant pd cluster",
           "grant tikv cluster",
@@ -65,35 +65,37 @@ class GatewayAccessTest {
       cluster.awaitPolicy(pd, store.address());
       TlsFiles files = cluster.as("alice").identity().files();
       Rutile db =
-          cluster.opened(
+          cluster.register(
               Rutile.connect(
                   gateway, ClientOptions.DEFAULT.withTls(files.ca(), files.cert(), files.key())));
-      Watch watch = db.watch(OWN, db.timestamp());
-      db.update(txn -> txn.put(OWN, OWN));
-      assertThat(watch.take().key()).isEqualTo(OWN);
-      assertThatThrownBy(() -> db.snapshot().get(FOREIGN))
+      Watch watch = db.watch(OWN_KEY, db.timestamp());
+      db.update(txn -> txn.put(OWN_KEY, OWN_KEY));
+      assertThat(watch.take().key()).isEqualTo(OWN_KEY);
+      assertThatThrownBy(() -> db.snapshot().get(FOREIGN_KEY))
           .hasMessageContaining("\"alice\" may not");
-      assertThatThrownBy(db.watch(FOREIGN)::take).isInstanceOf(PermissionDeniedException.class);
-      assertThat(reader.denial("alice", "rutile-caller", "root"))
+      assertThatThrownBy(db.watch(FOREIGN_KEY)::take).isInstanceOf(PermissionDeniedException.class);
+      assertThat(reader.denialMessage("alice", "rutile-caller", "root"))
           .startsWith("\"alice\" may not read");
-      assertThat(reader.denial("nobody")).contains("no access rule names it");
-      OpenCall administration = new OpenCall(cluster.as("alice").to(gateway), "pdpb.PD/AllocID");
+      assertThat(reader.denialMessage("nobody")).contains("no access rule names it");
+      OpenCall administration =
+          new OpenCall(cluster.as("alice").channel(gateway), "pdpb.PD/AllocID");
       assertThat(administration.finish(AllocIDRequest.getDefaultInstance()).getDescription())
           .contains("it needs the admin role");
 
-      cluster.change(pd, "revoke gateway", "grant gateway admin");
+      cluster.changePolicy(pd, "revoke gateway", "grant gateway admin");
       cluster.awaitPolicy(pd, store.address());
-      assertThat(reader.denial("alice")).contains("may not act as a gateway");
-      assertThatThrownBy(() -> db.raw().get(FOREIGN)).isInstanceOf(PermissionDeniedException.class);
+      assertThat(reader.denialMessage("alice")).contains("may not act as a gateway");
+      assertThatThrownBy(() -> db.raw().get(FOREIGN_KEY))
+          .isInstanceOf(PermissionDeniedException.class);
     }
   }
 
   private record Reader(SecuredCluster cluster, String gateway, long storeId) {
-    String denial(String caller, String... headers) throws Exception {
-      var get = GetRequest.newBuilder().setKey(ByteString.copyFromUtf8(FOREIGN.toString()));
+    String denialMessage(String caller, String... headers) throws Exception {
+      var get = GetRequest.newBuilder().setKey(ByteString.copyFromUtf8(FOREIGN_KEY.toString()));
       get.getContextBuilder().getPeerBuilder().setStoreId(storeId);
       Status status =
-          new OpenCall(cluster.as(caller).to(gateway), "tikvpb.Tikv/KvGet", headers)
+          new OpenCall(cluster.as(caller).channel(gateway), "tikvpb.Tikv/KvGet", headers)
               .finish(get.build());
       assertThat(status.getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
       return status.getDescription();

@@ -60,7 +60,7 @@ class GoldenScriptsOverGrpcTest {
   private static final String REGION_END = "r";
 
   private record Scenario(String name, List<String> lines) {
-    boolean runsFromOutside() {
+    boolean canRunOverGrpc() {
       return lines.stream()
           .filter(line -> !line.startsWith("  "))
           .noneMatch(line ->
@@ -72,8 +72,8 @@ class GoldenScriptsOverGrpcTest {
   @Test
   void responsesMatchTheGoldenScripts(@TempDir Path directory) {
     // The scripts look at locks right after they are acquired.
-    Map<String, String> items = Map.of("pessimistic-txn.pipelined", "false");
-    try (OneNode node = OneNode.start(directory, items);
+    Map<String, String> settings = Map.of("pessimistic-txn.pipelined", "false");
+    try (OneNode node = OneNode.start(directory, settings);
         OneNode.Client client = node.client()) {
       RegionInfo region = region(client);
       TikvBlockingStub stub =
@@ -84,22 +84,23 @@ class GoldenScriptsOverGrpcTest {
               .setRegionEpoch(region.region().getRegionEpoch())
               .setPeer(region.region().getPeers(0))
               .build();
-      int ran = 0;
-      Set<String> different = new TreeSet<>();
+      int scenarioCount = 0;
+      Set<String> mismatches = new TreeSet<>();
       for (Scenario scenario : scenarios()) {
-        if (!scenario.runsFromOutside()) {
+        if (!scenario.canRunOverGrpc()) {
           continue;
         }
-        ran++;
-        List<String> answers =
-            GoldenScripts.answer(scenario.lines(), () -> new WireExecutor(stub, context));
-        if (!answers.equals(scenario.lines())) {
-          different.add(scenario.name() + ": " + difference(scenario.lines(), answers));
+        scenarioCount++;
+        List<String> actual =
+            GoldenScripts.replay(scenario.lines(), () -> new WireExecutor(stub, context));
+        if (!actual.equals(scenario.lines())) {
+          mismatches.add(scenario.name() + ": " + difference(scenario.lines(), actual));
         }
       }
-      System.out.printf("RESULT GoldenOverGrpc scenarios=%d different=%d%n", ran, different.size());
-      assertThat(different).isEmpty();
-      assertThat(ran).isGreaterThan(50);
+      System.out.printf(
+          "RESULT GoldenOverGrpc scenarios=%d different=%d%n", scenarioCount, mismatches.size());
+      assertThat(mismatches).isEmpty();
+      assertThat(scenarioCount).isGreaterThan(50);
     }
   }
 
@@ -179,7 +180,7 @@ class GoldenScriptsOverGrpcTest {
     }
 
     @Override
-    public boolean control(String verb) {
+    public boolean control(String command) {
       return false;
     }
 

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.rutile.backup.log.LogArchive;
-import io.rutile.backup.log.PdTaskBoard;
+import io.rutile.backup.log.PdLogMetaStore;
 import io.rutile.backup.log.TaskBoard;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageOpener;
@@ -87,8 +87,8 @@ class KmsStoreTest {
   void aStoreRotatesItsMasterKeyAndOutlastsAnOutage() throws IOException {
     Path keyFile = Files.writeString(directory.resolve("master.key"), "5a".repeat(32));
     Map<String, String> file = Map.of("type", "file", "path", keyFile.toString());
-    Map<String, String> first = inKms(kms.createKey());
-    Map<String, String> second = inKms(kms.createKey());
+    Map<String, String> first = kmsKeySettings(kms.createKey());
+    Map<String, String> second = kmsKeySettings(kms.createKey());
     try (PdServer pd =
         PdServer.start(PdServerConfig.single("pd", directory.resolve("pd"), "127.0.0.1", 0))) {
       run(pd, encryption(file, Map.of()));
@@ -105,7 +105,7 @@ class KmsStoreTest {
 
       run(pd, encryption(second, first));
       assertWrongKey(pd, first);
-      assertThat(offline(encryption(second, Map.of()), "store")).contains("store id: ");
+      assertThat(runOfflineCtl(encryption(second, Map.of()), "store")).contains("store id: ");
 
       run(pd, encryption(file, second));
       kms.setDown(true);
@@ -116,24 +116,24 @@ class KmsStoreTest {
   @Test
   void storeSwitchesKeysWhenItsKmsAliasChanges() throws IOException {
     String alias = "{\"AliasName\": \"alias/store\", \"TargetKeyId\": \"%s\"}";
-    Map<String, String> items = encryption(inKms("alias/store"), Map.of());
+    Map<String, String> settings = encryption(kmsKeySettings("alias/store"), Map.of());
     String next = kms.createKey();
     kms.call("CreateAlias", alias.formatted(kms.createKey()));
     try (PdServer pd =
         PdServer.start(PdServerConfig.single("pd", directory.resolve("pd"), "127.0.0.1", 0))) {
-      run(pd, items);
+      run(pd, settings);
       kms.call("UpdateAlias", alias.formatted(next));
-      try (StoreNode _ = start(pd, items)) {
+      try (StoreNode _ = start(pd, settings)) {
         Path keys = directory.resolve("tikv/encryption.keys");
         await().atMost(TIMEOUT).until(() -> Files.readString(keys, ISO_8859_1).contains(next));
       }
-      run(pd, encryption(inKms(next), Map.of()));
+      run(pd, encryption(kmsKeySettings(next), Map.of()));
     }
   }
 
   @Test
   void aLogBackupUnderAKmsKeyIsRestored() throws IOException {
-    MasterKey master = message(kms.createKey());
+    MasterKey master = masterKeyProto(kms.createKey());
     Path folder = Files.createDirectory(directory.resolve("log"));
     StorageBackend storage =
         StorageBackend.newBuilder().setLocal(Local.newBuilder().setPath(folder.toString())).build();
@@ -151,7 +151,7 @@ class KmsStoreTest {
       ImportSSTGrpc.ImportSSTBlockingStub importer =
           ImportSSTGrpc.newBlockingStub(client.channels.channel(target.store.address()));
 
-      ApplyRequest wrong = request.clone().addMasterKeys(message(kms.createKey())).build();
+      ApplyRequest wrong = request.clone().addMasterKeys(masterKeyProto(kms.createKey())).build();
       assertThat(importer.apply(wrong).getError().getMessage()).contains("AWS KMS refused");
       assertThat(importer.apply(request.addMasterKeys(master).build()).getError().getMessage())
           .isEmpty();
@@ -166,16 +166,16 @@ class KmsStoreTest {
    * flushed.
    */
   private List<LogArchive.LogFile> logAcrossAnOutage(StorageBackend storage, MasterKey master) {
-    Map<String, String> items =
+    Map<String, String> settings =
         Map.of("log-backup.max-flush-interval", "1s", "log-backup.min-ts-interval", "200ms");
-    try (OneNode source = OneNode.start(directory.resolve("source"), items);
+    try (OneNode source = OneNode.start(directory.resolve("source"), settings);
         OneNode.Client client = source.client();
         Rutile db = Rutile.connect(source.pd.clientUrl());
         ObjectStorage objects = StorageOpener.REAL.open(storage)) {
       long startTs = db.timestamp();
       objects.write(
           "backupmeta", BackupMeta.newBuilder().setStartVersion(startTs).build().toByteArray());
-      createTask(new PdTaskBoard(client.pdClient), storage, startTs, master);
+      createTask(new PdLogMetaStore(client.pdClient), storage, startTs, master);
       long lastTs = 0;
       for (boolean down : List.of(false, true)) {
         kms.setDown(down);
@@ -190,7 +190,7 @@ class KmsStoreTest {
 
   /** Creates a log backup task as {@code br log start --master-key} does. */
   private static void createTask(
-      TaskBoard board, StorageBackend storage, long startTs, MasterKey master) {
+      TaskBoard tasks, StorageBackend storage, long startTs, MasterKey master) {
     StreamBackupTaskInfo.Builder task =
         StreamBackupTaskInfo.newBuilder()
             .setName("br")
@@ -202,7 +202,7 @@ class KmsStoreTest {
         .getMasterKeyConfigBuilder()
         .setEncryptionType(EncryptionMethod.AES256_CTR)
         .addMasterKeys(master);
-    board.commit(
+    tasks.commit(
         List.of(),
         List.of(
             new TaskBoard.Put("/tidb/br-stream/ranges/br/", ByteString.EMPTY),
@@ -234,24 +234,24 @@ class KmsStoreTest {
         .hasMessageNotContainingAny("rebuilt", SECRET_KEY);
   }
 
-  private String offline(Map<String, String> items, String subcommand) throws IOException {
+  private String runOfflineCtl(Map<String, String> settings, String subcommand) throws IOException {
     String toml =
-        items.entrySet().stream()
+        settings.entrySet().stream()
             .map(item -> item.getKey() + " = '" + item.getValue() + "'\n")
             .collect(Collectors.joining());
     Path config = Files.writeString(directory.resolve("tikv.toml"), toml);
     String data = directory.resolve("tikv").toString();
-    return Ctl.done("--config", config.toString(), "--data-dir", data, subcommand);
+    return Ctl.runOk("--config", config.toString(), "--data-dir", data, subcommand);
   }
 
-  private void run(PdServer pd, Map<String, String> items) {
-    try (StoreNode _ = start(pd, items)) {
+  private void run(PdServer pd, Map<String, String> settings) {
+    try (StoreNode _ = start(pd, settings)) {
       writeAndRead(pd);
     }
   }
 
-  private StoreNode start(PdServer pd, Map<String, String> items) {
-    LiveConfig config = OneNode.storeConfig(pd, directory, items);
+  private StoreNode start(PdServer pd, Map<String, String> settings) {
+    LiveConfig config = OneNode.storeConfig(pd, directory, settings);
     return StoreRebuild.startOrRebuild(
         config,
         (reason, cause) -> {
@@ -283,15 +283,15 @@ class KmsStoreTest {
 
   private static Map<String, String> encryption(
       Map<String, String> master, Map<String, String> previous) {
-    Map<String, String> items = new HashMap<>();
-    items.put("security.encryption.data-encryption-method", "aes256-ctr");
-    master.forEach((key, value) -> items.put("security.encryption.master-key." + key, value));
+    Map<String, String> settings = new HashMap<>();
+    settings.put("security.encryption.data-encryption-method", "aes256-ctr");
+    master.forEach((key, value) -> settings.put("security.encryption.master-key." + key, value));
     previous.forEach(
-        (key, value) -> items.put("security.encryption.previous-master-key." + key, value));
-    return items;
+        (key, value) -> settings.put("security.encryption.previous-master-key." + key, value));
+    return settings;
   }
 
-  private static Map<String, String> inKms(String keyId) {
+  private static Map<String, String> kmsKeySettings(String keyId) {
     return Map.ofEntries(
         Map.entry("type", "kms"),
         Map.entry("key-id", keyId),
@@ -301,7 +301,7 @@ class KmsStoreTest {
         Map.entry("aws.secret-access-key", SECRET_KEY));
   }
 
-  private static MasterKey message(String keyId) {
+  private static MasterKey masterKeyProto(String keyId) {
     return MasterKey.newBuilder()
         .setKms(
             MasterKeyKms.newBuilder()

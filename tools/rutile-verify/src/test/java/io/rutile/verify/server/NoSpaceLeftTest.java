@@ -38,11 +38,11 @@ class NoSpaceLeftTest {
   private static final int DISK_BYTES = 192 << 20;
   private static final int BALLAST_BYTES = 96 << 20;
   private static final int VALUE_BYTES = 128 << 10;
-  private static final int ANSWER_SECONDS_MAX = 5;
+  private static final int MAX_RESPONSE_SECONDS = 5;
 
   private enum Outcome {
     ACKNOWLEDGED,
-    REFUSED,
+    REJECTED,
     /** The write was in flight when the disk filled up. */
     TIMED_OUT
   }
@@ -71,15 +71,15 @@ class NoSpaceLeftTest {
 
   @Test
   void writesFailReadsContinueAndNothingIsLost() throws IOException {
-    Map<String, String> items = new HashMap<>();
-    items.put("storage.data-dir", disk.resolve("tikv").toString());
-    items.put("storage.reserve-space", "0MB");
-    items.put("raft-engine.target-file-size", "4MB");
-    items.put("raft-engine.purge-threshold", "32MB");
-    try (OneNode node = OneNode.start(directory, items);
+    Map<String, String> settings = new HashMap<>();
+    settings.put("storage.data-dir", disk.resolve("tikv").toString());
+    settings.put("storage.reserve-space", "0MB");
+    settings.put("raft-engine.target-file-size", "4MB");
+    settings.put("raft-engine.purge-threshold", "32MB");
+    try (OneNode node = OneNode.start(directory, settings);
         OneNode.Client client = node.client()) {
       Context context = client.context(key(0));
-      await().atMost(120, TimeUnit.SECONDS).until(() -> put(client, context) == Outcome.REFUSED);
+      await().atMost(120, TimeUnit.SECONDS).until(() -> put(client, context) == Outcome.REJECTED);
       assertThat(acknowledged).isNotEmpty();
       assertNothingLost(client, context);
       Files.delete(disk.resolve("ballast"));
@@ -87,9 +87,9 @@ class NoSpaceLeftTest {
           .atMost(120, TimeUnit.SECONDS)
           .until(() -> put(client, context) == Outcome.ACKNOWLEDGED);
       assertNothingLost(client, context);
-      assertThat(node.fatal).isEmpty();
+      assertThat(node.fatalErrors).isEmpty();
     }
-    try (OneNode node = OneNode.start(directory, items);
+    try (OneNode node = OneNode.start(directory, settings);
         OneNode.Client client = node.client()) {
       assertNothingLost(client, client.context(key(0)));
     }
@@ -105,14 +105,15 @@ class NoSpaceLeftTest {
             .build();
     RawPutResponse response;
     try {
-      response = client.tikv().withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS).rawPut(put);
+      response =
+          client.tikv().withDeadlineAfter(MAX_RESPONSE_SECONDS, TimeUnit.SECONDS).rawPut(put);
     } catch (StatusRuntimeException e) {
       assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
       return Outcome.TIMED_OUT;
     }
     if (response.hasRegionError()) {
       assertThat(response.getRegionError().hasDiskFull()).as("%s", response).isTrue();
-      return Outcome.REFUSED;
+      return Outcome.REJECTED;
     }
     acknowledged.add(i);
     return Outcome.ACKNOWLEDGED;

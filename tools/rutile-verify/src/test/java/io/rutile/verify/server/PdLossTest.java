@@ -69,7 +69,7 @@ class PdLossTest {
     assertThat(get("/pd/api/v1/gc/safepoint")).doesNotContain("pd-restored");
 
     keyspaceId = createKeyspace("shop");
-    cluster.change(
+    cluster.changePolicy(
         pd,
         "grant pd cluster",
         "grant tikv cluster",
@@ -82,11 +82,11 @@ class PdLossTest {
     safePoint = client.updateGcSafePoint(client.tso().join()).join();
     long aheadMillis = TimeStamp.physicalMillis(safePoint) + Duration.ofHours(1).toMillis();
     post("/pd/api/v1/admin/reset-ts", "{\"tso\": \"" + TimeStamp.compose(aheadMillis, 0) + "\"}");
-    await().atMost(TIMEOUT).until(() -> isCurrent(aheadMillis));
+    await().atMost(TIMEOUT).until(() -> isStoreCopyCurrent(aheadMillis));
     lastTs = client.tso().join();
   }
 
-  private boolean isCurrent(long aheadMillis) throws Exception {
+  private boolean isStoreCopyCurrent(long aheadMillis) throws Exception {
     String window = "/pd/" + Long.toUnsignedString(pd.clusterId()) + "/timestamp";
     return copies("root").stream()
         .anyMatch(copy ->
@@ -142,10 +142,10 @@ class PdLossTest {
     assertNothingRegressed();
     assertThat(get("/pd/api/v1/config/replicate")).containsPattern("\"max-replicas\": ?5");
     PdClient client = client();
-    await().atMost(TIMEOUT).until(() -> leads(client, storeId).join());
+    await().atMost(TIMEOUT).until(() -> isLeader(client, storeId).join());
   }
 
-  private static CompletableFuture<Boolean> leads(PdClient client, long storeId) {
+  private static CompletableFuture<Boolean> isLeader(PdClient client, long storeId) {
     return client
         .getRegion(new byte[] {'k'})
         .thenApply(found ->
@@ -181,8 +181,8 @@ class PdLossTest {
   private PdClient client() throws Exception {
     // Uses new connections, since the old ones may still be backing off after PD was stopped.
     var options = ChannelOptions.of(cluster.as("tikv").identity());
-    var channels = cluster.opened(new ChannelPool(options));
-    return cluster.opened(
+    var channels = cluster.register(new ChannelPool(options));
+    return cluster.register(
         GrpcPdClient.connect(channels, List.of(pd.clientUrl()), Clock.system(), TIMEOUT));
   }
 

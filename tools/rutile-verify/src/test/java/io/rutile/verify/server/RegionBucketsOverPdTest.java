@@ -36,7 +36,7 @@ class RegionBucketsOverPdTest {
 
   @Test
   void pdReturnsARegionsBucketBoundaries() {
-    Map<String, String> items =
+    Map<String, String> settings =
         Map.of(
             "coprocessor.enable-region-bucket", "true",
             "coprocessor.region-bucket-size", "8KB",
@@ -44,7 +44,7 @@ class RegionBucketsOverPdTest {
             "raftstore.region-split-check-diff", "1KB",
             "raftstore.split-region-check-tick-interval", "1s",
             "raftstore.report-region-buckets-tick-interval", "1s");
-    try (OneNode node = OneNode.start(directory, items);
+    try (OneNode node = OneNode.start(directory, settings);
         OneNode.Client client = node.client()) {
       List<Entry> pairs = IntStream.range(0, KEYS).mapToObj(i -> new Entry(key(i), VALUE)).toList();
       client.putAll(pairs);
@@ -71,13 +71,13 @@ class RegionBucketsOverPdTest {
 
       long version = found.getBuckets().getVersion();
       Response old = client.tikv().coprocessor(checksum(client, version - 1));
-      BucketVersionNotMatch refusal = old.getRegionError().getBucketVersionNotMatch();
-      assertThat(refusal.getVersion()).isEqualTo(version);
-      assertThat(refusal.getKeysList()).isEqualTo(bounds);
-      for (long known : new long[] {0, version}) {
-        Response answer = client.tikv().coprocessor(checksum(client, known));
-        assertThat(answer.hasRegionError()).isFalse();
-        assertThat(answer.getLatestBucketsVersion()).isEqualTo(version);
+      BucketVersionNotMatch mismatch = old.getRegionError().getBucketVersionNotMatch();
+      assertThat(mismatch.getVersion()).isEqualTo(version);
+      assertThat(mismatch.getKeysList()).isEqualTo(bounds);
+      for (long clientVersion : new long[] {0, version}) {
+        Response response = client.tikv().coprocessor(checksum(client, clientVersion));
+        assertThat(response.hasRegionError()).isFalse();
+        assertThat(response.getLatestBucketsVersion()).isEqualTo(version);
       }
     }
   }
@@ -96,8 +96,8 @@ class RegionBucketsOverPdTest {
                 .toByteString())
         .addRanges(
             KeyRange.newBuilder()
-                .setStart(ByteString.copyFrom(TableKeys.records(1)))
-                .setEnd(ByteString.copyFrom(TableKeys.recordsEnd(1))))
+                .setStart(ByteString.copyFrom(TableKeys.recordPrefix(1)))
+                .setEnd(ByteString.copyFrom(TableKeys.recordPrefixEnd(1))))
         .build();
   }
 

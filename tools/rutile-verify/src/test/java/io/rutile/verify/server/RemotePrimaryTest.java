@@ -25,8 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
  * not.
  */
 class RemotePrimaryTest {
-  private static final ByteString HERE = ByteString.copyFromUtf8("a");
-  private static final ByteString ELSEWHERE = ByteString.copyFromUtf8("z");
+  private static final ByteString LOCAL_KEY = ByteString.copyFromUtf8("a");
+  private static final ByteString REMOTE_KEY = ByteString.copyFromUtf8("z");
   private static final long START_TS = 10;
 
   @TempDir Path directory;
@@ -36,35 +36,39 @@ class RemotePrimaryTest {
     try (OneNode node = OneNode.start(directory, Map.of());
         OneNode.Client client = node.client()) {
       split(client);
-      Context here = context(client, HERE);
-      Context elsewhere = context(client, ELSEWHERE);
+      Context localRegion = context(client, LOCAL_KEY);
+      Context remoteRegion = context(client, REMOTE_KEY);
 
-      PrewriteResponse outside = client.tikv().kvPrewrite(prewrite(here, ELSEWHERE));
+      PrewriteResponse outside = client.tikv().kvPrewrite(prewrite(localRegion, REMOTE_KEY));
       assertThat(outside.getRegionError().getKeyNotInRegion().getRegionId())
-          .isEqualTo(here.getRegionId());
-      PrewriteResponse accepted = client.tikv().kvPrewrite(prewrite(here, HERE));
+          .isEqualTo(localRegion.getRegionId());
+      PrewriteResponse accepted = client.tikv().kvPrewrite(prewrite(localRegion, LOCAL_KEY));
       assertThat(accepted.hasRegionError()).isFalse();
       assertThat(accepted.getErrorsList()).isEmpty();
 
       GetRequest get =
-          GetRequest.newBuilder().setContext(here).setKey(HERE).setVersion(START_TS + 1).build();
+          GetRequest.newBuilder()
+              .setContext(localRegion)
+              .setKey(LOCAL_KEY)
+              .setVersion(START_TS + 1)
+              .build();
       assertThat(client.tikv().kvGet(get).getError().getLocked().getPrimaryLock())
-          .isEqualTo(ELSEWHERE);
+          .isEqualTo(REMOTE_KEY);
       // The primary was never locked, so CheckTxnStatus may roll it back.
       CheckTxnStatusRequest status =
           CheckTxnStatusRequest.newBuilder()
-              .setContext(elsewhere)
-              .setPrimaryKey(ELSEWHERE)
+              .setContext(remoteRegion)
+              .setPrimaryKey(REMOTE_KEY)
               .setLockTs(START_TS)
               .setCallerStartTs(START_TS + 1)
               .setCurrentTs(START_TS + 1)
               .setRollbackIfNotExist(true)
               .build();
-      var decided = client.tikv().kvCheckTxnStatus(status);
-      assertThat(decided.hasError()).isFalse();
-      assertThat(decided.getCommitVersion()).isZero();
+      var statusResponse = client.tikv().kvCheckTxnStatus(status);
+      assertThat(statusResponse.hasError()).isFalse();
+      assertThat(statusResponse.getCommitVersion()).isZero();
       ResolveLockRequest resolve =
-          ResolveLockRequest.newBuilder().setContext(here).setStartVersion(START_TS).build();
+          ResolveLockRequest.newBuilder().setContext(localRegion).setStartVersion(START_TS).build();
       assertThat(client.tikv().kvResolveLock(resolve).hasError()).isFalse();
       assertThat(client.tikv().kvGet(get).getNotFound()).isTrue();
     }
@@ -73,14 +77,14 @@ class RemotePrimaryTest {
   private static void split(OneNode.Client client) {
     SplitRegionRequest request =
         SplitRegionRequest.newBuilder()
-            .setContext(context(client, HERE))
+            .setContext(context(client, LOCAL_KEY))
             .addSplitKeys(ByteString.copyFromUtf8("m"))
             .build();
     assertThat(client.tikv().splitRegion(request).hasRegionError()).isFalse();
     Awaitility.await()
         .atMost(Duration.ofSeconds(30))
-        .until(
-            () -> context(client, HERE).getRegionId() != context(client, ELSEWHERE).getRegionId());
+        .until(() ->
+            context(client, LOCAL_KEY).getRegionId() != context(client, REMOTE_KEY).getRegionId());
   }
 
   private static Context context(OneNode.Client client, ByteString key) {
@@ -90,8 +94,8 @@ class RemotePrimaryTest {
   private static PrewriteRequest prewrite(Context context, ByteString key) {
     return PrewriteRequest.newBuilder()
         .setContext(context)
-        .addMutations(Mutation.newBuilder().setKey(key).setValue(HERE))
-        .setPrimaryLock(ELSEWHERE)
+        .addMutations(Mutation.newBuilder().setKey(key).setValue(LOCAL_KEY))
+        .setPrimaryLock(REMOTE_KEY)
         .setStartVersion(START_TS)
         .setLockTtl(3_000)
         .build();

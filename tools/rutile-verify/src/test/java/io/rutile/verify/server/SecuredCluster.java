@@ -46,12 +46,12 @@ final class SecuredCluster implements AutoCloseable {
   final Queue<String> fatal = new ConcurrentLinkedQueue<>();
 
   private final Path directory;
-  private final List<AutoCloseable> opened = new ArrayList<>();
+  private final List<AutoCloseable> resources = new ArrayList<>();
   private final Map<String, Client> clients = new HashMap<>();
 
   /** The connections of one certificate name. */
   record Client(TlsIdentity identity, ChannelPool channels, HttpClient http) {
-    Channel to(String address) {
+    Channel channel(String address) {
       return channels.channel(address);
     }
 
@@ -75,18 +75,18 @@ final class SecuredCluster implements AutoCloseable {
     this.certificates = Certificates.create(directory.resolve("certificates"));
   }
 
-  <T extends AutoCloseable> T opened(T resource) {
-    opened.add(resource);
+  <T extends AutoCloseable> T register(T resource) {
+    resources.add(resource);
     return resource;
   }
 
   Client as(String name) throws Exception {
     if (!clients.containsKey(name)) {
-      TlsIdentity identity = opened(TlsIdentity.load(certificates.issue(name)));
+      TlsIdentity identity = register(TlsIdentity.load(certificates.issue(name)));
       HttpClient http = HttpClient.newBuilder().sslContext(identity.httpClientContext()).build();
-      opened(http::shutdownNow);
+      register(http::shutdownNow);
       clients.put(
-          name, new Client(identity, opened(new ChannelPool(ChannelOptions.of(identity))), http));
+          name, new Client(identity, register(new ChannelPool(ChannelOptions.of(identity))), http));
     }
     return clients.get(name);
   }
@@ -118,19 +118,19 @@ final class SecuredCluster implements AutoCloseable {
     items.put("security.ca-path", files.ca().toString());
     items.put("security.cert-path", files.cert().toString());
     items.put("security.key-path", files.key().toString());
-    return opened(
+    return register(
         StoreNode.start(
             OneNode.storeConfig(pd, directory.resolve(name), items),
             (reason, cause) -> fatal.add(reason + ": " + cause)));
   }
 
   /** Runs {@code pd-ctl access} as "root", and returns its output, including errors. */
-  String access(PdServer pd, String words) throws Exception {
+  String access(PdServer pd, String command) throws Exception {
     TlsFiles files = as("root").identity.files();
     List<String> arguments = new ArrayList<>(List.of("-u", pd.clientUrl()));
     arguments.addAll(List.of("--cacert=" + files.ca(), "--cert=" + files.cert()));
     arguments.addAll(List.of("--key=" + files.key(), "access"));
-    arguments.addAll(List.of(words.split(" ")));
+    arguments.addAll(List.of(command.split(" ")));
     StringWriter printed = new StringWriter();
     PrintWriter out = new PrintWriter(printed, true);
     new CommandLine(new PdCtlCommand())
@@ -141,7 +141,7 @@ final class SecuredCluster implements AutoCloseable {
     return printed.toString();
   }
 
-  void change(PdServer pd, String... commands) throws Exception {
+  void changePolicy(PdServer pd, String... commands) throws Exception {
     for (String command : commands) {
       assertThat(access(pd, command)).as(command).startsWith("Success!");
     }
@@ -149,10 +149,10 @@ final class SecuredCluster implements AutoCloseable {
 
   /** Waits until these servers enforce the latest policy. */
   void awaitPolicy(PdServer pd, String... addresses) throws Exception {
-    String shown = as("root").send(pd.clientUrl(), "GET /pd/api/v1/access").body();
-    long version = JsonMapper.shared().readTree(shown).get("version").asLong();
+    String policy = as("root").send(pd.clientUrl(), "GET /pd/api/v1/access").body();
+    long version = JsonMapper.shared().readTree(policy).get("version").asLong();
     for (String address : addresses) {
-      var server = EnforcerGrpc.newBlockingStub(as("root").to(address)).withWaitForReady();
+      var server = EnforcerGrpc.newBlockingStub(as("root").channel(address)).withWaitForReady();
       await()
           .atMost(TIMEOUT)
           .until(() ->
@@ -162,7 +162,7 @@ final class SecuredCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    for (AutoCloseable resource : opened.reversed()) {
+    for (AutoCloseable resource : resources.reversed()) {
       try {
         resource.close();
       } catch (Exception e) {

@@ -22,7 +22,7 @@ import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.server.identity.ClusterApiVersion;
 import io.rutile.server.node.StoreNode;
-import io.rutile.store.StoreRefusedException;
+import io.rutile.store.StoreIdentityException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,7 +47,7 @@ class StoreAccidentsTest {
 
   @TempDir Path directory;
 
-  private final List<AutoCloseable> opened = new ArrayList<>();
+  private final List<AutoCloseable> resources = new ArrayList<>();
   private final Queue<Throwable> fatal = new ConcurrentLinkedQueue<>();
   private PdServer pd;
   private PdClient client;
@@ -55,22 +55,22 @@ class StoreAccidentsTest {
   @BeforeEach
   void startPd() {
     pd =
-        opened(
+        register(
             PdServer.start(PdServerConfig.single("pd", directory.resolve("pd"), "127.0.0.1", 0)));
-    ChannelPool channels = opened(new ChannelPool(ChannelOptions.DEFAULT));
+    ChannelPool channels = register(new ChannelPool(ChannelOptions.DEFAULT));
     client =
-        opened(GrpcPdClient.connect(channels, List.of(pd.clientUrl()), Clock.system(), TIMEOUT));
+        register(GrpcPdClient.connect(channels, List.of(pd.clientUrl()), Clock.system(), TIMEOUT));
   }
 
   @AfterEach
   void stop() throws Exception {
-    for (AutoCloseable resource : opened.reversed()) {
+    for (AutoCloseable resource : resources.reversed()) {
       resource.close();
     }
   }
 
   @Test
-  void aStoreWithAnotherTtlSettingIsRefusedUntilItIsCorrected() {
+  void aStoreWithAnotherTtlSettingIsRejectedUntilItIsCorrected() {
     start("a", Map.of());
     Map<String, String> ttl = Map.of("storage.enable-ttl", "true");
     assertThatThrownBy(() -> start("b", ttl)).hasMessageContaining("storage.enable-ttl = false");
@@ -90,7 +90,7 @@ class StoreAccidentsTest {
     StoreNode original = start("a", Map.of());
 
     assertThatThrownBy(() -> start("clone", Map.of()))
-        .isInstanceOf(StoreRefusedException.class)
+        .isInstanceOf(StoreIdentityException.class)
         .hasMessageContaining(original.address());
     assertThat(client.getStore(original.storeId()).join())
         .extracting(store -> store.getAddress(), store -> store.getPeerAddress())
@@ -107,7 +107,7 @@ class StoreAccidentsTest {
     DirectoryCopies.replace(directory.resolve("image"), directory.resolve("b"));
 
     assertThatThrownBy(() -> start("b", Map.of()))
-        .isInstanceOf(StoreRefusedException.class)
+        .isInstanceOf(StoreIdentityException.class)
         .hasMessageContainingAll("old copy", "empty data directory");
     assertThat(fatal).isEmpty();
   }
@@ -128,17 +128,17 @@ class StoreAccidentsTest {
         };
     var config = PdServerConfig.single("behind", directory.resolve("behind"), "127.0.0.1", 0);
     pd =
-        opened(
+        register(
             PdServer.start(config, behind, new MetricRegistry(), (_, cause) -> fatal.add(cause)));
     StoreNode store = start("a", Map.of("storage.enable-ttl", "true"));
-    RawKv raw = opened(Rutile.connect(pd.clientUrl())).raw();
+    RawKv raw = register(Rutile.connect(pd.clientUrl())).raw();
     Bytes key = Bytes.of("key");
     raw.put(key, key, Duration.ofSeconds(1));
     long expiredMillis = Clock.system().wallMillis() + 2_000;
     await().atMost(TIMEOUT).until(() -> Clock.system().wallMillis() > expiredMillis);
 
     DebugGrpc.newBlockingStub(
-            opened(new ChannelPool(ChannelOptions.DEFAULT)).channel(store.address()))
+            register(new ChannelPool(ChannelOptions.DEFAULT)).channel(store.address()))
         .compact(
             CompactRequest.newBuilder()
                 .setDb(DB.KV)
@@ -149,15 +149,15 @@ class StoreAccidentsTest {
     assertThat(raw.get(key)).contains(key);
   }
 
-  private StoreNode start(String name, Map<String, String> items) {
-    return opened(
+  private StoreNode start(String name, Map<String, String> settings) {
+    return register(
         StoreNode.start(
-            OneNode.storeConfig(pd, directory.resolve(name), items),
+            OneNode.storeConfig(pd, directory.resolve(name), settings),
             (_, cause) -> fatal.add(cause)));
   }
 
-  private <T extends AutoCloseable> T opened(T resource) {
-    opened.add(resource);
+  private <T extends AutoCloseable> T register(T resource) {
+    resources.add(resource);
     return resource;
   }
 }

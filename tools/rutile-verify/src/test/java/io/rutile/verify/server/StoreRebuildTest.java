@@ -56,7 +56,7 @@ class StoreRebuildTest {
 
   @TempDir Path directory;
 
-  private final List<AutoCloseable> opened = new CopyOnWriteArrayList<>();
+  private final List<AutoCloseable> resources = new CopyOnWriteArrayList<>();
   private final List<Throwable> fatal = new CopyOnWriteArrayList<>();
   private final Map<String, String> addresses = new ConcurrentHashMap<>();
   private PdServerConfig pdConfig;
@@ -66,7 +66,7 @@ class StoreRebuildTest {
 
   @AfterEach
   void stop() throws Exception {
-    for (AutoCloseable resource : opened.reversed()) {
+    for (AutoCloseable resource : resources.reversed()) {
       resource.close();
     }
     assertThat(fatal).isEmpty();
@@ -88,13 +88,13 @@ class StoreRebuildTest {
     DirectoryCopies.replace(pdConfig.dataDir(), directory.resolve("pd-copy"));
     startPd();
 
-    missingMountsAreRefused();
-    anUnreadableManifestIsRefused();
-    aBadValueInPdIsRefused();
+    checkMissingMountsFailStartup();
+    checkUnreadableManifestFailsStartup();
+    checkBadValueInPdFailsStartup();
     start("c").close();
 
     b.close();
-    anInterruptedRebuildWaitsForAMajority();
+    checkInterruptedRebuildWaitsForAMajority();
     StoreNode rebuilt = start("c");
     assertThat(rebuilt.storeId()).isNotEqualTo(oldId);
     assertThat(client.getStore(rebuilt.storeId()).join().getLabelsList()).contains(ZONE);
@@ -122,7 +122,7 @@ class StoreRebuildTest {
   }
 
   /** A missing mount exposes an old copy, which may be corrupt. */
-  private void missingMountsAreRefused() throws IOException {
+  private void checkMissingMountsFailStartup() throws IOException {
     Path hidden = directory.resolve("hidden");
     DirectoryCopies.replace(data, hidden);
     Files.writeString(hidden.resolve("db/CURRENT"), "nonsense\n");
@@ -130,7 +130,7 @@ class StoreRebuildTest {
     for (String mount : List.of("raft-engine", "db", "")) {
       Path disk = Files.move(data.resolve(mount), directory.resolve("disk"));
       DirectoryCopies.replace(hidden.resolve(mount), data.resolve(mount));
-      assertRefused(mount.isEmpty() ? "is an old copy" : mount + " is not the directory");
+      assertStartFails(mount.isEmpty() ? "is an old copy" : mount + " is not the directory");
       Directories.delete(data.resolve(mount));
       Files.move(disk, data.resolve(mount));
     }
@@ -140,21 +140,21 @@ class StoreRebuildTest {
    * Replaces the manifest with a directory, because file permissions would not stop root from
    * reading it.
    */
-  private void anUnreadableManifestIsRefused() throws IOException {
+  private void checkUnreadableManifestFailsStartup() throws IOException {
     Path manifest =
         data.resolve("db").resolve(Files.readString(data.resolve("db/CURRENT")).strip());
     Files.delete(data.resolve("db/SYNCED"));
-    Path away = Files.move(manifest, directory.resolve("away"));
+    Path moved = Files.move(manifest, directory.resolve("away"));
     Files.createDirectory(manifest);
-    assertRefused("a directory");
-    Files.move(away, manifest, StandardCopyOption.REPLACE_EXISTING);
+    assertStartFails("a directory");
+    Files.move(moved, manifest, StandardCopyOption.REPLACE_EXISTING);
   }
 
-  private void aBadValueInPdIsRefused() {
+  private void checkBadValueInPdFailsStartup() {
     assertThat(
             new ClientPdKeys(client).compareAndSet(AccessPolicy.KEY, null, "{\"enabled\": true}"))
         .isTrue();
-    assertRefused("correct it in PD");
+    assertStartFails("correct it in PD");
     client.metaDelete(AccessPolicy.KEY.getBytes(StandardCharsets.UTF_8), new byte[0]).join();
   }
 
@@ -162,10 +162,10 @@ class StoreRebuildTest {
    * PD rejects the new store's registration, which makes the start fail after the old ID has been
    * deleted.
    */
-  private void anInterruptedRebuildWaitsForAMajority() throws Exception {
+  private void checkInterruptedRebuildWaitsForAMajority() throws Exception {
     Files.writeString(data.resolve("db/CURRENT"), "nonsense\n");
     Path stamp = Files.move(data.resolve(StartStamps.NAME), directory.resolve("stamp"));
-    assertRefused("check the mounts");
+    assertStartFails("check the mounts");
     Files.move(stamp, data.resolve(StartStamps.NAME));
 
     CompletableFuture<StoreNode> rebuild =
@@ -184,7 +184,7 @@ class StoreRebuildTest {
     assertThat(data.resolve("db/corrupt")).exists();
   }
 
-  private void assertRefused(String reason) {
+  private void assertStartFails(String reason) {
     assertThatThrownBy(() -> start("c")).hasMessageContaining(reason);
     assertThat(data.resolve("db/corrupt")).doesNotExist();
   }
@@ -216,10 +216,10 @@ class StoreRebuildTest {
 
   private void startPd() {
     pd = PdServer.start(pdConfig);
-    opened.addFirst(pd);
-    ChannelPool channels = opened(new ChannelPool(ChannelOptions.DEFAULT));
+    resources.addFirst(pd);
+    ChannelPool channels = register(new ChannelPool(ChannelOptions.DEFAULT));
     client =
-        opened(GrpcPdClient.connect(channels, List.of(pd.clientUrl()), Clock.system(), TIMEOUT));
+        register(GrpcPdClient.connect(channels, List.of(pd.clientUrl()), Clock.system(), TIMEOUT));
   }
 
   private StoreNode start(String name) {
@@ -227,7 +227,7 @@ class StoreRebuildTest {
   }
 
   private StoreNode start(String name, String labels) {
-    Map<String, String> items =
+    Map<String, String> settings =
         Map.of(
             "server.labels",
             labels,
@@ -239,9 +239,9 @@ class StoreRebuildTest {
             "1s",
             "raftstore.pd-store-heartbeat-tick-interval",
             "1s");
-    return opened(
+    return register(
         StoreRebuild.startOrRebuild(
-            OneNode.storeConfig(pd, directory.resolve(name), items),
+            OneNode.storeConfig(pd, directory.resolve(name), settings),
             (_, cause) -> fatal.add(cause)));
   }
 
@@ -249,8 +249,8 @@ class StoreRebuildTest {
     return addresses.computeIfAbsent(name, _ -> "127.0.0.1:" + FreePorts.next());
   }
 
-  private <T extends AutoCloseable> T opened(T resource) {
-    opened.add(resource);
+  private <T extends AutoCloseable> T register(T resource) {
+    resources.add(resource);
     return resource;
   }
 }

@@ -35,7 +35,7 @@ class StreamEndsTest {
   /** The only stream that outlives a half-close even if it is empty. */
   private static final String ETCD_WATCH = "etcdserverpb.Watch/Watch";
 
-  private static final Map<String, Status.Code> EMPTY_STREAM_ENDS =
+  private static final Map<String, Status.Code> EMPTY_STREAM_STATUSES =
       Map.ofEntries(
           entry("backup.Backup/PrepareSnapshotBackup", OK),
           entry("cdcpb.ChangeData/EventFeed", OK),
@@ -92,17 +92,17 @@ class StreamEndsTest {
     return new OpenCall(client.channels.channel(address), method);
   }
 
-  private static Map<String, Status.Code> endsOfEmptyStreams() throws Exception {
-    Map<String, Status.Code> ends = new TreeMap<>();
-    for (String method : EMPTY_STREAM_ENDS.keySet()) {
-      ends.put(method, open(method).halfClose().status().getCode());
+  private static Map<String, Status.Code> emptyStreamStatuses() throws Exception {
+    Map<String, Status.Code> statuses = new TreeMap<>();
+    for (String method : EMPTY_STREAM_STATUSES.keySet()) {
+      statuses.put(method, open(method).halfClose().status().getCode());
     }
-    return ends;
+    return statuses;
   }
 
   @Test
   void everyClientStreamingRpcHasAnExpectedStatus() {
-    Set<String> covered = new HashSet<>(EMPTY_STREAM_ENDS.keySet());
+    Set<String> covered = new HashSet<>(EMPTY_STREAM_STATUSES.keySet());
     covered.add(ETCD_WATCH);
 
     assertThat(streams.keySet()).containsExactlyInAnyOrderElementsOf(covered);
@@ -110,7 +110,7 @@ class StreamEndsTest {
 
   @Test
   void emptyStreamsEndWithTheExpectedStatus() throws Exception {
-    assertThat(endsOfEmptyStreams()).containsExactlyInAnyOrderEntriesOf(EMPTY_STREAM_ENDS);
+    assertThat(emptyStreamStatuses()).containsExactlyInAnyOrderEntriesOf(EMPTY_STREAM_STATUSES);
   }
 
   @Test
@@ -128,8 +128,8 @@ class StreamEndsTest {
       used.cancel();
     }
 
-    assertThat(endsOfEmptyStreams()).containsExactlyInAnyOrderEntriesOf(EMPTY_STREAM_ENDS);
-    assertThat(node.fatal).isEmpty();
+    assertThat(emptyStreamStatuses()).containsExactlyInAnyOrderEntriesOf(EMPTY_STREAM_STATUSES);
+    assertThat(node.fatalErrors).isEmpty();
   }
 
   @Test

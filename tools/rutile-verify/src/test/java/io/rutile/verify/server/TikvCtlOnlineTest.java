@@ -70,36 +70,36 @@ class TikvCtlOnlineTest {
   @AfterAll
   static void stop() {
     node.close();
-    assertThat(node.fatal).isEmpty();
+    assertThat(node.fatalErrors).isEmpty();
   }
 
-  private static String[] atHost(String... words) {
-    return with("--host", node.store.address(), words);
+  private static String[] withHost(String... arguments) {
+    return withFlag("--host", node.store.address(), arguments);
   }
 
-  private static String[] with(String flag, String value, String... words) {
-    String[] all = new String[words.length + 2];
+  private static String[] withFlag(String flag, String value, String... arguments) {
+    String[] all = new String[arguments.length + 2];
     all[0] = flag;
     all[1] = value;
-    System.arraycopy(words, 0, all, 2, words.length);
+    System.arraycopy(arguments, 0, all, 2, arguments.length);
     return all;
   }
 
   @Test
   void recordsAndDataArePrinted() {
     String id = Long.toString(region);
-    assertThat(Ctl.done(atHost("store")))
+    assertThat(Ctl.runOk(withHost("store")))
         .isEqualTo("store id: " + node.store.storeId() + "\napi version: V1\n");
-    assertThat(Ctl.done(atHost("cluster")))
+    assertThat(Ctl.runOk(withHost("cluster")))
         .isEqualTo("cluster-id: " + Long.toUnsignedString(node.pd.clusterId()) + "\n");
-    assertThat(Ctl.done(atHost("raft", "region", "-r", id)))
+    assertThat(Ctl.runOk(withHost("raft", "region", "-r", id)))
         .contains("\"region_id\": " + id, "\"applied_index\"", "\"term\"", "\"state\": \"Normal\"");
-    assertThat(Ctl.done(atHost("size", "-r", id, "-c", "write")))
+    assertThat(Ctl.runOk(withHost("size", "-r", id, "-c", "write")))
         .matches("region id: " + id + "\ncf write region size: \\d+ B\n");
-    assertThat(Ctl.done(atHost("print", "-k", "zk"))).isEqualTo("value: v\n");
-    assertThat(Ctl.run(atHost("print", "-k", "zx")).err())
+    assertThat(Ctl.runOk(withHost("print", "-k", "zk"))).isEqualTo("value: v\n");
+    assertThat(Ctl.run(withHost("print", "-k", "zx")).err())
         .isEqualTo("rutile: key not found in column family default\n");
-    assertThat(Ctl.run(atHost("size", "-r", "99")).err())
+    assertThat(Ctl.run(withHost("size", "-r", "99")).err())
         .isEqualTo("rutile: region 99 not found on this store\n");
   }
 
@@ -107,7 +107,7 @@ class TikvCtlOnlineTest {
   void theLastRegionCanBeCompared() {
     try (OneNode.Client client = node.client()) {
       String last = Long.toString(client.context(new byte[] {(byte) 0xFF}).getRegionId());
-      assertThat(Ctl.done(atHost("diff", "-r", last, "--to-host", node.store.address())))
+      assertThat(Ctl.runOk(withHost("diff", "-r", last, "--to-host", node.store.address())))
           .isEqualTo("no difference\n");
     }
   }
@@ -117,37 +117,38 @@ class TikvCtlOnlineTest {
     String id = Long.toString(region);
     Matcher last =
         Pattern.compile("\"last_index\": (\\d+)")
-            .matcher(Ctl.done(atHost("raft", "region", "-r", id)));
+            .matcher(Ctl.runOk(withHost("raft", "region", "-r", id)));
     assertThat(last.find()).isTrue();
-    assertThat(Ctl.done(atHost("raft", "log", "-r", id, "-i", last.group(1))))
+    assertThat(Ctl.runOk(withHost("raft", "log", "-r", id, "-i", last.group(1))))
         .startsWith("region id: " + id + "\nlog index: " + last.group(1) + "\nterm: ");
-    assertThat(Ctl.run(atHost("raft", "log", "-r", id, "-i", "99999")).err())
+    assertThat(Ctl.run(withHost("raft", "log", "-r", id, "-i", "99999")).err())
         .isEqualTo("rutile: region " + id + " has no Raft log entry 99999\n");
-    assertThat(Ctl.done(atHost("region-properties", "-r", id)))
+    assertThat(Ctl.runOk(withHost("region-properties", "-r", id)))
         .contains("mvcc.num_rows: ", "mvcc.num_puts: ", "region.start_key: ");
-    assertThat(Ctl.done(atHost("range-properties", "--start", "", "--end", "")))
+    assertThat(Ctl.runOk(withHost("range-properties", "--start", "", "--end", "")))
         .contains("mvcc.min_ts: 20\n", "mvcc.num_versions: ");
-    assertThat(Ctl.run(atHost("range-properties", "--start", "x")).err())
+    assertThat(Ctl.run(withHost("range-properties", "--start", "x")).err())
         .contains("x is not valid hexadecimal");
-    assertThat(Ctl.done(atHost("get-region-read-progress", "-r", id)))
+    assertThat(Ctl.runOk(withHost("get-region-read-progress", "-r", id)))
         .startsWith("Region read progress:\n    safe_ts: ");
-    assertThat(Ctl.run(atHost("get-region-read-progress", "-r", "99")).err())
+    assertThat(Ctl.run(withHost("get-region-read-progress", "-r", "99")).err())
         .isEqualTo("rutile: region 99 not found on this store\n");
   }
 
   @Test
   void mvccRecordsArePrinted() {
-    String key = "z" + Ctl.done("--encode", "bank").strip();
+    String key = "z" + Ctl.runOk("--encode", "bank").strip();
     String expected =
         "key: "
             + key
             + "\n\tlock cf value: type: Put start_ts: 30 primary: bank ttl: 3000 short_value:"
             + " value\n"
             + "\twrite cf value: type: Put start_ts: 10 commit_ts: 20 short_value: value\n";
-    assertThat(Ctl.done(atHost("mvcc", "-k", key))).isEqualTo(expected);
-    assertThat(Ctl.done(atHost("scan", "-f", "zb", "-t", "zc"))).isEqualTo(expected);
+    assertThat(Ctl.runOk(withHost("mvcc", "-k", key))).isEqualTo(expected);
+    assertThat(Ctl.runOk(withHost("scan", "-f", "zb", "-t", "zc"))).isEqualTo(expected);
     assertThat(
-            Ctl.done(atHost("scan", "-f", "zb", "-t", "zc", "--limit", "1", "--commit-ts", "20")))
+            Ctl.runOk(
+                withHost("scan", "-f", "zb", "-t", "zc", "--limit", "1", "--commit-ts", "20")))
         .isEqualTo(
             "key: "
                 + key
@@ -156,26 +157,26 @@ class TikvCtlOnlineTest {
 
   @Test
   void maintenanceCommandsSucceed() {
-    assertThat(Ctl.done(atHost("compact", "-c", "write", "--bottommost", "force")))
+    assertThat(Ctl.runOk(withHost("compact", "-c", "write", "--bottommost", "force")))
         .isEqualTo(
             "store:\"%s\" compact db:Kv cf:write range:[\"\", \"\") success!\n"
                 .formatted(node.store.address()));
-    assertThat(Ctl.done(with("--pd", node.pd.clientUrl(), "compact-cluster")))
+    assertThat(Ctl.runOk(withFlag("--pd", node.pd.clientUrl(), "compact-cluster")))
         .contains("store:\"" + node.store.address() + "\"", "success!");
-    assertThat(Ctl.done(atHost("metrics"))).startsWith("tag:prometheus\n").contains("tikv_");
-    assertThat(Ctl.done(atHost("modify-tikv-config", "-n", "gc.batch-keys", "-v", "77")))
+    assertThat(Ctl.runOk(withHost("metrics"))).startsWith("tag:prometheus\n").contains("tikv_");
+    assertThat(Ctl.runOk(withHost("modify-tikv-config", "-n", "gc.batch-keys", "-v", "77")))
         .isEqualTo("success\n");
     assertThat(node.config.current().gc().batchKeys()).isEqualTo(77);
-    Ctl refused = Ctl.run(atHost("modify-tikv-config", "-n", "gc.batch-keys", "-v", "none"));
-    assertThat(refused.code()).isEqualTo(1);
-    assertThat(refused.err())
+    Ctl rejected = Ctl.run(withHost("modify-tikv-config", "-n", "gc.batch-keys", "-v", "none"));
+    assertThat(rejected.code()).isEqualTo(1);
+    assertThat(rejected.err())
         .startsWith("rutile: " + node.store.address())
         .contains("gc.batch-keys");
   }
 
   @Test
   void consistencyCheckFailsIfNothingWasCompared() {
-    Ctl check = Ctl.run(atHost("consistency-check", "-r", Long.toString(region)));
+    Ctl check = Ctl.run(withHost("consistency-check", "-r", Long.toString(region)));
     assertThat(check.code()).isEqualTo(1);
     assertThat(check.err()).contains("nothing was compared: the region has only one replica");
   }
@@ -183,7 +184,7 @@ class TikvCtlOnlineTest {
   @Test
   void splitRegionFindsTheLeaderThroughPd() {
     String[] split = {"split-region", "-r", Long.toString(region), "-k", "m"};
-    assertThat(Ctl.done(with("--pd", node.pd.clientUrl(), split)))
+    assertThat(Ctl.runOk(withFlag("--pd", node.pd.clientUrl(), split)))
         .matches("split region " + region + " success, regions: \\d+, \\d+\n");
     assertThat(Ctl.run(split).code()).as("--pd is needed").isEqualTo(2);
   }

@@ -68,18 +68,18 @@ class TlsClusterTest {
   @TempDir Path directory;
 
   private final ConcurrentLinkedQueue<String> fatal = new ConcurrentLinkedQueue<>();
-  private final List<AutoCloseable> opened = new ArrayList<>();
+  private final List<AutoCloseable> resources = new ArrayList<>();
   private final List<String> peerUrls = new ArrayList<>();
 
   @AfterEach
   void stop() throws Exception {
-    for (AutoCloseable each : opened.reversed()) {
-      each.close();
+    for (AutoCloseable resource : resources.reversed()) {
+      resource.close();
     }
   }
 
-  private <T extends AutoCloseable> T opened(T resource) {
-    opened.add(resource);
+  private <T extends AutoCloseable> T register(T resource) {
+    resources.add(resource);
     return resource;
   }
 
@@ -90,7 +90,7 @@ class TlsClusterTest {
     List<PdServer> members = startPd(files);
     StoreNode first = startStore("first", members.getFirst(), files);
     GrpcPdClient pd =
-        opened(
+        register(
             GrpcPdClient.connect(
                 channels(files),
                 members.stream().map(PdServer::clientUrl).toList(),
@@ -112,14 +112,14 @@ class TlsClusterTest {
       assertThat(reader.get(ByteString.copyFromUtf8("txn-key"), committed).toStringUtf8())
           .isEqualTo("txn-value");
     }
-    everyMemberShowsTheStore(members, first, files);
+    checkEveryMemberShowsTheStore(members, first, files);
     assertThat(members).allMatch(PdServer::isPublished);
     assertThat(fatal).isEmpty();
-    strangersAreRefused(files, first.address());
+    checkOtherCasAreRejected(files, first.address());
   }
 
   /** The dashboard works on every member. The member queries the store on the browser's behalf. */
-  private static void everyMemberShowsTheStore(
+  private static void checkEveryMemberShowsTheStore(
       List<PdServer> members, StoreNode store, TlsFiles files) throws Exception {
     try (TlsIdentity identity = TlsIdentity.load(files);
         HttpClient browser =
@@ -136,29 +136,29 @@ class TlsClusterTest {
   }
 
   /** The handshake must fail if either the client's or the server's CA is not trusted. */
-  private void strangersAreRefused(TlsFiles files, String storeAddress) throws Exception {
-    TlsFiles strange = Certificates.create(directory.resolve("strangers")).issue("node", "node");
-    TlsFiles impostor =
-        new TlsFiles(files.ca(), strange.cert(), strange.key(), files.allowedNames());
-    TlsFiles distrustful =
-        new TlsFiles(strange.ca(), files.cert(), files.key(), files.allowedNames());
-    for (TlsFiles stranger : List.of(impostor, distrustful)) {
-      ChannelPool channels = channels(stranger);
+  private void checkOtherCasAreRejected(TlsFiles files, String storeAddress) throws Exception {
+    TlsFiles otherCa = Certificates.create(directory.resolve("strangers")).issue("node", "node");
+    TlsFiles untrustedClient =
+        new TlsFiles(files.ca(), otherCa.cert(), otherCa.key(), files.allowedNames());
+    TlsFiles untrustedServer =
+        new TlsFiles(otherCa.ca(), files.cert(), files.key(), files.allowedNames());
+    for (TlsFiles mismatched : List.of(untrustedClient, untrustedServer)) {
+      ChannelPool channels = channels(mismatched);
       assertThat(
               status(() ->
                   TikvGrpc.newBlockingStub(channels.channel(storeAddress))
                       .withDeadlineAfter(20, TimeUnit.SECONDS)
                       .rawGet(RawGetRequest.getDefaultInstance())))
           .isEqualTo(Status.Code.UNAVAILABLE);
-      assertThat(status(() -> members(channels, peerUrls.getFirst())))
+      assertThat(status(() -> getMembers(channels, peerUrls.getFirst())))
           .isEqualTo(Status.Code.UNAVAILABLE);
     }
-    assertThat(status(() -> members(channels(files), peerUrls.getFirst())))
+    assertThat(status(() -> getMembers(channels(files), peerUrls.getFirst())))
         .as("a client with a trusted certificate gets a response")
         .isNotEqualTo(Status.Code.UNAVAILABLE);
   }
 
-  private static void members(ChannelPool channels, String url) {
+  private static void getMembers(ChannelPool channels, String url) {
     PDGrpc.newBlockingStub(channels.channel(url))
         .withDeadlineAfter(20, TimeUnit.SECONDS)
         .getMembers(GetMembersRequest.getDefaultInstance());
@@ -174,8 +174,8 @@ class TlsClusterTest {
   }
 
   private ChannelPool channels(TlsFiles files) {
-    TlsIdentity identity = opened(TlsIdentity.load(files));
-    return opened(new ChannelPool(ChannelOptions.DEFAULT.withTls(identity.clientContext())));
+    TlsIdentity identity = register(TlsIdentity.load(files));
+    return register(new ChannelPool(ChannelOptions.DEFAULT.withTls(identity.clientContext())));
   }
 
   private static TiConfiguration officialClient(PdServer pd, TlsFiles files) {
@@ -224,14 +224,14 @@ class TlsClusterTest {
               Optional.of(files),
               0,
               PdConfig.DEFAULT);
-      members.add(opened(PdServer.start(config)));
+      members.add(register(PdServer.start(config)));
     }
     PdServer.awaitGroup(members);
     return members;
   }
 
   private StoreNode startStore(String name, PdServer pd, TlsFiles files) {
-    Map<String, String> items =
+    Map<String, String> settings =
         Map.of(
             "security.ca-path",
             files.ca().toString(),
@@ -245,9 +245,9 @@ class TlsClusterTest {
             "200ms",
             "raftstore.pd-store-heartbeat-tick-interval",
             "500ms");
-    return opened(
+    return register(
         StoreNode.start(
-            OneNode.storeConfig(pd, directory.resolve(name), items),
+            OneNode.storeConfig(pd, directory.resolve(name), settings),
             (reason, cause) -> fatal.add(reason + ": " + cause)));
   }
 

@@ -102,10 +102,10 @@ class TlsTest {
       assertThat(http(client, pdAddress(), "/pd/api/v1/version")).startsWith("HTTP/1.1 200");
       assertThat(pdCtl("--cacert", "--cert", "--key")).isZero();
       assertThat(pdCtl("--cacert")).as("all three belong together").isEqualTo(2);
-      toolsAuthenticate();
-      applicationsAuthenticate();
-      strangersAndPlainTextAreRefused();
-      aBrokenFileIsNamed();
+      checkToolsAuthenticate();
+      checkApplicationsAuthenticate();
+      checkUnknownNamesAndPlaintextAreRejected();
+      checkErrorNamesAnInvalidFile();
 
       String before = serial(node.store.address());
       certificates.issueInto("node", "node");
@@ -115,25 +115,25 @@ class TlsTest {
       kv.put("key".getBytes(UTF_8), "later".getBytes(UTF_8));
       assertThat(kv.get("key".getBytes(UTF_8)).orElseThrow()).asString().isEqualTo("later");
     }
-    assertThat(node.fatal).isEmpty();
+    assertThat(node.fatalErrors).isEmpty();
   }
 
   /** The exit code of {@code pd-ctl} when given these TLS flags. */
   private int pdCtl(String... options) {
     TlsFiles files = client.files();
-    Map<String, Path> given =
+    Map<String, Path> pathByFlag =
         Map.of("--cacert", files.ca(), "--cert", files.cert(), "--key", files.key());
     List<String> arguments = new ArrayList<>(List.of("-u", pdAddress(), "member"));
     for (String option : options) {
-      arguments.addAll(List.of(option, String.valueOf(given.get(option))));
+      arguments.addAll(List.of(option, String.valueOf(pathByFlag.get(option))));
     }
     return new CommandLine(new PdCtlCommand()).execute(arguments.toArray(String[]::new));
   }
 
-  private void toolsAuthenticate() throws Exception {
+  private void checkToolsAuthenticate() throws Exception {
     TlsFiles tool = certificates.issue("client");
     assertThat(
-            Ctl.done(
+            Ctl.runOk(
                 "--host",
                 node.store.address(),
                 "--ca-path",
@@ -146,7 +146,7 @@ class TlsTest {
         .startsWith("store id: ");
   }
 
-  private void applicationsAuthenticate() throws Exception {
+  private void checkApplicationsAuthenticate() throws Exception {
     try (Rutile db = connect(client.files())) {
       assertThat(db.raw().get(Bytes.of("key"))).contains(Bytes.of("value"));
     }
@@ -159,12 +159,12 @@ class TlsTest {
         node.pd.clientUrl(), ClientOptions.DEFAULT.withTls(files.ca(), files.cert(), files.key()));
   }
 
-  private void strangersAndPlainTextAreRefused() throws Exception {
+  private void checkUnknownNamesAndPlaintextAreRejected() throws Exception {
     try (TlsIdentity stranger = TlsIdentity.load(certificates.issue("stranger"));
-        ChannelPool strange =
+        ChannelPool strangerChannels =
             new ChannelPool(ChannelOptions.DEFAULT.withTls(stranger.clientContext()));
         ChannelPool plain = new ChannelPool(ChannelOptions.DEFAULT)) {
-      assertThat(status(strange)).isEqualTo(Status.Code.PERMISSION_DENIED);
+      assertThat(status(strangerChannels)).isEqualTo(Status.Code.PERMISSION_DENIED);
       assertThat(status(plain)).isEqualTo(Status.Code.UNAVAILABLE);
       String status = node.store.statusAddress();
       assertThat(http(stranger, status, "/region/2")).startsWith("HTTP/1.1 403");
@@ -173,7 +173,7 @@ class TlsTest {
     }
   }
 
-  private void aBrokenFileIsNamed() throws Exception {
+  private void checkErrorNamesAnInvalidFile() throws Exception {
     Path broken = Files.writeString(directory.resolve("broken.pem"), "not a certificate");
     TlsFiles files =
         new TlsFiles(nodeFiles.ca(), broken, nodeFiles.key(), nodeFiles.allowedNames());
@@ -225,9 +225,9 @@ class TlsTest {
   /** The serial number of the certificate that a server presents to a new connection. */
   private String serial(String address) {
     try (SSLSocket socket = connect(client, address)) {
-      X509Certificate shown = (X509Certificate) socket.getSession().getPeerCertificates()[0];
+      X509Certificate certificate = (X509Certificate) socket.getSession().getPeerCertificates()[0];
 
-      return shown.getSerialNumber().toString();
+      return certificate.getSerialNumber().toString();
     } catch (Exception e) {
       throw new IllegalStateException(e);
     }

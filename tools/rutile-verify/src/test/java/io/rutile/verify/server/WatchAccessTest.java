@@ -31,11 +31,11 @@ class WatchAccessTest {
     try (SecuredCluster cluster = new SecuredCluster(directory)) {
       String anyPort = "https://127.0.0.1:0";
       PdServer pd =
-          cluster.opened(PdServer.start(cluster.member("pd", anyPort, anyPort, List.of())));
+          cluster.register(PdServer.start(cluster.member("pd", anyPort, anyPort, List.of())));
       StoreNode store =
           cluster.startStore(
               "store", pd, Map.of("storage.api-version", "2", "storage.enable-ttl", "true"));
-      cluster.change(
+      cluster.changePolicy(
           pd,
           "grant pd cluster",
           "grant tikv cluster",
@@ -45,7 +45,7 @@ class WatchAccessTest {
       cluster.awaitPolicy(pd, store.address());
       TlsFiles files = cluster.as("alice").identity().files();
       Rutile db =
-          cluster.opened(
+          cluster.register(
               Rutile.connect(
                   pd.clientUrl(),
                   ClientOptions.DEFAULT

@@ -45,7 +45,7 @@ class Soak {
   private static final double MAX_PD_DISK_MIB = 16;
 
   private static final ServerJvm JVM =
-      ServerJvm.shipped("256m").with("-XX:NativeMemoryTracking=summary");
+      ServerJvm.production("256m").with("-XX:NativeMemoryTracking=summary");
 
   // Sizes and timers are so small that all background work cycles within minutes.
   private static final String PD_CONFIG =
@@ -86,7 +86,7 @@ class Soak {
   private static final String OPERATIONS = "operations";
   private static final String REGIONS = "regions";
 
-  private final SoftAssertions verdict = new SoftAssertions();
+  private final SoftAssertions softly = new SoftAssertions();
 
   @Test
   @Timeout(value = 31, unit = TimeUnit.DAYS)
@@ -98,15 +98,15 @@ class Soak {
       try (Connections connections = connect(cluster);
           SteadyLoad load = new SteadyLoad(connections)) {
         load.start();
-        judge(watch(directory, cluster, connections, load), cluster.servers());
+        checkGrowth(collectSamples(directory, cluster, connections, load), cluster.servers());
         load.finish();
-        verdict
+        softly
             .assertThat(load.failures())
             .as("failed operations")
             .isLessThan(load.operations() / 100);
       }
     }
-    verdict.assertAll();
+    softly.assertAll();
   }
 
   private static Connections connect(ClusterProcesses cluster) {
@@ -124,7 +124,7 @@ class Soak {
         ClientOptions.DEFAULT.withKeyspace("DEFAULT"));
   }
 
-  private static Samples watch(
+  private static Samples collectSamples(
       Path directory, ClusterProcesses cluster, Connections connections, SteadyLoad load)
       throws IOException, InterruptedException {
     Samples samples = new Samples(directory.resolve("samples.tsv"), DURATION);
@@ -156,9 +156,9 @@ class Soak {
     return samples;
   }
 
-  private void judge(Samples samples, List<ServerProcess> servers) {
+  private void checkGrowth(Samples samples, List<ServerProcess> servers) {
     IntToDoubleFunction rate = quarter -> samples.rate(DRIVER, OPERATIONS, quarter);
-    verdict
+    softly
         .assertThat(report("operations per second", rate))
         .as("change in throughput")
         .isBetween(0.95, 1.05);
@@ -168,48 +168,51 @@ class Soak {
             "driver CPU ms per operation",
             quarter ->
                 samples.rate(DRIVER, ServerProbe.CPU, quarter) / rate.applyAsDouble(quarter));
-    limit(REGIONS, quarter -> samples.mean("pd", REGIONS, quarter));
+    checkGrowthLimit(REGIONS, quarter -> samples.mean("pd", REGIONS, quarter));
     for (ServerProcess server : servers) {
       String name = server.name;
-      limit(
+      checkGrowthLimit(
           name + " CPU ms per operation",
           quarter -> samples.rate(name, ServerProbe.CPU, quarter) / rate.applyAsDouble(quarter));
       for (String gauge : ServerProbe.GAUGES) {
-        limit(name + " " + gauge, quarter -> samples.mean(name, gauge, quarter));
+        checkGrowthLimit(name + " " + gauge, quarter -> samples.mean(name, gauge, quarter));
       }
     }
     List<String> stores = servers.stream().skip(1).map(server -> server.name).toList();
     for (String store : stores) {
-      limit(
+      checkGrowthLimit(
           store + " " + ServerProbe.DISK,
           quarter -> samples.mean(store, ServerProbe.DISK, quarter));
     }
     IntToDoubleFunction pdDisk = quarter -> samples.mean("pd", ServerProbe.DISK, quarter);
     var _ = report("pd " + ServerProbe.DISK, pdDisk);
-    verdict.assertThat(pdDisk.applyAsDouble(4)).as("PD's disk use").isLessThan(MAX_PD_DISK_MIB);
+    softly.assertThat(pdDisk.applyAsDouble(4)).as("PD's disk use").isLessThan(MAX_PD_DISK_MIB);
     for (String cycle : ServerProbe.CYCLES.keySet()) {
       IntToDoubleFunction perMinute =
           quarter ->
               60 * stores.stream().mapToDouble(store -> samples.rate(store, cycle, quarter)).sum();
       var _ = report(cycle + " per minute", perMinute);
-      verdict
+      softly
           .assertThat(perMinute.applyAsDouble(4))
           .as("%s in the last quarter", cycle)
           .isPositive();
     }
   }
 
-  private void limit(String what, IntToDoubleFunction byQuarter) {
-    verdict.assertThat(report(what, byQuarter)).as("growth of %s", what).isBetween(0.0, MAX_GROWTH);
+  private void checkGrowthLimit(String label, IntToDoubleFunction byQuarter) {
+    softly
+        .assertThat(report(label, byQuarter))
+        .as("growth of %s", label)
+        .isBetween(0.0, MAX_GROWTH);
   }
 
   /** Prints the last three quarters, and returns the ratio of the last to the second. */
-  private static double report(String what, IntToDoubleFunction byQuarter) {
+  private static double report(String label, IntToDoubleFunction byQuarter) {
     double second = byQuarter.applyAsDouble(2);
     double last = byQuarter.applyAsDouble(4);
     System.out.printf(
         "%-32s %10.2f %10.2f %10.2f %+6.0f%%%n",
-        what, second, byQuarter.applyAsDouble(3), last, 100 * (last / second - 1));
+        label, second, byQuarter.applyAsDouble(3), last, 100 * (last / second - 1));
     return last / second;
   }
 }

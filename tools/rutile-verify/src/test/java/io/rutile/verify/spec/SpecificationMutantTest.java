@@ -124,9 +124,9 @@ class SpecificationMutantTest {
       }
       for (String rule : names) {
         rules++;
-        String broken = withoutRule(module, rule);
-        System.out.printf("%s without \"%s\": %s%n", module, rule, broken);
-        if (broken == null) {
+        String violation = withoutRule(module, rule);
+        System.out.printf("%s without \"%s\": %s%n", module, rule, violation);
+        if (violation == null) {
           unneeded.add(module + ": " + rule);
         }
       }
@@ -147,7 +147,7 @@ class SpecificationMutantTest {
     assertThat(rules.results().map(rule -> rule.group(1)))
         .isNotEmpty()
         .allSatisfy(rule ->
-            assertThat(Tlc.checkWithout(rule, "LeaderLease", settings).broken())
+            assertThat(Tlc.checkWithout(rule, "LeaderLease", settings).violation())
                 .as("without \"%s\"", rule)
                 .contains("LeaseMeansNewest"));
   }
@@ -160,9 +160,9 @@ class SpecificationMutantTest {
     for (String model : List.of("", "Rivals", "Night")) {
       String settings = module + model + ".cfg";
       if (Files.exists(Tlc.SPECS.resolve(settings))) {
-        String broken = Tlc.checkWithout(rule, module, settings).broken();
-        if (broken != null) {
-          return broken;
+        String violation = Tlc.checkWithout(rule, module, settings).violation();
+        if (violation != null) {
+          return violation;
         }
       }
     }

@@ -88,6 +88,6 @@ class SpecificationTest {
     System.out.printf(
         "RESULT %s distinct_states=%d depth=%d seconds=%.1f%n",
         settings.replace(".cfg", ""), result.distinct(), result.depth(), result.seconds());
-    assertThat(result.broken()).as("%s: %s", settings, result.output()).isNull();
+    assertThat(result.violation()).as("%s: %s", settings, result.output()).isNull();
   }
 }

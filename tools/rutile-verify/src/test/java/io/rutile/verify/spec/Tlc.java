@@ -27,21 +27,22 @@ final class Tlc {
   private static final Pattern COUNTS =
       Pattern.compile("(\\d+) states generated, (\\d+) distinct states found");
   private static final Pattern DEPTH = Pattern.compile("state graph search is (\\d+)\\.");
-  private static final Pattern BROKEN =
+  private static final Pattern VIOLATION =
       Pattern.compile(
           "Error: ((?:Invariant|Action property|Temporal propert|Deadlock|Evaluating inv).*)");
-  private static final Pattern PLACE = Pattern.compile("/\\\\ (run|step) = (\\d+)");
+  private static final Pattern TRACE_POSITION = Pattern.compile("/\\\\ (run|step) = (\\d+)");
 
   /**
    * The result of a TLC run.
    *
-   * @param broken the violated property, or null
+   * @param violation the violated property, or null
    * @param output everything that TLC printed
    */
-  record Result(long distinct, int depth, double seconds, @Nullable String broken, String output) {
+  record Result(
+      long distinct, int depth, double seconds, @Nullable String violation, String output) {
     /** The value of a variable in the last state that was printed. */
-    int last(String variable) {
-      Matcher matcher = PLACE.matcher(output);
+    int lastValue(String variable) {
+      Matcher matcher = TRACE_POSITION.matcher(output);
       int found = 0;
       while (matcher.find()) {
         found = matcher.group(1).equals(variable) ? Integer.parseInt(matcher.group(2)) : found;
@@ -76,19 +77,19 @@ final class Tlc {
   }
 
   /** Describes where a trace diverges from the specification; empty if none does. */
-  static String refusal(Result result, List<Trace> traces) {
-    if (result.broken() == null) {
+  static String describeDivergence(Result result, List<Trace> traces) {
+    if (result.violation() == null) {
       return "";
     }
-    int run = result.last("run");
-    int at = result.last("step");
+    int run = result.lastValue("run");
+    int step = result.lastValue("step");
     Trace trace = traces.get(run - 1);
     List<String> steps = new ArrayList<>();
-    for (int i = Math.max(1, at - 10); i <= Math.min(at, trace.size()); i++) {
+    for (int i = Math.max(1, step - 10); i <= Math.min(step, trace.size()); i++) {
       steps.add(i + ": " + trace.describe(i));
     }
     return "%s in trace %d at step %d:%n%s"
-        .formatted(result.broken(), run, at, String.join("\n", steps));
+        .formatted(result.violation(), run, step, String.join("\n", steps));
   }
 
   private static Result run(String module, String settings, Map<String, String> files) {
@@ -159,8 +160,8 @@ final class Tlc {
   }
 
   private static Result result(String output, double seconds) {
-    Matcher broken = BROKEN.matcher(output);
-    boolean found = broken.find();
+    Matcher matcher = VIOLATION.matcher(output);
+    boolean found = matcher.find();
     Matcher counts = COUNTS.matcher(output);
     Matcher depth = DEPTH.matcher(output);
     boolean ended = found || output.contains("Model checking completed. No error has been found.");
@@ -173,7 +174,7 @@ final class Tlc {
         distinct,
         depth.find() ? Integer.parseInt(depth.group(1)) : 0,
         seconds,
-        found ? broken.group(1) : null,
+        found ? matcher.group(1) : null,
         output);
   }
 

@@ -1,7 +1,7 @@
 package io.rutile.verify.spec;
 
-import static io.rutile.base.mutant.Mutations.insteadOfCall;
 import static io.rutile.base.mutant.Mutations.replaceBody;
+import static io.rutile.base.mutant.Mutations.replaceCall;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.mutant.Mutant;
@@ -50,29 +50,31 @@ class TraceTest {
 
   @Test
   void transactionTracesConformToPercolator() {
-    accepted("PercolatorTrace", traces(1, 16, TraceTest::transactions));
+    assertAccepted("PercolatorTrace", traces(1, 16, TraceTest::transactions));
   }
 
   @Test
   void timestampTracesConformToLeaderLease() {
-    accepted("LeaderLeaseTrace", traces(1, 3, seed -> MetaSteps.run(seed, directory)));
+    assertAccepted("LeaderLeaseTrace", traces(1, 3, seed -> MetaSteps.run(seed, directory)));
   }
 
   @Test
   void regionTracesConformToRegionMergeAndResolvedTs() {
-    cluster(1, 1);
+    validateClusterTraces(1, 1);
   }
 
   @Test
   @Tag("night")
   void tracesOfManySeedsConform() {
     inBatches(
-        25, (from, to) -> accepted("PercolatorTrace", traces(from, to, TraceTest::transactions)));
+        25,
+        (from, to) -> assertAccepted("PercolatorTrace", traces(from, to, TraceTest::transactions)));
     inBatches(
         20,
         (from, to) ->
-            accepted("LeaderLeaseTrace", traces(from, to, seed -> MetaSteps.run(seed, directory))));
-    inBatches(5, TraceTest::cluster);
+            assertAccepted(
+                "LeaderLeaseTrace", traces(from, to, seed -> MetaSteps.run(seed, directory))));
+    inBatches(5, TraceTest::validateClusterTraces);
   }
 
   /**
@@ -82,23 +84,23 @@ class TraceTest {
   @Test
   @Tag("night")
   void tracesOfRareScenariosConform() {
-    accepted("PercolatorTrace", List.of(transactions(167), transactions(294)));
+    assertAccepted("PercolatorTrace", List.of(transactions(167), transactions(294)));
   }
 
   /** Checks ranges of seeds for a third of the nightly time, and at least one range. */
   private static void inBatches(int size, BiConsumer<Long, Long> check) {
     Duration time = Duration.ofSeconds(Long.getLong("rutile.night.seconds", 1_800)).dividedBy(3);
-    long began = System.nanoTime();
+    long startNanos = System.nanoTime();
     long from = 100 + FirstSeed.get();
     do {
       check.accept(from, from + size - 1);
       from += size;
-    } while (System.nanoTime() - began < time.toNanos());
+    } while (System.nanoTime() - startNanos < time.toNanos());
   }
 
   @Test
   @Tag("night")
-  void aReadThatDoesNotRaiseMaxTsIsRefused() throws ReflectiveOperationException {
+  void aReadThatDoesNotRaiseMaxTsIsRejected() throws ReflectiveOperationException {
     Mutant fault =
         TxnMutants.all().stream()
             .filter(mutant -> mutant.name().equals("reads do not raise max_ts"))
@@ -114,18 +116,18 @@ class TraceTest {
       run.invoke(null, seed, TRANSACTIONS, trace);
       traces.add(trace);
     }
-    refused("PercolatorTrace", traces);
+    assertRejected("PercolatorTrace", traces);
   }
 
   @Test
   @Tag("night")
-  void aLeaderWithoutLeaseIsRefused() {
-    refused("LeaderLeaseTrace", List.of(MetaSteps.withoutLeases(directory)));
+  void aLeaderWithoutLeaseIsRejected() {
+    assertRejected("LeaderLeaseTrace", List.of(MetaSteps.withoutLeases(directory)));
   }
 
   @Test
   @Tag("night")
-  void aPrematureMergeRollbackIsRefused() throws ReflectiveOperationException {
+  void aPrematureMergeRollbackIsRejected() throws ReflectiveOperationException {
     ClassDesc targetState = ClassDesc.of("io.rutile.store.peer.admin.MergeSource$TargetState");
     Mutant fault =
         new Mutant(
@@ -133,27 +135,27 @@ class TraceTest {
             "io.rutile.store.peer.admin.MergeSource",
             "targetState",
             replaceBody(code -> code.getstatic(targetState, "CHANGED", targetState).areturn()));
-    refused("RegionMergeTrace", clusterWith(fault, "merges"));
+    assertRejected("RegionMergeTrace", clusterTracesWith(fault, "merges"));
   }
 
   @Test
   @Tag("night")
-  void aSafeTimestampAboveOpenLocksIsRefused() throws ReflectiveOperationException {
+  void aResolvedTsAboveOpenLocksIsRejected() throws ReflectiveOperationException {
     ClassDesc optional = ClassDesc.of("java.util.OptionalLong");
     Mutant fault =
         new Mutant(
             "open locks do not count",
             "io.rutile.txn.resolvedts.RegionResolver",
             "resolve",
-            insteadOfCall(
+            replaceCall(
                 "OpenLocks",
                 "oldest",
                 code -> code.pop().invokestatic(optional, "empty", MethodTypeDesc.of(optional))));
-    refused("ResolvedTsTrace", clusterWith(fault, "keys"));
+    assertRejected("ResolvedTsTrace", clusterTracesWith(fault, "keys"));
   }
 
   /** Traces of a few cluster runs with a mutant, which may violate other invariants too. */
-  private static List<Trace> clusterWith(Mutant fault, String which)
+  private static List<Trace> clusterTracesWith(Mutant fault, String accessor)
       throws ReflectiveOperationException {
     MutantLoader loader = new MutantLoader(fault, CLUSTER);
     Class<?> steps = loader.loadClass(ClusterSteps.class.getName());
@@ -161,13 +163,13 @@ class TraceTest {
         loader.loadClass(ClusterSim.class.getName()).getMethod("run", long.class, int.class, steps);
     List<Trace> traces = new ArrayList<>();
     for (long seed = 1; seed <= 3; seed++) {
-      Object noted = steps.getConstructor().newInstance();
+      Object recorder = steps.getConstructor().newInstance();
       try {
-        run.invoke(null, seed, FAULT_SECONDS, noted);
-      } catch (InvocationTargetException broken) {
-        System.out.printf("seed %d: %s%n", seed, broken.getCause());
+        run.invoke(null, seed, FAULT_SECONDS, recorder);
+      } catch (InvocationTargetException e) {
+        System.out.printf("seed %d: %s%n", seed, e.getCause());
       }
-      for (Object trace : (List<?>) steps.getMethod(which).invoke(noted)) {
+      for (Object trace : (List<?>) steps.getMethod(accessor).invoke(recorder)) {
         traces.add((Trace) trace);
       }
     }
@@ -183,7 +185,7 @@ class TraceTest {
   /**
    * Validates the cluster traces of these seeds. Runs a few more seeds if none of them has a merge.
    */
-  private static void cluster(long from, long to) {
+  private static void validateClusterTraces(long from, long to) {
     List<Trace> merges = new ArrayList<>();
     List<Trace> keys = new ArrayList<>();
     for (long seed = from; seed <= to || (merges.isEmpty() && seed <= to + 10); seed++) {
@@ -192,26 +194,26 @@ class TraceTest {
       merges.addAll(steps.merges());
       keys.addAll(steps.keys());
     }
-    accepted("RegionMergeTrace", merges);
-    accepted("ResolvedTsTrace", keys);
+    assertAccepted("RegionMergeTrace", merges);
+    assertAccepted("ResolvedTsTrace", keys);
   }
 
   private static List<Trace> traces(long from, long to, LongFunction<Trace> simulation) {
     return LongStream.rangeClosed(from, to).mapToObj(simulation).toList();
   }
 
-  private static void accepted(String module, List<Trace> traces) {
+  private static void assertAccepted(String module, List<Trace> traces) {
     assertThat(traces).isNotEmpty();
     Tlc.Result result = Tlc.validate(module, traces);
     System.out.printf(
         "RESULT %s traces=%d steps=%d seconds=%.1f%n",
         module, traces.size(), traces.stream().mapToInt(Trace::size).sum(), result.seconds());
-    assertThat(Tlc.refusal(result, traces)).isEmpty();
+    assertThat(Tlc.describeDivergence(result, traces)).isEmpty();
   }
 
-  private static void refused(String module, List<Trace> traces) {
-    String refusal = Tlc.refusal(Tlc.validate(module, traces), traces);
-    System.out.printf("RESULT %s planted fault refused: %s%n", module, refusal);
-    assertThat(refusal).isNotEmpty();
+  private static void assertRejected(String module, List<Trace> traces) {
+    String divergence = Tlc.describeDivergence(Tlc.validate(module, traces), traces);
+    System.out.printf("RESULT %s planted fault refused: %s%n", module, divergence);
+    assertThat(divergence).isNotEmpty();
   }
 }

@@ -160,7 +160,7 @@ enum Setting {
 
   static ServerJvm jvm(Set<Setting> drawn) {
     String heap = drawn.contains(SMALL_HEAP) ? "160m" : "384m";
-    return (drawn.contains(CHEAP_JVM) ? ServerJvm.cheap(heap) : ServerJvm.shipped(heap))
+    return (drawn.contains(CHEAP_JVM) ? ServerJvm.lightweight(heap) : ServerJvm.production(heap))
         .with("-XX:ActiveProcessorCount=" + (drawn.contains(MANY_CORES) ? 32 : 2));
   }
 }

@@ -149,11 +149,11 @@ final class Workloads implements AutoCloseable {
     RegisterWorkload registers = new RegisterWorkload(bed.connections(), "register", clients);
     registers.start(bed.plan().seed());
     return Workload.of(
-        registers::answered,
+        registers::callCount,
         () -> {
           RegisterWorkload.Result result = registers.end();
           assertThat(result.verdict())
-              .as("%s", result.culprit())
+              .as("%s", result.failedHistory())
               .isEqualTo(LinearizabilityChecker.Verdict.LINEARIZABLE);
         });
   }
@@ -161,7 +161,7 @@ final class Workloads implements AutoCloseable {
   private Workload bank() {
     BankWorkload bank = new BankWorkload(bed.connections(), "bank", clients);
     bank.start(bed.plan().seed());
-    return Workload.of(bank::moves, () -> assertThat(bank.end().wrong()).isEmpty());
+    return Workload.of(bank::transfers, () -> assertThat(bank.end().violations()).isEmpty());
   }
 
   private Workload lists() {

@@ -23,30 +23,30 @@ class TxnMutantTest {
 
   @Test
   void everyMutantIsCaught() throws ReflectiveOperationException {
-    hunt("TxnMutants", 0, 60);
+    runAgainstMutants("TxnMutants", 0, 60);
   }
 
   /** Measures how many mutants the simulator detects by itself. */
   @Test
   void theSimulatorRunsAgainstEveryMutant() throws ReflectiveOperationException {
-    hunt("TxnMutantsNight", Nightly.rounds(20, 500), 500);
+    runAgainstMutants("TxnMutantsNight", Nightly.rounds(20, 500), 500);
   }
 
   /**
    * Runs the scripts and the simulator against every mutant.
    *
    * @param seeds the number of simulator seeds for a mutant that the scripts have detected
-   * @param seedsAlone the number of simulator seeds for a mutant that the scripts have missed
+   * @param seedsIfMissed the number of simulator seeds for a mutant that the scripts have missed
    */
-  private static void hunt(String name, int seeds, int seedsAlone)
+  private static void runAgainstMutants(String name, int seeds, int seedsIfMissed)
       throws ReflectiveOperationException {
     List<String> survivors = new ArrayList<>();
     int byScripts = 0;
     int byModel = 0;
     for (Mutant mutant : TxnMutants.all()) {
       MutantLoader loader = new MutantLoader(mutant, UNDER_TEST);
-      String script = scripts(loader);
-      String seed = model(loader, script.isEmpty() ? seedsAlone : seeds);
+      String script = runScripts(loader);
+      String seed = runSimulator(loader, script.isEmpty() ? seedsIfMissed : seeds);
       System.out.printf("mutant %-56s model: %s%n", mutant, seed == null ? "-" : seed);
       System.out.printf("%64sscripts: %s%n", "", script.isEmpty() ? "-" : script);
       byScripts += script.isEmpty() ? 0 : 1;
@@ -62,19 +62,19 @@ class TxnMutantTest {
     assertThat(survivors).as("surviving mutants").isEmpty();
   }
 
-  private static String scripts(MutantLoader loader) throws ReflectiveOperationException {
+  private static String runScripts(MutantLoader loader) throws ReflectiveOperationException {
     Class<?> scripts = loader.loadClass(GoldenScripts.class.getName());
     try {
       return (String) scripts.getMethod("firstDifference").invoke(null);
-    } catch (InvocationTargetException broken) {
-      return String.valueOf(broken.getCause());
+    } catch (InvocationTargetException e) {
+      return String.valueOf(e.getCause());
     }
   }
 
   /**
    * Runs seeds until one has a violation, and returns its description, or null if there is none.
    */
-  private static @Nullable String model(MutantLoader loader, int seeds)
+  private static @Nullable String runSimulator(MutantLoader loader, int seeds)
       throws ReflectiveOperationException {
     Class<?> sim = loader.loadClass(TxnSim.class.getName());
     Method run = sim.getMethod("run", long.class, int.class);

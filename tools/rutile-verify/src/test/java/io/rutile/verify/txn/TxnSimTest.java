@@ -17,18 +17,18 @@ import org.junit.jupiter.api.Test;
 @DrawsThresholds
 class TxnSimTest {
   private static final int TRANSACTIONS = 12;
-  private static final int FEW = 100;
-  private static final int MANY = 300;
+  private static final int QUICK_SEEDS = 100;
+  private static final int NIGHTLY_SEEDS = 300;
 
   @Test
   void invariantsHoldForTheFirstSeeds() {
-    run("TxnModel", SeedRange.of(FEW));
+    run("TxnModel", SeedRange.of(QUICK_SEEDS));
   }
 
   @Test
   @Tag("night")
   void invariantsHoldForManySeeds() {
-    run("TxnModelNight", SeedRange.nightly(MANY, Duration.ofMinutes(10)));
+    run("TxnModelNight", SeedRange.nightly(NIGHTLY_SEEDS, Duration.ofMinutes(10)));
   }
 
   @Test
@@ -42,12 +42,12 @@ class TxnSimTest {
   }
 
   private static void run(String name, SeedRange seeds) {
-    Long only = Long.getLong("rutile.seed");
-    if (only != null) {
-      Thresholds.draw(only);
-      TxnSim.Result result = TxnSim.run(only, TRANSACTIONS, System.out::println);
+    Long replaySeed = Long.getLong("rutile.seed");
+    if (replaySeed != null) {
+      Thresholds.draw(replaySeed);
+      TxnSim.Result result = TxnSim.run(replaySeed, TRANSACTIONS, System.out::println);
       System.out.println(result);
-      assertThat(result.violations()).as("seed %d", only).isEmpty();
+      assertThat(result.violations()).as("seed %d", replaySeed).isEmpty();
       return;
     }
     Totals totals = new Totals();
@@ -58,9 +58,9 @@ class TxnSimTest {
           assertThat(result.violations()).isEmpty();
           totals.add(result);
         },
-        () -> totals.leastFrequent() > 0);
+        () -> totals.rarestEventCount() > 0);
     System.out.printf("RESULT %s %s violations=0%n", name, totals);
-    assertThat(totals.leastFrequent()).as("each kind of event occurred").isPositive();
+    assertThat(totals.rarestEventCount()).as("each kind of event occurred").isPositive();
   }
 
   private static final class Totals {
@@ -104,7 +104,7 @@ class TxnSimTest {
       collected += result.collected();
     }
 
-    long leastFrequent() {
+    long rarestEventCount() {
       long[] counts = {
         txns,
         reads,

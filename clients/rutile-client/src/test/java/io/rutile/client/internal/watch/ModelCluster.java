@@ -46,7 +46,7 @@ final class ModelCluster implements Feeds {
 
   private final SplittableRandom random;
   private final List<Region> regions = new ArrayList<>();
-  private final List<List<Region>> formerRegions = new ArrayList<>();
+  private final List<List<Region>> regionHistory = new ArrayList<>();
   private final List<Txn> txns = new ArrayList<>();
   private final List<ModelFeed> feeds = new ArrayList<>();
   private final List<Runnable> responses = new ArrayList<>();
@@ -60,7 +60,7 @@ final class ModelCluster implements Feeds {
   ModelCluster(SplittableRandom random) {
     this.random = random;
     regions.add(new Region(lastId, 1, 0, KEYS));
-    formerRegions.add(List.copyOf(regions));
+    regionHistory.add(List.copyOf(regions));
   }
 
   static byte[] bound(int key) {
@@ -78,19 +78,19 @@ final class ModelCluster implements Feeds {
   /** Takes one random step that makes progress. */
   void step() {
     switch (random.nextInt(8)) {
-      case 0 -> anyOf(txns, this::finishOneLock);
-      case 1 -> anyOf(feeds, ModelFeed::resolve);
-      case 2, 3 -> anyOf(feeds, ModelFeed::scanOneRow);
+      case 0 -> withRandom(txns, this::finishOneLock);
+      case 1 -> withRandom(feeds, ModelFeed::resolve);
+      case 2, 3 -> withRandom(feeds, ModelFeed::scanOneRow);
       case 4 -> {
         if (!responses.isEmpty()) {
           responses.remove(random.nextInt(responses.size())).run();
         }
       }
-      default -> anyOf(feeds, ModelFeed::deliver);
+      default -> withRandom(feeds, ModelFeed::deliver);
     }
   }
 
-  private <T> void anyOf(List<T> items, Consumer<T> action) {
+  private <T> void withRandom(List<T> items, Consumer<T> action) {
     if (!items.isEmpty()) {
       action.accept(items.get(random.nextInt(items.size())));
     }
@@ -121,7 +121,7 @@ final class ModelCluster implements Feeds {
   }
 
   /** Publishes a commit at the given timestamp, which may violate the resolved ts guarantee. */
-  void commitInThePast(long commitTs) {
+  void publishCommitAt(long commitTs) {
     publish(committed(new Version(commitTs, ByteString.copyFrom(bound(0)), null)));
   }
 
@@ -139,8 +139,8 @@ final class ModelCluster implements Feeds {
   }
 
   /** Sends a heartbeat, or overwrites a lock of a pipelined transaction. */
-  void touchLock() {
-    anyOf(
+  void heartbeatOrOverwriteLock() {
+    withRandom(
         txns,
         txn -> {
           int key = txn.locks.keySet().iterator().next();
@@ -230,13 +230,13 @@ final class ModelCluster implements Feeds {
   }
 
   private void onRegionsChanged() {
-    formerRegions.add(List.copyOf(regions));
+    regionHistory.add(List.copyOf(regions));
     feeds.stream().filter(feed -> !regions.contains(feed.region)).forEach(ModelFeed::end);
   }
 
   /** Crashes a store, which loses its queued events, or freezes it silently. */
   void failOver() {
-    anyOf(
+    withRandom(
         feeds,
         feed -> {
           feed.events.clear();
@@ -261,8 +261,8 @@ final class ModelCluster implements Feeds {
   @Override
   public CompletableFuture<Leader> locate(byte[] key) {
     return respond(() -> {
-      int age = random.nextInt(4) == 0 ? random.nextInt(Math.min(4, formerRegions.size())) : 0;
-      return formerRegions.get(formerRegions.size() - 1 - age).stream()
+      int age = random.nextInt(4) == 0 ? random.nextInt(Math.min(4, regionHistory.size())) : 0;
+      return regionHistory.get(regionHistory.size() - 1 - age).stream()
           .filter(region -> key[0] < region.to)
           .findFirst()
           .orElseThrow();

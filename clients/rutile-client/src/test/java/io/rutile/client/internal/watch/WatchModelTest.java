@@ -23,12 +23,12 @@ class WatchModelTest {
   private static final int SEEDS = 100;
   private static final int STEPS = 2_000;
   private static final int STEPS_PER_TICK = 100;
-  private static final int SETTLING_STEPS_MAX = 1_000_000;
+  private static final int MAX_CATCH_UP_STEPS = 1_000_000;
 
   /** An upper bound on the size of a change in the model. */
   private static final long CHANGE_BYTES = MemoryUse.OVERHEAD_BYTES + 10;
 
-  private final Queue<Runnable> thread = new ArrayDeque<>();
+  private final Queue<Runnable> watchThreadTasks = new ArrayDeque<>();
   private final List<Reader> readers = new ArrayList<>();
   private SplittableRandom random;
   private ModelCluster cluster;
@@ -37,20 +37,22 @@ class WatchModelTest {
   private long steps;
 
   private void start(long seed, long limit) {
-    thread.clear();
+    watchThreadTasks.clear();
     readers.clear();
     steps = 0;
     random = new SplittableRandom(seed);
     cluster = new ModelCluster(random.split());
     limitBytes = limit;
-    group = new WatchGroup(cluster, thread::add, limit);
+    group = new WatchGroup(cluster, watchThreadTasks::add, limit);
   }
 
   private void forSeeds(int count, LongConsumer run) {
-    Long only = Long.getLong("rutile.seed");
+    Long replaySeed = Long.getLong("rutile.seed");
     long first = Long.getLong("rutile.from", 0);
     for (long seed :
-        only == null ? LongStream.range(first, first + count).toArray() : new long[] {only}) {
+        replaySeed == null
+            ? LongStream.range(first, first + count).toArray()
+            : new long[] {replaySeed}) {
       try {
         run.accept(seed);
       } catch (AssertionError | RuntimeException e) {
@@ -73,20 +75,20 @@ class WatchModelTest {
   private void runWithFaults(long seed) {
     start(seed, new long[] {0, 4 * CHANGE_BYTES, 25 * CHANGE_BYTES, 1 << 20}[(int) (seed & 3)]);
     for (int i = 0; i < STEPS; i++) {
-      int dice = random.nextInt(400);
-      if (dice < 8) {
+      int roll = random.nextInt(400);
+      if (roll < 8) {
         cluster.write();
-      } else if (dice < 16) {
-        cluster.touchLock();
-      } else if (dice < 19) {
+      } else if (roll < 16) {
+        cluster.heartbeatOrOverwriteLock();
+      } else if (roll < 19) {
         cluster.splitOrMerge();
-      } else if (dice < 21) {
+      } else if (roll < 21) {
         cluster.failOver();
-      } else if (dice < 23 && readers.size() < 3) {
+      } else if (roll < 23 && readers.size() < 3) {
         int from = random.nextInt(ModelCluster.KEYS);
         int to = random.nextInt(from, ModelCluster.KEYS) + 1;
         readers.add(new Reader(from, to, random.nextLong(cluster.timestamp())));
-      } else if (dice < 60 && !readers.isEmpty()) {
+      } else if (roll < 60 && !readers.isEmpty()) {
         readers.get(random.nextInt(readers.size())).readOrResume();
       }
       step();
@@ -155,9 +157,9 @@ class WatchModelTest {
     long fromTs = cluster.timestamp();
     Reader reader = new Reader(0, ModelCluster.KEYS, fromTs);
     catchUp(reader);
-    cluster.commitInThePast(fromTs);
+    cluster.publishCommitAt(fromTs);
     catchUp(reader);
-    cluster.commitInThePast(reader.watch.buffer().checkpoint());
+    cluster.publishCommitAt(reader.watch.buffer().checkpoint());
     assertThatThrownBy(() -> catchUp(reader))
         .matches(
             failure -> RequestException.hasKind(failure, RequestException.Kind.MISSED_CHANGES));
@@ -168,8 +170,8 @@ class WatchModelTest {
     if (++steps % STEPS_PER_TICK == 0) {
       group.tick();
     }
-    while (!thread.isEmpty() && random.nextInt(4) > 0) {
-      thread.remove().run();
+    while (!watchThreadTasks.isEmpty() && random.nextInt(4) > 0) {
+      watchThreadTasks.remove().run();
     }
     assertThat(group.usedBytes().get()).isBetween(0L, limitBytes + readers.size() * CHANGE_BYTES);
   }
@@ -177,7 +179,7 @@ class WatchModelTest {
   private void catchUp(Reader reader) {
     long target = cluster.timestamp();
     for (int i = 0; reader.watch.buffer().checkpoint() < target; i++) {
-      assertThat(i).as("steps without catching up").isLessThan(SETTLING_STEPS_MAX);
+      assertThat(i).as("steps without catching up").isLessThan(MAX_CATCH_UP_STEPS);
       step();
       reader.read();
     }
@@ -249,8 +251,9 @@ class WatchModelTest {
                       && Bytes.inRange(version.key().toByteArray(), start, end))
               .toList();
       long checkpoint = watch.buffer().checkpoint();
-      int due = (int) expected.stream().filter(version -> version.commitTs() <= checkpoint).count();
-      assertThat(received.size()).isBetween(due, expected.size());
+      int minReceived =
+          (int) expected.stream().filter(version -> version.commitTs() <= checkpoint).count();
+      assertThat(received.size()).isBetween(minReceived, expected.size());
       assertThat(received).isEqualTo(expected.subList(0, received.size()));
     }
   }

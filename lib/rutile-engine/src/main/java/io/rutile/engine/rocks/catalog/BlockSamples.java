@@ -36,11 +36,11 @@ final class BlockSamples {
   static List<SstSummary> of(SstFileReader file, byte[] start, byte[] end) {
     try (ReadOptions reads = new ReadOptions().setFillCache(false);
         SstFileReaderIterator entries = file.newIterator(reads)) {
-      return new BlockSamples(entries, start, end).take();
+      return new BlockSamples(entries, start, end).collectSamples();
     }
   }
 
-  private List<SstSummary> take() {
+  private List<SstSummary> collectSamples() {
     entries.seek(start);
     if (!isInRange()) {
       return samples;
@@ -65,8 +65,8 @@ final class BlockSamples {
    * data outside the range.
    */
   private void sample(Runnable step) {
-    long before = PerfContext.readCounters().blockReadBytes();
-    long read = before;
+    long startReadBytes = PerfContext.readCounters().blockReadBytes();
+    long previousReadBytes = startReadBytes;
     long walkedBytes = 0;
     long rawBytes = 0;
     long puts = 0;
@@ -79,12 +79,12 @@ final class BlockSamples {
         puts++;
       }
       step.run();
-      long now = PerfContext.readCounters().blockReadBytes();
-      if (now != read && blocks++ == BLOCKS_PER_SAMPLE) {
-        samples.add(new SstSummary(read - before, rawBytes, puts, 0));
+      long readBytes = PerfContext.readCounters().blockReadBytes();
+      if (readBytes != previousReadBytes && blocks++ == BLOCKS_PER_SAMPLE) {
+        samples.add(new SstSummary(previousReadBytes - startReadBytes, rawBytes, puts, 0));
         return;
       }
-      read = now;
+      previousReadBytes = readBytes;
     }
   }
 

@@ -169,11 +169,11 @@ public final class EncryptedEnvironment {
                 VALIDATE, statusUpcall("acceptOptions", 4),
                 NEW_PREFIX, statusUpcall("createHeader", 5),
                 NEW_STREAM, statusUpcall("createStream", 6))));
-    long defaults =
+    long defaultEnv =
         (long) downcall(Symbols.find("rocksdb_create_default_env"), JAVA_LONG, 0).invokeExact();
     return (long)
         downcall(Symbols.find(MAKE_ENVIRONMENT), JAVA_LONG, 2)
-            .invokeExact(MEMORY.get(JAVA_LONG, defaults), provider.address());
+            .invokeExact(MEMORY.get(JAVA_LONG, defaultEnv), provider.address());
   }
 
   // RocksDB calls the functions below. Those that return a Status take its address first.

@@ -79,7 +79,7 @@ public final class BlockReader implements AutoCloseable {
   private final SstFileCache files;
   private final FileTimestamps timestamps;
   private final Supplier<CompletableFuture<Boolean>> selfCheck;
-  private volatile CompletableFuture<Boolean> usable = DISABLED;
+  private volatile CompletableFuture<Boolean> isUsable = DISABLED;
 
   /**
    * Creates a reader, initially disabled. It must be created before the first write to the opened
@@ -114,10 +114,10 @@ public final class BlockReader implements AutoCloseable {
   /** Turns the reader on or off for scans that start from now on. */
   public synchronized void setEnabled(boolean enabled) {
     if (enabled) {
-      usable = selfCheck.get();
+      isUsable = selfCheck.get();
     } else {
-      usable.join(); // The self-check uses RocksDB's threads, so it must not outlive the engine.
-      usable = DISABLED;
+      isUsable.join(); // The self-check uses RocksDB's threads, so it must not outlive the engine.
+      isUsable = DISABLED;
     }
   }
 
@@ -194,7 +194,7 @@ public final class BlockReader implements AutoCloseable {
       Snapshot snapshot,
       int maxSkipped) {
     CfState state = cfs.get(cf);
-    if (state == null || !usable.join() || state.tombstones.mayCover(lower, upper)) {
+    if (state == null || !isUsable.join() || state.tombstones.mayCover(lower, upper)) {
       return null;
     }
     List<SortedRun> runs = new ArrayList<>();

@@ -50,10 +50,10 @@ final class MemtableIterator extends SortedRun {
     }
     boolean isOnEntry = IteratorCalls.valid(iteratorAddress);
     if (isOnEntry) {
-      long found = IteratorCalls.key(iteratorAddress, lengthAddress);
+      long sourceKeyAddress = IteratorCalls.key(iteratorAddress, lengthAddress);
       keyLength = (int) OffHeap.getLong(lengthAddress);
       keyAddress = key.reserve(keyLength);
-      OffHeap.copy(found, keyAddress, keyLength);
+      OffHeap.copy(sourceKeyAddress, keyAddress, keyLength);
       valueAddress = IteratorCalls.value(iteratorAddress, lengthAddress);
       valueLength = (int) OffHeap.getLong(lengthAddress);
       consumed = false;

@@ -85,10 +85,10 @@ final class NativeCursor extends InPlaceCursor {
 
   @Override
   protected void exit() {
-    int held = slot;
+    int enteredSlot = slot;
     slot = NOT_HELD;
-    if (held != NOT_HELD) {
-      cursor.gate().exit(held);
+    if (enteredSlot != NOT_HELD) {
+      cursor.gate().exit(enteredSlot);
     }
   }
 
@@ -213,7 +213,7 @@ final class NativeCursor extends InPlaceCursor {
       iterator.seek(key);
       if (!afterMove()) {
         return seekToLast(); // The block scan found the key in a file that is newer than the
-                             // iterator.
+        // iterator.
       }
     }
     IteratorCalls.prev(iteratorAddress);

@@ -124,13 +124,13 @@ final class SelfCheck {
   }
 
   private void exercise() throws RocksDBException {
-    putEvery(1);
+    putEveryNthKey(1);
     flush();
-    putEvery(7);
+    putEveryNthKey(7);
     database.delete(key(KEYS / 4));
     database.delete(key(KEYS / 4 + 2));
     flush();
-    putEvery(13);
+    putEveryNthKey(13);
     require(scanMatchesIterator(), "the block reader fell back to the iterator on plain data");
 
     database.delete(key(KEYS / 2));
@@ -141,7 +141,7 @@ final class SelfCheck {
     require(!scanMatchesIterator(), "the block reader missed a range tombstone in an SST file");
   }
 
-  private void putEvery(int step) throws RocksDBException {
+  private void putEveryNthKey(int step) throws RocksDBException {
     for (int i = 0; i < KEYS; i += step) {
       // Only the oldest file has several blocks, so that no block starts with a tombstone.
       byte[] value = new byte[step == 1 ? VALUE_BYTES[i % VALUE_BYTES.length] : step];

@@ -60,7 +60,7 @@ final class SstBlockIterator extends SortedRun {
   private @Nullable SstFileReaderIterator iterator;
 
   /** The key's length, including its trailer. */
-  private int storedLength;
+  private int currentInternalKeyLength;
 
   /** Where the next entry begins. */
   private long entryEnd;
@@ -92,7 +92,7 @@ final class SstBlockIterator extends SortedRun {
   /** Moves to the first entry at or after {@code key}. */
   void seek(byte[] key) {
     while (openNext()) {
-      long deletions = deletions();
+      long deletions = skippedDeletions();
       iterator().seek(key);
       if (load(deletions)) {
         return;
@@ -129,16 +129,16 @@ final class SstBlockIterator extends SortedRun {
       if ((sharedBytes | unsharedBytes) == 0) {
         return nextBlock();
       }
-      int stored = sharedBytes + unsharedBytes;
+      int internalKeyLength = sharedBytes + unsharedBytes;
       boolean sameUserKey =
-          stored == storedLength
-              && (sharedBytes >= stored - TRAILER_BYTES
+          internalKeyLength == currentInternalKeyLength
+              && (sharedBytes >= internalKeyLength - TRAILER_BYTES
                   || (sharedBytes == 0
-                      && OffHeap.equal(position, keyAddress, stored - TRAILER_BYTES)));
+                      && OffHeap.equal(position, keyAddress, internalKeyLength - TRAILER_BYTES)));
       if (!sameUserKey) {
         if (unsharedBytes < TRAILER_BYTES
-            || stored > MAX_KEY_BYTES + TRAILER_BYTES
-            || sharedBytes > storedLength) {
+            || internalKeyLength > MAX_KEY_BYTES + TRAILER_BYTES
+            || sharedBytes > currentInternalKeyLength) {
           throw new FallbackException("failed to decode an SST entry");
         }
         long trailer = OffHeap.getLong(position + unsharedBytes - TRAILER_BYTES);
@@ -151,11 +151,11 @@ final class SstBlockIterator extends SortedRun {
           from += Long.BYTES, to += Long.BYTES) {
         OffHeap.putLong(to, OffHeap.getLong(from));
       }
-      storedLength = stored;
+      currentInternalKeyLength = internalKeyLength;
       valueAddress = position + unsharedBytes;
       entryEnd = valueAddress + length;
       if (!sameUserKey) {
-        keyLength = stored - TRAILER_BYTES;
+        keyLength = internalKeyLength - TRAILER_BYTES;
         valueLength = length;
         sharedPrefixLength = sharedBytes;
         consumed = false;
@@ -178,7 +178,7 @@ final class SstBlockIterator extends SortedRun {
     int[] valueLengths = batch.valueLengths();
     long snapshotSequence = sequence;
     long previousKey = keyAddress;
-    int previousKeyLength = storedLength;
+    int previousKeyLength = currentInternalKeyLength;
     long key = batch.reserveKeys(LOOK_AHEAD_BYTES + PADDING_BYTES);
     long keysEnd = key + LOOK_AHEAD_BYTES;
     long position = entryEnd;
@@ -196,11 +196,11 @@ final class SstBlockIterator extends SortedRun {
       } else {
         break;
       }
-      int stored = sharedBytes + unsharedBytes;
+      int internalKeyLength = sharedBytes + unsharedBytes;
       // At the end of the block, the header is all zeros.
       if (unsharedBytes < TRAILER_BYTES
           || sharedBytes > previousKeyLength
-          || key + stored > keysEnd) {
+          || key + internalKeyLength > keysEnd) {
         break;
       }
       long value = position + unsharedBytes;
@@ -214,12 +214,12 @@ final class SstBlockIterator extends SortedRun {
       for (int i = 0; i < unsharedBytes; i += Long.BYTES) {
         OffHeap.putLong(key + sharedBytes + i, OffHeap.getLong(position + i));
       }
-      int keyBytes = stored - TRAILER_BYTES;
+      int keyBytes = internalKeyLength - TRAILER_BYTES;
       if (sharedBytes == 0) {
         sharedBytes =
             OffHeap.mismatch(key, keyBytes, previousKey, previousKeyLength - TRAILER_BYTES);
       }
-      if (sharedBytes >= keyBytes && stored == previousKeyLength) {
+      if (sharedBytes >= keyBytes && internalKeyLength == previousKeyLength) {
         break;
       }
       keys[count] = key;
@@ -230,8 +230,8 @@ final class SstBlockIterator extends SortedRun {
       valueLengths[count] = length;
       count++;
       previousKey = key;
-      previousKeyLength = stored;
-      key += stored;
+      previousKeyLength = internalKeyLength;
+      key += internalKeyLength;
       position = value + length;
     }
     return count;
@@ -241,8 +241,8 @@ final class SstBlockIterator extends SortedRun {
   void skip(LookAheadBatch batch, int count) {
     int last = count - 1;
     keyLength = batch.keyLengths()[last] + batch.strippedBytes();
-    storedLength = keyLength + TRAILER_BYTES;
-    OffHeap.copy(batch.keys()[last] - batch.strippedBytes(), keyAddress, storedLength);
+    currentInternalKeyLength = keyLength + TRAILER_BYTES;
+    OffHeap.copy(batch.keys()[last] - batch.strippedBytes(), keyAddress, currentInternalKeyLength);
     sharedPrefixLength = 0;
     valueAddress = batch.values()[last];
     valueLength = batch.valueLengths()[last];
@@ -291,13 +291,13 @@ final class SstBlockIterator extends SortedRun {
    */
   private boolean nextBlock() {
     OffHeap.putByte(keyAddress + keyLength, (byte) 0);
-    long deletions = deletions();
+    long deletions = skippedDeletions();
     IteratorCalls.seek(iteratorAddress, keyAddress, keyLength + 1);
     if (load(deletions)) {
       return true;
     }
     while (openNext()) {
-      deletions = deletions();
+      deletions = skippedDeletions();
       iterator().seekToFirst();
       if (load(deletions)) {
         return true;
@@ -307,36 +307,37 @@ final class SstBlockIterator extends SortedRun {
   }
 
   /** The tombstones skipped so far; 0 for a file that has none. */
-  private long deletions() {
+  private long skippedDeletions() {
     return file != null && file.hasDeletions() ? SkippedDeletions.count() : 0;
   }
 
   /** Loads the entry that the file's iterator has moved to. */
   private boolean load(long deletionsBefore) {
-    if (deletions() != deletionsBefore) {
+    if (skippedDeletions() != deletionsBefore) {
       throw new FallbackException("a data block starts with a tombstone");
     }
     if (!IteratorCalls.valid(iteratorAddress)) {
       checkStatus();
       return false;
     }
-    long found = IteratorCalls.key(iteratorAddress, lengthAddress);
+    long sourceKeyAddress = IteratorCalls.key(iteratorAddress, lengthAddress);
     int length = (int) OffHeap.getLong(lengthAddress);
     long value = IteratorCalls.value(iteratorAddress, lengthAddress);
     if (length == 0 || length > MAX_KEY_BYTES) {
       throw new FallbackException("a key is too long");
     }
-    if (OffHeap.getByte(found + length - 1) != OffHeap.getByte(value - TRAILER_BYTES - 1)) {
+    if (OffHeap.getByte(sourceKeyAddress + length - 1)
+        != OffHeap.getByte(value - TRAILER_BYTES - 1)) {
       throw new FallbackException("a value is not stored directly after its key");
     }
     long trailer = OffHeap.getLong(value - TRAILER_BYTES);
     requireSupported(trailer);
     deleted = false;
     entrySequence = sequenceOf(trailer);
-    OffHeap.copy(found, keyAddress, length);
+    OffHeap.copy(sourceKeyAddress, keyAddress, length);
     OffHeap.putLong(keyAddress + length, trailer);
     keyLength = length;
-    storedLength = length + TRAILER_BYTES;
+    currentInternalKeyLength = length + TRAILER_BYTES;
     valueAddress = value;
     valueLength = (int) OffHeap.getLong(lengthAddress);
     entryEnd = value + valueLength;

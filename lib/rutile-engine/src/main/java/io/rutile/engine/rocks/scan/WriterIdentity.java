@@ -33,8 +33,8 @@ final class WriterIdentity {
       ByteReader footer =
           new ByteReader(read(files, file, files.size(file) - FOOTER_BYTES, FOOTER_BYTES));
       footer.skip(1); // checksum type
-      byte[] handle = block(files, file, footer).getOrDefault("rocksdb.properties", ABSENT);
-      Map<String, byte[]> properties = block(files, file, new ByteReader(handle));
+      byte[] handle = readBlock(files, file, footer).getOrDefault("rocksdb.properties", ABSENT);
+      Map<String, byte[]> properties = readBlock(files, file, new ByteReader(handle));
       byte[] fileNumber = properties.getOrDefault("rocksdb.original.file.number", ABSENT);
       return properties.getOrDefault("rocksdb.creating.session.identity", ABSENT).length > 0
           && new ByteReader(fileNumber).readVarint() > 0;
@@ -44,7 +44,7 @@ final class WriterIdentity {
   }
 
   /** Reads the entries of an uncompressed block. A block handle is an offset followed by a size. */
-  private static Map<String, byte[]> block(DataFiles files, Path file, ByteReader handle)
+  private static Map<String, byte[]> readBlock(DataFiles files, Path file, ByteReader handle)
       throws IOException {
     byte[] bytes = read(files, file, handle.readVarint(), handle.readVarint());
     int end = bytes.length - Integer.BYTES;

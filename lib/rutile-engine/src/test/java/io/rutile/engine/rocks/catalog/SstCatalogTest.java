@@ -32,17 +32,17 @@ class SstCatalogTest {
                 .setLevelCompactionDynamicLevelBytes(false)
                 .setSstPartitionerFactory(filePerKey);
         RocksDB database = RocksDB.open(options, directory.toString());
-        CompactRangeOptions all = new CompactRangeOptions()) {
+        CompactRangeOptions compactOptions = new CompactRangeOptions()) {
       for (int key = 0; key < FILES; key++) {
         database.put(Numbers.longBytes(key), Bytes.EMPTY);
       }
-      database.compactRange(database.getDefaultColumnFamily(), null, null, all);
+      database.compactRange(database.getDefaultColumnFamily(), null, null, compactOptions);
       SstCatalog catalog = new SstCatalog(directory, database, Options::new);
 
-      List<String> atOnce = names(catalog.upperLevelFiles(database.getDefaultColumnFamily()));
-      List<String> inPages = names(catalog.upperLevelFiles(database.getDefaultColumnFamily()));
+      List<String> unpaged = names(catalog.upperLevelFiles(database.getDefaultColumnFamily()));
+      List<String> paged = names(catalog.upperLevelFiles(database.getDefaultColumnFamily()));
 
-      assertThat(inPages).hasSize(FILES).isEqualTo(atOnce);
+      assertThat(paged).hasSize(FILES).isEqualTo(unpaged);
     }
   }
 

@@ -57,13 +57,13 @@ class BlockReaderTest {
   }
 
   @AfterEach
-  void free() {
+  void closeOptions() {
     options.close();
     cache.close();
   }
 
   @Test
-  void aRangeDeletionReplayedFromTheWalKeepsTheReaderOffUntilItIsFlushed() throws RocksDBException {
+  void replayedRangeDeletionDisablesTheReaderUntilFlushed() throws RocksDBException {
     try (RocksDB database = RocksDB.open(options, directory.toString())) {
       fill(database);
       database.deleteRange(Numbers.longBytes(100), Numbers.longBytes(KEYS));
@@ -81,7 +81,7 @@ class BlockReaderTest {
   }
 
   @Test
-  void anIngestedFileIsReadOnlyOnceItsIngestHasReturned() throws RocksDBException {
+  void ingestedFileIsNotReadUntilIngestReturns() throws RocksDBException {
     String file = directory.resolve("external.sst").toString();
     try (EnvOptions environment = new EnvOptions();
         SstFileWriter writer = new SstFileWriter(environment, options)) {
@@ -91,9 +91,9 @@ class BlockReaderTest {
     }
     try (RocksDB database = RocksDB.open(options, directory.toString());
         BlockReader reader = reader(database, true);
-        IngestExternalFileOptions how = new IngestExternalFileOptions()) {
+        IngestExternalFileOptions ingestOptions = new IngestExternalFileOptions()) {
       fill(database);
-      database.ingestExternalFile(List.of(file), how);
+      database.ingestExternalFile(List.of(file), ingestOptions);
 
       reader.ingest(() -> assertThat(count(database, reader)).isEqualTo(DECLINED));
       assertThat(count(database, reader)).isEqualTo(KEYS + 1);
@@ -101,7 +101,7 @@ class BlockReaderTest {
   }
 
   @Test
-  void aFailedSelfCheckKeepsTheReaderOff() throws RocksDBException {
+  void aFailedSelfCheckDisablesTheReader() throws RocksDBException {
     try (RocksDB database = RocksDB.open(options, directory.toString());
         BlockReader passed = reader(database, true);
         BlockReader failed = reader(database, false)) {
@@ -147,8 +147,8 @@ class BlockReaderTest {
     for (int i = 0; i < KEYS; i++) {
       database.put(Numbers.longBytes(i), new byte[10]);
     }
-    try (FlushOptions how = new FlushOptions().setWaitForFlush(true)) {
-      database.flush(how);
+    try (FlushOptions flushOptions = new FlushOptions().setWaitForFlush(true)) {
+      database.flush(flushOptions);
     }
   }
 

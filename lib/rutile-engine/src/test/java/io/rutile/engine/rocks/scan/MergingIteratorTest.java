@@ -40,11 +40,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A block scan must return what RocksDB's iterator returns, or fall back before it diverges. */
 class MergingIteratorTest {
   private static final int STEPS = 150;
-  private static final int HISTORIES_MAX = 20;
+  private static final int MAX_HISTORIES = 20;
 
   @TempDir Path directory;
 
-  private int wholeScans;
+  private int completeScans;
   private int skippedEntries;
   private int shortScanBlockSteps;
 
@@ -54,12 +54,12 @@ class MergingIteratorTest {
     boolean deletes = random.nextBoolean();
     // Some histories fall back to the iterator almost throughout, and so prove little.
     int history = 0;
-    while (wholeScans <= 5 || skippedEntries <= 100 || shortScanBlockSteps <= 100) {
+    while (completeScans <= 5 || skippedEntries <= 100 || shortScanBlockSteps <= 100) {
       assertThat(history)
           .as(
               "histories for %d whole scans, %d skipped entries and %d short-scan steps",
-              wholeScans, skippedEntries, shortScanBlockSteps)
-          .isLessThan(HISTORIES_MAX);
+              completeScans, skippedEntries, shortScanBlockSteps)
+          .isLessThan(MAX_HISTORIES);
       runHistory(history++, random, deletes);
     }
   }
@@ -69,7 +69,7 @@ class MergingIteratorTest {
     try (RocksKvEngine engine = RocksKvEngine.open(path, RocksConfig.small())) {
       List<EngineSnapshot> snapshots = new ArrayList<>();
       for (int step = 0; step < STEPS; step++) {
-        String at = "history " + history + " step " + step;
+        String context = "history " + history + " step " + step;
         switch (random.nextInt(24)) {
           case 0 -> engine.flush();
           case 1 -> engine.compactRange(Cf.WRITE, key(random), key(random), random.nextBoolean());
@@ -84,12 +84,12 @@ class MergingIteratorTest {
           case 6, 7, 8, 9, 10, 11 -> write(engine, random, deletes);
           case 12 -> {
             if (!snapshots.isEmpty()) {
-              compare(at, snapshots.get(random.nextInt(snapshots.size())), random);
+              compare(context, snapshots.get(random.nextInt(snapshots.size())), random);
             }
           }
           default -> {
-            try (EngineSnapshot now = engine.snapshot()) {
-              compare(at, now, random);
+            try (EngineSnapshot snapshot = engine.snapshot()) {
+              compare(context, snapshot, random);
             }
           }
         }
@@ -121,7 +121,7 @@ class MergingIteratorTest {
         }
       }
     }
-    assertThat(wholeScans).isPositive();
+    assertThat(completeScans).isPositive();
   }
 
   /** RocksDB moves L0 files into one level unchanged if each ends where an older one begins. */
@@ -155,7 +155,7 @@ class MergingIteratorTest {
 
   @ParameterizedTest
   @CsvSource({"256, false", "1000, false", "256, true", "1000, true"})
-  void aScanDoesNotWalkTheTombstonesBeyondItsRows(int rows, boolean flushed) {
+  void aScanDoesNotVisitTombstonesBeyondItsRows(int rows, boolean flushed) {
     try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
       writeSmall(engine, IntStream.range(0, 2000));
       engine.flush();
@@ -177,7 +177,7 @@ class MergingIteratorTest {
   }
 
   @Test
-  void seeksDoNotMakeAScanWalkMoreTombstones() {
+  void seeksDoNotMakeAScanVisitMoreTombstones() {
     int rows = 6000;
     try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
       writeSmall(engine, IntStream.range(0, rows));
@@ -243,15 +243,15 @@ class MergingIteratorTest {
     try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
       writeSmall(engine, IntStream.range(0, entries));
       engine.flush();
-      int shown = 0;
+      int lookedAhead = 0;
       try (EngineSnapshot snapshot = engine.snapshot();
           LookAheadBatch ahead = new LookAheadBatch();
           MergingIterator merged = scanBlocks(snapshot, new byte[] {0}, Bytes.EMPTY)) {
         while (merged.next()) {
-          shown += merged.lookAhead(ahead, LookAheadBatch.MAX_ENTRIES);
+          lookedAhead += merged.lookAhead(ahead, LookAheadBatch.MAX_ENTRIES);
         }
       }
-      assertThat(shown).isBetween(1, 2 * entries);
+      assertThat(lookedAhead).isBetween(1, 2 * entries);
     }
   }
 
@@ -269,11 +269,11 @@ class MergingIteratorTest {
           LookAheadBatch ahead = new LookAheadBatch();
           MergingIterator merged = scanBlocks(snapshot, new byte[] {0}, Bytes.EMPTY)) {
         while (merged.next()) {
-          int shown = merged.lookAhead(ahead, entries);
-          if (shown > 0) {
-            merged.skip(ahead, shown);
+          int lookedAhead = merged.lookAhead(ahead, entries);
+          if (lookedAhead > 0) {
+            merged.skip(ahead, lookedAhead);
           }
-          read += 1 + shown;
+          read += 1 + lookedAhead;
         }
       }
       assertThat(read).isEqualTo(entries);
@@ -286,10 +286,10 @@ class MergingIteratorTest {
   }
 
   private static @Nullable MergingIterator scanBlocks(
-      EngineSnapshot snapshot, byte[] lower, byte[] upper, int skippedMax) {
+      EngineSnapshot snapshot, byte[] lower, byte[] upper, int maxSkipped) {
     try (InPlaceCursor cursor =
         snapshot.inPlaceCursor(Cf.WRITE, lower, upper, ReadOptions.DEFAULT)) {
-      return ((NativeCursor) cursor).scanBlocks(lower, skippedMax);
+      return ((NativeCursor) cursor).scanBlocks(lower, maxSkipped);
     }
   }
 
@@ -345,13 +345,13 @@ class MergingIteratorTest {
     return value;
   }
 
-  private void compare(String at, EngineSnapshot snapshot, SplittableRandom random) {
+  private void compare(String context, EngineSnapshot snapshot, SplittableRandom random) {
     byte[] lower = random.nextBoolean() ? new byte[] {0} : key(random);
     byte[] upper = random.nextBoolean() ? Bytes.EMPTY : key(random);
     if (upper.length > 0 && Bytes.compare(lower, upper) >= 0) {
       return;
     }
-    compareShortScan(at, snapshot, lower, upper, random.nextInt(1, 200));
+    compareShortScan(context, snapshot, lower, upper, random.nextInt(1, 200));
     try (EngineIterator expected = snapshot.iterator(Cf.WRITE, lower, upper, ReadOptions.DEFAULT);
         MergingIterator merged = scanBlocks(snapshot, lower, upper, 1 << random.nextInt(10))) {
       if (merged == null) {
@@ -361,23 +361,24 @@ class MergingIteratorTest {
       while (true) {
         Boolean moved = next(merged);
         if (moved == null) {
-          byte[] rest = merged.resumeKey();
+          byte[] resumeKey = merged.resumeKey();
           byte[] next = valid ? expected.key() : null;
-          boolean more = expected.seek(rest);
-          assertThat(more).as(at).isEqualTo(valid);
-          assertThat(more ? expected.key() : null).as(at).isEqualTo(next);
+          boolean hasMore = expected.seek(resumeKey);
+          assertThat(hasMore).as(context).isEqualTo(valid);
+          assertThat(hasMore ? expected.key() : null).as(context).isEqualTo(next);
           return;
         }
-        assertThat(moved).as(at).isEqualTo(valid);
+        assertThat(moved).as(context).isEqualTo(valid);
         if (!valid) {
-          wholeScans++;
+          completeScans++;
           return;
         }
         SortedRun run = merged.current();
-        compare(at, run.keyAddress, run.keyLength, run.valueAddress, run.valueLength, expected);
+        compare(
+            context, run.keyAddress, run.keyLength, run.valueAddress, run.valueLength, expected);
         valid = expected.next();
         if (random.nextInt(3) == 0) {
-          valid = skip(at, merged, expected, valid, random);
+          valid = skip(context, merged, expected, valid, random);
         }
       }
     }
@@ -388,18 +389,18 @@ class MergingIteratorTest {
    * whether or not the block scan is possible.
    */
   private void compareShortScan(
-      String at, EngineSnapshot snapshot, byte[] lower, byte[] upper, int entries) {
+      String context, EngineSnapshot snapshot, byte[] lower, byte[] upper, int entries) {
     ReadOptions options = ReadOptions.DEFAULT.withEntries(1000);
     try (EngineIterator expected = snapshot.iterator(Cf.WRITE, lower, upper, ReadOptions.DEFAULT);
         InPlaceCursor cursor = snapshot.inPlaceCursor(Cf.WRITE, lower, upper, options)) {
       cursor.hold();
       boolean valid = cursor.seekToFirst();
-      assertThat(valid).as(at).isEqualTo(expected.seekToFirst());
+      assertThat(valid).as(context).isEqualTo(expected.seekToFirst());
       for (int i = 0; valid && i < entries; i++) {
-        assertThat(cursor.key()).as(at).isEqualTo(expected.key());
-        assertThat(cursor.value()).as(at).isEqualTo(expected.value());
+        assertThat(cursor.key()).as(context).isEqualTo(expected.key());
+        assertThat(cursor.value()).as(context).isEqualTo(expected.value());
         valid = cursor.next();
-        assertThat(valid).as(at).isEqualTo(expected.next());
+        assertThat(valid).as(context).isEqualTo(expected.next());
         shortScanBlockSteps += !valid || cursor.lookAhead(1) == null ? 0 : 1;
       }
       cursor.release();
@@ -408,29 +409,29 @@ class MergingIteratorTest {
 
   /** Checks a look-ahead batch, and skips some of its entries. */
   private boolean skip(
-      String at,
+      String context,
       MergingIterator merged,
       EngineIterator expected,
       boolean validBefore,
       SplittableRandom random) {
     boolean valid = validBefore;
     try (LookAheadBatch ahead = new LookAheadBatch()) {
-      int shown = merged.lookAhead(ahead, random.nextInt(1, LookAheadBatch.MAX_ENTRIES + 1));
-      int skipped = random.nextInt(shown + 1);
+      int lookedAhead = merged.lookAhead(ahead, random.nextInt(1, LookAheadBatch.MAX_ENTRIES + 1));
+      int skipped = random.nextInt(lookedAhead + 1);
       byte[] before = key(merged.current());
       for (int i = 0; i < skipped; i++) {
-        assertThat(valid).as(at).isTrue();
+        assertThat(valid).as(context).isTrue();
         long key = ahead.keys()[i];
         int length = ahead.keyLengths()[i];
-        compare(at, key, length, ahead.values()[i], ahead.valueLengths()[i], expected);
+        compare(context, key, length, ahead.values()[i], ahead.valueLengths()[i], expected);
         int shared = Arrays.mismatch(before, expected.key());
-        assertThat(ahead.sharedPrefixLengths()[i]).as(at).isEqualTo(shared);
+        assertThat(ahead.sharedPrefixLengths()[i]).as(context).isEqualTo(shared);
         before = expected.key();
         valid = expected.next();
       }
       if (skipped > 0) {
         merged.skip(ahead, skipped);
-        assertThat(key(merged.current())).as(at).isEqualTo(before);
+        assertThat(key(merged.current())).as(context).isEqualTo(before);
         skippedEntries += skipped;
       }
     }
@@ -442,9 +443,14 @@ class MergingIteratorTest {
   }
 
   private static void compare(
-      String at, long key, int keyLength, long value, int valueLength, EngineIterator expected) {
-    assertThat(OffHeap.toArray(key, keyLength)).as(at).isEqualTo(expected.key());
-    assertThat(OffHeap.toArray(value, valueLength)).as(at).isEqualTo(expected.value());
+      String context,
+      long key,
+      int keyLength,
+      long value,
+      int valueLength,
+      EngineIterator expected) {
+    assertThat(OffHeap.toArray(key, keyLength)).as(context).isEqualTo(expected.key());
+    assertThat(OffHeap.toArray(value, valueLength)).as(context).isEqualTo(expected.value());
   }
 
   /** Advances the iterator. Returns null if the scan falls back to RocksDB's iterator. */

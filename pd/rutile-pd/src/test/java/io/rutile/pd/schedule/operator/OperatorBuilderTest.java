@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class OperatorBuilderTest {
-  private static final long LEAVING = 2;
+  private static final long REMOVED_STORE = 2;
 
   private record HealthyStores() implements OperatorBuilder.Stores {
     @Override
@@ -35,27 +35,27 @@ class OperatorBuilderTest {
   @ParameterizedTest
   @ValueSource(ints = {2, 4})
   void anAdministratorsRemovalThatLowersTheQuorumDemotesFirst(int voters) {
-    assertThat(removalFrom(voters, LEAVING))
+    assertThat(removalFrom(voters, REMOVED_STORE))
         .containsExactly(
-            new OperatorStep.EnterJoint(List.of(), List.of(peerOn(LEAVING))),
-            new OperatorStep.RemovePeer(LEAVING, peerOn(LEAVING).getId()));
+            new OperatorStep.EnterJoint(List.of(), List.of(peerOn(REMOVED_STORE))),
+            new OperatorStep.RemovePeer(REMOVED_STORE, peerOn(REMOVED_STORE).getId()));
   }
 
   @ParameterizedTest
   @ValueSource(ints = {3, 5})
   void anAdministratorsRemovalThatKeepsTheQuorumIsOneStep(int voters) {
-    assertThat(removalFrom(voters, LEAVING))
-        .containsExactly(new OperatorStep.RemovePeer(LEAVING, peerOn(LEAVING).getId()));
+    assertThat(removalFrom(voters, REMOVED_STORE))
+        .containsExactly(new OperatorStep.RemovePeer(REMOVED_STORE, peerOn(REMOVED_STORE).getId()));
   }
 
   @Test
   void anAdministratorsRemovalOfSeveralVotersDemotesThemFirst() {
-    List<Peer> leaving = List.of(peerOn(2), peerOn(3));
+    List<Peer> removed = List.of(peerOn(2), peerOn(3));
 
     assertThat(removalFrom(3, 2, 3))
         .containsExactly(
-            new OperatorStep.EnterJoint(List.of(), leaving),
-            new OperatorStep.LeaveJoint(List.of(), leaving),
+            new OperatorStep.EnterJoint(List.of(), removed),
+            new OperatorStep.LeaveJoint(List.of(), removed),
             new OperatorStep.RemovePeer(2, peerOn(2).getId()),
             new OperatorStep.RemovePeer(3, peerOn(3).getId()));
   }

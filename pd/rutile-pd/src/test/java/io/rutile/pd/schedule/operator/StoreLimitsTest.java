@@ -22,15 +22,15 @@ class StoreLimitsTest {
   private final StoreLimits limits = new StoreLimits();
   private final StoreInfo store = StoreInfo.of(Store.newBuilder().setId(1).build(), 0, 0);
 
-  private static ClusterImage at(long nanos) {
+  private static ClusterImage imageAt(long nanos) {
     return new ClusterImage(PdConfig.DEFAULT, LongTree.empty(), RegionImage.EMPTY, nanos);
   }
 
   private int movesInAMinute(long sizeMib) {
     int moves = 0;
     for (long now = 0; now < MINUTE_NANOS; now += TICK_NANOS) {
-      if (limits.isAvailable(store, true, at(now))) {
-        limits.consume(store, true, sizeMib, at(now));
+      if (limits.isAvailable(store, true, imageAt(now))) {
+        limits.consume(store, true, sizeMib, imageAt(now));
         moves++;
       }
     }
@@ -61,8 +61,8 @@ class StoreLimitsTest {
 
   @Test
   void unusedTokensDoNotAccumulate() {
-    assertThat(limits.isAvailable(store, true, at(0))).isTrue();
-    ClusterImage later = at(10 * MINUTE_NANOS);
+    assertThat(limits.isAvailable(store, true, imageAt(0))).isTrue();
+    ClusterImage later = imageAt(10 * MINUTE_NANOS);
     limits.consume(store, true, 96, later);
     assertThat(limits.isAvailable(store, true, later)).isFalse();
     assertThat(limits.isAvailable(store, false, later))

@@ -39,14 +39,14 @@ class RegionFitterTest {
     stores.put(id, StoreInfo.of(store.build(), 0, 0));
   }
 
-  private static PlacementRule rule(String id, String role, int count, Object... more) {
+  private static PlacementRule rule(String id, String role, int count, Object... extraFields) {
     Map<String, Object> json = new TreeMap<>();
     json.put("group_id", "g");
     json.put("id", id);
     json.put("role", role);
     json.put("count", count);
-    for (int i = 0; i < more.length; i += 2) {
-      json.put((String) more[i], more[i + 1]);
+    for (int i = 0; i < extraFields.length; i += 2) {
+      json.put((String) extraFields[i], extraFields[i + 1]);
     }
     return RuleJson.rule(json);
   }
@@ -73,7 +73,7 @@ class RegionFitterTest {
     return RegionFitter.fit(rules, all, leader, stores::get);
   }
 
-  private static List<Long> on(List<Peer> peers) {
+  private static List<Long> storeIds(List<Peer> peers) {
     return peers.stream().map(Peer::getStoreId).toList();
   }
 
@@ -86,9 +86,9 @@ class RegionFitterTest {
 
     RegionFit fit = fit(rules, 1, "1", "2", "3", "4");
 
-    assertThat(on(fit.ruleFits().get(0).peers())).containsExactly(3L);
-    assertThat(on(fit.ruleFits().get(1).peers())).containsExactly(1L, 2L);
-    assertThat(on(fit.orphans())).containsExactly(4L);
+    assertThat(storeIds(fit.ruleFits().get(0).peers())).containsExactly(3L);
+    assertThat(storeIds(fit.ruleFits().get(1).peers())).containsExactly(1L, 2L);
+    assertThat(storeIds(fit.orphans())).containsExactly(4L);
     assertThat(fit.isSatisfied()).isFalse();
     assertThat(fit(rules, 1, "1", "2", "3").isSatisfied()).isTrue();
   }
@@ -109,12 +109,12 @@ class RegionFitterTest {
 
     RegionFit fit = fit(rules, 2, "1l", "2", "3");
     assertThat(fit.isSatisfied()).isTrue();
-    assertThat(on(fit.ruleFits().get(1).peers())).containsExactly(1L);
+    assertThat(storeIds(fit.ruleFits().get(1).peers())).containsExactly(1L);
 
-    RegionFit loose = fit(rules, 2, "1l", "2");
-    assertThat(on(loose.ruleFits().get(0).peers())).containsExactly(1L, 2L);
-    assertThat(on(loose.ruleFits().get(0).misfits())).containsExactly(1L);
-    assertThat(loose.ruleFits().get(1).peers()).isEmpty();
+    RegionFit partial = fit(rules, 2, "1l", "2");
+    assertThat(storeIds(partial.ruleFits().get(0).peers())).containsExactly(1L, 2L);
+    assertThat(storeIds(partial.ruleFits().get(0).misfits())).containsExactly(1L);
+    assertThat(partial.ruleFits().get(1).peers()).isEmpty();
   }
 
   @Test
@@ -126,8 +126,8 @@ class RegionFitterTest {
 
     assertThat(fit(rules, 3, "1", "2", "3").isSatisfied()).isTrue();
     RegionFit wrong = fit(rules, 1, "1", "2", "3");
-    assertThat(on(wrong.ruleFits().get(0).misfits())).containsExactly(3L);
-    assertThat(on(wrong.ruleFits().get(1).misfits())).containsExactly(1L);
+    assertThat(storeIds(wrong.ruleFits().get(0).misfits())).containsExactly(3L);
+    assertThat(storeIds(wrong.ruleFits().get(1).misfits())).containsExactly(1L);
     assertThat(fit(rules, 3, "1", "2", "3").compareTo(wrong)).isPositive();
   }
 
@@ -138,7 +138,7 @@ class RegionFitterTest {
 
     RegionFit fit = fit(rules, 1, "1", "2", "3", "4");
 
-    assertThat(on(fit.ruleFits().getFirst().peers())).containsExactly(1L, 3L, 4L);
+    assertThat(storeIds(fit.ruleFits().getFirst().peers())).containsExactly(1L, 3L, 4L);
     assertThat(fit.ruleFits().getFirst().isolation()).isEqualTo(300);
     assertThat(fit(rules, 1, "1", "3", "4").compareTo(fit(rules, 1, "1", "2", "3"))).isPositive();
   }
@@ -152,8 +152,8 @@ class RegionFitterTest {
 
     RegionFit fit = fit(rules, 1, "1", "2", "5l");
 
-    assertThat(on(fit.ruleFits().get(0).peers())).containsExactly(1L, 2L);
-    assertThat(on(fit.ruleFits().get(1).peers())).containsExactly(5L);
+    assertThat(storeIds(fit.ruleFits().get(0).peers())).containsExactly(1L, 2L);
+    assertThat(storeIds(fit.ruleFits().get(1).peers())).containsExactly(5L);
   }
 
   private static byte[] key(String text) {
@@ -164,8 +164,8 @@ class RegionFitterTest {
     return HexFormat.of().formatHex(key(text));
   }
 
-  private static List<String> idsAt(RuleSet set, String at) {
-    return set.at(key(at)).stream().map(PlacementRule::id).toList();
+  private static List<String> idsAt(RuleSet set, String keyText) {
+    return set.at(key(keyText)).stream().map(PlacementRule::id).toList();
   }
 
   @Test
@@ -184,8 +184,8 @@ class RegionFitterTest {
             hex("b"),
             "end_key",
             hex("d"));
-    PlacementRule more = rule("more", "learner", 1, "index", 2, "start_key", hex("c"));
-    RuleSet set = RuleSet.of(List.of(all, some, more), Map.of());
+    PlacementRule extraFields = rule("more", "learner", 1, "index", 2, "start_key", hex("c"));
+    RuleSet set = RuleSet.of(List.of(all, some, extraFields), Map.of());
 
     assertThat(idsAt(set, "a")).containsExactly("all");
     assertThat(idsAt(set, "b")).containsExactly("some");
@@ -203,7 +203,7 @@ class RegionFitterTest {
   }
 
   @Test
-  void refusesRulesThatLeaveARangeWithoutVoterOrWithTwoLeaders() {
+  void rejectsRulesThatLeaveARangeWithoutVoterOrWithTwoLeaders() {
     assertThatThrownBy(() -> RuleSet.of(List.of(rule("f", "follower", 3)), Map.of()))
         .isInstanceOf(PlacementException.class)
         .hasMessageContaining("needs at least one leader or voter for range {, }");

@@ -12,7 +12,7 @@ import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
 import io.rutile.store.apply.AdminOutcome;
 import io.rutile.store.peer.api.PeerCommand;
-import io.rutile.store.peer.api.Periods;
+import io.rutile.store.peer.api.PeriodicSchedule;
 import io.rutile.store.peer.leadership.Leadership;
 import io.rutile.store.peer.leadership.LockReplication;
 import io.rutile.store.peer.log.PeerLog;
@@ -79,9 +79,9 @@ public final class AdminCommands {
     return loadSplitter;
   }
 
-  public void on(PeerCommand.ForAdmin command) {
+  public void handle(PeerCommand.ForAdmin command) {
     switch (command) {
-      case PeerCommand.OperatorStep order -> onOrder(order.order());
+      case PeerCommand.OperatorStep step -> onOperatorStep(step.step());
       case PeerCommand.ForceLogGc _ -> logGc.force();
       case PeerCommand.Flashback request -> flashback(request);
       case PeerCommand.Split split -> splits.onSplit(split);
@@ -91,26 +91,26 @@ public final class AdminCommands {
       case PeerCommand.CommitMerge commit -> mergeTarget.propose(commit);
       case PeerCommand.Unfreeze _ -> merge.onAbandoned();
       case PeerCommand.YieldRange request -> merge.onYieldRange(request);
-      case PeerCommand.Absorbed _ -> replica.slot().retire();
+      case PeerCommand.Absorbed _ -> replica.slot().destroyMergedSource();
     }
   }
 
-  private void onOrder(RegionHeartbeatResponse order) {
-    if (!replica.node().isLeader() || !order.getRegionEpoch().equals(replica.image().epoch())) {
+  private void onOperatorStep(RegionHeartbeatResponse step) {
+    if (!replica.node().isLeader() || !step.getRegionEpoch().equals(replica.image().epoch())) {
       return;
     }
-    if (order.hasChangePeer()) {
-      confChanges.onChangePeers(List.of(order.getChangePeer()));
-    } else if (order.hasChangePeerV2()) {
-      confChanges.onChangePeers(order.getChangePeerV2().getChangesList());
-    } else if (order.hasTransferLeader()) {
-      leadership.transfer().onTransferLeader(order.getTransferLeader());
-    } else if (order.hasMerge()) {
-      if (!LockReplication.defers(replica, new PeerCommand.OperatorStep(order))) {
-        merge.onOrder(order.getMerge().getTarget());
+    if (step.hasChangePeer()) {
+      confChanges.onChangePeers(List.of(step.getChangePeer()));
+    } else if (step.hasChangePeerV2()) {
+      confChanges.onChangePeers(step.getChangePeerV2().getChangesList());
+    } else if (step.hasTransferLeader()) {
+      leadership.transfer().onTransferLeader(step.getTransferLeader());
+    } else if (step.hasMerge()) {
+      if (!LockReplication.deferUntilReplicated(replica, new PeerCommand.OperatorStep(step))) {
+        merge.onMergeOperator(step.getMerge().getTarget());
       }
-    } else if (order.hasSplitRegion()) {
-      splits.onOrder(order.getSplitRegion());
+    } else if (step.hasSplitRegion()) {
+      splits.onSplitOperator(step.getSplitRegion());
     }
   }
 
@@ -159,8 +159,8 @@ public final class AdminCommands {
       case AdminOutcome.MergeRolledBack _ -> merge.onRolledBack();
       case AdminOutcome.Merged merged -> mergeTarget.onApplied(merged);
       case AdminOutcome.LogCompacted _ -> logGc.onCompacted();
-      case AdminOutcome.LeadershipOffered offered -> leadership.onOfferApplied(offered);
-      case AdminOutcome.Refused _,
+      case AdminOutcome.TransferLeaderApplied transfer -> leadership.onOfferApplied(transfer);
+      case AdminOutcome.Rejected _,
           AdminOutcome.FlashbackChanged _,
           AdminOutcome.HashRequested _,
           AdminOutcome.HashReceived _ -> {}
@@ -168,7 +168,7 @@ public final class AdminCommands {
     replica.adminProposals().onApplied(outcome);
   }
 
-  public void tick(Periods periods) {
+  public void tick(PeriodicSchedule periods) {
     checkSize(periods);
     buckets.tick();
     if (replica.node().isLeader()
@@ -177,23 +177,23 @@ public final class AdminCommands {
     }
   }
 
-  public void tickHibernated(Periods periods) {
+  public void tickHibernated(PeriodicSchedule periods) {
     checkSize(periods);
     buckets.dropOutdated();
     RaftstoreConfig config = replica.store().config();
-    if (replica.node().isLeader() && periods.due(config.heartbeat().region())) {
+    if (replica.node().isLeader() && periods.isDue(config.heartbeat().region())) {
       buckets.report();
     }
-    if (replica.node().isLeader() && periods.due(config.log().gcTick())) {
+    if (replica.node().isLeader() && periods.isDue(config.log().gcTick())) {
       logGc.compactIfLong();
     }
   }
 
-  private void checkSize(Periods periods) {
-    if (replica.node().isLeader() && periods.due(REMEASURE_INTERVAL)) {
+  private void checkSize(PeriodicSchedule periods) {
+    if (replica.node().isLeader() && periods.isDue(REMEASURE_INTERVAL)) {
       splits.invalidateSize();
     }
-    if (replica.node().isLeader() && periods.due(replica.store().config().split().checkTick())) {
+    if (replica.node().isLeader() && periods.isDue(replica.store().config().split().checkTick())) {
       splits.checkSize();
     }
   }

@@ -43,7 +43,7 @@ public final class AdminProposer {
   public @Nullable RegionErrorException propose(
       AdminRequest command, @Nullable Consumer<AdminOutcome> done) {
     Epochs.Rule rule = Epochs.ruleOf(command.getCmdType());
-    RegionErrorException error = refusal(command.getCmdType(), rule);
+    RegionErrorException error = checkProposable(command.getCmdType(), rule);
     if (error != null) {
       return error;
     }
@@ -60,24 +60,25 @@ public final class AdminProposer {
 
       return null;
     } catch (ProposalDroppedException e) {
-      return RequestChecks.dropped(e, replica.image(), replica.node());
+      return RequestChecks.proposalDroppedError(e, replica.image(), replica.node());
     }
   }
 
   /**
    * Proposes a command for a caller that waits for it.
    *
-   * @param effect completes {@code done}, or returns false if the outcome is not the expected one
+   * @param onOutcome completes {@code done}, or returns false if the outcome is not the expected
+   *     one
    */
   public void propose(
-      AdminRequest command, CompletableFuture<?> done, Predicate<AdminOutcome> effect) {
+      AdminRequest command, CompletableFuture<?> done, Predicate<AdminOutcome> onOutcome) {
     RegionErrorException error =
         propose(
             command,
             outcome -> {
-              if (!effect.test(outcome)) {
-                RegionErrorException refused = outcome.error();
-                done.completeExceptionally(refused == null ? RegionErrors.staleCommand() : refused);
+              if (!onOutcome.test(outcome)) {
+                RegionErrorException cause = outcome.error();
+                done.completeExceptionally(cause == null ? RegionErrors.staleCommand() : cause);
               }
             });
     if (error != null) {
@@ -85,18 +86,19 @@ public final class AdminProposer {
     }
   }
 
-  private @Nullable RegionErrorException refusal(AdminCmdType type, Epochs.Rule rule) {
+  private @Nullable RegionErrorException checkProposable(AdminCmdType type, Epochs.Rule rule) {
     Region region = replica.image().region();
-    if (region.getIsInFlashback() && Epochs.isHeldByFlashback(type)) {
+    if (region.getIsInFlashback() && Epochs.isBlockedByFlashback(type)) {
       return RegionErrors.flashbackInProgress(region.getId(), region.getFlashbackStartTs());
     }
     if (!FlashbackRules.changesState(type) && replica.adminProposals().isFlashbackChanging()) {
       return RegionErrors.serverIsBusy("a flashback of the region is beginning or ending");
     }
-    boolean held = Epochs.isHeldByFlashback(type) || type == AdminCmdType.CompactLog;
-    RegionErrorException still = held ? replica.store().standstill().refusal() : null;
-    if (still != null) {
-      return still;
+    boolean changesRegion = Epochs.isBlockedByFlashback(type) || type == AdminCmdType.CompactLog;
+    RegionErrorException suspendedError =
+        changesRegion ? replica.store().regionChangeGate().errorIfSuspended() : null;
+    if (suspendedError != null) {
+      return suspendedError;
     }
     if (replica.isRecovering()) {
       return RegionErrors.recoveryInProgress(region.getId());

@@ -39,18 +39,20 @@ final class BucketKeeper {
   }
 
   /** Takes the boundaries between buckets from a split check. */
-  void onScanned(List<byte[]> inner) {
+  void onScanned(List<byte[]> innerBounds) {
     if (!config().enabled() || !leadership.isLeading()) {
       return;
     }
     RegionHandle handle = replica.handle();
     RegionImage image = replica.image();
-    List<byte[]> bounds = new ArrayList<>(inner.size() + 2);
+    List<byte[]> bounds = new ArrayList<>(innerBounds.size() + 2);
     bounds.add(image.start());
-    bounds.addAll(inner);
+    bounds.addAll(innerBounds);
     bounds.add(image.end());
-    RegionBuckets known = handle.buckets();
-    if (known != null && known.epochVersion() == image.version() && known.sameBounds(bounds)) {
+    RegionBuckets current = handle.buckets();
+    if (current != null
+        && current.epochVersion() == image.version()
+        && current.sameBounds(bounds)) {
       return;
     }
     lastVersion = Math.max(replica.node().term() << TERM_SHIFT, lastVersion) + 1;
@@ -67,16 +69,16 @@ final class BucketKeeper {
   }
 
   void dropOutdated() {
-    RegionBuckets known = replica.handle().buckets();
-    if (known != null
-        && (!leadership.isLeading() || known.epochVersion() != replica.image().version())) {
+    RegionBuckets current = replica.handle().buckets();
+    if (current != null
+        && (!leadership.isLeading() || current.epochVersion() != replica.image().version())) {
       replica.handle().publishBuckets(null);
     }
   }
 
   void report() {
-    RegionBuckets known = replica.handle().buckets();
-    if (known == null || !leadership.isLeading()) {
+    RegionBuckets current = replica.handle().buckets();
+    if (current == null || !leadership.isLeading()) {
       return;
     }
     long now = replica.host().iterationNanos();
@@ -85,6 +87,6 @@ final class BucketKeeper {
     replica
         .store()
         .pd()
-        .reportBuckets(replica.image().epoch(), known.takeReport(replica.regionId(), period));
+        .reportBuckets(replica.image().epoch(), current.takeReport(replica.regionId(), period));
   }
 }

@@ -48,10 +48,10 @@ public final class ConfChanges {
   private static final Logger LOG = LoggerFactory.getLogger(ConfChanges.class);
 
   /** How long a probe stays valid. */
-  private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long PROBE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** How long to wait for a voter's acknowledgment before its free disk space is disregarded. */
-  private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long ACK_WAIT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /** A change that waits for acknowledgments of the entry at {@code index}. */
   private record Probe(
@@ -76,13 +76,13 @@ public final class ConfChanges {
     return currentProbe() != null;
   }
 
-  void onChangePeers(List<ChangePeer> orders) {
+  void onChangePeers(List<ChangePeer> steps) {
     List<ChangePeerRequest> changes = new ArrayList<>();
-    for (ChangePeer order : orders) {
+    for (ChangePeer step : steps) {
       changes.add(
           ChangePeerRequest.newBuilder()
-              .setChangeType(order.getChangeType())
-              .setPeer(named(order))
+              .setChangeType(step.getChangeType())
+              .setPeer(resolvePeer(step))
               .build());
     }
     Probe pending = currentProbe();
@@ -90,9 +90,9 @@ public final class ConfChanges {
       return;
     }
     probe = null;
-    String refusal = refusal(changes);
-    if (refusal != null) {
-      logRejected(refusal);
+    String rejectionReason = rejectionReason(changes);
+    if (rejectionReason != null) {
+      logRejected(rejectionReason);
     } else if (changes.size() == 1 && needsNoProbe(changes.getFirst())) {
       propose(changes);
     } else {
@@ -133,26 +133,27 @@ public final class ConfChanges {
     if (pending == null) {
       return;
     }
-    Set<Long> answered = answered(pending);
+    Set<Long> ackedPeers = ackedPeers(pending);
     RegionImage before = replica.image();
     PeerDisks disks = leadership.disks();
-    boolean mayCostRoom =
-        before.isMajority(disks::hasRoom) && !pending.after().isMajority(disks::hasRoom);
-    boolean costsRoom =
-        mayCostRoom
-            && before.isMajority(voter -> answered.contains(voter.getId()) && disks.hasRoom(voter));
+    boolean mayLoseDiskQuorum =
+        before.isMajority(disks::hasSpace) && !pending.after().isMajority(disks::hasSpace);
+    boolean losesDiskQuorum =
+        mayLoseDiskQuorum
+            && before.isMajority(
+                voter -> ackedPeers.contains(voter.getId()) && disks.hasSpace(voter));
     // A voter that is being removed may simply be slower to respond than the others.
     long waitedNanos = replica.host().iterationNanos() - pending.sentNanos();
-    boolean undecided = mayCostRoom && !costsRoom && waitedNanos < ANSWER_NANOS;
-    if (undecided || !isAcknowledged(pending, answered)) {
+    boolean undecided = mayLoseDiskQuorum && !losesDiskQuorum && waitedNanos < ACK_WAIT_NANOS;
+    if (undecided || !isAcknowledged(pending, ackedPeers)) {
 
       return;
     }
     probe = null;
-    String refusal = refusal(pending.changes());
-    if (refusal != null) {
-      logRejected(refusal);
-    } else if (costsRoom) {
+    String rejectionReason = rejectionReason(pending.changes());
+    if (rejectionReason != null) {
+      logRejected(rejectionReason);
+    } else if (losesDiskQuorum) {
       logRejected("too few of the remaining voters have disk space");
     } else {
       propose(pending.changes());
@@ -172,14 +173,14 @@ public final class ConfChanges {
         || replica.node().term() != pending.term()
         || !replica.image().epoch().equals(pending.epoch())) {
       probe = null;
-    } else if (replica.host().iterationNanos() - pending.sentNanos() > PROBE_NANOS) {
+    } else if (replica.host().iterationNanos() - pending.sentNanos() > PROBE_TIMEOUT_NANOS) {
       probe = null;
       logRejected("a voter that the new configuration needs is down or lagging");
     }
     return probe;
   }
 
-  private Set<Long> answered(Probe pending) {
+  private Set<Long> ackedPeers(Probe pending) {
     Set<Long> acknowledged = new HashSet<>();
     for (PeerProgress progress : replica.node().status().progress()) {
       if (progress.id() == replica.peerId() || progress.match() >= pending.index()) {
@@ -202,24 +203,24 @@ public final class ConfChanges {
    * Returns the peer to name in the command. PD may not know the role of a peer that it removes,
    * but the command must include it.
    */
-  private Peer named(ChangePeer order) {
-    Peer asked = order.getPeer();
-    Peer member = replica.image().peer(asked.getId());
-    return order.getChangeType() == ConfChangeType.RemoveNode
+  private Peer resolvePeer(ChangePeer step) {
+    Peer requested = step.getPeer();
+    Peer member = replica.image().peer(requested.getId());
+    return step.getChangeType() == ConfChangeType.RemoveNode
             && member != null
-            && member.getStoreId() == asked.getStoreId()
+            && member.getStoreId() == requested.getStoreId()
         ? member
-        : asked;
+        : requested;
   }
 
-  private @Nullable String refusal(List<ChangePeerRequest> changes) {
+  private @Nullable String rejectionReason(List<ChangePeerRequest> changes) {
     if (replica.adminProposals().isEpochChanging() || replica.state() == PeerState.Merging) {
       return "another admin command is pending";
     }
     if (replica.isRecovering()) {
       return "unsafe recovery is in progress";
     }
-    if (replica.store().standstill().holds()) {
+    if (replica.store().regionChangeGate().isSuspended()) {
       return "a volume snapshot backup is in progress";
     }
     if (replica.image().region().getIsInFlashback()) {
@@ -260,7 +261,7 @@ public final class ConfChanges {
     }
     try {
       replica.adminProposals().proposeConfChange(command, change);
-      replica.store().metrics().loops().proposed("conf_change");
+      replica.store().metrics().loops().recordProposal("conf_change");
     } catch (ProposalDroppedException e) {
       logRejected(e.getMessage());
     }
@@ -278,11 +279,11 @@ public final class ConfChanges {
       return;
     }
     // Read this first, since the change may remove this peer.
-    boolean leads = replica.node().isLeader();
+    boolean wasLeader = replica.node().isLeader();
 
     replica.node().applyConfChange(changed.change());
-    leadership.drMode().follow();
-    if (leads) {
+    leadership.drMode().refresh();
+    if (wasLeader) {
       for (var member : before.region().getPeersList()) {
         if (member.getId() != replica.peerId() && changed.image().peer(member.getId()) == null) {
           replica.messenger().sendTombstone(member);

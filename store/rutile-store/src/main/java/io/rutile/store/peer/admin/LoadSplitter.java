@@ -28,8 +28,8 @@ public final class LoadSplitter {
   private final Splits splits;
   private final RegionLoad load;
   private final List<ReadRange> samples = new ArrayList<>();
-  private RegionLoad.Totals seen = RegionLoad.Totals.ZERO;
-  private long seenNanos;
+  private RegionLoad.Totals lastTotals = RegionLoad.Totals.ZERO;
+  private long lastCheckNanos;
   private int rounds;
 
   LoadSplitter(Replica replica, Leadership leadership, Splits splits) {
@@ -37,7 +37,7 @@ public final class LoadSplitter {
     this.splits = splits;
     this.replica = replica;
     this.load = replica.handle().load();
-    this.seenNanos = replica.host().iterationNanos();
+    this.lastCheckNanos = replica.host().iterationNanos();
   }
 
   private RaftstoreConfig.LoadSplit config() {
@@ -54,7 +54,7 @@ public final class LoadSplitter {
 
   public void tick() {
     long now = replica.host().iterationNanos();
-    long elapsed = now - seenNanos;
+    long elapsed = now - lastCheckNanos;
     if (config().qpsThreshold() == 0) {
       reset();
       return;
@@ -62,39 +62,43 @@ public final class LoadSplitter {
     if (elapsed < INTERVAL_NANOS) {
       return;
     }
-    if (rounds == 0 && load.reads() == seen.reads()) {
-      seenNanos = now;
+    if (rounds == 0 && load.reads() == lastTotals.reads()) {
+      lastCheckNanos = now;
       return;
     }
     RegionLoad.Totals totals = load.totals();
-    RegionLoad.Totals fresh = totals.since(seen);
-    seen = totals;
-    seenNanos = now;
+    RegionLoad.Totals delta = totals.since(lastTotals);
+    lastTotals = totals;
+    lastCheckNanos = now;
     double seconds = elapsed / (double) INTERVAL_NANOS;
-    if (leadership.isLeading() && fresh.reads() > 0) {
-      replica.store().metrics().regionLoad(fresh.reads() / seconds, fresh.readBytes() / seconds);
+    if (leadership.isLeading() && delta.reads() > 0) {
+      replica
+          .store()
+          .metrics()
+          .recordRegionLoad(delta.reads() / seconds, delta.readBytes() / seconds);
     }
     boolean overloaded =
         leadership.isLeading()
-            && (fresh.reads() >= config().qpsThreshold() * seconds
-                || fresh.readBytes() >= config().byteThreshold() * seconds);
+            && (delta.reads() >= config().qpsThreshold() * seconds
+                || delta.readBytes() >= config().byteThreshold() * seconds);
     if (!overloaded) {
       reset();
       return;
     }
     LoopMetrics metrics = replica.store().metrics().loops();
     if (rounds == 0) {
-      metrics.overloaded(LoopMetrics.LoadEvent.OVERLOADED);
+      metrics.recordLoadSplitEvent(LoopMetrics.LoadEvent.OVERLOADED);
     }
     samples.addAll(load.takeSamples());
-    load.sampleEvery((long) (fresh.reads() / seconds / SAMPLES_PER_SECOND));
+    load.sampleEvery((long) (delta.reads() / seconds / SAMPLES_PER_SECOND));
     if (++rounds >= config().detectTimes()) {
       byte[] key = SplitKeyChoice.choose(samples, config());
       reset();
-      metrics.overloaded(key == null ? LoopMetrics.LoadEvent.NO_KEY : LoopMetrics.LoadEvent.SPLITS);
+      metrics.recordLoadSplitEvent(
+          key == null ? LoopMetrics.LoadEvent.NO_KEY : LoopMetrics.LoadEvent.SPLITS);
       if (key != null) {
-        byte[] at = SplitScan.userKey(key);
-        splits.splitAt(List.of(at), SplitReason.LOAD);
+        byte[] splitKey = SplitScan.userKey(key);
+        splits.splitAt(List.of(splitKey), SplitReason.LOAD);
       }
     }
   }

@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
  */
 final class LogGc {
   /** A hibernated region is not woken to truncate less than this. */
-  private static final long HIBERNATED_BYTES_MAX = 16 << 10;
+  private static final long MAX_HIBERNATED_LOG_BYTES = 16 << 10;
 
   private final Replica replica;
   private final AdminProposer proposer;
@@ -52,7 +52,7 @@ final class LogGc {
     RaftstoreConfig.Log config = replica.store().config().log();
     // A truncation keeps one entry, and is itself an entry.
     if (entries >= Math.max(2, Math.min(config.gcThreshold(), config.gcCountLimit()))
-        || log.appendedBytes() - bytesAtCompaction > HIBERNATED_BYTES_MAX) {
+        || log.appendedBytes() - bytesAtCompaction > MAX_HIBERNATED_LOG_BYTES) {
       compact(false);
     }
   }
@@ -63,7 +63,7 @@ final class LogGc {
     for (var progress : status.progress()) {
       slowest = Math.min(slowest, progress.match());
     }
-    replica.store().metrics().logLag(Math.max(0, replica.node().lastIndex() - slowest));
+    replica.store().metrics().recordLogLag(Math.max(0, replica.node().lastIndex() - slowest));
     replica.storage().evictCacheBelow(slowest + 1);
     long bound =
         compactIndex(
@@ -105,9 +105,9 @@ final class LogGc {
       long appendedBytes,
       boolean force) {
     long replicated = appliedIndex;
-    Set<Long> abandoned = abandonedPeers();
+    Set<Long> ignored = ignoredDownPeers();
     for (PeerProgress progress : status.progress()) {
-      if (!abandoned.contains(progress.id())) {
+      if (!ignored.contains(progress.id())) {
         replicated = Math.min(replicated, Math.max(progress.match(), progress.pendingSnapshot()));
       }
     }
@@ -126,7 +126,7 @@ final class LogGc {
       if (replicated <= firstIndex + 1
           || replicated < appliedIndex
           || skippedTicks < config.reserveMaxTicks()) {
-        replica.store().metrics().loops().logGcSkipped();
+        replica.store().metrics().loops().recordLogGcSkipped();
         return 0;
       }
       bound = replicated;
@@ -134,21 +134,21 @@ final class LogGc {
       bound = replicated;
     }
     skippedTicks = 0;
-    long kept = bound - 1;
-    return kept < firstIndex ? 0 : kept;
+    long lastCompacted = bound - 1;
+    return lastCompacted < firstIndex ? 0 : lastCompacted;
   }
 
   /**
    * The peers whose stores are down, if some live peer is short of disk space. No entries are kept
    * for them.
    */
-  private Set<Long> abandonedPeers() {
-    var filled = disks.shortOfSpace();
-    if (filled.isEmpty()) {
+  private Set<Long> ignoredDownPeers() {
+    var lowSpacePeers = disks.lowSpacePeers();
+    if (lowSpacePeers.isEmpty()) {
       return Set.of();
     }
     Set<Long> downStores = replica.store().liveness().view().downStores();
-    if (filled.stream().allMatch(member -> downStores.contains(member.getStoreId()))) {
+    if (lowSpacePeers.stream().allMatch(member -> downStores.contains(member.getStoreId()))) {
       return Set.of();
     }
     return replica.image().region().getPeersList().stream()

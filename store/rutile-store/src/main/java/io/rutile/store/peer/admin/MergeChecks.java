@@ -34,14 +34,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class MergeChecks {
   /** The share of the maximum entry size that CommitMerge may fill with the source's entries. */
-  private static final double ENTRIES_SHARE = 0.9;
+  private static final double MAX_ENTRIES_FRACTION = 0.9;
 
   private MergeChecks() {}
 
   /**
    * Returns the reason why the region cannot be merged into {@code target} now, or null if it can.
    */
-  static @Nullable String refusal(Replica replica, Region target) {
+  static @Nullable String rejectionReason(Replica replica, Region target) {
     RaftNode node = replica.node();
     Region region = replica.image().region();
     if (!node.isLeader() || replica.appliedTerm() != node.term()) {
@@ -69,7 +69,7 @@ final class MergeChecks {
     if (view.flashbackStartTs() != 0) {
       return "the target region is in a flashback";
     }
-    return lag(replica, node.status());
+    return checkLogGap(replica, node.status());
   }
 
   static boolean onSameStores(Region a, Region b) {
@@ -87,7 +87,7 @@ final class MergeChecks {
   }
 
   /** The last entry that every peer is known to have. */
-  static long matchedByAll(RaftStatus status) {
+  static long minMatched(RaftStatus status) {
     long matched = status.persisted();
     for (PeerProgress progress : status.progress()) {
       matched = Math.min(matched, progress.match());
@@ -95,10 +95,10 @@ final class MergeChecks {
     return matched;
   }
 
-  private static @Nullable String lag(Replica replica, RaftStatus status) {
+  private static @Nullable String checkLogGap(Replica replica, RaftStatus status) {
     long maxGap = replica.store().config().peers().mergeMaxLogGap();
     long last = status.lastIndex();
-    long matched = matchedByAll(status);
+    long matched = minMatched(status);
     long committed = status.commit();
     for (PeerProgress progress : status.progress()) {
       if (progress.state() == ProgressState.SNAPSHOT) {
@@ -116,11 +116,11 @@ final class MergeChecks {
     if (last - matched > maxGap || last - committed > 2 * maxGap) {
       return "a peer is too far behind";
     }
-    if (matched < replica.sentSnapshot()
+    if (matched < replica.lastSentSnapshotIndex()
         || replica.storage().term(matched) != replica.node().term()) {
       return "a peer needs log entries that another peer may have replaced with a snapshot";
     }
-    return obstacleIn(replica, committed + 1, last, matched);
+    return checkGapEntries(replica, committed + 1, last, matched);
   }
 
   /**
@@ -128,23 +128,24 @@ final class MergeChecks {
    *
    * @param matched the last entry that every peer has
    */
-  private static @Nullable String obstacleIn(Replica replica, long from, long to, long matched) {
+  private static @Nullable String checkGapEntries(
+      Replica replica, long from, long to, long matched) {
     if (from > to) {
       return null;
     }
     long bytes = 0;
     for (Entry entry : replica.storage().entries(from, to + 1, Long.MAX_VALUE)) {
       bytes += entry.getSerializedSize();
-      if (entry.getEntryType() != EntryType.EntryNormal || isObstacle(entry, matched)) {
+      if (entry.getEntryType() != EntryType.EntryNormal || blocksMerge(entry, matched)) {
         return "the log gap contains a conf change or an admin command";
       }
     }
-    return bytes > replica.store().config().log().entryMaxBytes() * ENTRIES_SHARE
+    return bytes > replica.store().config().log().entryMaxBytes() * MAX_ENTRIES_FRACTION
         ? "the log gap is too large in bytes"
         : null;
   }
 
-  private static boolean isObstacle(Entry entry, long matched) {
+  private static boolean blocksMerge(Entry entry, long matched) {
     RaftCmdRequest command = PeerStorage.commandOf(entry);
     AdminRequest admin = command.getAdminRequest();
     return command.hasAdminRequest()

@@ -73,7 +73,7 @@ public final class MergeSource {
   private final AdminProposer proposer;
   private final RegionHeartbeat heartbeat;
   private final long checkTicks;
-  private final Set<Long> rollbackWanted = new HashSet<>();
+  private final Set<Long> wantRollbackPeers = new HashSet<>();
   private long ticks;
   private long checksWaited;
   private boolean failureProven;
@@ -99,18 +99,18 @@ public final class MergeSource {
           .complete(
               replica.adminProposals().isEpochChanging() || replica.state() == PeerState.Merging);
     } else {
-      request.refuse(replica.notLeader());
+      request.fail(replica.notLeader());
     }
   }
 
   /** Proposes PrepareMerge for PD's merge operator. */
-  void onOrder(Region target) {
-    String refusal = MergeChecks.refusal(replica, target);
-    if (refusal != null) {
+  void onMergeOperator(Region target) {
+    String reason = MergeChecks.rejectionReason(replica, target);
+    if (reason != null) {
       LOG.atInfo()
           .addKeyValue("region_id", replica.regionId())
           .addKeyValue("target_region_id", target.getId())
-          .addKeyValue("reason", refusal)
+          .addKeyValue("reason", reason)
           .log("merge rejected");
       return;
     }
@@ -119,7 +119,7 @@ public final class MergeSource {
             .setCmdType(AdminCmdType.PrepareMerge)
             .setPrepareMerge(
                 PrepareMergeRequest.newBuilder()
-                    .setMinIndex(MergeChecks.matchedByAll(replica.node().status()) + 1)
+                    .setMinIndex(MergeChecks.minMatched(replica.node().status()) + 1)
                     .setTarget(target))
             .build();
     RegionErrorException error = proposer.propose(command, null);
@@ -136,7 +136,7 @@ public final class MergeSource {
     state = prepared.state();
     checksWaited = 0;
     failureProven = false;
-    rollbackWanted.clear();
+    wantRollbackPeers.clear();
     if (replica.node().isLeader()) {
       replica.node().ping(); // Tell the followers of the commit at once.
     }
@@ -151,7 +151,7 @@ public final class MergeSource {
   void onRolledBack() {
 
     state = null;
-    rollbackWanted.clear();
+    wantRollbackPeers.clear();
     heartbeat.report();
   }
 
@@ -186,17 +186,17 @@ public final class MergeSource {
   }
 
   private void check() {
-    MergeState merging = state;
-    Region into = mergedInto;
+    MergeState mergeState = state;
+    Region target = mergedInto;
     if (replica.isFrozen()) {
       return;
     }
-    if (into != null) {
-      destroyIfTargetRemoved(into);
-    } else if (merging != null) {
-      switch (targetState(merging.getTarget())) {
-        case MATCHES -> requestCommitMerge(merging);
-        case CHANGED -> wantRollback(merging);
+    if (target != null) {
+      destroyIfTargetRemoved(target);
+    } else if (mergeState != null) {
+      switch (targetState(mergeState.getTarget())) {
+        case MATCHES -> requestCommitMerge(mergeState);
+        case CHANGED -> wantRollback(mergeState);
         case BEHIND -> {}
       }
     }
@@ -211,8 +211,9 @@ public final class MergeSource {
       RegionLocalState tombstone = tombstone(expected.getId());
       if (tombstone != null) {
         RegionEpoch last = tombstone.getRegion().getRegionEpoch();
-        boolean over = tombstone.hasMergeState() || Epochs.isStale(expected.getRegionEpoch(), last);
-        return over ? TargetState.CHANGED : TargetState.BEHIND;
+        boolean passed =
+            tombstone.hasMergeState() || Epochs.isStale(expected.getRegionEpoch(), last);
+        return passed ? TargetState.CHANGED : TargetState.BEHIND;
       }
     }
     if (current == null || Epochs.isStale(current, expected.getRegionEpoch())) {
@@ -232,32 +233,33 @@ public final class MergeSource {
   }
 
   /** Offers the tail of the log to the target, if its leader is on this store. */
-  private void requestCommitMerge(MergeState merging) {
-    ReadView target = viewOf(merging.getTarget().getId());
+  private void requestCommitMerge(MergeState mergeState) {
+    ReadView target = viewOf(mergeState.getTarget().getId());
     if (target == null || !target.leader()) {
-      attractLeader(merging.getTarget().getId());
+      requestTargetLeadershipIfStuck(mergeState.getTarget().getId());
       return;
     }
-    long low = Math.max(merging.getMinIndex(), replica.storage().firstIndex());
+    long low = Math.max(mergeState.getMinIndex(), replica.storage().firstIndex());
     List<Entry> entries =
-        low > merging.getCommit()
+        low > mergeState.getCommit()
             ? List.of()
-            : replica.storage().entries(low, merging.getCommit() + 1, Long.MAX_VALUE);
+            : replica.storage().entries(low, mergeState.getCommit() + 1, Long.MAX_VALUE);
     AdminRequest command =
         AdminRequest.newBuilder()
             .setCmdType(AdminCmdType.CommitMerge)
             .setCommitMerge(
                 CommitMergeRequest.newBuilder()
                     .setSource(replica.image().region())
-                    .setCommit(merging.getCommit())
+                    .setCommit(mergeState.getCommit())
                     .addAllEntries(entries))
             .build();
-    long targetId = merging.getTarget().getId();
+    long targetId = mergeState.getTarget().getId();
     replica
         .host()
         .post(
             targetId,
-            new PeerCommand.CommitMerge(targetId, merging.getTarget().getRegionEpoch(), command));
+            new PeerCommand.CommitMerge(
+                targetId, mergeState.getTarget().getRegionEpoch(), command));
   }
 
   /**
@@ -265,7 +267,7 @@ public final class MergeSource {
    * the target leader's store may never apply PrepareMerge, for example if it needs a snapshot,
    * which a merging region does not build.
    */
-  private void attractLeader(long targetId) {
+  private void requestTargetLeadershipIfStuck(long targetId) {
     if (replica.node().isLeader() && ++checksWaited % CHECKS_UNTIL_STUCK == 0) {
       replica.host().post(targetId, new PeerCommand.RequestLeadership(targetId));
     }
@@ -296,14 +298,14 @@ public final class MergeSource {
         && last.getVersion() >= target.getRegionEpoch().getVersion();
   }
 
-  private void wantRollback(MergeState merging) {
-    boolean proven = provesFailure(merging.getTarget());
+  private void wantRollback(MergeState mergeState) {
+    boolean proven = provesFailure(mergeState.getTarget());
     if (replica.node().isLeader()) {
       if (++checksWaited % CHECKS_UNTIL_STUCK == 0) {
         // The target may have skipped a successful merge through a snapshot.
         RegionLookup.askAll(replica);
       }
-      onWantRollback(replica.image().self(), merging.getCommit(), proven);
+      onWantRollback(replica.image().self(), mergeState.getCommit(), proven);
       return;
     }
     Peer leader = replica.image().peer(replica.node().leaderId());
@@ -314,7 +316,7 @@ public final class MergeSource {
               leader,
               ExtraMessage.newBuilder()
                   .setType(ExtraMessageType.MsgWantRollbackMerge)
-                  .setIndex(merging.getCommit())
+                  .setIndex(mergeState.getCommit())
                   .setWaitData(!proven) // Reuses a field that this message does not need.
                   .build());
     }
@@ -322,21 +324,21 @@ public final class MergeSource {
 
   /** Counts a peer's vote to roll back the merge that was prepared at {@code commit}. */
   public void onWantRollback(Peer from, long commit, boolean proven) {
-    MergeState merging = state;
-    if (merging == null
-        || merging.getCommit() != commit
+    MergeState mergeState = state;
+    if (mergeState == null
+        || mergeState.getCommit() != commit
         || !replica.node().isLeader()
         || mergedInto != null) {
       return;
     }
-    rollbackWanted.add(from.getId());
+    wantRollbackPeers.add(from.getId());
     failureProven |= proven;
     long voters = 0;
     long agreed = 0;
     for (Peer member : replica.image().region().getPeersList()) {
       if (RegionImage.isVoter(member)) {
         voters++;
-        agreed += rollbackWanted.contains(member.getId()) ? 1 : 0;
+        agreed += wantRollbackPeers.contains(member.getId()) ? 1 : 0;
       }
     }
     if (agreed > voters / 2
@@ -391,10 +393,10 @@ public final class MergeSource {
   }
 
   private void handOver(StoreCommand.CatchUp request) {
-    MergeState merging = state;
-    if (merging == null
-        || merging.getCommit() != request.commit()
-        || merging.getTarget().getId() != request.targetId()) {
+    MergeState mergeState = state;
+    if (mergeState == null
+        || mergeState.getCommit() != request.commit()
+        || mergeState.getTarget().getId() != request.targetId()) {
       throw new IllegalStateException(
           replica.image()
               + " was merged into region "
@@ -402,7 +404,7 @@ public final class MergeSource {
               + " at entry "
               + request.commit()
               + ", but its own merge state is "
-              + merging);
+              + mergeState);
     }
     replica
         .host()
@@ -412,7 +414,7 @@ public final class MergeSource {
                 RegionLocalState.newBuilder()
                     .setState(PeerState.Merging)
                     .setRegion(replica.image().region())
-                    .setMergeState(merging)
+                    .setMergeState(mergeState)
                     .build()));
   }
 
@@ -443,9 +445,9 @@ public final class MergeSource {
   /** Called when PD or another store reports a merge that this peer has missed. */
   public void onMergedElsewhere(Region target) {
     mergedInto = target;
-    RegionHandle own = replica.store().directory().handle(replica.regionId());
-    if (own != null) {
-      own.publishMergedInto(target.getId());
+    RegionHandle handle = replica.store().directory().handle(replica.regionId());
+    if (handle != null) {
+      handle.publishMergedInto(target.getId());
     }
     check();
   }
@@ -457,35 +459,35 @@ public final class MergeSource {
    * It then has the answer when the snapshot is resent.
    */
   void onYieldRange(PeerCommand.YieldRange request) {
-    Region into = mergedInto;
-    if (into == null) {
+    Region target = mergedInto;
+    if (target == null) {
       RegionLookup.askAll(replica);
     }
-    if (into == null
+    if (target == null
         || replica.isFrozen()
         || replica.isRestoring()
-        || (into.getId() != request.over().getId() && isBehind(into))) {
-      request.answer().accept(null);
+        || (target.getId() != request.snapshotRegion().getId() && isBehind(target))) {
+      request.callback().accept(null);
       return;
     }
     LOG.atInfo()
         .addKeyValue("region_id", replica.regionId())
-        .addKeyValue("overlapping_region_id", request.over().getId())
+        .addKeyValue("overlapping_region_id", request.snapshotRegion().getId())
         .log("destroying merge source peer, another region is taking over its range");
-    Region known = replica.image().region();
-    replica.slot().yieldRange(() -> request.answer().accept(lastState(known, into)));
+    Region region = replica.image().region();
+    replica.slot().yieldRange(() -> request.callback().accept(lastState(region, target)));
   }
 
   /**
    * Returns the state of the unloaded region. Reads it on the apply worker, which may just have
    * split off regions that must keep their data.
    */
-  private RegionLocalState lastState(Region known, Region into) {
-    RegionLocalState stored = LocalRecords.regionState(replica.store().engine(), known.getId());
+  private RegionLocalState lastState(Region region, Region target) {
+    RegionLocalState stored = LocalRecords.regionState(replica.store().engine(), region.getId());
     return RegionLocalState.newBuilder()
         .setState(PeerState.Merging)
-        .setRegion(stored == null ? known : stored.getRegion())
-        .setMergeState(MergeState.newBuilder().setTarget(into))
+        .setRegion(stored == null ? region : stored.getRegion())
+        .setMergeState(MergeState.newBuilder().setTarget(target))
         .build();
   }
 
@@ -493,13 +495,13 @@ public final class MergeSource {
   public boolean isBehind(Region region) {
     RegionHandle handle = replica.store().directory().handle(region.getId());
     if ((handle != null && handle.mergedInto() != 0)
-        || replica.store().directory().isDeparting(region.getId())) {
+        || replica.store().directory().isUnloading(region.getId())) {
       return false; // No leader is left to bring it up to date.
     }
-    ReadView here = viewOf(region.getId());
+    ReadView localView = viewOf(region.getId());
     long version = region.getRegionEpoch().getVersion();
-    if (here != null) {
-      return here.image().version() < version;
+    if (localView != null) {
+      return localView.image().version() < version;
     }
     // A peer has no view while a split is creating it or while it restores a snapshot.
     RegionLocalState stored = LocalRecords.regionState(replica.store().engine(), region.getId());

@@ -37,7 +37,7 @@ final class MergeTarget {
         && replica.store().directory().handle(sourceId) != null
         && replica.appliedTerm() == replica.node().term()
         && request.epoch().equals(replica.image().epoch())
-        && !LockReplication.defers(replica, request)) {
+        && !LockReplication.deferUntilReplicated(replica, request)) {
       RegionErrorException error = proposer.propose(request.command(), null);
       if (error != null) {
         LOG.atInfo()

@@ -32,9 +32,12 @@ public final class RegionLookup {
    * exists.
    */
   public static void askMembers(Replica replica) {
-    ExtraMessage question =
+    ExtraMessage request =
         ExtraMessage.newBuilder().setType(ExtraMessageType.MsgCheckStalePeer).build();
-    replica.messenger().others().forEach(other -> replica.messenger().sendExtra(other, question));
+    replica
+        .messenger()
+        .otherPeers()
+        .forEach(other -> replica.messenger().sendExtra(other, request));
   }
 
   public static void askPd(Replica replica) {
@@ -50,25 +53,27 @@ public final class RegionLookup {
             .thenCompose(found ->
                 found.isPresent()
                     ? CompletableFuture.completedStage(List.of(found.get()))
-                    : owners(pd, image, image.start(), new ArrayList<>())),
+                    : findCoveringRegions(pd, image, image.start(), new ArrayList<>())),
         found -> host.post(regionId, new PeerCommand.RegionLookedUp(regionId, found)));
   }
 
   /**
    * The regions that own the keys of {@code image} from {@code key} on. Empty if there is a gap.
    */
-  private static CompletionStage<List<Region>> owners(
-      PdGateway pd, RegionImage image, byte[] key, List<Region> before) {
+  private static CompletionStage<List<Region>> findCoveringRegions(
+      PdGateway pd, RegionImage image, byte[] key, List<Region> regions) {
     return pd.regionByKey(key)
         .thenCompose(found -> {
           if (found.isEmpty()) {
             return CompletableFuture.completedStage(List.of());
           }
-          before.add(found.get());
+          regions.add(found.get());
           byte[] end = found.get().getEndKey().toByteArray();
           boolean last =
               end.length == 0 || !image.containsEnd(end) || Arrays.equals(end, image.end());
-          return last ? CompletableFuture.completedStage(before) : owners(pd, image, end, before);
+          return last
+              ? CompletableFuture.completedStage(regions)
+              : findCoveringRegions(pd, image, end, regions);
         });
   }
 }

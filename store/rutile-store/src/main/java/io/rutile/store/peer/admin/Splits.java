@@ -58,7 +58,7 @@ public final class Splits {
    * A heap limit for requested splits. A store with too many regions would run out of heap again at
    * every restart.
    */
-  private static final long PEERS_BYTES_MAX = Runtime.getRuntime().maxMemory() / 3;
+  private static final long MAX_PEER_HEAP_BYTES = Runtime.getRuntime().maxMemory() / 3;
 
   private final Replica replica;
   private final Leadership leadership;
@@ -86,7 +86,7 @@ public final class Splits {
   /** Starts a split check if the region's size may have changed significantly. */
   void checkSize() {
     if (!checkRunning
-        && !replica.store().standstill().holds()
+        && !replica.store().regionChangeGate().isSuspended()
         && (!measured
             || buckets.needsScan()
             || replica.handle().load().writtenBytes() - writtenAtCheck
@@ -96,10 +96,10 @@ public final class Splits {
   }
 
   /** Handles PD's split operator, which names the keys or leaves them to a scan. */
-  void onOrder(SplitRegion order) {
+  void onSplitOperator(SplitRegion step) {
     List<byte[]> keys = new ArrayList<>();
-    order.getKeysList().forEach(key -> keys.add(key.toByteArray()));
-    if (order.getPolicy() == CheckPolicy.USEKEY && !keys.isEmpty()) {
+    step.getKeysList().forEach(key -> keys.add(key.toByteArray()));
+    if (step.getPolicy() == CheckPolicy.USEKEY && !keys.isEmpty()) {
       onSplit(
           new PeerCommand.Split(
               replica.regionId(), replica.image().epoch(), keys, new CompletableFuture<>()));
@@ -118,10 +118,10 @@ public final class Splits {
     store
         .workers()
         .scan(() -> {
-          long began = store.clock().monotonicNanos();
-          SplitScan.Result found = measure(store, image, force);
-          store.metrics().loops().splitChecked(store.clock().monotonicNanos() - began);
-          host.post(image.id(), new PeerCommand.SizeChecked(image.id(), image.epoch(), found));
+          long startNanos = store.clock().monotonicNanos();
+          SplitScan.Result result = measure(store, image, force);
+          store.metrics().loops().recordSplitCheck(store.clock().monotonicNanos() - startNanos);
+          host.post(image.id(), new PeerCommand.SizeChecked(image.id(), image.epoch(), result));
         });
   }
 
@@ -139,19 +139,19 @@ public final class Splits {
 
   void onSizeChecked(PeerCommand.SizeChecked checked) {
     checkRunning = false;
-    SplitScan.Result found = checked.found();
-    if (found == null) {
+    SplitScan.Result result = checked.result();
+    if (result == null) {
       return;
     }
     if (!checked.epoch().equals(replica.image().epoch())) {
       invalidateSize();
       return;
     }
-    leadership.heartbeat().reporter().onMeasured(found.bytes(), found.keys());
-    if (found.splitKeys().isEmpty()) {
-      buckets.onScanned(found.bucketKeys());
+    leadership.heartbeat().reporter().onMeasured(result.bytes(), result.keys());
+    if (result.splitKeys().isEmpty()) {
+      buckets.onScanned(result.bucketKeys());
     } else {
-      askForIds(checked.epoch(), found.splitKeys(), SplitReason.SIZE, new CompletableFuture<>());
+      askForIds(checked.epoch(), result.splitKeys(), SplitReason.SIZE, new CompletableFuture<>());
     }
   }
 
@@ -159,7 +159,7 @@ public final class Splits {
   void splitAt(List<byte[]> keys, SplitReason reason) {
     try {
       SplitPlan.checkKeys(replica.image(), splitRequests(keys, List.of()));
-    } catch (RegionErrorException outside) {
+    } catch (RegionErrorException e) {
       return; // The sampled reads may predate a change of the range.
     }
     askForIds(replica.image().epoch(), keys, reason, new CompletableFuture<>());
@@ -181,9 +181,10 @@ public final class Splits {
       }
     }
     if (error == null) {
-      error = replica.store().standstill().refusal();
+      error = replica.store().regionChangeGate().errorIfSuspended();
     }
-    if (error == null && replica.store().directory().heapBytesAfterSplit(keys) > PEERS_BYTES_MAX) {
+    if (error == null
+        && replica.store().directory().heapBytesAfterSplit(keys) > MAX_PEER_HEAP_BYTES) {
       error =
           RegionErrors.serverIsBusy(
               "too many regions for this store's heap; add stores or raise memory-usage-limit");
@@ -235,12 +236,12 @@ public final class Splits {
           RequestChecks.epochNotMatch(replica.store(), command.epoch().getVersion(), image));
       return;
     }
-    RegionErrorException collision = collision(command.ids());
+    RegionErrorException collision = checkIdCollision(command.ids());
     if (collision != null) {
       done.completeExceptionally(collision);
       return;
     }
-    if (LockReplication.defers(replica, command)) {
+    if (LockReplication.deferUntilReplicated(replica, command)) {
       return;
     }
     AdminRequest split =
@@ -264,7 +265,7 @@ public final class Splits {
    * this, before it proposes: each replica's store has different regions, and all replicas must
    * apply a committed split.
    */
-  private @Nullable RegionErrorException collision(List<SplitID> ids) {
+  private @Nullable RegionErrorException checkIdCollision(List<SplitID> ids) {
     StoreContext store = replica.store();
     for (SplitID allocated : ids) {
       long id = allocated.getNewRegionId();
@@ -306,11 +307,11 @@ public final class Splits {
         .log("region split");
 
     leadership.heartbeat().reporter().onSplit(count);
-    boolean leads = leadership.isLeading();
+    boolean isLeader = leadership.isLeading();
     if (!split.created().isEmpty()) {
-      createPeers(replica.store(), replica.host(), split.created(), leads);
+      createPeers(replica.store(), replica.host(), split.created(), isLeader);
     }
-    if (leads) {
+    if (isLeader) {
       // The new regions can elect leaders only once the followers learn of the committed split.
       replica.node().ping();
       for (Region region : split.plan().regions()) {
@@ -334,13 +335,13 @@ public final class Splits {
    * could survive a crash that undoes the split.
    */
   private static void createPeers(
-      StoreContext store, PeerHost host, List<Region> regions, boolean leads) {
+      StoreContext store, PeerHost host, List<Region> regions, boolean isLeader) {
     store
         .workers()
         .background(() -> {
           store.engine().sync();
           for (Region region : regions) {
-            host.post(region.getId(), new StoreCommand.CreatePeer(region, leads));
+            host.post(region.getId(), new StoreCommand.CreatePeer(region, isLeader));
           }
         });
   }
@@ -356,7 +357,7 @@ public final class Splits {
         createPeers(store, host, split.created(), false);
       } else if (outcome instanceof AdminOutcome.Merged merged) {
         long sourceId = merged.source().getId();
-        store.directory().beginDeparture(merged.image());
+        store.directory().beginUnload(merged.image());
         // Another peer may take these keys before the source's loop runs.
         store.directory().removeRange(sourceId, merged.source().getStartKey().toByteArray());
         host.post(sourceId, new PeerCommand.Absorbed(sourceId));

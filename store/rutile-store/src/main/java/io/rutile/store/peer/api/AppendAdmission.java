@@ -30,14 +30,14 @@ public final class AppendAdmission {
    *
    * @param offset the total bytes of all appends that joined the list before it
    */
-  private record Place(long offset, long triedNanos) {}
+  private record Waiter(long offset, long lastAttemptNanos) {}
 
   private final Clock clock;
-  private final SequencedMap<Long, Place> line = new LinkedHashMap<>();
+  private final SequencedMap<Long, Waiter> waiters = new LinkedHashMap<>();
   private long endOffset;
   private long headOffset;
   private long overtakenBytes;
-  private volatile boolean hasLine;
+  private volatile boolean hasWaiters;
 
   public AppendAdmission(Clock clock) {
     this.clock = clock;
@@ -45,7 +45,7 @@ public final class AppendAdmission {
 
   /** Whether an append with entries may enter a queue of this size and limit. */
   public boolean admit(long regionId, Message append, long queuedBytes, long limitBytes) {
-    return (queuedBytes <= limitBytes / 2 && !hasLine)
+    return (queuedBytes <= limitBytes / 2 && !hasWaiters)
         || admitInOrder(regionId, append, queuedBytes, limitBytes);
   }
 
@@ -54,20 +54,20 @@ public final class AppendAdmission {
     // The size is capped so that even a very large append is eventually admitted.
     long bytes = Math.min(append.getSerializedSize(), limit / 4);
     boolean uncommitted = append.getIndex() + append.getEntriesCount() > append.getCommit();
-    long room = limit - queued - (uncommitted ? 0 : limit / 8);
-    boolean isNew = !line.containsKey(regionId);
-    long ahead = lineUp(regionId);
-    boolean admitted = queued <= limit / 2 || ahead + bytes <= room;
-    if (!admitted && uncommitted && bytes <= Math.min(room, limit / 2 - overtakenBytes)) {
+    long freeBytes = limit - queued - (uncommitted ? 0 : limit / 8);
+    boolean isNew = !waiters.containsKey(regionId);
+    long bytesAhead = enqueue(regionId);
+    boolean admitted = queued <= limit / 2 || bytesAhead + bytes <= freeBytes;
+    if (!admitted && uncommitted && bytes <= Math.min(freeBytes, limit / 2 - overtakenBytes)) {
       overtakenBytes += bytes;
       admitted = true;
     }
     if (admitted) {
-      line.remove(regionId);
+      waiters.remove(regionId);
     } else if (isNew) {
       endOffset += bytes;
     }
-    hasLine = !line.isEmpty();
+    hasWaiters = !waiters.isEmpty();
     return admitted;
   }
 
@@ -75,13 +75,13 @@ public final class AppendAdmission {
    * Adds the region to the wait list or renews its entry, and returns an upper bound of the bytes
    * ahead of it.
    */
-  private long lineUp(long regionId) {
+  private long enqueue(long regionId) {
     long now = clock.monotonicNanos();
-    Place known = line.get(regionId);
-    long offset = known == null ? endOffset : known.offset();
-    line.put(regionId, new Place(offset, now));
-    while (now - first().triedNanos() > EXPIRY_NANOS) {
-      line.pollFirstEntry();
+    Waiter existing = waiters.get(regionId);
+    long offset = existing == null ? endOffset : existing.offset();
+    waiters.put(regionId, new Waiter(offset, now));
+    while (now - first().lastAttemptNanos() > EXPIRY_NANOS) {
+      waiters.pollFirstEntry();
     }
     if (first().offset() != headOffset) {
       headOffset = first().offset();
@@ -90,7 +90,7 @@ public final class AppendAdmission {
     return offset - headOffset;
   }
 
-  private Place first() {
-    return line.sequencedValues().getFirst();
+  private Waiter first() {
+    return waiters.sequencedValues().getFirst();
   }
 }

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * loop; the log writer only records the time of the write.
  *
  * <p>The loop sends the messages once the write is durable. That usually needs no reaction from the
- * peer, which finds out the next time it runs, unless it {@linkplain #await awaits} the append.
+ * peer, which finds out the next time it runs, unless it {@linkplain #requestNotification awaits}
+ * the append.
  */
 public final class LogAppend {
   private final long regionId;
@@ -135,7 +136,7 @@ public final class LogAppend {
   }
 
   /** Makes the loop notify the peer as soon as the append is durable. */
-  public void await() {
+  public void requestNotification() {
     awaited = true;
   }
 
@@ -152,9 +153,9 @@ public final class LogAppend {
   /** Marks this append as durable, as all earlier ones are, and returns the messages to send. */
   public List<RaftMessage> onDurable() {
     durable = true;
-    List<RaftMessage> kept = persistedMessages;
+    List<RaftMessage> messages = persistedMessages;
     persistedMessages = List.of();
-    return kept;
+    return messages;
   }
 
   public boolean isDurable() {

@@ -26,7 +26,7 @@ public sealed interface PeerCommand extends StoreCommand {
   long regionId();
 
   /** Fails the command, because its peer does not exist or the store is closing. */
-  default void refuse(RegionErrorException reason) {}
+  default void fail(RegionErrorException reason) {}
 
   /** Handled by the peer's log component. */
   sealed interface ForLog extends PeerCommand {}
@@ -43,7 +43,7 @@ public sealed interface PeerCommand extends StoreCommand {
   /** A write. Rejected up front if the loop is backlogged, and never lost after that. */
   record Write(long regionId, WriteRequest request) implements PeerCommand {
     @Override
-    public void refuse(RegionErrorException reason) {
+    public void fail(RegionErrorException reason) {
       request.fail(reason);
     }
   }
@@ -51,16 +51,16 @@ public sealed interface PeerCommand extends StoreCommand {
   /** A read. Rejected up front if the loop is backlogged, and never lost after that. */
   record Read(long regionId, ReadRequest request) implements PeerCommand {
     @Override
-    public void refuse(RegionErrorException reason) {
+    public void fail(RegionErrorException reason) {
       request.fail(reason);
     }
   }
 
   /** A step of a PD operator. May be lost: PD repeats it. */
-  record OperatorStep(RegionHeartbeatResponse order) implements ForAdmin {
+  record OperatorStep(RegionHeartbeatResponse step) implements ForAdmin {
     @Override
     public long regionId() {
-      return order.getRegionId();
+      return step.getRegionId();
     }
   }
 
@@ -72,7 +72,7 @@ public sealed interface PeerCommand extends StoreCommand {
       long regionId, RegionEpoch epoch, List<byte[]> keys, CompletableFuture<List<Region>> done)
       implements ForAdmin {
     @Override
-    public void refuse(RegionErrorException reason) {
+    public void fail(RegionErrorException reason) {
       done.completeExceptionally(reason);
     }
   }
@@ -81,7 +81,7 @@ public sealed interface PeerCommand extends StoreCommand {
   record Flashback(long regionId, RegionContext context, long startTs, CompletableFuture<Void> done)
       implements ForAdmin {
     @Override
-    public void refuse(RegionErrorException reason) {
+    public void fail(RegionErrorException reason) {
       done.completeExceptionally(reason);
     }
   }
@@ -95,7 +95,7 @@ public sealed interface PeerCommand extends StoreCommand {
       CompletableFuture<List<Region>> done)
       implements ForAdmin {
     @Override
-    public void refuse(RegionErrorException reason) {
+    public void fail(RegionErrorException reason) {
       done.completeExceptionally(reason);
     }
   }
@@ -104,7 +104,7 @@ public sealed interface PeerCommand extends StoreCommand {
   record AwaitApplied(long regionId, RegionEpoch epoch, CompletableFuture<Void> done)
       implements PeerCommand {
     @Override
-    public void refuse(RegionErrorException reason) {
+    public void fail(RegionErrorException reason) {
       done.completeExceptionally(reason);
     }
   }
@@ -112,7 +112,7 @@ public sealed interface PeerCommand extends StoreCommand {
   /** Asks the leader whether the region's range or members are about to change. */
   record QueryEpochChange(long regionId, CompletableFuture<Boolean> done) implements ForAdmin {
     @Override
-    public void refuse(RegionErrorException reason) {
+    public void fail(RegionErrorException reason) {
       done.completeExceptionally(reason);
     }
   }
@@ -120,9 +120,9 @@ public sealed interface PeerCommand extends StoreCommand {
   /**
    * The result of a split check. May be lost: the check is repeated.
    *
-   * @param found the size, split keys and bucket keys; null if the region cannot be read
+   * @param result the size, split keys and bucket keys; null if the region cannot be read
    */
-  record SizeChecked(long regionId, RegionEpoch epoch, SplitScan.@Nullable Result found)
+  record SizeChecked(long regionId, RegionEpoch epoch, SplitScan.@Nullable Result result)
       implements ForAdmin {}
 
   /**
@@ -166,16 +166,17 @@ public sealed interface PeerCommand extends StoreCommand {
   record Unfreeze(long regionId) implements ForAdmin {}
 
   /**
-   * A snapshot of {@code over} overlaps this region. Never lost.
+   * A snapshot of {@code snapshotRegion} overlaps this region. Never lost.
    *
-   * @param answer receives the region's state once its peer is unloaded and has nothing in flight,
-   *     or null if the peer stays
+   * @param callback receives the region's state once its peer is unloaded and has nothing in
+   *     flight, or null if the peer stays
    */
-  record YieldRange(long regionId, Region over, Consumer<@Nullable RegionLocalState> answer)
+  record YieldRange(
+      long regionId, Region snapshotRegion, Consumer<@Nullable RegionLocalState> callback)
       implements ForAdmin {
     @Override
-    public void refuse(RegionErrorException reason) {
-      answer.accept(null);
+    public void fail(RegionErrorException reason) {
+      callback.accept(null);
     }
   }
 
@@ -205,7 +206,7 @@ public sealed interface PeerCommand extends StoreCommand {
   record CheckConsistency(long regionId, boolean scrub, CompletableFuture<HashComparison> done)
       implements ForRepair {
     @Override
-    public void refuse(RegionErrorException reason) {
+    public void fail(RegionErrorException reason) {
       done.completeExceptionally(reason);
     }
   }
@@ -213,12 +214,12 @@ public sealed interface PeerCommand extends StoreCommand {
   /**
    * Proposes ComputeHash, now that the cluster's stores are known.
    *
-   * @param mixed whether any of them runs TiKV
+   * @param hasTikvStores whether any of them runs TiKV
    */
-  record ComputeHash(long regionId, boolean mixed, CompletableFuture<HashComparison> done)
+  record ComputeHash(long regionId, boolean hasTikvStores, CompletableFuture<HashComparison> done)
       implements ForRepair {
     @Override
-    public void refuse(RegionErrorException reason) {
+    public void fail(RegionErrorException reason) {
       done.completeExceptionally(reason);
     }
   }
@@ -234,7 +235,7 @@ public sealed interface PeerCommand extends StoreCommand {
    */
   record ForceLeader(long regionId, Set<Long> failedStores, Runnable done) implements ForRepair {
     @Override
-    public void refuse(RegionErrorException reason) {
+    public void fail(RegionErrorException reason) {
       done.run();
     }
   }
@@ -246,7 +247,7 @@ public sealed interface PeerCommand extends StoreCommand {
    */
   record DemoteFailed(long regionId, List<Peer> failedVoters, Runnable done) implements ForRepair {
     @Override
-    public void refuse(RegionErrorException reason) {
+    public void fail(RegionErrorException reason) {
       done.run();
     }
   }
@@ -257,7 +258,7 @@ public sealed interface PeerCommand extends StoreCommand {
   /** Destroys the peer, and keeps its rows and unapplied writes as a remnant. */
   record Tombstone(long regionId, Runnable done) implements ForRepair {
     @Override
-    public void refuse(RegionErrorException reason) {
+    public void fail(RegionErrorException reason) {
       done.run();
     }
   }
@@ -265,12 +266,12 @@ public sealed interface PeerCommand extends StoreCommand {
   /**
    * Transfers leadership away, since the store is stopping.
    *
-   * @param noSuccessor runs if no other peer could lead
+   * @param onNoTarget runs if no other peer could lead
    */
-  record DrainLeader(long regionId, Runnable noSuccessor) implements ForLeadership {
+  record DrainLeader(long regionId, Runnable onNoTarget) implements ForLeadership {
     @Override
-    public void refuse(RegionErrorException reason) {
-      noSuccessor.run();
+    public void fail(RegionErrorException reason) {
+      onNoTarget.run();
     }
   }
 

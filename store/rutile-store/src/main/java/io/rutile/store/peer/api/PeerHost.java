@@ -37,7 +37,7 @@ public interface PeerHost {
   void post(long regionId, StoreCommand command);
 
   /** Whether many peers have work in this iteration. */
-  boolean isCrowded();
+  boolean hasManyDirtyPeers();
 
   void sendSnapshot(RaftMessage head, SnapshotSource source, Consumer<Boolean> done);
 

@@ -22,7 +22,7 @@ public abstract class PeerSlot {
   }
 
   /** Makes the loop drive the peer now and after every apply, until it has no pending work. */
-  public final void await() {
+  public final void markAwaited() {
     awaited = true;
     markDirty();
   }
@@ -34,8 +34,8 @@ public abstract class PeerSlot {
     return awaited;
   }
 
-  public final void setAwaited(boolean on) {
-    awaited = on;
+  public final void setAwaited(boolean value) {
+    awaited = value;
   }
 
   /** A frozen peer is not driven and drops Raft messages, so that its state cannot change. */
@@ -43,9 +43,9 @@ public abstract class PeerSlot {
     return frozen;
   }
 
-  public final void freeze(boolean on) {
-    frozen = on;
-    if (!on) {
+  public final void freeze(boolean value) {
+    frozen = value;
+    if (!value) {
       markDirty();
     }
   }
@@ -65,10 +65,10 @@ public abstract class PeerSlot {
   public abstract void destroy();
 
   /** Like {@link #destroy}, for unsafe recovery: the remnant gets the unapplied writes too. */
-  public abstract void salvage();
+  public abstract void destroyForRecovery();
 
   /** Removes the source peer of a committed merge. Its data stays, since the target owns it now. */
-  public abstract void retire();
+  public abstract void destroyMergedSource();
 
   /**
    * Unloads a peer whose range overlaps another region's snapshot. Its data and log stay, and it no

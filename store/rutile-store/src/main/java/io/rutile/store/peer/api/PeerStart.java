@@ -20,7 +20,7 @@ public record PeerStart(
     boolean fresh) {
 
   /** Whether a leader may rely on what the peer acknowledged before this start. */
-  public boolean mayOweLease(StoreContext store) {
+  public boolean mayBeBoundByLease(StoreContext store) {
     return !fresh && !store.config().election().allowUnsafeVoteAfterStart();
   }
 }

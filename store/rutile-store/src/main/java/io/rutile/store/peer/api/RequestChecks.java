@@ -16,13 +16,15 @@ import org.jspecify.annotations.Nullable;
 public final class RequestChecks {
   private RequestChecks() {}
 
-  public static @Nullable RegionErrorException store(Context context, long storeId) {
-    long asked = context.getPeer().getStoreId();
-    return asked == storeId ? null : RegionErrors.storeNotMatch(asked, storeId);
+  public static @Nullable RegionErrorException checkStore(Context context, long storeId) {
+    long requestedStoreId = context.getPeer().getStoreId();
+    return requestedStoreId == storeId
+        ? null
+        : RegionErrors.storeNotMatch(requestedStoreId, storeId);
   }
 
   /** Checks the peer ID, term and epoch. */
-  public static @Nullable RegionErrorException region(
+  public static @Nullable RegionErrorException checkRegion(
       StoreContext store, Context context, long requestTerm, RegionImage image, long term) {
     long peerId = context.getPeer().getId();
     if (peerId != image.self().getId()) {
@@ -44,13 +46,13 @@ public final class RequestChecks {
   }
 
   public static RegionErrorException epochNotMatch(
-      StoreContext store, long asked, RegionImage image) {
+      StoreContext store, long requestedVersion, RegionImage image) {
     return RegionErrors.epochNotMatch(
-        "requested version " + asked + ", current " + image,
+        "requested version " + requestedVersion + ", current " + image,
         store.directory().currentRegions(image, store.config().split().rightDerive()));
   }
 
-  public static @Nullable RegionErrorException flashback(RegionImage image, boolean allowed) {
+  public static @Nullable RegionErrorException checkFlashback(RegionImage image, boolean allowed) {
     if (image.region().getIsInFlashback() && !allowed) {
       return RegionErrors.flashbackInProgress(image.id(), image.region().getFlashbackStartTs());
     }
@@ -65,7 +67,7 @@ public final class RequestChecks {
     return RegionErrors.notLeader(image.id(), leader);
   }
 
-  public static RegionErrorException dropped(
+  public static RegionErrorException proposalDroppedError(
       ProposalDroppedException e, RegionImage image, RaftNode node) {
     return switch (e.reason()) {
       case NOT_LEADER -> notLeader(image, node.leaderId());

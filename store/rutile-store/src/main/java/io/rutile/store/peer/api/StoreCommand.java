@@ -81,9 +81,9 @@ public sealed interface StoreCommand
   /**
    * The DR auto-sync state has changed. Never lost.
    *
-   * @param taken runs once all peers have applied the new state
+   * @param done runs once all peers have applied the new state
    */
-  record ReplicationChanged(Runnable taken) implements ForAllPeers {}
+  record ReplicationChanged(Runnable done) implements ForAllPeers {}
 
   /**
    * Asks a merge source to apply its log up to {@code commit}, its last index. If a split has yet
@@ -124,10 +124,10 @@ public sealed interface StoreCommand
   /**
    * Collects this loop's peer reports for unsafe recovery.
    *
-   * @param resign whether force leaders should first leave that state
+   * @param exitForceLeader whether force leaders should first leave that state
    * @param listener takes the initialized peers, and the region IDs of the others
    */
-  record ReportPeers(boolean resign, BiConsumer<List<PeerReport>, List<Long>> listener)
+  record ReportPeers(boolean exitForceLeader, BiConsumer<List<PeerReport>, List<Long>> listener)
       implements StoreCommand {}
 
   /**

@@ -7,7 +7,7 @@ import io.rutile.region.observe.ImportedFiles;
 import io.rutile.region.observe.RegionObserver;
 import io.rutile.region.observe.TxnHooks;
 import io.rutile.store.agent.Workers;
-import io.rutile.store.disk.Standstill;
+import io.rutile.store.disk.RegionChangeGate;
 import io.rutile.store.disk.StoreDisk;
 import io.rutile.store.disk.StoreHealth;
 import io.rutile.store.heal.Quarantine;
@@ -42,7 +42,7 @@ public record StoreContext(
     PdGateway pd,
     GlobalReplicationState replication,
     StoreDisk disk,
-    Standstill standstill,
+    RegionChangeGate regionChangeGate,
     StoreLiveness liveness,
     SnapshotRegistry snapshotRegistry,
     TxnHooks hooks,

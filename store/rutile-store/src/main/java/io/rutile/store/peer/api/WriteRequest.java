@@ -1,9 +1,9 @@
 package io.rutile.store.peer.api;
 
 import io.rutile.region.Applied;
+import io.rutile.region.OldValue;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
-import io.rutile.region.ValueBefore;
 import io.rutile.region.WriteBatchData.DiskFull;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -14,8 +14,8 @@ import java.util.concurrent.CompletableFuture;
  * @param flags the command header's flags, as TiKV numbers them
  * @param requests the encoded {@code requests} fields of a command
  * @param count how many client requests it combines
- * @param before the old values of the keys that it starts to change
- * @param alone whether it needs an entry of its own
+ * @param oldValues the old values of the keys that it starts to change
+ * @param needsOwnEntry whether it needs an entry of its own
  * @param onProposed runs on the store loop once the write is in the log
  */
 public record WriteRequest(
@@ -24,8 +24,8 @@ public record WriteRequest(
     long flags,
     byte[] requests,
     int count,
-    List<ValueBefore> before,
-    boolean alone,
+    List<OldValue> oldValues,
+    boolean needsOwnEntry,
     long arrivedNanos,
     Runnable onProposed,
     CompletableFuture<Applied> done) {

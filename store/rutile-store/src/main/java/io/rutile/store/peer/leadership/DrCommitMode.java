@@ -36,17 +36,17 @@ public final class DrCommitMode {
    * The maximum number of entries that the other data centre may lack when commits begin to wait
    * for it.
    */
-  private static final long NEAR_ENTRIES = 50;
+  private static final long MAX_CATCH_UP_LAG = 50;
 
   private final Replica replica;
   private final RegionHeartbeat heartbeat;
   private ReplicationView view;
 
   /** In sync_recover: the other data centre has to catch up first. Only on a leader. */
-  private boolean behind;
+  private boolean remoteBehind;
 
   /** Both data centres have every committed entry, and later commits wait for both. */
-  private boolean complete;
+  private boolean fullyReplicated;
 
   DrCommitMode(Replica replica, RegionHeartbeat heartbeat) {
     this.heartbeat = heartbeat;
@@ -56,29 +56,29 @@ public final class DrCommitMode {
   }
 
   /** Applies a change of the DR state, the stores' labels or the region's members. */
-  public void follow() {
-    ReplicationView now = replica.store().replication().view();
-    if (now.stateId() != view.stateId()) {
-      behind = replica.node().isLeader();
+  public void refresh() {
+    ReplicationView current = replica.store().replication().view();
+    if (current.stateId() != view.stateId()) {
+      remoteBehind = replica.node().isLeader();
     }
-    if (!now.equals(view)) {
-      view = now;
+    if (!current.equals(view)) {
+      view = current;
       replica.wake();
     }
-    complete = false;
+    fullyReplicated = false;
     apply();
   }
 
   void onStepDown() {
-    behind = false;
-    complete = false;
+    remoteBehind = false;
+    fullyReplicated = false;
     apply();
   }
 
-  private boolean waits() {
+  private boolean requiresBothSites() {
     return switch (view.state()) {
       case SYNC, ASYNC_WAIT, UNRECOGNIZED -> true;
-      case SYNC_RECOVER -> !behind;
+      case SYNC_RECOVER -> !remoteBehind;
       case ASYNC -> false;
     };
   }
@@ -88,14 +88,17 @@ public final class DrCommitMode {
   }
 
   private void apply() {
-    replica.node().replication().setCommitGroups(waits() ? groups() : CommitGroups.NONE);
+    replica
+        .node()
+        .replication()
+        .setCommitGroups(requiresBothSites() ? groups() : CommitGroups.NONE);
     heartbeat
         .reporter()
         .onReplication(
             RegionReplicationStatus.newBuilder()
                 .setStateId(view.stateId())
                 .setState(
-                    complete
+                    fullyReplicated
                         ? RegionReplicationState.INTEGRITY_OVER_LABEL
                         : RegionReplicationState.SIMPLE_MAJORITY)
                 .build());
@@ -103,7 +106,7 @@ public final class DrCommitMode {
 
   /** Whether PD is waiting for this region to catch up, so that it must not hibernate. */
   public boolean isCatchingUp() {
-    return view.state() != DRAutoSyncState.ASYNC && !complete;
+    return view.state() != DRAutoSyncState.ASYNC && !fullyReplicated;
   }
 
   public void tick() {
@@ -111,30 +114,30 @@ public final class DrCommitMode {
     if (!isCatchingUp() || !node.isLeader()) {
       return;
     }
-    if (waits()) {
-      complete = node.replication().isCommittedIn(groups(), 0);
-      behind = !complete && needsSnapshot();
+    if (requiresBothSites()) {
+      fullyReplicated = node.replication().isCommittedIn(groups(), 0);
+      remoteBehind = !fullyReplicated && needsSnapshot();
     } else {
-      behind = !node.replication().isCommittedIn(groups(), NEAR_ENTRIES);
+      remoteBehind = !node.replication().isCommittedIn(groups(), MAX_CATCH_UP_LAG);
     }
     apply();
-    if (complete) {
+    if (fullyReplicated) {
       heartbeat.report();
     }
   }
 
   /** Whether only one data centre has voters that do not need a snapshot. */
   private boolean needsSnapshot() {
-    Set<Long> near = new HashSet<>();
+    Set<Long> upToDateGroups = new HashSet<>();
     for (PeerProgress progress : replica.node().status().progress()) {
       Peer member = replica.image().peer(progress.id());
       if (member != null
           && RegionImage.isVoter(member)
           && progress.state() != ProgressState.SNAPSHOT
           && progress.next() >= replica.storage().firstIndex()) {
-        near.add(view.groupOf(member.getStoreId()));
+        upToDateGroups.add(view.groupOf(member.getStoreId()));
       }
     }
-    return near.size() == 1;
+    return upToDateGroups.size() == 1;
   }
 }

@@ -37,7 +37,7 @@ public final class Failover {
    * The maximum number of campaigns. The pause doubles after each, so together they take about as
    * long as Raft's election timeout.
    */
-  private static final int CAMPAIGNS_MAX = 5;
+  private static final int MAX_CAMPAIGNS = 5;
 
   private final Replica replica;
   private final RaftNode node;
@@ -60,12 +60,12 @@ public final class Failover {
   /** The same, plus the backoff after failed campaigns. */
   private long waitUntilNanos;
 
-  Failover(Replica replica, LeaseKeeper lease, boolean mayOweLease) {
+  Failover(Replica replica, LeaseKeeper lease, boolean mayBeBoundByLease) {
     this.lease = lease;
     this.replica = replica;
     this.node = replica.node();
     long now = replica.store().clock().monotonicNanos();
-    long embargo = mayOweLease ? replica.store().config().election().timeout().toNanos() : 0;
+    long embargo = mayBeBoundByLease ? replica.store().config().election().timeout().toNanos() : 0;
     this.restartEmbargoNanos = now + embargo;
     this.contestedUntilNanos = restartEmbargoNanos;
     this.waitUntilNanos = restartEmbargoNanos;
@@ -75,9 +75,9 @@ public final class Failover {
    * Takes over the embargo of the uninitialized peer that a split replaces. Unlike after a restart,
    * the leader that the old peer acknowledged is known.
    */
-  public void inheritEmbargo(Failover early) {
-    stamp = early.stamp;
-    restartEmbargoNanos = early.restartEmbargoNanos;
+  public void inheritEmbargo(Failover previous) {
+    stamp = previous.stamp;
+    restartEmbargoNanos = previous.restartEmbargoNanos;
     contestedUntilNanos = restartEmbargoNanos;
     waitUntilNanos = restartEmbargoNanos;
   }
@@ -87,7 +87,7 @@ public final class Failover {
    * would vote now, or as soon as that support was withdrawn.
    */
   public boolean owesOnlySupport() {
-    return !owesRestartEmbargo()
+    return !isInRestartEmbargo()
         && (node.elections().embargoTicks() == 0
             || (stamp.term() > lease.term() && stamp.isWatched(view())));
   }
@@ -117,7 +117,7 @@ public final class Failover {
         replica.store().liveness().watch(member.getStoreId());
       }
     }
-    node.elections().holdCampaigns(view().isStandingDown());
+    node.elections().suspendCampaigns(view().isStandingDown());
   }
 
   /**
@@ -127,12 +127,12 @@ public final class Failover {
   public void beforeRaftTick() {
     if (node.elections().embargoTicks() == replica.store().config().election().noticeTicks() + 1
         || replica.isRecovering()) {
-      giveNotice();
+      announceEmbargoEnd();
     }
   }
 
-  private void giveNotice() {
-    replica.store().liveness().doubt(stamp.storeId());
+  private void announceEmbargoEnd() {
+    replica.store().liveness().reportDoubt(stamp.storeId());
   }
 
   /** Steps a message, noting the leader's stamp or a competing candidate. */
@@ -149,11 +149,11 @@ public final class Failover {
   }
 
   private void stepVoteRequest(Message request) {
-    boolean free = releaseVote(stamp.isResignedBy(request) || isAbandoned(view()));
+    boolean released = tryLiftEmbargo(stamp.isResignedBy(request) || isSupportWithdrawn(view()));
     node.step(request);
     if (!node.elections().outranks(request)) {
       waitFor(staggerNanos());
-    } else if ((free || rank() >= 0) && now() - contestedUntilNanos >= 0) {
+    } else if ((released || rank() >= 0) && now() - contestedUntilNanos >= 0) {
       campaign(); // even during a backoff: the voter that was missing may be this candidate
     }
   }
@@ -164,15 +164,15 @@ public final class Failover {
     // Give notice, because a reloaded peer cannot tell which leader it acknowledged. A removed peer
     // never votes again, so it needs none.
     if (!replica.image().initialized() || replica.image().isMember(replica.peerId())) {
-      giveNotice();
+      announceEmbargoEnd();
     }
   }
 
   /** Campaigns early, since a client is waiting for a leader. */
   void onMisdirectedRequest() {
     // With many regions, the sweep that schedules this peer may be yet to come.
-    if ((scheduled || isAbandoned(view())) && !isWaiting() && rank() >= 0) {
-      releaseVote(isAbandoned(view()));
+    if ((scheduled || isSupportWithdrawn(view())) && !isWaiting() && rank() >= 0) {
+      tryLiftEmbargo(isSupportWithdrawn(view()));
       campaign();
     }
   }
@@ -183,15 +183,15 @@ public final class Failover {
   }
 
   /** Whether the leader may be gone, as opposed to cut off from this store alone. */
-  boolean doubtsLeader() {
+  boolean suspectsLeader() {
     LivenessView view = view();
     return view.isUnfit(stamp.storeId())
-        || (isAbandoned(view)
+        || (isSupportWithdrawn(view)
             && (view.canVote(stamp.storeId())
-                || node.elections().isQuorum(id -> !vouches(id, view))));
+                || node.elections().isQuorum(id -> !trustsLeader(id, view))));
   }
 
-  private boolean vouches(long peerId, LivenessView view) {
+  private boolean trustsLeader(long peerId, LivenessView view) {
     Peer member = replica.image().peer(peerId);
     return member == null
         || member.getStoreId() == stamp.storeId()
@@ -210,7 +210,7 @@ public final class Failover {
    * @return when to call {@link #attempt}; {@link #NEVER} also when a call is already scheduled
    */
   public long schedule(long changedNanos, boolean hasWritesInFlight) {
-    node.elections().holdCampaigns(view().isStandingDown());
+    node.elections().suspendCampaigns(view().isStandingDown());
     if (lease.isLeading()) {
       lease.refresh();
       if (!node.isQuiesced()) {
@@ -218,13 +218,14 @@ public final class Failover {
       }
     }
     if (isWaiting()) {
-      releaseVote(isAbandoned(view())); // a candidate may have asked before the support ended
+      tryLiftEmbargo(
+          isSupportWithdrawn(view())); // a candidate may have asked before the support ended
     }
     // The voter that earlier campaigns lacked may be back, so their backoff ends.
     campaigns = 0;
     waitUntilNanos = contestedUntilNanos;
     int rank = rank();
-    if (scheduled || (rank < 0 && !(hasWritesInFlight && isStranded()))) {
+    if (scheduled || (rank < 0 && !(hasWritesInFlight && isCutOffFromLeader()))) {
       return NEVER;
     }
     scheduled = true;
@@ -233,7 +234,7 @@ public final class Failover {
     int position = rank;
     if (rank < 0 || lease.term() > stamp.term()) {
       position = 1;
-    } else if (!isAbandoned(view())) {
+    } else if (!isSupportWithdrawn(view())) {
       position++;
     }
     // Among regions that are due, the active ones go first.
@@ -242,10 +243,10 @@ public final class Failover {
 
   /** Campaigns if the region still needs it. Returns when to call again, or {@link #NEVER}. */
   public long attempt() {
-    scheduled = campaigns < CAMPAIGNS_MAX && rank() >= 0;
+    scheduled = campaigns < MAX_CAMPAIGNS && rank() >= 0;
 
     if (scheduled && !isWaiting()) {
-      releaseVote(isAbandoned(view()));
+      tryLiftEmbargo(isSupportWithdrawn(view()));
       campaign();
     }
     return scheduled ? waitUntilNanos : NEVER;
@@ -260,7 +261,7 @@ public final class Failover {
    * Whether this peer will not soon learn the outcome of writes that it proposed as leader. They
    * may still commit, so their clients must not be told NotLeader.
    */
-  public boolean isStranded() {
+  public boolean isCutOffFromLeader() {
     return lease.isSuspended()
         || (!node.isLeader() && (node.leaderId() == 0 || view().isStandingDown()));
   }
@@ -270,29 +271,29 @@ public final class Failover {
    *
    * @param leaseEnded whether the lease of the last known leader has ended
    */
-  private boolean releaseVote(boolean leaseEnded) {
+  private boolean tryLiftEmbargo(boolean leaseEnded) {
     boolean onlyRestarted = stamp.term() == 0 && node.elections().embargoTicks() > 0;
-    boolean free = (leaseEnded || onlyRestarted) && !owesRestartEmbargo();
-    if (free) {
+    boolean released = (leaseEnded || onlyRestarted) && !isInRestartEmbargo();
+    if (released) {
       node.elections().forgetLeader();
       replica.wake();
     }
-    return free;
+    return released;
   }
 
   /**
    * Whether this store has withdrawn its support from the last leader, if that was another peer.
    */
-  private boolean isAbandoned(LivenessView view) {
+  private boolean isSupportWithdrawn(LivenessView view) {
     return !node.isLeader() && stamp.term() > lease.term() && stamp.isWithdrawn(view);
   }
 
-  private boolean owesRestartEmbargo() {
+  private boolean isInRestartEmbargo() {
     return now() - restartEmbargoNanos < 0;
   }
 
   private void campaign() {
-    waitFor(staggerNanos() << Math.min(campaigns++, CAMPAIGNS_MAX));
+    waitFor(staggerNanos() << Math.min(campaigns++, MAX_CAMPAIGNS));
     node.campaign();
     replica.markDirty();
   }
@@ -300,12 +301,12 @@ public final class Failover {
   /** This peer's position in the campaign order, or -1 if it should not campaign. */
   private int rank() {
     LivenessView view = view();
-    boolean abandoned = isAbandoned(view);
-    if (node.isLeader() || !(abandoned || isLeaderless(view)) || !mayCampaign(view)) {
+    boolean withdrawn = isSupportWithdrawn(view);
+    if (node.isLeader() || !(withdrawn || isLeaderless(view)) || !mayCampaign(view)) {
       return -1;
     }
     // Once a later term has begun, the election must finish even if the leader's store is back.
-    boolean deposing = abandoned && node.term() == stamp.term();
+    boolean deposing = withdrawn && node.term() == stamp.term();
     List<Long> ready = new ArrayList<>();
     for (Peer member : replica.image().region().getPeersList()) {
       long storeId = member.getStoreId();

@@ -32,18 +32,18 @@ public final class HibernationWatchdog {
    * Checks on the leader of a hibernated follower. Called periodically, by which time a failover
    * has usually ended.
    *
-   * @param ask whether to probe the leader
+   * @param probeLeader whether to probe the leader
    */
-  public void review(boolean ask) {
-    if ((leaderUnreachable && failover.supportsLeader()) || failover.doubtsLeader()) {
+  public void checkLeader(boolean probeLeader) {
+    if ((leaderUnreachable && failover.supportsLeader()) || failover.suspectsLeader()) {
       replica.wake();
-    } else if (ask) {
-      askLeader();
+    } else if (probeLeader) {
+      sendProbe();
     }
   }
 
-  private void askLeader() {
-    if (tellLeader(ExtraMessageType.MsgCheckStalePeer)) {
+  private void sendProbe() {
+    if (sendToLeader(ExtraMessageType.MsgCheckStalePeer)) {
       unansweredTicks = Math.max(1, unansweredTicks);
     } else {
       replica.wake();
@@ -54,8 +54,8 @@ public final class HibernationWatchdog {
     return unansweredTicks > 0;
   }
 
-  /** Called for an append, a heartbeat or a reply to {@link #askLeader}. */
-  public void onHeard(long from) {
+  /** Called for an append, a heartbeat or a reply to {@link #sendProbe}. */
+  public void onMessageFrom(long from) {
     if (from == node.leaderId()) {
       unansweredTicks = 0;
       silentTicks = 0;
@@ -76,7 +76,7 @@ public final class HibernationWatchdog {
         && node.leaderId() != 0
         && ++silentTicks < config.electionTicks()
         && silentTicks % (config.heartbeatTicks() + 1) == 0) {
-      tellLeader(ExtraMessageType.MsgRegionWakeUp);
+      sendToLeader(ExtraMessageType.MsgRegionWakeUp);
     }
   }
 
@@ -95,12 +95,15 @@ public final class HibernationWatchdog {
    */
   void onMisdirectedRequest() {
     if (node.isQuiesced()) {
-      replica.messenger().others().forEach(other -> send(other, ExtraMessageType.MsgRegionWakeUp));
+      replica
+          .messenger()
+          .otherPeers()
+          .forEach(other -> send(other, ExtraMessageType.MsgRegionWakeUp));
       replica.wake();
     }
   }
 
-  private boolean tellLeader(ExtraMessageType type) {
+  private boolean sendToLeader(ExtraMessageType type) {
     Peer leader = replica.image().peer(node.leaderId());
     if (leader != null) {
       send(leader, type);

@@ -42,9 +42,9 @@ public final class LeaderTransfer {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderTransfer.class);
 
   /** The retry interval for offers that the store initiates itself. */
-  private static final long REPEAT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  private static final long DISK_FULL_REPEAT_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long DISK_FULL_RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /**
    * An offer of leadership.
@@ -66,10 +66,9 @@ public final class LeaderTransfer {
   }
 
   /** Transfers leadership to the first of the named peers that accepts. */
-  public void onTransferLeader(TransferLeader order) {
-    List<Peer> targets =
-        order.getPeersCount() > 0 ? order.getPeersList() : List.of(order.getPeer());
-    if (replica.store().standstill().holds()) {
+  public void onTransferLeader(TransferLeader step) {
+    List<Peer> targets = step.getPeersCount() > 0 ? step.getPeersList() : List.of(step.getPeer());
+    if (replica.store().regionChangeGate().isSuspended()) {
       logRejected("a volume snapshot backup is in progress");
       return;
     }
@@ -90,7 +89,7 @@ public final class LeaderTransfer {
   /** Offers the region to the voters that have disk space, so that it can take writes again. */
   public void onDiskFull() {
     long now = replica.host().iterationNanos();
-    if (offeredForSpace && now - offeredForSpaceNanos < DISK_FULL_REPEAT_NANOS) {
+    if (offeredForSpace && now - offeredForSpaceNanos < DISK_FULL_RETRY_NANOS) {
       return;
     }
     offeredForSpace = true;
@@ -104,15 +103,15 @@ public final class LeaderTransfer {
   /** Offers the region to all other voters, since the store is unfit to lead. */
   public void evacuate() {
     boolean urgent = replica.store().health().condition().isDiskStalled();
-    Offer open = openOffer();
+    Offer pending = pendingOffer();
     if (replica.node().leaderTransferee() != 0
-        || (open != null && open.urgent() == urgent && age(open) < REPEAT_NANOS)) {
+        || (pending != null && pending.urgent() == urgent && age(pending) < RETRY_NANOS)) {
       return;
     }
     if (urgent) {
       // All peers qualify, since even a peer that needs a snapshot can vote.
       offerTo(_ -> true, true);
-    } else if (!replica.store().standstill().holds()) {
+    } else if (!replica.store().regionChangeGate().isSuspended()) {
       offerTo(this::isReady, false);
     }
   }
@@ -124,15 +123,15 @@ public final class LeaderTransfer {
    * up.
    */
   public boolean drain() {
-    Optional<PeerProgress> closest =
-        closest(progress -> progress.state() == ProgressState.REPLICATE);
-    Offer open = openOffer();
-    if (open == null) {
+    Optional<PeerProgress> mostUpToDate =
+        mostUpToDate(progress -> progress.state() == ProgressState.REPLICATE);
+    Offer pending = pendingOffer();
+    if (pending == null) {
       offerTo(this::isReady, false);
-    } else if (age(open) >= REPEAT_NANOS) {
-      closest.ifPresent(successor -> transferWithLocks(successor.id()));
+    } else if (age(pending) >= RETRY_NANOS) {
+      mostUpToDate.ifPresent(successor -> transferWithLocks(successor.id()));
     }
-    return closest.isPresent();
+    return mostUpToDate.isPresent();
   }
 
   /** Offers leadership to the successors that qualify. Returns false if there are none. */
@@ -142,7 +141,7 @@ public final class LeaderTransfer {
       return false;
     }
     boolean lastResort =
-        openOffer() != null && replica.store().quarantine().isProvenCorrupt(replica.image());
+        pendingOffer() != null && replica.store().quarantine().isProvenCorrupt(replica.image());
     long priority = lastResort ? TransferTarget.CORRUPT : 0;
     long term = replica.node().term();
     offer = new Offer(successors, term, urgent, replica.host().iterationNanos(), new HashMap<>());
@@ -161,26 +160,28 @@ public final class LeaderTransfer {
     return true;
   }
 
-  void onAccepted(Message answer) {
-    Offer open = openOffer();
-    if (answer.getPriority() == TransferTarget.REQUEST) {
-      if (open == null) {
+  void onAccepted(Message response) {
+    Offer pending = pendingOffer();
+    if (response.getPriority() == TransferTarget.REQUEST) {
+      if (pending == null) {
         onTransferLeader(
-            TransferLeader.newBuilder().setPeer(Peer.newBuilder().setId(answer.getFrom())).build());
+            TransferLeader.newBuilder()
+                .setPeer(Peer.newBuilder().setId(response.getFrom()))
+                .build());
       }
       return;
     }
-    if (open == null
-        || answer.getLogTerm() != open.term()
-        || !open.successors().contains(answer.getFrom())) {
+    if (pending == null
+        || response.getLogTerm() != pending.term()
+        || !pending.successors().contains(response.getFrom())) {
       return;
     }
-    open.accepted().put(answer.getFrom(), answer.getIndex());
-    Predicate<PeerProgress> accepted = progress -> open.accepted().containsKey(progress.id());
-    if (!open.urgent()) {
-      closest(accepted.and(this::isReady)).ifPresent(ready -> transferWithLocks(ready.id()));
-    } else if (helpsWithStall(open.accepted().keySet())) {
-      closest(accepted.and(progress -> !needsSnapshot(progress))).ifPresent(this::transferTo);
+    pending.accepted().put(response.getFrom(), response.getIndex());
+    Predicate<PeerProgress> accepted = progress -> pending.accepted().containsKey(progress.id());
+    if (!pending.urgent()) {
+      mostUpToDate(accepted.and(this::isReady)).ifPresent(ready -> transferWithLocks(ready.id()));
+    } else if (canServeAfterTransfer(pending.accepted().keySet())) {
+      mostUpToDate(accepted.and(progress -> !needsSnapshot(progress))).ifPresent(this::transferTo);
     }
   }
 
@@ -188,9 +189,9 @@ public final class LeaderTransfer {
    * Whether a majority could serve after the transfer. This peer counts if only its data disk is
    * stalled, since it can then still vote and acknowledge.
    */
-  private boolean helpsWithStall(Set<Long> accepted) {
+  private boolean canServeAfterTransfer(Set<Long> accepted) {
     StoreHealth health = replica.store().health();
-    boolean logWorks = health.disk().pendingNanos(DiskActivity.Io.LOG) < REPEAT_NANOS;
+    boolean logWorks = health.disk().pendingNanos(DiskActivity.Io.LOG) < RETRY_NANOS;
     return health.condition().isDiskStalled()
         && replica
             .image()
@@ -201,10 +202,10 @@ public final class LeaderTransfer {
   /** Transfers to a successor that is ready, after the in-memory locks are replicated. */
   void transferWithLocks(long successorId) {
     Optional<PeerProgress> successor =
-        closest(progress -> progress.id() == successorId && isReady(progress));
+        mostUpToDate(progress -> progress.id() == successorId && isReady(progress));
     if (successor.isPresent()
         && (replica.isDataMissing()
-            || !LockReplication.defers(
+            || !LockReplication.deferUntilReplicated(
                 replica, new PeerCommand.LocksReplicated(replica.regionId(), successorId)))) {
       transferTo(successor.get());
     }
@@ -213,12 +214,12 @@ public final class LeaderTransfer {
   private void transferTo(PeerProgress successor) {
     offer = null;
     replica.node().transferLeader(successor.id());
-    replica.store().metrics().loops().proposed("transfer_leader");
+    replica.store().metrics().loops().recordProposal("transfer_leader");
     replica.markDirty();
   }
 
   /** The last offer, unless its term or an election timeout has ended. */
-  private @Nullable Offer openOffer() {
+  private @Nullable Offer pendingOffer() {
     Offer last = offer;
     ElectionConfig election = replica.store().config().election();
     long validNanos = election.baseTick().toNanos() * election.electionTicks();
@@ -231,7 +232,7 @@ public final class LeaderTransfer {
     return replica.host().iterationNanos() - sent.sentNanos();
   }
 
-  private Optional<PeerProgress> closest(Predicate<PeerProgress> qualifies) {
+  private Optional<PeerProgress> mostUpToDate(Predicate<PeerProgress> qualifies) {
     return successors().stream()
         .filter(qualifies)
         .max(Comparator.comparingLong(PeerProgress::match));
@@ -268,8 +269,8 @@ public final class LeaderTransfer {
    * log, so the applied index in the peer's acceptance is a better estimate.
    */
   private long probedIndex(PeerProgress successor) {
-    Offer open = openOffer();
-    Long applied = open == null ? null : open.accepted().get(successor.id());
+    Offer pending = pendingOffer();
+    Long applied = pending == null ? null : pending.accepted().get(successor.id());
     return applied == null ? successor.next() : Math.max(applied, successor.match()) + 1;
   }
 

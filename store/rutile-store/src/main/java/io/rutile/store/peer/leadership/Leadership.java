@@ -32,7 +32,7 @@ public final class Leadership {
   private final DrCommitMode drMode;
   private final PeerDisks disks;
   private final LeaderTransfer transfer;
-  private final TransferTarget offers;
+  private final TransferTarget transferTarget;
   private final Failover failover;
   private final HibernationWatchdog watchdog;
 
@@ -46,7 +46,7 @@ public final class Leadership {
   private long publishedLeader;
   private boolean publishedRangeChanging;
 
-  public Leadership(PeerLog log, boolean mayOweLease) {
+  public Leadership(PeerLog log, boolean mayBeBoundByLease) {
     this.replica = log.replica();
     this.node = replica.node();
     this.lease = new LeaseKeeper(replica);
@@ -54,8 +54,8 @@ public final class Leadership {
     this.drMode = new DrCommitMode(replica, heartbeat);
     this.disks = new PeerDisks(replica);
     this.transfer = new LeaderTransfer(replica, disks);
-    this.offers = new TransferTarget(replica, log);
-    this.failover = new Failover(replica, lease, mayOweLease);
+    this.transferTarget = new TransferTarget(replica, log);
+    this.failover = new Failover(replica, lease, mayBeBoundByLease);
     this.watchdog = new HibernationWatchdog(replica, failover);
   }
 
@@ -92,18 +92,18 @@ public final class Leadership {
     return lease.isLeading();
   }
 
-  public void on(PeerCommand.ForLeadership command) {
+  public void handle(PeerCommand.ForLeadership command) {
     switch (command) {
       case PeerCommand.MaxTsSynced synced -> {
         maxTsSynced |= isLeading() && synced.round() == maxTsRound;
         publishView();
       }
-      case PeerCommand.RequestLeadership _ -> offers.request();
-      case PeerCommand.DataProbed _ -> offers.onDataProbed();
+      case PeerCommand.RequestLeadership _ -> transferTarget.request();
+      case PeerCommand.DataProbed _ -> transferTarget.onDataProbed();
       case PeerCommand.LocksReplicated locks -> transfer.transferWithLocks(locks.successorId());
-      case PeerCommand.DrainLeader order -> {
+      case PeerCommand.DrainLeader drain -> {
         if (lease.isSuspended() || !transfer.drain()) {
-          order.noSuccessor().run();
+          drain.onNoTarget().run();
         }
       }
     }
@@ -114,13 +114,13 @@ public final class Leadership {
     if (isLeading()) {
       transfer.onAccepted(message);
     } else {
-      offers.onOffer(message);
+      transferTarget.onOffer(message);
     }
   }
 
   /** Handles an offer of leadership that came through the log, as a TiKV leader's does. */
-  public void onOfferApplied(AdminOutcome.LeadershipOffered offered) {
-    offers.onLocksApplied(offered);
+  public void onOfferApplied(AdminOutcome.TransferLeaderApplied offered) {
+    transferTarget.onLocksApplied(offered);
   }
 
   /**

@@ -107,7 +107,7 @@ public final class LeaseKeeper {
     down = downMembers();
     bounds = supportBounds();
     if (covered) {
-      bind(replica.host().iterationNanos());
+      rebindLease(replica.host().iterationNanos());
     }
   }
 
@@ -187,7 +187,7 @@ public final class LeaseKeeper {
         || !down.equals(wasDown)
         || (covered && membersChanged)) {
       // Messages of this loop iteration may have left with the old stamps.
-      bind(replica.host().iterationNanos() + 1);
+      rebindLease(replica.host().iterationNanos() + 1);
     }
     if (covered != wasCovered || suspended != wasSuspended || (covered && hasNewEpoch(before))) {
       // Followers need the new stamps, and a returning follower has to catch up. A suspended leader
@@ -200,9 +200,9 @@ public final class LeaseKeeper {
     }
   }
 
-  private void bind(long fromNanos) {
+  private void rebindLease(long fromNanos) {
     revision++;
-    lease.restOn(bounds, down, fromNanos);
+    lease.resetBounds(bounds, down, fromNanos);
   }
 
   /**

@@ -16,9 +16,9 @@ public final class LockReplication {
   /**
    * Returns true if the caller must stop: {@code retry} is posted once the locks are replicated.
    */
-  public static boolean defers(Replica replica, PeerCommand retry) {
+  public static boolean deferUntilReplicated(Replica replica, PeerCommand retry) {
     CompletableFuture<?> replicated =
-        replica.store().hooks().handOverLocks(replica.regionId()).toCompletableFuture();
+        replica.store().hooks().replicatePessimisticLocks(replica.regionId()).toCompletableFuture();
     if (replicated.isDone()) {
       return false;
     }

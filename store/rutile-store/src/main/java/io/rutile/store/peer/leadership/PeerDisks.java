@@ -52,14 +52,14 @@ public final class PeerDisks {
   }
 
   /** Returns the error for a write that lacks disk space, otherwise null. */
-  public @Nullable RegionErrorException refusal(DiskFull allowed) {
+  public @Nullable RegionErrorException checkDiskSpace(DiskFull allowed) {
     StoreContext store = replica.store();
-    Usage own = store.disk().usage();
-    if (!allows(own, allowed)) {
+    Usage localUsage = store.disk().usage();
+    if (!allows(localUsage, allowed)) {
 
       return RegionErrors.diskFull(
           List.of(store.storeId()),
-          own == Usage.ALMOST_FULL ? "disk is almost full" : "disk is already full");
+          localUsage == Usage.ALMOST_FULL ? "disk is almost full" : "disk is already full");
     }
     if (lowSpace.isEmpty()
         || replica.image().isMajority(member -> allows(usageOf(member), allowed))) {
@@ -82,19 +82,19 @@ public final class PeerDisks {
 
   /** The other voters that are not short of space. */
   List<Peer> votersWithSpace() {
-    return replica.messenger().others().stream()
+    return replica.messenger().otherPeers().stream()
         .filter(member -> RegionImage.isVoter(member) && usageOf(member) == Usage.NORMAL)
         .toList();
   }
 
   /** Whether the member has room for ordinary writes, as far as is known. */
-  public boolean hasRoom(Peer member) {
+  public boolean hasSpace(Peer member) {
     boolean self = member.getId() == replica.peerId();
     return Admission.acceptsWrites(self ? replica.store().disk().usage() : usageOf(member));
   }
 
   /** The other peers whose last message said that they are short of space. */
-  public List<Peer> shortOfSpace() {
+  public List<Peer> lowSpacePeers() {
     return lowSpace.isEmpty()
         ? List.of()
         : replica.image().region().getPeersList().stream()

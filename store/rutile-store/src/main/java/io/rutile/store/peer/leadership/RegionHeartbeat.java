@@ -28,7 +28,7 @@ public final class RegionHeartbeat {
   }
 
   void begin() {
-    reporter.onLeading(replica.store().clock().wallMillis());
+    reporter.onBecameLeader(replica.store().clock().wallMillis());
     report();
   }
 
@@ -49,8 +49,8 @@ public final class RegionHeartbeat {
    * Sends a heartbeat as soon as a pending peer has caught up, since PD's next operator step waits
    * for that.
    */
-  public void onHeard(long peerId) {
-    if (reporter.reportedPending(peerId)
+  public void onMessageFrom(long peerId) {
+    if (reporter.wasReportedPending(peerId)
         && RegionReporter.pendingPeers(
                 replica.image().region(),
                 replica.node().status(),

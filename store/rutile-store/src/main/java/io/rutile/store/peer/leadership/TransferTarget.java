@@ -88,7 +88,7 @@ final class TransferTarget {
     boolean fit =
         offer.getPriority() == URGENT
             ? !condition.isDiskStalled() && usage != DiskSpace.Usage.ALREADY_FULL
-            : Admission.acceptsLeaders(condition, usage) && isIntactEnough(offer);
+            : Admission.acceptsLeaders(condition, usage) && passesCorruptionCheck(offer);
     return fit
         && offer.getFrom() == replica.node().leaderId()
         && offer.getLogTerm() == replica.node().term()
@@ -98,14 +98,14 @@ final class TransferTarget {
         && !replica.isFrozen();
   }
 
-  private boolean isIntactEnough(Message offer) {
+  private boolean passesCorruptionCheck(Message offer) {
     Quarantine quarantine = replica.store().quarantine();
     return !quarantine.covers(replica.image())
         || (offer.getPriority() == CORRUPT && quarantine.isProvenReadable(replica.image()));
   }
 
   /** Accepts an offer that came through the log, behind the leader's in-memory locks. */
-  void onLocksApplied(AdminOutcome.LeadershipOffered offered) {
+  void onLocksApplied(AdminOutcome.TransferLeaderApplied offered) {
     if (offered.peerId() == replica.peerId()
         && offered.term() == replica.node().term()
         && !replica.node().isLeader()) {

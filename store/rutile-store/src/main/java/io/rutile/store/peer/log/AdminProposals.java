@@ -79,7 +79,7 @@ public final class AdminProposals {
 
   private void onProposed(long index, AdminCmdType type, @Nullable Consumer<AdminOutcome> done) {
     inFlight.add(new InFlight(index, replica.node().term(), type, done));
-    replica.store().metrics().adminCommand(type);
+    replica.store().metrics().recordAdminCommand(type);
     replica.markDirty();
   }
 
@@ -125,13 +125,13 @@ public final class AdminProposals {
       if (command.done() == null) {
         continue;
       }
-      boolean mine = command.index() == outcome.index() && command.term() == outcome.term();
+      boolean isSameEntry = command.index() == outcome.index() && command.term() == outcome.term();
       command
           .done()
           .accept(
-              mine
+              isSameEntry
                   ? outcome
-                  : new AdminOutcome.Refused(
+                  : new AdminOutcome.Rejected(
                       command.index(), command.term(), RegionErrors.staleCommand()));
     }
   }
@@ -140,7 +140,7 @@ public final class AdminProposals {
   public void failAll(RegionErrorException error) {
     for (InFlight command : inFlight) {
       if (command.done() != null) {
-        command.done().accept(new AdminOutcome.Refused(command.index(), command.term(), error));
+        command.done().accept(new AdminOutcome.Rejected(command.index(), command.term(), error));
       }
     }
     inFlight.clear();

@@ -18,7 +18,7 @@ import java.util.List;
  */
 final class ApplyWindow {
   /** The window is this fraction (1/n) of the entry cache, which all regions of a store share. */
-  private static final int CACHE_SHARE = 32;
+  private static final int CACHE_DIVISOR = 32;
 
   private final Replica replica;
   private long inFlightBytes;
@@ -31,7 +31,7 @@ final class ApplyWindow {
   }
 
   static long bytes(RaftstoreConfig.Log log) {
-    return Math.max(1, log.entryCacheBytes() / CACHE_SHARE);
+    return Math.max(1, log.entryCacheBytes() / CACHE_DIVISOR);
   }
 
   boolean isFull() {
@@ -51,7 +51,7 @@ final class ApplyWindow {
   }
 
   /** Empties the window if everything in it is applied, and pauses or resumes the region. */
-  void settle() {
+  void update() {
     if (inFlightBytes > 0 && replica.appliedIndex() >= replica.applyingIndex()) {
       inFlightBytes = 0;
       full = false;

@@ -32,7 +32,7 @@ final class EntryCache {
     return firstIndex;
   }
 
-  boolean holds(long index) {
+  boolean contains(long index) {
     return size > 0 && index >= firstIndex && index < firstIndex + size;
   }
 
@@ -49,15 +49,15 @@ final class EntryCache {
     if (entries.isEmpty()) {
       return;
     }
-    long at = entries.getFirst().getIndex();
-    if (size > 0 && (at < firstIndex || at > firstIndex + size)) {
+    long startIndex = entries.getFirst().getIndex();
+    if (size > 0 && (startIndex < firstIndex || startIndex > firstIndex + size)) {
       clear();
     }
-    while (size > 0 && firstIndex + size > at) {
+    while (size > 0 && firstIndex + size > startIndex) {
       dropLast();
     }
     if (size == 0) {
-      firstIndex = at;
+      firstIndex = startIndex;
     }
     reserve(size + entries.size());
     long added = 0;
@@ -111,12 +111,12 @@ final class EntryCache {
     return slot >= ring.length ? slot - ring.length : slot;
   }
 
-  private void reserve(int wanted) {
-    if (wanted <= ring.length) {
+  private void reserve(int minCapacity) {
+    if (minCapacity <= ring.length) {
       return;
     }
     int capacity = ring.length;
-    while (capacity < wanted) {
+    while (capacity < minCapacity) {
       capacity *= 2;
     }
     @Nullable Entry[] larger = new Entry[capacity];

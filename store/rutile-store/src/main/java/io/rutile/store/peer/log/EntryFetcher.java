@@ -42,7 +42,7 @@ final class EntryFetcher {
     long term = replica.node().term();
     long first = Math.max(low - 1, storage.firstIndex()); // An append needs the previous term.
     // Half of the backlog at which the store drops incoming appends.
-    long queuedBytesMax = replica.store().config().loopBacklogBytes() / 4;
+    long maxQueuedBytes = replica.store().config().loopBacklogBytes() / 4;
     replica
         .store()
         .workers()
@@ -50,7 +50,7 @@ final class EntryFetcher {
           PeerCommand.EntriesFetched result;
           try {
             List<Entry> page = new ArrayList<>();
-            if (host.queuedBytes() <= queuedBytesMax) {
+            if (host.queuedBytes() <= maxQueuedBytes) {
               page.addAll(storage.read(first, low, maxBytes));
               page.addAll(storage.read(low, high, maxBytes));
             }

@@ -21,7 +21,7 @@ import io.rutile.store.peer.api.PeerCommand;
 import io.rutile.store.peer.api.PeerHost;
 import io.rutile.store.peer.api.PeerSlot;
 import io.rutile.store.peer.api.PeerStart;
-import io.rutile.store.peer.api.Periods;
+import io.rutile.store.peer.api.PeriodicSchedule;
 import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.snapshot.SnapshotFiles;
@@ -52,7 +52,7 @@ public final class PeerLog {
 
   private @Nullable LogAppend newest;
   private long appendedBytes;
-  private int events;
+  private int handledEvents;
   private boolean subscribed;
 
   public PeerLog(StoreContext store, PeerHost host, PeerSlot slot, PeerStart start) {
@@ -87,7 +87,7 @@ public final class PeerLog {
                 truncated));
   }
 
-  public void on(PeerCommand.ForLog command) {
+  public void handle(PeerCommand.ForLog command) {
     switch (command) {
       case PeerCommand.SnapshotBuilt built -> replica.snapshots().onBuilt(built.snapshot());
       case PeerCommand.SnapshotSent sent -> replica.snapshots().onSent(sent);
@@ -115,8 +115,8 @@ public final class PeerLog {
   }
 
   /** Frees an unsent snapshot that has expired, and a follower's applied entries. */
-  public void tick(Periods periods) {
-    if (periods.due(replica.store().config().snapshots().gcTick())) {
+  public void tick(PeriodicSchedule periods) {
+    if (periods.isDue(replica.store().config().snapshots().gcTick())) {
       replica.snapshots().dropExpired();
     }
     if (!replica.node().isLeader()) {
@@ -188,8 +188,8 @@ public final class PeerLog {
     // Entries stay in memory until they are durable, so a hung disk must eventually stop writes.
     long limit = replica.store().config().log().maxApplyUnpersistedLogLimit();
     replica.node().applyControl().setApplyAheadLimit(isBacklogged() ? 0 : limit);
-    if (replica.node().isLeader() && replica.node().replication().decidesAlone()) {
-      append.await();
+    if (replica.node().isLeader() && replica.node().replication().isSingleVoterQuorum()) {
+      append.requestNotification();
     }
     if (newest == null) {
       oldest = append;
@@ -197,7 +197,7 @@ public final class PeerLog {
       newest.linkNext(append);
     }
     newest = append;
-    if (!receiver.hold(append)) {
+    if (!receiver.deferIfInstalling(append)) {
       replica.host().append(append);
     }
   }
@@ -265,8 +265,8 @@ public final class PeerLog {
   }
 
   /** Tells the next snapshot which regions it replaces. Their peers are already unloaded. */
-  public void setReplacedRegions(List<RegionLocalState> gone) {
-    receiver.setReplacedRegions(gone);
+  public void setReplacedRegions(List<RegionLocalState> regions) {
+    receiver.setReplacedRegions(regions);
   }
 
   /** Returns true if a snapshot is being restored. The peer is then removed once that is done. */
@@ -279,7 +279,7 @@ public final class PeerLog {
    */
   public void awaitLog() {
     for (LogAppend append = oldest; append != null; append = append.next()) {
-      append.await();
+      append.requestNotification();
     }
   }
 
@@ -315,11 +315,11 @@ public final class PeerLog {
   public boolean pollApplied() {
     // Read the index before the event count, so that no event it covers is missed.
     long index = handle.appliedIndex();
-    boolean advanced = index > replica.appliedIndex() && handle.events() == events;
+    boolean advanced = index > replica.appliedIndex() && handle.events() == handledEvents;
     if (advanced) {
       advanceApplied(index);
     }
-    window.settle(); // A snapshot may have replaced the entries in flight.
+    window.update(); // A snapshot may have replaced the entries in flight.
     return advanced;
   }
 
@@ -339,8 +339,8 @@ public final class PeerLog {
 
   /** Records an apply result. The Raft node is told only after its admin outcomes are handled. */
   public void onResult(ApplyResult result) {
-    if (result.event()) {
-      events++;
+    if (result.hasEvent()) {
+      handledEvents++;
     }
     if (result.appliedIndex() > replica.appliedIndex()) {
       replica.setApplied(result.appliedIndex(), result.appliedTerm());
@@ -355,7 +355,7 @@ public final class PeerLog {
     replica.setApplied(index);
     RaftNode node = replica.node();
     node.advanceApplied(index);
-    window.settle();
+    window.update();
 
     replica
         .storage()
@@ -381,7 +381,7 @@ public final class PeerLog {
     }
     if (subscribed != forApplied) {
       subscribed = forApplied;
-      handle.follow(forApplied);
+      handle.setSubscribed(forApplied);
       if (forApplied && handle.appliedIndex() > replica.appliedIndex()) {
         replica.markDirty(); // Entries were applied before the worker saw the subscription.
       }

@@ -34,15 +34,15 @@ public final class PeerMessenger {
     this.host = replica.host();
   }
 
-  public void learn(RaftMessage message) {
+  public void recordSender(RaftMessage message) {
     Peer sender = message.getFromPeer();
-    Peer before = lastSender;
-    if (before != null
-        && before.getId() != sender.getId()
-        && !replica.image().isMember(before.getId())) {
-      nonMembers.put(before.getId(), before);
+    Peer previous = lastSender;
+    if (previous != null
+        && previous.getId() != sender.getId()
+        && !replica.image().isMember(previous.getId())) {
+      nonMembers.put(previous.getId(), previous);
     }
-    if (before == null || before.getId() != sender.getId()) {
+    if (previous == null || previous.getId() != sender.getId()) {
       // Keep the region's own Peer object: retaining each message's copy would add garbage
       // collection work.
       Peer member = replica.image().peer(sender.getId());
@@ -51,7 +51,7 @@ public final class PeerMessenger {
   }
 
   /** The other members or, for an uninitialized peer, the known senders. */
-  public Collection<Peer> others() {
+  public Collection<Peer> otherPeers() {
     if (replica.image().initialized()) {
       return replica.image().region().getPeersList().stream()
           .filter(member -> member.getId() != replica.peerId())
@@ -88,9 +88,9 @@ public final class PeerMessenger {
     }
     List<RaftMessage> addressed = new ArrayList<>(messages.size());
     for (Message message : messages) {
-      RaftMessage.Builder ready = address(message);
-      if (ready != null) {
-        addressed.add(ready.build());
+      RaftMessage.Builder envelope = address(message);
+      if (envelope != null) {
+        addressed.add(envelope.build());
       }
     }
     return addressed;

@@ -131,11 +131,11 @@ public final class PeerStorage implements RaftStorage {
    * @return whether the state has to be stored, even if there are no entries
    */
   boolean onReady(Ready ready) {
-    boolean elects = false;
+    boolean voteChanged = false;
     HardState hardState = ready.hardState();
     if (hardState != null) {
       commit = hardState.getCommit();
-      elects = hardState.getTerm() != term || hardState.getVote() != vote;
+      voteChanged = hardState.getTerm() != term || hardState.getVote() != vote;
       term = hardState.getTerm();
       vote = hardState.getVote();
     }
@@ -145,16 +145,16 @@ public final class PeerStorage implements RaftStorage {
         lastConfChange = entry.getIndex();
       }
     }
-    boolean store =
-        elects
+    boolean mustStore =
+        voteChanged
             || ready.snapshot() != null
             || (storedCommit < lastConfChange
                 && storedCommit < commit
                 && (!ready.entries().isEmpty() || appliesConfChange(ready)));
-    if (store) {
+    if (mustStore) {
       storedCommit = commit;
     }
-    return store;
+    return mustStore;
   }
 
   private static boolean appliesConfChange(Ready ready) {
@@ -202,7 +202,7 @@ public final class PeerStorage implements RaftStorage {
 
   @Override
   public boolean prefetch(long low, long maxBytes) {
-    if (cache.holds(low) || positionInPage(low) >= 0) {
+    if (cache.contains(low) || positionInPage(low) >= 0) {
       return true;
     }
     fetcher.fetch(low, cache.isEmpty() ? lastIndex + 1 : cache.firstIndex(), maxBytes);
@@ -248,7 +248,7 @@ public final class PeerStorage implements RaftStorage {
     List<Entry> entries = new ArrayList<>((int) Math.min(high - low, 1024));
     long bytes = 0;
     long next = low;
-    if (!cache.holds(low)) {
+    if (!cache.contains(low)) {
       long diskEnd = cache.isEmpty() ? high : Math.min(high, cache.firstIndex());
       for (Entry entry : read(low, diskEnd, maxBytes)) {
         bytes += entry.getSerializedSize();
@@ -284,7 +284,7 @@ public final class PeerStorage implements RaftStorage {
     if (index >= lastTermFrom) {
       return lastTerm;
     }
-    if (cache.holds(index)) {
+    if (cache.contains(index)) {
       return cache.get(index).getTerm();
     }
     int inPage = positionInPage(index);

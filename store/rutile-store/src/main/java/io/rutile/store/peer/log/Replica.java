@@ -33,10 +33,10 @@ public final class Replica {
   /**
    * Full-size appends in flight to one follower: enough for any link, at a bounded cost in memory.
    */
-  private static final long INFLIGHT_MESSAGES = 32;
+  private static final long MAX_INFLIGHT_FULL_APPENDS = 32;
 
   /** How many entries of the maximum size may be uncommitted before writes are rejected. */
-  private static final long UNCOMMITTED_ENTRIES = 8;
+  private static final long MAX_UNCOMMITTED_FULL_ENTRIES = 8;
 
   private final StoreContext store;
   private final PeerHost host;
@@ -60,7 +60,7 @@ public final class Replica {
   private boolean installing;
   private boolean restoring;
   private boolean dataMissing;
-  private long sentSnapshot;
+  private long lastSentSnapshotIndex;
 
   Replica(StoreContext store, PeerHost host, PeerSlot slot, PeerStart start) {
     this.store = store;
@@ -76,7 +76,7 @@ public final class Replica {
     this.adminProposals = new AdminProposals(this);
     this.snapshots = new SnapshotSender(this);
     this.fetcher = new EntryFetcher(this);
-    requireLog(start.applyState());
+    checkLogCoversApplied(start.applyState());
     this.storage = new PeerStorage(store, start, snapshots, fetcher);
     this.appliedIndex = start.applyState().getAppliedIndex();
     this.applyingIndex = appliedIndex;
@@ -89,7 +89,7 @@ public final class Replica {
    * leader that applied ahead of it. Any other log that ends earlier has lost entries, and perhaps
    * votes, so the peer must not run.
    */
-  private void requireLog(RaftApplyState applyState) {
+  private void checkLogCoversApplied(RaftApplyState applyState) {
     long applied = applyState.getAppliedIndex();
     long last =
         Math.max(store.raftLog().lastIndex(image.id()), applyState.getTruncatedState().getIndex());
@@ -118,14 +118,14 @@ public final class Replica {
         .applied(appliedIndex)
         .maxSizePerMessage(log.maxSizePerMessageBytes())
         .maxInflightMessages(log.maxInflightMessages())
-        .maxInflightBytes(INFLIGHT_MESSAGES * log.maxSizePerMessageBytes())
-        .maxUncommittedSize(UNCOMMITTED_ENTRIES * log.entryMaxBytes())
+        .maxInflightBytes(MAX_INFLIGHT_FULL_APPENDS * log.maxSizePerMessageBytes())
+        .maxUncommittedSize(MAX_UNCOMMITTED_FULL_ENTRIES * log.entryMaxBytes())
         .maxCommittedSizePerReady(ApplyWindow.bytes(log))
         .preVote(election.prevote())
         .checkQuorum(true)
         .priority(election.priority())
         .skipBroadcastCommit(true)
-        .mayOweLease(start.mayOweLease(store))
+        .mayBeBoundByLease(start.mayBeBoundByLease(store))
         .build();
   }
 
@@ -134,7 +134,8 @@ public final class Replica {
     RaftstoreConfig.Log log = store.config().log();
     long messageBytes = log.maxSizePerMessageBytes();
     node.replication()
-        .setAppendLimits(messageBytes, log.maxInflightMessages(), INFLIGHT_MESSAGES * messageBytes);
+        .setAppendLimits(
+            messageBytes, log.maxInflightMessages(), MAX_INFLIGHT_FULL_APPENDS * messageBytes);
   }
 
   public StoreContext store() {
@@ -276,12 +277,12 @@ public final class Replica {
   }
 
   /** The last entry of any snapshot that this peer has sent. */
-  public long sentSnapshot() {
-    return sentSnapshot;
+  public long lastSentSnapshotIndex() {
+    return lastSentSnapshotIndex;
   }
 
   void onSnapshotSent(long index) {
-    sentSnapshot = Math.max(sentSnapshot, index);
+    lastSentSnapshotIndex = Math.max(lastSentSnapshotIndex, index);
   }
 
   /** A period in ticks of this peer, at least one. */
@@ -292,7 +293,7 @@ public final class Replica {
 
   /** Checks a request's peer ID, term and epoch. Returns null if they match. */
   public @Nullable RegionErrorException check(RegionContext context) {
-    return RequestChecks.region(store, context.proto(), context.term(), image, node.term());
+    return RequestChecks.checkRegion(store, context.proto(), context.term(), image, node.term());
   }
 
   public RegionErrorException notLeader() {
@@ -314,8 +315,8 @@ public final class Replica {
    */
   boolean onApplied(AdminOutcome outcome) {
     switch (outcome) {
-      case AdminOutcome.Refused refused -> {
-        return refused.error() != null;
+      case AdminOutcome.Rejected rejected -> {
+        return rejected.error() != null;
       }
       case AdminOutcome.LogCompacted compacted -> {
         storage.truncate(compacted.truncatedIndex(), compacted.truncatedTerm());
@@ -324,7 +325,7 @@ public final class Replica {
       }
       case AdminOutcome.HashRequested _,
           AdminOutcome.HashReceived _,
-          AdminOutcome.LeadershipOffered _ -> {
+          AdminOutcome.TransferLeaderApplied _ -> {
         return false;
       }
       case AdminOutcome.PeersChanged changed -> {
@@ -342,7 +343,7 @@ public final class Replica {
         changeImage(rolledBack.image());
         state = PeerState.Normal;
       }
-      case AdminOutcome.Merged merged -> absorb(merged.image(), merged.source());
+      case AdminOutcome.Merged merged -> onMerged(merged.image(), merged.source());
     }
     return true;
   }
@@ -351,18 +352,18 @@ public final class Replica {
     RegionImage previous = image;
     image = changed;
     store.directory().putRange(previous, changed);
-    tellObservers();
+    notifyObservers();
   }
 
   /** Extends the region over a merge source, whose safe ts may be lower. */
-  private void absorb(RegionImage merged, Region source) {
+  private void onMerged(RegionImage merged, Region source) {
     RegionHandle sourceHandle = store.directory().handle(source.getId());
     ReadView view = sourceHandle == null ? null : sourceHandle.view();
     safeTs.lower(view == null ? 0 : view.safeTs().get());
     RegionImage previous = image;
     image = merged;
     store.directory().putMerged(previous, merged, source);
-    tellObservers();
+    notifyObservers();
   }
 
   /** Restarts from a snapshot that ends with this entry. */
@@ -377,10 +378,10 @@ public final class Replica {
     store.directory().releaseRange(regionId);
     restoring = false;
     dataMissing = false;
-    tellObservers();
+    notifyObservers();
   }
 
-  private void tellObservers() {
+  private void notifyObservers() {
     store.observers().forEach(observer -> observer.onRegionChange(image.region()));
   }
 }

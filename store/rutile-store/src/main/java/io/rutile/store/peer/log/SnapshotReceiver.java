@@ -26,7 +26,7 @@ final class SnapshotReceiver {
   private boolean removalDeferred;
 
   private List<RegionLocalState> replacedRegions = List.of();
-  private final List<LogAppend> held = new ArrayList<>();
+  private final List<LogAppend> deferredAppends = new ArrayList<>();
 
   SnapshotReceiver(Replica replica) {
     this.replica = replica;
@@ -45,26 +45,29 @@ final class SnapshotReceiver {
     long regionId = replica.regionId();
     long peerId = replica.peerId();
     PeerHost host = replica.host();
-    List<RegionLocalState> gone = replacedRegions;
+    List<RegionLocalState> replaced = replacedRegions;
     replacedRegions = List.of();
     host.apply(
         new ApplyCommand.Replace(
             regionId,
             () -> {
-              store.hooks().onForeignData();
-              long began = store.clock().monotonicNanos();
+              store.hooks().beforeApplySnapshot();
+              long startNanos = store.clock().monotonicNanos();
               SnapshotInstaller.install(
-                  store.engine(), store.snapshotRegistry().directory(), snapshot, gone);
-              store.metrics().snapshots().installed(store.clock().monotonicNanos() - began);
-              gone.forEach(region -> host.dropLog(region.getRegion().getId()));
+                  store.engine(), store.snapshotRegistry().directory(), snapshot, replaced);
+              store
+                  .metrics()
+                  .snapshots()
+                  .recordInstalled(store.clock().monotonicNanos() - startNanos);
+              replaced.forEach(region -> host.dropLog(region.getRegion().getId()));
               store.snapshotRegistry().discard(SnapshotRegistry.keyOf(regionId, snapshot));
               host.post(regionId, new PeerCommand.SnapshotInstalled(regionId, peerId));
             }));
   }
 
   /** Holds an append back during an installation. Returns false if there is none. */
-  boolean hold(LogAppend append) {
-    return installing != null && held.add(append);
+  boolean deferIfInstalling(LogAppend append) {
+    return installing != null && deferredAppends.add(append);
   }
 
   /**
@@ -85,9 +88,9 @@ final class SnapshotReceiver {
     installing = null;
     replica.onInstalled();
     long index = snapshot.getMetadata().getIndex();
-    held.getFirst().restartAt(index + 1);
-    held.forEach(replica.host()::append);
-    held.clear();
+    deferredAppends.getFirst().restartAt(index + 1);
+    deferredAppends.forEach(replica.host()::append);
+    deferredAppends.clear();
   }
 
   /** Carries out a removal that was deferred while the snapshot was being restored. */

@@ -17,8 +17,8 @@ import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.snapshot.FileSnapshotSource;
 import io.rutile.store.snapshot.SnapshotBuilder;
 import io.rutile.store.snapshot.SnapshotFiles;
-import io.rutile.store.snapshot.SnapshotPace;
 import io.rutile.store.snapshot.SnapshotRegistry;
+import io.rutile.store.snapshot.SnapshotThrottle;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -35,16 +35,16 @@ import org.slf4j.LoggerFactory;
 final class SnapshotSender {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
 
-  private static final long ASK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
-  private static final int UNANSWERED_MAX = 3;
+  private static final long PRECHECK_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final int MAX_UNANSWERED_PRECHECKS = 3;
   private static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   /** The minimum number of voters that tolerates one failure. */
   private static final int REDUNDANT_VOTERS = 3;
 
   private final Replica replica;
-  private long askedPeer;
-  private long askedNanos;
+  private long precheckPeerId;
+  private long precheckNanos;
   private int unanswered;
   private boolean building;
 
@@ -52,7 +52,7 @@ final class SnapshotSender {
   private long builtIndex;
 
   /** Whether the log was truncated past a recent snapshot, so that another one is needed. */
-  private boolean outrun;
+  private boolean lastSnapshotTooOld;
 
   private @Nullable Snapshot built;
   private long builtNanos;
@@ -73,10 +73,10 @@ final class SnapshotSender {
       dropBuilt(ready);
     }
     if (building) {
-      pace().renewSlot(replica.regionId());
-      hurryIfUrgent();
+      throttle().renewSlot(replica.regionId());
+      unthrottleIfUrgent();
     } else {
-      outrun =
+      lastSnapshotTooOld =
           to == builtFor
               && truncatedIndex > builtIndex
               && replica.host().iterationNanos() - builtNanos < RECENT_NANOS;
@@ -86,17 +86,17 @@ final class SnapshotSender {
         "a snapshot of region " + replica.regionId() + " is being generated");
   }
 
-  private SnapshotPace pace() {
-    return replica.store().snapshotRegistry().pace();
+  private SnapshotThrottle throttle() {
+    return replica.store().snapshotRegistry().throttle();
   }
 
   /**
    * Lifts the throttle for an urgent snapshot. At a low rate, a busy region's log could be
    * truncated past every snapshot before it arrives.
    */
-  private void hurryIfUrgent() {
-    if (outrun || lacksRedundancy()) {
-      pace().onUrgentSnapshot();
+  private void unthrottleIfUrgent() {
+    if (lastSnapshotTooOld || lacksRedundancy()) {
+      throttle().onUrgentSnapshot();
     }
   }
 
@@ -129,17 +129,19 @@ final class SnapshotSender {
 
   private void sendPrecheck(long to) {
     long now = replica.host().iterationNanos();
-    if (askedPeer == to && now - askedNanos < ASK_AGAIN_NANOS) {
+    if (precheckPeerId == to && now - precheckNanos < PRECHECK_RETRY_NANOS) {
       return;
     }
-    if (!pace().tryAcquireSlot(replica.regionId()) && !outrun && !lacksRedundancy()) {
+    if (!throttle().tryAcquireSlot(replica.regionId())
+        && !lastSnapshotTooOld
+        && !lacksRedundancy()) {
       return;
     }
     Peer receiver = replica.messenger().find(to);
-    unanswered = askedPeer == to ? unanswered + 1 : 0;
-    askedPeer = to;
-    askedNanos = now;
-    if (receiver == null || unanswered >= UNANSWERED_MAX) {
+    unanswered = precheckPeerId == to ? unanswered + 1 : 0;
+    precheckPeerId = to;
+    precheckNanos = now;
+    if (receiver == null || unanswered >= MAX_UNANSWERED_PRECHECKS) {
       build();
     } else {
       replica
@@ -154,22 +156,22 @@ final class SnapshotSender {
 
   /** Handles the receiver's answer to a precheck. */
   void onPrecheck(long from, boolean passed) {
-    if (from != askedPeer) {
+    if (from != precheckPeerId) {
       return;
     }
     unanswered = 0;
     if (!passed) {
-      pace().releaseSlot(replica.regionId());
+      throttle().releaseSlot(replica.regionId());
     } else if (!building && built == null && replica.node().isLeader()) {
       build();
     }
   }
 
   private void build() {
-    builtFor = askedPeer;
-    askedPeer = 0;
+    builtFor = precheckPeerId;
+    precheckPeerId = 0;
     building = true;
-    hurryIfUrgent();
+    unthrottleIfUrgent();
     StoreContext store = replica.store();
     long regionId = replica.regionId();
     long requestedNanos = store.clock().monotonicNanos();
@@ -184,24 +186,27 @@ final class SnapshotSender {
   /** Runs on a worker. Returns null if the region cannot be copied now. */
   private static @Nullable Snapshot generate(
       StoreContext store, long regionId, long requestedNanos) {
-    long began = store.clock().monotonicNanos();
-    store.metrics().snapshots().generationStarted(began - requestedNanos);
+    long startNanos = store.clock().monotonicNanos();
+    store.metrics().snapshots().recordGenerationWait(startNanos - requestedNanos);
     Snapshot generated = writeFiles(store, regionId);
     if (generated != null) {
       long bytes = SnapshotFiles.dataOf(generated).getFileSize();
-      store.metrics().snapshots().generated(store.clock().monotonicNanos() - began, bytes);
+      store
+          .metrics()
+          .snapshots()
+          .recordGenerated(store.clock().monotonicNanos() - startNanos, bytes);
     } else {
-      store.metrics().snapshots().generationFailed();
+      store.metrics().snapshots().recordGenerationFailure();
     }
     return generated;
   }
 
   private static @Nullable Snapshot writeFiles(StoreContext store, long regionId) {
-    SnapshotPace pace = store.snapshotRegistry().pace();
+    SnapshotThrottle throttle = store.snapshotRegistry().throttle();
     try {
       return SnapshotBuilder.build(
           store.engine(),
-          bytes -> pace.throttle(bytes, store.config().snapshots().ioMaxBytesPerSecond()),
+          bytes -> throttle.throttle(bytes, store.config().snapshots().ioMaxBytesPerSecond()),
           store.snapshotRegistry().directory(),
           regionId,
           PeerStorage::confStateOf);
@@ -221,7 +226,7 @@ final class SnapshotSender {
 
   void onBuilt(@Nullable Snapshot snapshot) {
     building = false;
-    pace().releaseSlot(replica.regionId());
+    throttle().releaseSlot(replica.regionId());
     dropUnsent();
     built = snapshot;
     builtIndex = snapshot == null ? Long.MAX_VALUE : snapshot.getMetadata().getIndex();
@@ -276,17 +281,17 @@ final class SnapshotSender {
             registry.directory(),
             key,
             SnapshotFiles.dataOf(message.getSnapshot()),
-            pace()::onSent);
+            throttle()::onSent);
     long regionId = replica.regionId();
     PeerHost host = replica.host();
     StoreContext store = replica.store();
-    long began = store.clock().monotonicNanos();
+    long startNanos = store.clock().monotonicNanos();
     host.sendSnapshot(
         envelope,
         source,
         ok -> {
           registry.endSend();
-          store.metrics().snapshots().sent(store.clock().monotonicNanos() - began);
+          store.metrics().snapshots().recordSent(store.clock().monotonicNanos() - startNanos);
           host.post(regionId, new PeerCommand.SnapshotSent(regionId, to, ok));
         });
   }

@@ -111,15 +111,16 @@ final class ConsistencyCheck {
         && StoreProgram.of(store.getGitHash(), engine) == StoreProgram.TIKV;
   }
 
-  void ask(PeerCommand.ComputeHash ask) {
+  void proposeComputeHash(PeerCommand.ComputeHash ask) {
     CompletableFuture<HashComparison> done = ask.done();
-    OptionalLong collected = replica.store().hooks().collectedUpTo();
-    if (collected.isEmpty()) {
+    OptionalLong gcSafePoint = replica.store().hooks().gcSafePoint();
+    if (gcSafePoint.isEmpty()) {
       done.completeExceptionally(RegionErrors.serverIsBusy("the GC safe point is not known yet"));
       return;
     }
     String tikvMethod = replica.store().config().peers().consistencyMethod();
-    ByteString context = HashMethod.context(collected.getAsLong(), ask.mixed(), tikvMethod);
+    ByteString context =
+        HashMethod.context(gcSafePoint.getAsLong(), ask.hasTikvStores(), tikvMethod);
     proposer.propose(
         AdminRequest.newBuilder()
             .setCmdType(AdminCmdType.ComputeHash)
@@ -149,7 +150,7 @@ final class ConsistencyCheck {
       complete(checks, index, votes.onComputed(index, hash.hash()), true);
     } else if (!replica.node().isLeader()) {
       skip(checks, "this peer is not the leader");
-    } else if (!hash.isCertain()) {
+    } else if (!hash.isSameInAllReleases()) {
       skip(
           checks,
           "TiKV releases hash this data differently; set coprocessor.consistency-check-method to"
@@ -161,7 +162,7 @@ final class ConsistencyCheck {
 
   private void proposeVerifyHash(long index, RegionHash hash, List<PendingCheck> checks) {
     Map<Long, CompletableFuture<Boolean>> unanswered = new TreeMap<>();
-    for (Peer other : replica.messenger().others()) {
+    for (Peer other : replica.messenger().otherPeers()) {
       unanswered.put(other.getStoreId(), new CompletableFuture<>());
     }
     Consumer<@Nullable RegionErrorException> onResult =
@@ -220,20 +221,20 @@ final class ConsistencyCheck {
   }
 
   private void compare() {
-    LocalHash mine = localHash;
-    LeaderHash theirs = leaderHash;
-    if (mine == null || theirs == null || mine.index() != theirs.index()) {
+    LocalHash local = localHash;
+    LeaderHash leader = leaderHash;
+    if (local == null || leader == null || local.index() != leader.index()) {
       return;
     }
-    if (!mine.hash().matches(theirs.hash())) {
+    if (!local.hash().matches(leader.hash())) {
       throw new CorruptionException(
           "KV:Raftstore:Inconsistent",
           "consistency check failed, replicas differ: at index "
-              + mine.index()
+              + local.index()
               + " the local hash is "
-              + mine.hash()
+              + local.hash()
               + ", the leader's is "
-              + Bytes.hex(theirs.hash())
+              + Bytes.hex(leader.hash())
               + "; local peer: "
               + replica.image()
               + " in state "
@@ -245,7 +246,7 @@ final class ConsistencyCheck {
     }
     LOG.atInfo()
         .addKeyValue("region_id", replica.regionId())
-        .addKeyValue("index", mine.index())
+        .addKeyValue("index", local.index())
         .log("consistency check passed");
     localHash = null;
     leaderHash = null;

@@ -51,9 +51,9 @@ final class ForcedLeadership {
   /**
    * The voters to demote, or null if PD has not asked. An empty set only leaves the joint state.
    */
-  private @Nullable Set<Long> demoting;
+  private @Nullable Set<Long> votersToDemote;
 
-  private @Nullable Runnable waiting;
+  private @Nullable Runnable stepCallback;
   private long ticks;
   private long idleTicks;
 
@@ -67,7 +67,7 @@ final class ForcedLeadership {
   /**
    * Whether the peer leads without the lost voters, and has applied all entries of earlier terms.
    */
-  boolean leads() {
+  boolean isForceLeader() {
     RaftNode node = replica.node();
     return replica.isRecovering() && node.isLeader() && replica.appliedTerm() == node.term();
   }
@@ -79,12 +79,12 @@ final class ForcedLeadership {
             .filter(member -> failedStores.contains(member.getStoreId()))
             .map(Peer::getId)
             .collect(Collectors.toSet());
-    String obstacle = obstacle(failed);
-    if (obstacle != null) {
+    String rejectionReason = rejectionReason(failed);
+    if (rejectionReason != null) {
       LOG.atWarn()
           .addKeyValue("region_id", replica.regionId())
           .addKeyValue("failed_stores", failedStores)
-          .log("unsafe recovery: cannot enter force leader state, " + obstacle);
+          .log("unsafe recovery: cannot enter force leader state, " + rejectionReason);
       done.run();
       return;
     }
@@ -92,14 +92,14 @@ final class ForcedLeadership {
         .addKeyValue("region_id", replica.regionId())
         .addKeyValue("failed_peers", failed)
         .log("unsafe recovery: entering force leader state");
-    demoting = null;
+    votersToDemote = null;
 
     campaignWithout(failed);
-    waitWith(done);
+    beginStep(done);
   }
 
   /** Returns the reason why this peer must not become force leader, or null if it may. */
-  private @Nullable String obstacle(Set<Long> failed) {
+  private @Nullable String rejectionReason(Set<Long> failed) {
     if (failed.isEmpty() || failed.contains(replica.peerId())) {
       return "the failed stores include this one, or hold none of the region's peers";
     }
@@ -141,28 +141,28 @@ final class ForcedLeadership {
   }
 
   void demote(List<Peer> failedVoters, Runnable done) {
-    if (!leads()) {
+    if (!isForceLeader()) {
       LOG.atWarn()
           .addKeyValue("region_id", replica.regionId())
           .log("unsafe recovery: cannot demote failed voters, peer is not the force leader");
       done.run();
       return;
     }
-    demoting = failedVoters.stream().map(Peer::getId).collect(Collectors.toSet());
-    waitWith(done);
+    votersToDemote = failedVoters.stream().map(Peer::getId).collect(Collectors.toSet());
+    beginStep(done);
     advance();
   }
 
-  private void waitWith(Runnable done) {
-    finish();
-    waiting = done;
+  private void beginStep(Runnable done) {
+    finishStep();
+    stepCallback = done;
     ticks = 0;
     idleTicks = 0;
   }
 
-  void finish() {
-    Runnable done = waiting;
-    waiting = null;
+  void finishStep() {
+    Runnable done = stepCallback;
+    stepCallback = null;
     if (done != null) {
       done.run();
     }
@@ -172,12 +172,12 @@ final class ForcedLeadership {
     if (!replica.isRecovering()) {
       return;
     }
-    if (waiting != null && ++ticks > maxTicks) {
+    if (stepCallback != null && ++ticks > maxTicks) {
       LOG.atWarn()
           .addKeyValue("region_id", replica.regionId())
           .log("unsafe recovery: step timed out, skipping region");
-      demoting = null;
-      finish();
+      votersToDemote = null;
+      finishStep();
     }
     if (++idleTicks > maxTicks / STEP_ELECTION_TIMEOUTS * IDLE_ELECTION_TIMEOUTS) {
       LOG.atWarn()
@@ -190,12 +190,12 @@ final class ForcedLeadership {
   }
 
   private void advance() {
-    if (!leads() || replica.adminProposals().isEpochChanging()) {
+    if (!isForceLeader() || replica.adminProposals().isEpochChanging()) {
       return;
     }
-    Set<Long> failed = demoting;
+    Set<Long> failed = votersToDemote;
     if (failed == null) {
-      finish();
+      finishStep();
       return;
     }
     Region region = replica.image().region();
@@ -225,7 +225,7 @@ final class ForcedLeadership {
           .addKeyValue("region_id", replica.regionId())
           .log("unsafe recovery: failed voters demoted, exiting force leader state");
       resign();
-      finish();
+      finishStep();
     } else {
       confChanges.propose(changes);
     }
@@ -234,7 +234,7 @@ final class ForcedLeadership {
   /** Restores the full quorum and starts an ordinary election. */
   void resign() {
     if (replica.isRecovering()) {
-      demoting = null;
+      votersToDemote = null;
 
       campaignWithout(Set.of());
     }

@@ -46,7 +46,7 @@ final class HashVotes {
   private Map<Long, CompletableFuture<Boolean>> matches = Map.of();
 
   /** The check in which a difference was last seen; 0 once all replicas agree again. */
-  private long disputedIndex;
+  private long mismatchIndex;
 
   /** The check in which this replica was first outvoted; 0 once a majority agrees with it. */
   private long outvotedIndex;
@@ -62,7 +62,7 @@ final class HashVotes {
     matches = new TreeMap<>();
     Vote vote = new Vote(index, ByteString.copyFrom(hash));
     ExtraMessage extra = ExtraMessage.newBuilder().setType(MESSAGE).setIndex(index).build();
-    for (Peer other : replica.messenger().others()) {
+    for (Peer other : replica.messenger().otherPeers()) {
       matches.put(other.getStoreId(), new CompletableFuture<>());
       replica
           .host()
@@ -89,32 +89,33 @@ final class HashVotes {
     RegionImage image = replica.image();
     votes.put(peerId, vote);
     votes.keySet().removeIf(id -> !image.isMember(id));
-    Vote mine = votes.get(replica.peerId());
-    if (mine == null || mine.index() != vote.index()) {
+    Vote local = votes.get(replica.peerId());
+    if (local == null || local.index() != vote.index()) {
       return;
     }
-    for (Peer other : replica.messenger().others()) {
+    for (Peer other : replica.messenger().otherPeers()) {
       Vote theirs = votes.get(other.getId());
       CompletableFuture<Boolean> match = matches.get(other.getStoreId());
-      if (match != null && theirs != null && theirs.index() == mine.index()) {
-        match.complete(theirs.equals(mine));
+      if (match != null && theirs != null && theirs.index() == local.index()) {
+        match.complete(theirs.equals(local));
       }
     }
-    if (image.isMajority(votedFor(mine))) {
+    if (image.isMajority(votedFor(local))) {
       outvotedIndex = 0;
     }
-    if (image.region().getPeersList().stream().allMatch(votedFor(mine).or(this::isSilentLearner))) {
-      disputedIndex = 0;
+    if (image.region().getPeersList().stream()
+        .allMatch(votedFor(local).or(this::isSilentLearner))) {
+      mismatchIndex = 0;
       LOG.atDebug()
           .addKeyValue("region_id", image.id())
-          .addKeyValue("index", mine.index())
+          .addKeyValue("index", local.index())
           .log("consistency check passed");
     }
     for (Vote other : votes.values()) {
-      if (other.index() == mine.index() && !other.equals(mine)) {
-        onDifference(mine, other);
+      if (other.index() == local.index() && !other.equals(local)) {
+        onMismatch(local, other);
         if (image.isMajority(votedFor(other))) {
-          onOutvoted(mine);
+          onOutvoted(local);
           return;
         }
       }
@@ -130,31 +131,31 @@ final class HashVotes {
     return member -> vote.equals(votes.get(member.getId()));
   }
 
-  private void onDifference(Vote mine, Vote other) {
-    if (disputedIndex == mine.index()) {
+  private void onMismatch(Vote local, Vote other) {
+    if (mismatchIndex == local.index()) {
       return;
     }
-    boolean repeated = disputedIndex != 0;
-    disputedIndex = mine.index();
+    boolean repeated = mismatchIndex != 0;
+    mismatchIndex = local.index();
     replica.store().quarantine().onReplicasDiffer(replica.regionId(), repeated);
     LOG.atWarn()
         .addKeyValue("region_id", replica.regionId())
-        .addKeyValue("index", mine.index())
-        .addKeyValue("local_hash", Bytes.hex(mine.hash().toByteArray()))
+        .addKeyValue("index", local.index())
+        .addKeyValue("local_hash", Bytes.hex(local.hash().toByteArray()))
         .addKeyValue("other_hash", Bytes.hex(other.hash().toByteArray()))
         .log(repeated ? "replicas still differ" : "replicas differ; checking again later");
   }
 
-  private void onOutvoted(Vote mine) {
+  private void onOutvoted(Vote local) {
     long now = replica.host().iterationNanos();
     // Require only half the delay, because the first hash may have taken longer than the second.
     long confirmNanos = replica.store().config().scrub().recheckDelay().toNanos() / 2;
     if (outvotedIndex == 0) {
-      outvotedIndex = mine.index();
+      outvotedIndex = local.index();
       outvotedNanos = now;
 
-    } else if (outvotedIndex != mine.index() && now - outvotedNanos >= confirmNanos) {
-      replica.store().quarantine().onOutvoted(replica.image(), mine.index());
+    } else if (outvotedIndex != local.index() && now - outvotedNanos >= confirmNanos) {
+      replica.store().quarantine().onDiverged(replica.image(), local.index());
     }
   }
 }

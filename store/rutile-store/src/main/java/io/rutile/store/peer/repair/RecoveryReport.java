@@ -23,10 +23,10 @@ final class RecoveryReport {
    * of the last entry. The current term would favor a lagging peer that has merely seen a new
    * leader's term.
    *
-   * @param forced whether the peer is a force leader
-   * @param changing whether it has proposed an epoch change that is not applied yet
+   * @param isForceLeader whether the peer is a force leader
+   * @param isEpochChanging whether it has proposed an epoch change that is not applied yet
    */
-  static PeerReport of(Replica replica, boolean forced, boolean changing) {
+  static PeerReport of(Replica replica, boolean isForceLeader, boolean isEpochChanging) {
     RaftStatus status = replica.node().status();
     return PeerReport.newBuilder()
         .setRaftState(
@@ -42,8 +42,8 @@ final class RecoveryReport {
             RegionLocalState.newBuilder()
                 .setState(replica.state())
                 .setRegion(replica.image().region()))
-        .setIsForceLeader(forced)
-        .setIsServing(!changing && serves(replica))
+        .setIsForceLeader(isForceLeader)
+        .setIsServing(!isEpochChanging && isServing(replica))
         .addAllPendingPeers(pendingPeers(replica, status))
         .setHasCommitMerge(hasCommitMerge(replica, status))
         .setAppliedIndex(replica.appliedIndex())
@@ -58,7 +58,7 @@ final class RecoveryReport {
         .toList();
   }
 
-  private static boolean serves(Replica replica) {
+  private static boolean isServing(Replica replica) {
     return replica.node().isLeader()
         && replica.appliedTerm() == replica.node().term()
         && replica.state() == PeerState.Normal

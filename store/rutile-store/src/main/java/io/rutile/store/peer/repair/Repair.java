@@ -26,7 +26,7 @@ public final class Repair {
   private final StalePeerCheck staleCheck;
   private final HashVotes votes;
   private final ConsistencyCheck consistency;
-  private final ForcedLeadership forced;
+  private final ForcedLeadership forceLeader;
 
   public Repair(PeerLog log, Leadership leadership, AdminCommands admin) {
     this.log = log;
@@ -36,26 +36,28 @@ public final class Repair {
     this.staleCheck = new StalePeerCheck(replica, admin.merge());
     this.votes = new HashVotes(replica);
     this.consistency = new ConsistencyCheck(replica, admin.proposer(), votes);
-    this.forced = new ForcedLeadership(replica, admin.confChanges());
+    this.forceLeader = new ForcedLeadership(replica, admin.confChanges());
   }
 
-  public void on(PeerCommand.ForRepair command) {
+  public void handle(PeerCommand.ForRepair command) {
     switch (command) {
-      case PeerCommand.RegionLookedUp located -> staleCheck.onLookedUp(located.regions());
+      case PeerCommand.RegionLookedUp lookup -> staleCheck.onLookedUp(lookup.regions());
       case PeerCommand.BlocksVote _ -> staleCheck.onBlocksVote();
       case PeerCommand.CheckConsistency check -> consistency.check(check);
-      case PeerCommand.ComputeHash ask -> consistency.ask(ask);
+      case PeerCommand.ComputeHash computeHash -> consistency.proposeComputeHash(computeHash);
       case PeerCommand.HashComputed computed -> consistency.onComputed(computed);
-      case PeerCommand.ForceLeader order -> forced.enter(order.failedStores(), order.done());
-      case PeerCommand.DemoteFailed order -> forced.demote(order.failedVoters(), order.done());
+      case PeerCommand.ForceLeader request ->
+          forceLeader.enter(request.failedStores(), request.done());
+      case PeerCommand.DemoteFailed request ->
+          forceLeader.demote(request.failedVoters(), request.done());
       case PeerCommand.DataMissing _ -> {
         log.onDataMissing();
         replica.wake();
         replaceMissingData();
       }
-      case PeerCommand.Tombstone order -> {
-        replica.slot().salvage();
-        order.done().run();
+      case PeerCommand.Tombstone request -> {
+        replica.slot().destroyForRecovery();
+        request.done().run();
       }
     }
   }
@@ -63,15 +65,15 @@ public final class Repair {
   /** Handles the extra messages that concern repair, and ignores any other. */
   public void onExtraMessage(RaftMessage message) {
     switch (message.getExtraMsg().getType()) {
-      case MsgCheckStalePeer -> staleCheck.answer(message);
-      case MsgCheckStalePeerResponse -> staleCheck.onAnswer(message);
+      case MsgCheckStalePeer -> staleCheck.onRequest(message);
+      case MsgCheckStalePeerResponse -> staleCheck.onResponse(message);
       case MsgAvailabilityRequest -> votes.onMessage(message);
       default -> {}
     }
   }
 
   public void onLeaderMessage(long leaderId) {
-    staleCheck.onHeard(leaderId);
+    staleCheck.onLeaderMessage(leaderId);
   }
 
   public void onVerifyHash(AdminOutcome.HashReceived outcome) {
@@ -80,7 +82,7 @@ public final class Repair {
 
   public void tick() {
     staleCheck.tick();
-    forced.tick();
+    forceLeader.tick();
     replaceMissingData();
   }
 
@@ -110,16 +112,17 @@ public final class Repair {
 
   /** Describes the peer to PD's unsafe recovery. */
   public PeerReport report() {
-    return RecoveryReport.of(replica, forced.leads(), replica.adminProposals().isEpochChanging());
+    return RecoveryReport.of(
+        replica, forceLeader.isForceLeader(), replica.adminProposals().isEpochChanging());
   }
 
   public void exitForceLeader() {
-    forced.resign();
+    forceLeader.resign();
   }
 
   /** Ends pending checks and unsafe recovery steps, since the peer is being destroyed. */
   public void close() {
     consistency.close();
-    forced.finish();
+    forceLeader.finishStep();
   }
 }

@@ -37,7 +37,7 @@ final class StalePeerCheck {
 
   private final Replica replica;
   private final MergeSource merge;
-  private final long silenceTicks;
+  private final long maxSilentTicks;
   private long missingTicks;
   private long silentTicks;
 
@@ -47,11 +47,11 @@ final class StalePeerCheck {
   StalePeerCheck(Replica replica, MergeSource merge) {
     this.merge = merge;
     this.replica = replica;
-    this.silenceTicks =
+    this.maxSilentTicks =
         (long) SILENT_ELECTION_TIMEOUTS * replica.store().config().election().electionTicks();
   }
 
-  void onHeard(long leader) {
+  void onLeaderMessage(long leader) {
     heardLeader = leader;
   }
 
@@ -59,7 +59,7 @@ final class StalePeerCheck {
     boolean heard = heardLeader == replica.node().leaderId();
     heardLeader = 0;
     silentTicks = heard || replica.node().isLeader() ? 0 : silentTicks + 1;
-    if (replica.node().leaderId() != 0 && silentTicks < silenceTicks) {
+    if (replica.node().leaderId() != 0 && silentTicks < maxSilentTicks) {
       missingTicks = 0;
       return;
     }
@@ -90,9 +90,9 @@ final class StalePeerCheck {
    */
   private boolean isLearnerDue() {
     int timeout = replica.store().config().election().electionTicks();
-    int first = timeout + RegionSpread.indexOf(replica.regionId(), timeout);
-    return missingTicks % first == 0
-        && Long.bitCount(missingTicks / first) == 1
+    int initialDelay = timeout + RegionSpread.indexOf(replica.regionId(), timeout);
+    return missingTicks % initialDelay == 0
+        && Long.bitCount(missingTicks / initialDelay) == 1
         && replica.image().initialized()
         && replica.image().self().getRole() == PeerRole.Learner;
   }
@@ -107,12 +107,12 @@ final class StalePeerCheck {
     }
   }
 
-  void answer(RaftMessage question) {
+  void onRequest(RaftMessage request) {
     if (replica.image().initialized()) {
       replica
           .messenger()
           .sendExtra(
-              question.getFromPeer(),
+              request.getFromPeer(),
               ExtraMessage.newBuilder()
                   .setType(ExtraMessageType.MsgCheckStalePeerResponse)
                   .addAllCheckPeers(replica.image().region().getPeersList())
@@ -121,12 +121,12 @@ final class StalePeerCheck {
   }
 
   /** Destroys this peer if a newer configuration does not include it. */
-  void onAnswer(RaftMessage answer) {
+  void onResponse(RaftMessage response) {
     boolean newer =
-        answer.getRegionEpoch().getConfVer() > replica.image().confVer()
-            && !Epochs.isStale(answer.getRegionEpoch(), replica.image().epoch());
+        response.getRegionEpoch().getConfVer() > replica.image().confVer()
+            && !Epochs.isStale(response.getRegionEpoch(), replica.image().epoch());
     boolean member =
-        answer.getExtraMsg().getCheckPeersList().stream()
+        response.getExtraMsg().getCheckPeersList().stream()
             .anyMatch(other -> other.getId() == replica.peerId());
     if (newer && !member) {
       replica.slot().destroy();
@@ -141,7 +141,7 @@ final class StalePeerCheck {
     RegionImage image = replica.image();
     // Right after a split, PD can miss the region by its ID and then find it by its keys.
     Region region =
-        found.stream().filter(each -> each.getId() == image.id()).findAny().orElse(null);
+        found.stream().filter(candidate -> candidate.getId() == image.id()).findAny().orElse(null);
     if (region == null) {
       onSuccessors(found);
       return;
@@ -161,25 +161,25 @@ final class StalePeerCheck {
   private void onSuccessors(List<Region> successors) {
     RegionImage image = replica.image();
     StoreContext store = replica.store();
-    Region into = successors.getFirst();
-    boolean here = false;
+    Region target = successors.getFirst();
+    boolean hasLocalPeer = false;
     for (Region successor : successors) {
       if (successor.getRegionEpoch().getVersion() <= image.version()) {
         return; // PD may learn of one half of a split before the other.
       }
-      here |=
-          successor.getPeersList().stream().anyMatch(each -> each.getStoreId() == store.storeId())
+      hasLocalPeer |=
+          successor.getPeersList().stream().anyMatch(peer -> peer.getStoreId() == store.storeId())
               || store.directory().handle(successor.getId()) != null;
       if (merge.isBehind(successor)) {
-        into = successor; // Its local peer may still have to merge this region.
+        target = successor; // Its local peer may still have to merge this region.
       }
     }
     LOG.atInfo()
         .addKeyValue("region_id", replica.regionId())
-        .addKeyValue("target_region_id", into.getId())
+        .addKeyValue("target_region_id", target.getId())
         .log("peer is stale, its region has been merged");
-    if (here) {
-      merge.onMergedElsewhere(into);
+    if (hasLocalPeer) {
+      merge.onMergedElsewhere(target);
     } else {
       replica.slot().destroy(); // No peer on this store will take over the data.
     }

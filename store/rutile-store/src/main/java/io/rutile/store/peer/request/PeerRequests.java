@@ -40,20 +40,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerRequests {
   /** A caller that waits until the leader of {@code term} has applied {@code index}. */
-  private record Wait(long index, long term, CompletableFuture<Void> done) {}
+  private record AppliedWaiter(long index, long term, CompletableFuture<Void> done) {}
 
   private final Replica replica;
   private final Leadership leadership;
   private final WriteQueue writes;
   private final ReadQueue reads;
 
-  private final List<Wait> appliedWaits = new ArrayList<>();
+  private final List<AppliedWaiter> appliedWaiters = new ArrayList<>();
 
   /**
    * Writes that arrived during a split or merge. Apply would reject them without telling the client
    * of the new regions, so they are checked again afterwards.
    */
-  private List<WriteRequest> heldBack = List.of();
+  private List<WriteRequest> deferredWrites = List.of();
 
   public PeerRequests(Replica replica, Leadership leadership) {
     this.replica = replica;
@@ -63,22 +63,22 @@ public final class PeerRequests {
   }
 
   public void write(WriteRequest request) {
-    RegionErrorException error = refusal(request);
+    RegionErrorException error = validate(request);
     if (error != null) {
       request.fail(error);
     } else if (replica.adminProposals().isVersionChanging()) {
-      if (heldBack.isEmpty()) {
-        heldBack = new ArrayList<>();
+      if (deferredWrites.isEmpty()) {
+        deferredWrites = new ArrayList<>();
       }
-      heldBack.add(request);
-      replica.slot().await();
+      deferredWrites.add(request);
+      replica.slot().markAwaited();
     } else {
       writes.add(request);
-      replica.slot().await();
+      replica.slot().markAwaited();
     }
   }
 
-  private @Nullable RegionErrorException refusal(WriteRequest request) {
+  private @Nullable RegionErrorException validate(WriteRequest request) {
     RaftNode node = replica.node();
     RegionImage image = replica.image();
     RegionErrorException error = replica.check(request.context());
@@ -87,7 +87,7 @@ public final class PeerRequests {
       error =
           flashback && replica.adminProposals().isFlashbackChanging()
               ? RegionErrors.flashbackNotPrepared(image.id())
-              : RequestChecks.flashback(image, flashback);
+              : RequestChecks.checkFlashback(image, flashback);
     }
     if (error == null && replica.isRecovering()) {
       error = RegionErrors.recoveryInProgress(image.id());
@@ -96,7 +96,7 @@ public final class PeerRequests {
       error = notLeader();
     }
     if (error == null) {
-      error = leadership.disks().refusal(request.diskFull());
+      error = leadership.disks().checkDiskSpace(request.diskFull());
       if (error != null && leadership.disks().isLocalFull(request.diskFull())) {
         leadership.transfer().onDiskFull();
       }
@@ -113,26 +113,26 @@ public final class PeerRequests {
   }
 
   public void read(ReadRequest request) {
-    RegionErrorException error = refusal(request);
+    RegionErrorException error = validate(request);
     if (error != null) {
       request.fail(error);
       return;
     }
-    if (isSafe(request.guard()) || (leadership.isLeading() && leased())) {
+    if (isSafe(request.guard()) || (leadership.isLeading() && hasValidLease())) {
       serve(request);
       return;
     }
-    replica.store().metrics().reads().readIndex();
+    replica.store().metrics().reads().recordReadIndex();
     reads.add(request);
-    replica.slot().await();
+    replica.slot().markAwaited();
   }
 
-  private boolean leased() {
+  private boolean hasValidLease() {
     ReadView view = replica.handle().view();
-    return view != null && view.leasedAt(replica.store().clock().monotonicNanos());
+    return view != null && view.hasLeaseAt(replica.store().clock().monotonicNanos());
   }
 
-  private @Nullable RegionErrorException refusal(ReadRequest request) {
+  private @Nullable RegionErrorException validate(ReadRequest request) {
     RaftNode node = replica.node();
     RegionImage image = replica.image();
     RegionErrorException error = replica.check(request.context());
@@ -152,7 +152,7 @@ public final class PeerRequests {
               ? null
               : RegionErrors.readIndexNotReady(image.id(), "can not read index due to no leader");
       case ReadGuard.Stale stale ->
-          isSafe(stale) || isServedEarly(stale)
+          isSafe(stale) || canServeAboveSafeTs(stale)
               ? null
               : RegionErrors.dataIsNotReady(
                   image.id(), image.self().getId(), replica.safeTs().get());
@@ -170,19 +170,20 @@ public final class PeerRequests {
    * that, and do not retry in another way. Followers reject it. Either way, the safe ts is asked to
    * advance.
    */
-  private boolean isServedEarly(ReadGuard.Stale stale) {
-    replica.store().hooks().onEarlyRead();
+  private boolean canServeAboveSafeTs(ReadGuard.Stale stale) {
+    replica.store().hooks().onReadAboveSafeTs();
     RegionImage image = replica.image();
     return replica.node().isLeader()
         && !replica.isInstalling()
         && replica
             .store()
             .hooks()
-            .admitsEarlyRead(image.id(), stale.readTs(), new KeyRange(image.start(), image.end()));
+            .allowsReadAboveSafeTs(
+                image.id(), stale.readTs(), new KeyRange(image.start(), image.end()));
   }
 
   /** Answers the requests that are blocked on a follower's stalled disk. */
-  public void releaseStalled() {
+  public void completeStalledRequests() {
     if (replica.node().leaderId() != 0) {
       writes.acknowledgeCommitted();
       reads.failAll(replica.notLeader());
@@ -247,31 +248,31 @@ public final class PeerRequests {
   public void awaitApplied(PeerCommand.AwaitApplied request) {
     RaftNode node = replica.node();
     if (!node.isLeader()) {
-      request.refuse(replica.notLeader());
+      request.fail(replica.notLeader());
     } else if (!request.epoch().equals(replica.image().epoch())) {
-      long asked = request.epoch().getVersion();
-      request.refuse(RequestChecks.epochNotMatch(replica.store(), asked, replica.image()));
+      long requestedVersion = request.epoch().getVersion();
+      request.fail(RequestChecks.epochNotMatch(replica.store(), requestedVersion, replica.image()));
     } else {
       writes.propose();
-      appliedWaits.add(new Wait(node.lastIndex(), node.term(), request.done()));
-      replica.slot().await();
+      appliedWaiters.add(new AppliedWaiter(node.lastIndex(), node.term(), request.done()));
+      replica.slot().markAwaited();
     }
   }
 
   /** Passes the writes and reads of this loop iteration to the Raft node. */
   public void submit() {
-    if (!heldBack.isEmpty() && !replica.adminProposals().isVersionChanging()) {
-      List<WriteRequest> released = heldBack;
-      heldBack = List.of();
+    if (!deferredWrites.isEmpty() && !replica.adminProposals().isVersionChanging()) {
+      List<WriteRequest> released = deferredWrites;
+      deferredWrites = List.of();
       released.forEach(this::write);
     }
-    writes.release();
-    reads.ask();
+    writes.proposeIfDue();
+    reads.sendReadIndex();
   }
 
   /** Proposes the queued writes, unless they are worth batching for longer. */
   public void submitWrites() {
-    writes.release();
+    writes.proposeIfDue();
   }
 
   /** Proposes the queued writes now, so that they precede an admin command in the log. */
@@ -288,24 +289,24 @@ public final class PeerRequests {
    * newest.
    */
   public List<PendingWrite> onCommitted(List<Entry> committed) {
-    List<PendingWrite> decided = writes.takeUpTo(committed.getLast().getIndex());
+    List<PendingWrite> committedWrites = writes.takeUpTo(committed.getLast().getIndex());
     writes.failSuperseded(committed.getLast().getTerm());
-    if (!decided.isEmpty()) {
-      PendingWrite newest = decided.getLast();
+    if (!committedWrites.isEmpty()) {
+      PendingWrite newest = committedWrites.getLast();
       leadership.lease().onCommitted(newest.term(), newest.proposedNanos());
       long nanos = replica.store().clock().monotonicNanos() - newest.proposedNanos();
       boolean durable = newest.index() <= replica.node().replication().persistedIndex();
-      replica.store().metrics().commitLog(nanos, durable);
-      FlightEvents.raftCommit(replica.regionId(), nanos);
+      replica.store().metrics().recordCommitLog(nanos, durable);
+      FlightEvents.recordRaftCommit(replica.regionId(), nanos);
     }
-    return decided;
+    return committedWrites;
   }
 
   /** Handles a confirmed read index. On the leader, the confirmation also extends the lease. */
   public void onReadState(ReadState read) {
-    long askedNanos = reads.onAnswer(read.requestContext(), read.index());
-    if (askedNanos != Long.MIN_VALUE && replica.node().isLeader()) {
-      leadership.lease().onCommitted(replica.node().term(), askedNanos);
+    long requestedNanos = reads.onResponse(read.requestContext(), read.index());
+    if (requestedNanos != Long.MIN_VALUE && replica.node().isLeader()) {
+      leadership.lease().onCommitted(replica.node().term(), requestedNanos);
     }
   }
 
@@ -315,15 +316,15 @@ public final class PeerRequests {
 
   /** Answers the requests that were waiting for the applied index. */
   public void completeApplied() {
-    reads.release(replica.appliedIndex(), this::serve);
+    reads.serveApplied(replica.appliedIndex(), this::serve);
     RaftNode node = replica.node();
-    for (Wait wait : List.copyOf(appliedWaits)) {
-      if (!node.isLeader() || node.term() != wait.term()) { // Its entries may have been replaced.
-        appliedWaits.remove(wait);
-        wait.done().completeExceptionally(RegionErrors.staleCommand());
-      } else if (replica.appliedIndex() >= wait.index()) {
-        appliedWaits.remove(wait);
-        wait.done().complete(null);
+    for (AppliedWaiter waiter : List.copyOf(appliedWaiters)) {
+      if (!node.isLeader() || node.term() != waiter.term()) { // Its entries may have been replaced.
+        appliedWaiters.remove(waiter);
+        waiter.done().completeExceptionally(RegionErrors.staleCommand());
+      } else if (replica.appliedIndex() >= waiter.index()) {
+        appliedWaiters.remove(waiter);
+        waiter.done().complete(null);
       }
     }
   }
@@ -347,7 +348,10 @@ public final class PeerRequests {
 
   /** Whether any request needs the peer to be driven again. */
   public boolean isWaiting() {
-    return writes.hasWaiting() || hasReads() || !appliedWaits.isEmpty() || !heldBack.isEmpty();
+    return writes.hasWaiting()
+        || hasReads()
+        || !appliedWaiters.isEmpty()
+        || !deferredWrites.isEmpty();
   }
 
   /** Repeats the pending ReadIndex requests, which the old leader will not answer. */
@@ -387,8 +391,8 @@ public final class PeerRequests {
     writes.abandonInFlight();
     reads.failAll(error);
     failAdminCommands(error);
-    appliedWaits.forEach(wait -> wait.done().completeExceptionally(error));
-    appliedWaits.clear();
+    appliedWaiters.forEach(waiter -> waiter.done().completeExceptionally(error));
+    appliedWaiters.clear();
   }
 
   private void failAdminCommands(RegionErrorException error) {
@@ -397,7 +401,7 @@ public final class PeerRequests {
   }
 
   private void failHeldBack(RegionErrorException error) {
-    heldBack.forEach(request -> request.fail(error));
-    heldBack = List.of();
+    deferredWrites.forEach(request -> request.fail(error));
+    deferredWrites = List.of();
   }
 }

@@ -32,7 +32,7 @@ final class ReadQueue {
     final List<ReadRequest> lockChecked;
 
     final ByteString context;
-    final long askedNanos;
+    final long requestedNanos;
 
     /** Which of {@link #lockChecked} a TiKV leader has answered. It answers them one at a time. */
     final BitSet answered = new BitSet();
@@ -44,11 +44,11 @@ final class ReadQueue {
         List<ReadRequest> requests,
         List<ReadRequest> lockChecked,
         ByteString context,
-        long askedNanos) {
+        long requestedNanos) {
       this.requests = requests;
       this.lockChecked = lockChecked;
       this.context = context;
-      this.askedNanos = askedNanos;
+      this.requestedNanos = requestedNanos;
     }
   }
 
@@ -57,12 +57,12 @@ final class ReadQueue {
   private final Replica replica;
   private final int retryTicks;
   private List<ReadRequest> waiting = new ArrayList<>();
-  private final Map<Long, Round> asked = new LinkedHashMap<>();
+  private final Map<Long, Round> inFlight = new LinkedHashMap<>();
   private final ArrayDeque<Confirmed> confirmed = new ArrayDeque<>(1);
   private long nextId;
 
   /** False only if all three queues are empty. Lets most peers skip checking the queues. */
-  private boolean busy;
+  private boolean mayHaveReads;
 
   ReadQueue(Replica replica) {
     this.replica = replica;
@@ -72,18 +72,19 @@ final class ReadQueue {
   }
 
   boolean isEmpty() {
-    busy = busy && !(waiting.isEmpty() && asked.isEmpty() && confirmed.isEmpty());
-    return !busy;
+    mayHaveReads =
+        mayHaveReads && !(waiting.isEmpty() && inFlight.isEmpty() && confirmed.isEmpty());
+    return !mayHaveReads;
   }
 
   void add(ReadRequest request) {
-    busy = true;
+    mayHaveReads = true;
     waiting.add(request);
   }
 
   /** Sends one ReadIndex request for all waiting reads. */
-  void ask() {
-    if (!busy || waiting.isEmpty()) {
+  void sendReadIndex() {
+    if (!mayHaveReads || waiting.isEmpty()) {
       return;
     }
     long id = nextId++;
@@ -96,7 +97,7 @@ final class ReadQueue {
       }
     }
     ByteString context = ReadIndexContext.encodeRequest(replica.peerId(), id, guards);
-    asked.put(id, new Round(waiting, lockChecked, context, replica.host().iterationNanos()));
+    inFlight.put(id, new Round(waiting, lockChecked, context, replica.host().iterationNanos()));
     waiting = new ArrayList<>();
     replica.node().readIndex(context);
   }
@@ -106,7 +107,7 @@ final class ReadQueue {
     if (isEmpty()) {
       return;
     }
-    for (Round round : asked.values()) {
+    for (Round round : inFlight.values()) {
       if (++round.ticks >= retryTicks) {
         round.ticks = 0;
         replica.node().readIndex(round.context);
@@ -115,7 +116,7 @@ final class ReadQueue {
   }
 
   void retryAll() {
-    asked.values().forEach(round -> replica.node().readIndex(round.context));
+    inFlight.values().forEach(round -> replica.node().readIndex(round.context));
   }
 
   /**
@@ -124,28 +125,28 @@ final class ReadQueue {
    * @return when the request was first sent, to extend the lease; {@code Long.MIN_VALUE} if the
    *     response must not extend it
    */
-  long onAnswer(ByteString context, long index) {
-    ReadIndexContext answer = ReadIndexContext.parse(context);
-    if (answer == null || answer.peerId() != replica.peerId()) {
+  long onResponse(ByteString context, long index) {
+    ReadIndexContext response = ReadIndexContext.parse(context);
+    if (response == null || response.peerId() != replica.peerId()) {
       return Long.MIN_VALUE;
     }
-    Round round = asked.get(answer.id());
+    Round round = inFlight.get(response.id());
     if (round == null) {
       return Long.MIN_VALUE;
     }
     round.index = Math.max(round.index, index);
-    if (answer.part() == 0) {
-      refuseLocked(round, 0, answer.locks());
+    if (response.readNumber() == 0) {
+      failLockedReads(round, 0, response.locks());
     } else {
-      refuseLocked(round, answer.part() - 1, answer.locks());
-      round.answered.set(answer.part() - 1);
+      failLockedReads(round, response.readNumber() - 1, response.locks());
+      round.answered.set(response.readNumber() - 1);
       if (round.answered.cardinality() < round.lockChecked.size()) {
         return Long.MIN_VALUE;
       }
     }
-    asked.remove(answer.id());
+    inFlight.remove(response.id());
     confirmed.add(new Confirmed(round.index, round.requests));
-    return round.ticks == 0 ? round.askedNanos : Long.MIN_VALUE;
+    return round.ticks == 0 ? round.requestedNanos : Long.MIN_VALUE;
   }
 
   /**
@@ -153,19 +154,19 @@ final class ReadQueue {
    *
    * @param first the position of the read that the first lock belongs to
    */
-  private void refuseLocked(Round round, int first, List<@Nullable LockInfo> locks) {
+  private void failLockedReads(Round round, int first, List<@Nullable LockInfo> locks) {
     for (int i = 0; i < Math.min(locks.size(), round.lockChecked.size() - first); i++) {
       LockInfo lock = locks.get(i);
       ReadRequest read = round.lockChecked.get(first + i);
       if (lock != null && round.requests.remove(read)) {
-        read.done().completeExceptionally(replica.store().hooks().blocked(lock));
+        read.done().completeExceptionally(replica.store().hooks().lockedError(lock));
       }
     }
   }
 
   /** Serves the reads whose index is applied. */
-  void release(long appliedIndex, Consumer<ReadRequest> serve) {
-    while (busy && !confirmed.isEmpty() && confirmed.peekFirst().index() <= appliedIndex) {
+  void serveApplied(long appliedIndex, Consumer<ReadRequest> serve) {
+    while (mayHaveReads && !confirmed.isEmpty() && confirmed.peekFirst().index() <= appliedIndex) {
       confirmed.removeFirst().requests().forEach(serve);
     }
   }
@@ -174,17 +175,17 @@ final class ReadQueue {
     if (isEmpty()) {
       return;
     }
-    waiting.removeIf(request -> expired(request, nowNanos));
-    for (Round round : asked.values()) {
-      round.requests.removeIf(request -> expired(request, nowNanos));
+    waiting.removeIf(request -> failIfExpired(request, nowNanos));
+    for (Round round : inFlight.values()) {
+      round.requests.removeIf(request -> failIfExpired(request, nowNanos));
     }
-    asked.values().removeIf(round -> round.requests.isEmpty());
+    inFlight.values().removeIf(round -> round.requests.isEmpty());
     for (Confirmed round : confirmed) {
-      round.requests().removeIf(request -> expired(request, nowNanos));
+      round.requests().removeIf(request -> failIfExpired(request, nowNanos));
     }
   }
 
-  private static boolean expired(ReadRequest request, long nowNanos) {
+  private static boolean failIfExpired(ReadRequest request, long nowNanos) {
     long deadline = request.context().deadlineNanos();
     if (deadline == Long.MAX_VALUE || nowNanos - deadline < 0) {
       return false;
@@ -197,8 +198,8 @@ final class ReadQueue {
   void failUnconfirmed(RegionErrorException error) {
     waiting.forEach(request -> request.fail(error));
     waiting.clear();
-    asked.values().forEach(round -> round.requests.forEach(request -> request.fail(error)));
-    asked.clear();
+    inFlight.values().forEach(round -> round.requests.forEach(request -> request.fail(error)));
+    inFlight.clear();
   }
 
   void failAll(RegionErrorException error) {

@@ -5,9 +5,9 @@ import io.rutile.proto.raftcmdpb.RaftRequestHeader;
 import io.rutile.raft.core.ProposalDroppedException;
 import io.rutile.raft.core.RaftNode;
 import io.rutile.region.Applied;
+import io.rutile.region.OldValue;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
-import io.rutile.region.ValueBefore;
 import io.rutile.region.WriteTimeline;
 import io.rutile.store.apply.EntryEncoder;
 import io.rutile.store.apply.PendingWrite;
@@ -33,8 +33,8 @@ import java.util.concurrent.CompletableFuture;
  * about the same however many writes it holds.
  */
 final class WriteQueue {
-  private static final double BATCH_SHARE = 0.4;
-  private static final double SINGLE_SHARE = 0.2;
+  private static final double MAX_BATCH_FRACTION = 0.4;
+  private static final double MAX_BATCHED_WRITE_FRACTION = 0.2;
 
   private final Replica replica;
   private final RaftNode node;
@@ -68,13 +68,13 @@ final class WriteQueue {
    * loop's peers are active, they wait until earlier writes are applied, not just committed: those
    * clients often write again at once, and can then join the batch.
    */
-  void release() {
+  void proposeIfDue() {
     if (waiting.isEmpty()) {
       return;
     }
     if (!node.isLeader()) {
       failWaiting(replica.notLeader());
-    } else if (!replica.host().isCrowded() || replica.appliedIndex() == node.lastIndex()) {
+    } else if (!replica.host().hasManyDirtyPeers() || replica.appliedIndex() == node.lastIndex()) {
       propose();
     }
   }
@@ -89,7 +89,7 @@ final class WriteQueue {
       from = to;
       entries++;
     }
-    store.metrics().loops().proposedBatch(entries);
+    store.metrics().loops().recordProposalBatch(entries);
     waiting.clear();
   }
 
@@ -98,16 +98,18 @@ final class WriteQueue {
     WriteRequest first = waiting.get(from);
     long bytes = first.requests().length;
     int to = from + 1;
-    if (!store.config().log().cmdBatch() || first.alone() || bytes > max * SINGLE_SHARE) {
+    if (!store.config().log().cmdBatch()
+        || first.needsOwnEntry()
+        || bytes > max * MAX_BATCHED_WRITE_FRACTION) {
       return to;
     }
     while (to < waiting.size()) {
       WriteRequest next = waiting.get(to);
       long size = next.requests().length;
-      if (next.alone()
+      if (next.needsOwnEntry()
           || next.flags() != first.flags()
-          || size > max * SINGLE_SHARE
-          || bytes + size > max * BATCH_SHARE) {
+          || size > max * MAX_BATCHED_WRITE_FRACTION
+          || bytes + size > max * MAX_BATCH_FRACTION) {
         break;
       }
       bytes += size;
@@ -145,7 +147,7 @@ final class WriteQueue {
     }
     try {
       long index = node.propose(ByteString.EMPTY, data);
-      if (batch.getFirst().alone()) {
+      if (batch.getFirst().needsOwnEntry()) {
         node.applyControl().markBarrier(); // An ingest may be rejected when it is applied.
       }
       boolean unconditional =
@@ -157,26 +159,26 @@ final class WriteQueue {
               new WriteTimeline(nowNanos),
               requests,
               unconditional,
-              before(batch),
+              collectOldValues(batch),
               waiters));
-      store.metrics().proposed();
-      store.metrics().loops().proposed(data.size());
-      store.metrics().requestWait(nowNanos - batch.getFirst().arrivedNanos());
+      store.metrics().recordProposal();
+      store.metrics().loops().recordProposal(data.size());
+      store.metrics().recordRequestWait(nowNanos - batch.getFirst().arrivedNanos());
       batch.forEach(request -> request.onProposed().run());
     } catch (ProposalDroppedException e) {
-      RegionErrorException error = RequestChecks.dropped(e, image, node);
+      RegionErrorException error = RequestChecks.proposalDroppedError(e, image, node);
       waiters.forEach(waiter -> waiter.completeExceptionally(error));
     }
   }
 
-  private static List<ValueBefore> before(List<WriteRequest> batch) {
+  private static List<OldValue> collectOldValues(List<WriteRequest> batch) {
     if (batch.size() == 1) {
-      return batch.getFirst().before();
+      return batch.getFirst().oldValues();
     }
-    List<ValueBefore> all = new ArrayList<>();
+    List<OldValue> all = new ArrayList<>();
     for (WriteRequest request : batch) {
-      if (!request.before().isEmpty()) {
-        all.addAll(request.before());
+      if (!request.oldValues().isEmpty()) {
+        all.addAll(request.oldValues());
       }
     }
     return all;
@@ -204,7 +206,7 @@ final class WriteQueue {
       return List.of();
     }
     if (inFlight.getFirst().term() != inFlight.getLast().term()) {
-      return takeOfSeveralTerms(index);
+      return takeAcrossTerms(index);
     }
     if (inFlight.getFirst().index() > index) {
       return List.of();
@@ -221,14 +223,14 @@ final class WriteQueue {
    * Like {@link #takeUpTo}, for writes of several terms. Writes of an earlier term may have higher
    * indexes than those that replaced them in the log. Each is resolved when its own index commits.
    */
-  private List<PendingWrite> takeOfSeveralTerms(long index) {
+  private List<PendingWrite> takeAcrossTerms(long index) {
     List<PendingWrite> taken = new ArrayList<>();
     inFlight.removeIf(write -> {
-      boolean settled = write.index() <= index;
-      if (settled) {
+      boolean committed = write.index() <= index;
+      if (committed) {
         taken.add(write);
       }
-      return settled;
+      return committed;
     });
     taken.sort(Comparator.comparingLong(PendingWrite::index));
     applying.addAll(taken);

@@ -26,12 +26,12 @@ class AppendAdmissionTest {
   /**
    * Lets 200 regions refill a full queue after each log write, and returns the queue's final size.
    */
-  private long saturate(Message busy) {
+  private long saturate(Message message) {
     long queued = LIMIT;
     for (int write = 0; write < 20; write++) {
       queued -= LIMIT / 10;
       for (long region = 1; region <= 200; region++) {
-        queued += admission.admit(region, busy, queued, LIMIT) ? busy.getSerializedSize() : 0;
+        queued += admission.admit(region, message, queued, LIMIT) ? message.getSerializedSize() : 0;
       }
       assertThat(queued).isBetween(LIMIT / 2, LIMIT);
     }
@@ -40,13 +40,13 @@ class AppendAdmissionTest {
 
   @ParameterizedTest
   @CsvSource({"1, true", "1, false", "200, true", "200, false", "5000, true", "5000, false"})
-  void busyRegionsLeaveRoomForTheRetryOfARefusedOne(int bytes, boolean othersCatchUp) {
-    Message refused = append(bytes, true);
-    assertThat(admission.admit(0, refused, LIMIT, LIMIT)).isFalse();
+  void busyRegionsLeaveRoomToRetryARejectedAppend(int bytes, boolean othersCatchUp) {
+    Message rejected = append(bytes, true);
+    assertThat(admission.admit(0, rejected, LIMIT, LIMIT)).isFalse();
 
     long queued = saturate(append(50, othersCatchUp));
 
-    assertThat(admission.admit(0, refused, queued, LIMIT)).isTrue();
+    assertThat(admission.admit(0, rejected, queued, LIMIT)).isTrue();
   }
 
   @Test

@@ -35,19 +35,19 @@ class EntryCacheTest {
   @Test
   void evictionReleasesEntriesAndBytes() {
     cache.append(entries(10, 40, 7));
-    long full = bytes.get();
+    long fullBytes = bytes.get();
     cache.evictBelow(9);
-    assertThat(bytes.get()).isEqualTo(full);
+    assertThat(bytes.get()).isEqualTo(fullBytes);
     cache.evictBelow(30);
-    assertThat(cache.holds(29)).isFalse();
-    assertThat(cache.holds(30)).isTrue();
+    assertThat(cache.contains(29)).isFalse();
+    assertThat(cache.contains(30)).isTrue();
     assertThat(cache.firstIndex()).isEqualTo(30);
-    assertThat(bytes.get()).isEqualTo(full / 2);
+    assertThat(bytes.get()).isEqualTo(fullBytes / 2);
     cache.evictBelow(1_000);
     assertThat(cache.isEmpty()).isTrue();
     assertThat(bytes.get()).isZero();
     cache.append(entries(50, 1, 7));
-    assertThat(cache.holds(49)).isFalse();
+    assertThat(cache.contains(49)).isFalse();
     assertThat(cache.get(50).getIndex()).isEqualTo(50);
   }
 
@@ -59,28 +59,29 @@ class EntryCacheTest {
       long first = model.isEmpty() ? 1 + random.nextInt(100) : model.firstKey();
       long last = model.isEmpty() ? first : model.lastKey();
       if (random.nextInt(3) == 0) {
-        long below = first + random.nextLong(last - first + 3);
-        cache.evictBelow(below);
-        model.headMap(below).clear();
+        long evictIndex = first + random.nextLong(last - first + 3);
+        cache.evictBelow(evictIndex);
+        model.headMap(evictIndex).clear();
       } else {
         // Sometimes leave a gap, which must clear the cache.
-        long at = random.nextInt(50) == 0 ? last + 10 : first + random.nextLong(last - first + 2);
-        List<Entry> added = entries(at, 1 + random.nextInt(40), step);
-        if (!model.isEmpty() && at > last + 1) {
+        long startIndex =
+            random.nextInt(50) == 0 ? last + 10 : first + random.nextLong(last - first + 2);
+        List<Entry> newEntries = entries(startIndex, 1 + random.nextInt(40), step);
+        if (!model.isEmpty() && startIndex > last + 1) {
           model.clear();
         }
-        model.tailMap(at).clear();
-        added.forEach(entry -> model.put(entry.getIndex(), entry));
-        cache.append(added);
+        model.tailMap(startIndex).clear();
+        newEntries.forEach(entry -> model.put(entry.getIndex(), entry));
+        cache.append(newEntries);
       }
       assertThat(cache.isEmpty()).as("seed %d step %d", SEED, step).isEqualTo(model.isEmpty());
       for (Entry entry : model.values()) {
-        assertThat(cache.holds(entry.getIndex())).as("seed %d step %d", SEED, step).isTrue();
+        assertThat(cache.contains(entry.getIndex())).as("seed %d step %d", SEED, step).isTrue();
         assertThat(cache.get(entry.getIndex())).isSameAs(entry);
       }
       if (!model.isEmpty()) {
-        assertThat(cache.holds(model.firstKey() - 1)).isFalse();
-        assertThat(cache.holds(model.lastKey() + 1)).isFalse();
+        assertThat(cache.contains(model.firstKey() - 1)).isFalse();
+        assertThat(cache.contains(model.lastKey() + 1)).isFalse();
       }
     }
     cache.clear();

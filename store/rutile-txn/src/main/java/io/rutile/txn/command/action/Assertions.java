@@ -34,13 +34,13 @@ final class Assertions {
       change = reader.newestChange(mutation.encodedKey(), TimeStamp.MAX, TimeStamp.MAX);
     }
     boolean exists = change != null && change.write().type() == WriteType.PUT && !isFenced(change);
-    boolean holds =
+    boolean satisfied =
         switch (assertion) {
           case Exist -> exists;
           case NotExist -> !exists;
           case None, UNRECOGNIZED -> true;
         };
-    if (holds) {
+    if (satisfied) {
       return null;
     }
     return new TxnError.AssertionFailed(

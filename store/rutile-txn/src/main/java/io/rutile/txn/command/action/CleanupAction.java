@@ -36,12 +36,13 @@ public final class CleanupAction {
       long startTs,
       long currentTs,
       boolean protect) {
-    Lock own = Locks.own(record, startTs);
-    if (record != null && own != null) {
-      if (currentTs != 0 && !isExpired(own, currentTs)) {
-        throw new TxnError.KeyIsLocked(LockInfos.of(KeyCodec.decode(encodedKey), own)).exception();
+    Lock ownLock = Locks.ownedBy(record, startTs);
+    if (record != null && ownLock != null) {
+      if (currentTs != 0 && !isExpired(ownLock, currentTs)) {
+        throw new TxnError.KeyIsLocked(LockInfos.of(KeyCodec.decode(encodedKey), ownLock))
+            .exception();
       }
-      RollbackAction.rollBackLock(changes, reader, encodedKey, record, own, !protect);
+      RollbackAction.rollBackLock(changes, reader, encodedKey, record, ownLock, !protect);
       return;
     }
     TxnStatusResult status =

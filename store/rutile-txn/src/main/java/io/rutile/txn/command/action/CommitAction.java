@@ -29,31 +29,31 @@ public final class CommitAction {
       @Nullable LockRecord record,
       long startTs,
       long commitTs) {
-    Lock own = Locks.own(record, startTs);
-    if (record == null || own == null) {
+    Lock ownLock = Locks.ownedBy(record, startTs);
+    if (record == null || ownLock == null) {
       if (reader.commitRecord(encodedKey, startTs).committedTs() == 0) {
         throw new TxnError.TxnLockNotFound(startTs, commitTs, KeyCodec.decode(encodedKey), null)
             .exception();
       }
       return;
     }
-    if (Long.compareUnsigned(commitTs, own.minCommitTs()) < 0) {
+    if (Long.compareUnsigned(commitTs, ownLock.minCommitTs()) < 0) {
       throw new TxnError.CommitTsExpired(
-              startTs, commitTs, KeyCodec.decode(encodedKey), own.minCommitTs())
+              startTs, commitTs, KeyCodec.decode(encodedKey), ownLock.minCommitTs())
           .exception();
     }
-    WriteType type = own.type().writeType();
+    WriteType type = ownLock.type().writeType();
     if (type == null) {
       // A pessimistic lock that was never prewritten is stale, and is just removed.
-      changes.unlock(encodedKey, record, own, 0);
+      changes.unlock(encodedKey, record, ownLock, 0);
       return;
     }
-    changes.putWrite(encodedKey, commitTs, write(own, type, commitTs));
-    changes.unlock(encodedKey, record, own, commitTs);
+    changes.putWrite(encodedKey, commitTs, toWrite(ownLock, type, commitTs));
+    changes.unlock(encodedKey, record, ownLock, commitTs);
   }
 
   /** The commit record of a lock. */
-  static Write write(Lock lock, WriteType type, long commitTs) {
+  static Write toWrite(Lock lock, WriteType type, long commitTs) {
     boolean overlapped = false;
     for (long rolledBack : lock.rollbackTs()) {
       overlapped |= rolledBack == commitTs;

@@ -14,15 +14,15 @@ final class Existence {
   private Existence() {}
 
   /** Whether the key has a value, given its newest relevant record (null if it has none). */
-  static boolean at(MvccReader reader, byte[] encodedKey, @Nullable VersionedWrite newest) {
-    return value(reader, encodedKey, newest) != null;
+  static boolean exists(MvccReader reader, byte[] encodedKey, @Nullable VersionedWrite newest) {
+    return findPut(reader, encodedKey, newest) != null;
   }
 
   /**
    * Returns the Put that holds the key's value, or null if it has no value. The search starts from
    * {@code newest}, its newest relevant record.
    */
-  static @Nullable VersionedWrite value(
+  static @Nullable VersionedWrite findPut(
       MvccReader reader, byte[] encodedKey, @Nullable VersionedWrite newest) {
     if (newest == null || newest.write().type() == WriteType.DELETE) {
       return null;

@@ -42,7 +42,7 @@ public final class FlashbackAction {
       RegionSnapshot snapshot, byte[] start, byte[] end, long startTs) {
     try (EngineIterator locks = snapshot.iterator(Cf.LOCK, start, end, ReadOptions.DEFAULT)) {
       for (boolean valid = locks.seekToFirst(); valid; valid = locks.next()) {
-        if (Locks.own(LockCodec.decode(locks.value()), startTs) != null) {
+        if (Locks.ownedBy(LockCodec.decode(locks.value()), startTs) != null) {
           return locks.key();
         }
       }
@@ -68,7 +68,7 @@ public final class FlashbackAction {
   }
 
   /** The seek key just past all versions of {@code encodedKey}. */
-  public static byte[] after(byte[] encodedKey) {
+  public static byte[] keyAfterVersions(byte[] encodedKey) {
     return Bytes.next(KeyCodec.appendTimestamp(encodedKey, 0));
   }
 
@@ -80,7 +80,7 @@ public final class FlashbackAction {
     Lock.Builder lock = Lock.builder(type, KeyCodec.decode(encodedKey), startTs).txnSize(1);
     if (old != null) {
       byte[] value = reader.value(encodedKey, old.write());
-      if (value.length <= Lock.SHORT_VALUE_MAX) {
+      if (value.length <= Lock.MAX_SHORT_VALUE_BYTES) {
         lock.shortValue(value);
       } else {
         changes.putValue(encodedKey, startTs, value);

@@ -1,7 +1,7 @@
 package io.rutile.txn.command.action;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.region.ValueBefore;
+import io.rutile.region.OldValue;
 import io.rutile.txn.mvcc.VersionedWrite;
 import io.rutile.txn.record.LastChange;
 import io.rutile.txn.record.WriteType;
@@ -36,22 +36,22 @@ final class LastChanges {
    * @param newest the key's newest record; null if there is none or it was not read
    * @param last the hint for a record directly above it
    */
-  static ValueBefore valueBefore(byte[] key, @Nullable VersionedWrite newest, LastChange last) {
+  static OldValue oldValue(byte[] key, @Nullable VersionedWrite newest, LastChange last) {
     if (newest != null && newest.write().gcFence() == null) {
       if (newest.write().type() == WriteType.DELETE) {
-        return new ValueBefore.Known(key, Bytes.EMPTY);
+        return new OldValue.Known(key, Bytes.EMPTY);
       }
       if (newest.write().type() == WriteType.PUT) {
         byte[] value = newest.write().shortValue();
         return value == null
-            ? new ValueBefore.Long(key, newest.write().startTs())
-            : new ValueBefore.Known(key, value);
+            ? new OldValue.Long(key, newest.write().startTs())
+            : new OldValue.Known(key, value);
       }
     }
     return switch (last) {
-      case LastChange.Unknown _ -> new ValueBefore.Unknown(key);
-      case LastChange.NotExist _ -> new ValueBefore.Known(key, Bytes.EMPTY);
-      case LastChange.Exist(long commitTs, long _) -> new ValueBefore.Version(key, commitTs);
+      case LastChange.Unknown _ -> new OldValue.Unknown(key);
+      case LastChange.NotExist _ -> new OldValue.Known(key, Bytes.EMPTY);
+      case LastChange.Exist(long commitTs, long _) -> new OldValue.Version(key, commitTs);
     };
   }
 }

@@ -13,7 +13,7 @@ public final class Locks {
    * Returns the lock of transaction {@code startTs}: the record itself or a member of it. Returns
    * null if there is none.
    */
-  public static @Nullable Lock own(@Nullable LockRecord record, long startTs) {
+  public static @Nullable Lock ownedBy(@Nullable LockRecord record, long startTs) {
     return switch (record) {
       case null -> null;
       case Lock lock -> lock.startTs() == startTs ? lock : null;

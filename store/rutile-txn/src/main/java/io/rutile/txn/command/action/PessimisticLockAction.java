@@ -75,9 +75,9 @@ public final class PessimisticLockAction {
   /**
    * The key has a shared lock, which must become shrink-only.
    *
-   * @param closed the record to write
+   * @param shrinkOnlyLock the record to write
    */
-  public record Closing(SharedLocks closed) implements Result {}
+  public record Shrinking(SharedLocks shrinkOnlyLock) implements Result {}
 
   private final Spec spec;
   private final MvccReader reader;
@@ -107,17 +107,17 @@ public final class PessimisticLockAction {
   }
 
   private Result acquireShared(Key key, SharedLocks shared) {
-    Lock own = shared.member(spec.startTs());
+    Lock ownLock = shared.member(spec.startTs());
     if (key.shared()) {
-      if (own != null) {
-        return reacquire(key, own, shared);
+      if (ownLock != null) {
+        return reacquire(key, ownLock, shared);
       }
       return shared.shrinkOnly() ? new Held(shared) : acquireNew(key, shared, true);
     }
-    if (own != null && shared.members().size() == 1 && own.isPessimistic()) {
+    if (ownLock != null && shared.members().size() == 1 && ownLock.isPessimistic()) {
       return acquireNew(key, null, true);
     }
-    return shared.shrinkOnly() ? new Held(shared) : new Closing(shared.withShrinkOnly());
+    return shared.shrinkOnly() ? new Held(shared) : new Shrinking(shared.withShrinkOnly());
   }
 
   /** Refreshes a lock that the transaction already holds, and responds as for a new one. */
@@ -129,8 +129,8 @@ public final class PessimisticLockAction {
         spec.allowConflict() && Long.compareUnsigned(spec.forUpdateTs(), lock.forUpdateTs()) < 0;
     long readTs = withConflict ? lock.forUpdateTs() : spec.forUpdateTs();
     VersionedWrite put = null;
-    boolean reads = spec.returnValues() || spec.checkExistence() || withConflict;
-    if (reads || key.mustNotExist()) {
+    boolean needsValue = spec.returnValues() || spec.checkExistence() || withConflict;
+    if (needsValue || key.mustNotExist()) {
       VersionedWrite change = reader.newestChange(key.encodedKey(), readTs, TimeStamp.MAX);
       put = change != null && change.write().type() == WriteType.PUT ? change : null;
     }
@@ -166,9 +166,9 @@ public final class PessimisticLockAction {
       throw conflict(key, newer);
     }
     checkRolledBack(key, newest);
-    boolean reads =
+    boolean needsValue =
         spec.returnValues() || spec.checkExistence() || key.mustNotExist() || newer != null;
-    VersionedWrite put = reads ? Existence.value(reader, key.encodedKey(), newest) : null;
+    VersionedWrite put = needsValue ? Existence.findPut(reader, key.encodedKey(), newest) : null;
     if (key.mustNotExist() && put != null) {
       throw newer != null
           ? conflict(key, newer)
@@ -235,7 +235,7 @@ public final class PessimisticLockAction {
   }
 
   /** The error for a key that another transaction holds. */
-  public static TxnException heldError(Key key, LockRecord record) {
+  public static TxnException lockedError(Key key, LockRecord record) {
     return new TxnError.KeyIsLocked(LockInfos.of(key.rawKey(), record)).exception();
   }
 }

@@ -6,7 +6,7 @@ import io.rutile.proto.kvrpcpb.WriteConflict.Reason;
 import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.error.LockInfos;
 import io.rutile.txn.error.TxnError;
-import io.rutile.txn.error.TxnError.LockLoss;
+import io.rutile.txn.error.TxnError.LockNotFoundReason;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.MvccReader;
 import io.rutile.txn.mvcc.VersionedWrite;
@@ -70,7 +70,7 @@ public final class PrewriteAction {
     }
     LockType lockType = mutation.lockType();
     if (lockType == null) {
-      return checkOnly();
+      return minCommitTsWithoutLock();
     }
     LastChange lastChange = loaded ? LastChanges.above(newest) : status.lastChange();
     if (lockType == LockType.LOCK && lastChange instanceof LastChange.Unknown) {
@@ -78,9 +78,9 @@ public final class PrewriteAction {
       long seenTs = txn.isPessimistic() ? txn.forUpdateTs() : txn.startTs();
       lastChange = reader.lastChange(mutation.encodedKey(), seenTs);
     }
-    if (lockType != LockType.LOCK && writer.notesBefore()) {
-      LastChange known = txn.unwritten() ? LastChange.NOT_EXIST : lastChange;
-      writer.noteBefore(LastChanges.valueBefore(mutation.encodedKey(), newest, known));
+    if (lockType != LockType.LOCK && writer.recordsOldValues()) {
+      LastChange effective = txn.rangeEmpty() ? LastChange.NOT_EXIST : lastChange;
+      writer.addOldValue(LastChanges.oldValue(mutation.encodedKey(), newest, effective));
     }
     return writer.write(mutation, lockType, status, lastChange);
   }
@@ -89,7 +89,7 @@ public final class PrewriteAction {
    * Returns the min_commit_ts for CheckNotExists, which writes nothing and so need not commit above
    * max_ts.
    */
-  private long checkOnly() {
+  private long minCommitTsWithoutLock() {
     if (!writer.needsMinCommitTs()) {
       return 0;
     }
@@ -161,7 +161,7 @@ public final class PrewriteAction {
   private LockStatus checkMissingLock(PrewriteMutation mutation) {
     if (!mutation.expectsPessimisticLock()) {
       if (mutation.shared()) {
-        throw lockNotFound(mutation, LockLoss.SHARED_LOCK_NOT_HELD);
+        throw lockNotFound(mutation, LockNotFoundReason.SHARED_LOCK_NOT_HELD);
       }
       return new LockStatus.None();
     }
@@ -170,16 +170,16 @@ public final class PrewriteAction {
     VersionedWrite newest = reader.newestWrite(mutation.encodedKey(), TimeStamp.MAX);
     if (mutation.shared()
         || (newest != null && Long.compareUnsigned(newest.commitTs(), txn.startTs()) >= 0)) {
-      throw lockNotFound(mutation, LockLoss.LOCK_MISSING_AMEND_FAIL);
+      throw lockNotFound(mutation, LockNotFoundReason.LOCK_MISSING_AMEND_FAIL);
     }
     return new LockStatus.Amended(newest);
   }
 
   private LockStatus checkSharedLock(PrewriteMutation mutation, SharedLocks shared) {
-    Lock own = shared.member(txn.startTs());
-    if (own == null) {
+    Lock ownLock = shared.member(txn.startTs());
+    if (ownLock == null) {
       if (mutation.shared()) {
-        throw lockNotFound(mutation, LockLoss.LOCK_MISSING_AMEND_FAIL);
+        throw lockNotFound(mutation, LockNotFoundReason.LOCK_MISSING_AMEND_FAIL);
       }
       throw lockedError(mutation, shared);
     }
@@ -188,8 +188,8 @@ public final class PrewriteAction {
               "a key that is locked in shared mode can only be prewritten as SharedLock")
           .exception();
     }
-    return own.isPessimistic()
-        ? checkOwnPessimisticLock(mutation, own, shared)
+    return ownLock.isPessimistic()
+        ? checkOwnPessimisticLock(mutation, ownLock, shared)
         : new LockStatus.Done(0);
   }
 
@@ -200,7 +200,7 @@ public final class PrewriteAction {
     }
     Long expected = mutation.expectedForUpdateTs();
     if (expected != null && lock.forUpdateTs() != expected) {
-      throw lockNotFound(mutation, LockLoss.LOCK_FOR_UPDATE_TS_MISMATCH);
+      throw lockNotFound(mutation, LockNotFoundReason.LOCK_FOR_UPDATE_TS_MISMATCH);
     }
     return new LockStatus.Pessimistic(lock, container);
   }
@@ -219,7 +219,7 @@ public final class PrewriteAction {
 
   private TxnException otherTxnLockError(PrewriteMutation mutation, Lock lock) {
     return mutation.expectsPessimisticLock() && !mutation.shared()
-        ? lockNotFound(mutation, LockLoss.LOCK_TS_MISMATCH)
+        ? lockNotFound(mutation, LockNotFoundReason.LOCK_TS_MISMATCH)
         : lockedError(mutation, lock);
   }
 
@@ -229,14 +229,14 @@ public final class PrewriteAction {
    * reported with TTL 0, so that the client resolves it immediately.
    */
   private TxnException lockedError(PrewriteMutation mutation, LockRecord record) {
-    LockRecord shown =
+    LockRecord reported =
         txn.isPessimistic() && !mutation.shared() && record instanceof Lock lock
             ? lock.toBuilder().ttl(0).build()
             : record;
-    return new TxnError.KeyIsLocked(LockInfos.of(mutation.rawKey(), shown)).exception();
+    return new TxnError.KeyIsLocked(LockInfos.of(mutation.rawKey(), reported)).exception();
   }
 
-  private TxnException lockNotFound(PrewriteMutation mutation, LockLoss reason) {
+  private TxnException lockNotFound(PrewriteMutation mutation, LockNotFoundReason reason) {
     return new TxnError.PessimisticLockNotFound(txn.startTs(), mutation.rawKey(), reason)
         .exception();
   }
@@ -256,50 +256,50 @@ public final class PrewriteAction {
   private @Nullable VersionedWrite checkNewerVersions(PrewriteMutation mutation) {
     long from = TimeStamp.MAX;
     while (true) {
-      VersionedWrite found = reader.newestWrite(mutation.encodedKey(), from);
-      if (found == null) {
+      VersionedWrite version = reader.newestWrite(mutation.encodedKey(), from);
+      if (version == null) {
         return null;
       }
-      if (!checkVersion(mutation, found)) {
-        from = found.commitTs() - 1;
+      if (!checkVersion(mutation, version)) {
+        from = version.commitTs() - 1;
         continue;
       }
-      checkNotExists(mutation, found);
-      return found;
+      checkNotExists(mutation, version);
+      return version;
     }
   }
 
   /** Returns whether the record decides the check; if not, an older one must be read. */
-  private boolean checkVersion(PrewriteMutation mutation, VersionedWrite found) {
-    boolean isRollback = found.write().type() == WriteType.ROLLBACK;
-    if (found.commitTs() == txn.startTs()
-        && (isRollback || found.write().hasOverlappedRollback())) {
-      throw conflict(mutation, found, Reason.SelfRolledBack);
+  private boolean checkVersion(PrewriteMutation mutation, VersionedWrite version) {
+    boolean isRollback = version.write().type() == WriteType.ROLLBACK;
+    if (version.commitTs() == txn.startTs()
+        && (isRollback || version.write().hasOverlappedRollback())) {
+      throw conflict(mutation, version, Reason.SelfRolledBack);
     }
-    boolean newer = Long.compareUnsigned(found.commitTs(), txn.startTs()) > 0;
+    boolean newer = Long.compareUnsigned(version.commitTs(), txn.startTs()) > 0;
     if (!txn.isPessimistic()) {
       if (newer) {
-        throw conflict(mutation, found, Reason.Optimistic);
+        throw conflict(mutation, version, Reason.Optimistic);
       }
       return true;
     }
     if (newer && mutation.action() == PessimisticAction.DO_CONSTRAINT_CHECK) {
-      throw conflict(mutation, found, Reason.LazyUniquenessCheck);
+      throw conflict(mutation, version, Reason.LazyUniquenessCheck);
     }
-    if (Long.compareUnsigned(found.commitTs(), txn.forUpdateTs()) > 0) {
+    if (Long.compareUnsigned(version.commitTs(), txn.forUpdateTs()) > 0) {
       if (isRollback) {
         return false;
       }
-      throw lockNotFound(mutation, LockLoss.NON_LOCK_KEY_CONFLICT);
+      throw lockNotFound(mutation, LockNotFoundReason.NON_LOCK_KEY_CONFLICT);
     }
     return true;
   }
 
-  private TxnException conflict(PrewriteMutation mutation, VersionedWrite found, Reason reason) {
+  private TxnException conflict(PrewriteMutation mutation, VersionedWrite version, Reason reason) {
     return new TxnError.Conflict(
             txn.startTs(),
-            found.write().startTs(),
-            found.commitTs(),
+            version.write().startTs(),
+            version.commitTs(),
             mutation.rawKey(),
             txn.primary(),
             reason)
@@ -307,7 +307,7 @@ public final class PrewriteAction {
   }
 
   private void checkNotExists(PrewriteMutation mutation, VersionedWrite newest) {
-    if (mutation.mustNotExist() && Existence.at(reader, mutation.encodedKey(), newest)) {
+    if (mutation.mustNotExist() && Existence.exists(reader, mutation.encodedKey(), newest)) {
       throw new TxnError.AlreadyExist(mutation.rawKey()).exception();
     }
   }

@@ -60,16 +60,16 @@ public final class PrewriteBatch {
           }
           writer.fallBack();
         }
-      } catch (TxnException refused) {
-        long committed = mayBeLateRetry(refused.error()) ? committedTs(mutation) : 0;
+      } catch (TxnException e) {
+        long committed = mayBeLateRetry(e.error()) ? committedTs(mutation) : 0;
         if (committed != 0) {
           return alreadyCommitted(committed);
         }
-        switch (refused.error()) {
-          case TxnError.KeyIsLocked _ -> locked.add(KeyErrors.of(refused));
+        switch (e.error()) {
+          case TxnError.KeyIsLocked _ -> locked.add(KeyErrors.of(e));
           case TxnError.AssertionFailed _ ->
-              failedAssertion = failedAssertion == null ? refused : failedAssertion;
-          case TxnError _ -> throw refused;
+              failedAssertion = failedAssertion == null ? e : failedAssertion;
+          case TxnError _ -> throw e;
         }
       }
     }

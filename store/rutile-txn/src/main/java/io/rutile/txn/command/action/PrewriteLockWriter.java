@@ -1,7 +1,7 @@
 package io.rutile.txn.command.action;
 
 import io.rutile.base.codec.TimeStamp;
-import io.rutile.region.ValueBefore;
+import io.rutile.region.OldValue;
 import io.rutile.txn.command.action.PrewriteAction.LockStatus;
 import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.record.LastChange;
@@ -60,12 +60,12 @@ public final class PrewriteLockWriter {
   }
 
   /** Whether old values are being recorded. */
-  boolean notesBefore() {
-    return changes.notesBefore();
+  boolean recordsOldValues() {
+    return changes.recordsOldValues();
   }
 
-  void noteBefore(ValueBefore known) {
-    changes.addBefore(known);
+  void addOldValue(OldValue oldValue) {
+    changes.addOldValue(oldValue);
   }
 
   /**
@@ -89,7 +89,7 @@ public final class PrewriteLockWriter {
       return 0;
     }
     if (kind == CommitKind.ONE_PHASE) {
-      Lock replaced = status instanceof LockStatus.Pessimistic held ? held.lock() : null;
+      Lock replaced = status instanceof LockStatus.Pessimistic existing ? existing.lock() : null;
       onePhaseLocks.add(new OnePhaseLock(mutation.encodedKey(), published, replaced));
     } else {
       put(mutation, published, status);
@@ -102,13 +102,13 @@ public final class PrewriteLockWriter {
     long ttl = txn.ttl();
     long minCommitTs = txn.minCommitTs();
     long forUpdateTs = txn.forUpdateTs();
-    if (status instanceof LockStatus.Pessimistic(Lock held, var _)) {
-      ttl = unsignedMax(ttl, held.ttl());
-      minCommitTs = unsignedMax(minCommitTs, held.minCommitTs());
-      forUpdateTs = unsignedMax(forUpdateTs, held.forUpdateTs());
-    } else if (status instanceof LockStatus.Flushed(Lock held)) {
+    if (status instanceof LockStatus.Pessimistic(Lock existing, var _)) {
+      ttl = unsignedMax(ttl, existing.ttl());
+      minCommitTs = unsignedMax(minCommitTs, existing.minCommitTs());
+      forUpdateTs = unsignedMax(forUpdateTs, existing.forUpdateTs());
+    } else if (status instanceof LockStatus.Flushed(Lock existing)) {
       // Keep min_commit_ts, since the readers that pushed it have already read past this lock.
-      minCommitTs = unsignedMax(minCommitTs, held.minCommitTs());
+      minCommitTs = unsignedMax(minCommitTs, existing.minCommitTs());
     }
     Lock.Builder lock =
         Lock.builder(lockType, txn.primary(), txn.startTs())
@@ -122,7 +122,7 @@ public final class PrewriteLockWriter {
       lock.lastChange(lastChange);
     }
     if (lockType == LockType.PUT) {
-      if (mutation.value().length <= Lock.SHORT_VALUE_MAX) {
+      if (mutation.value().length <= Lock.MAX_SHORT_VALUE_BYTES) {
         lock.shortValue(mutation.value());
       } else {
         changes.putValue(mutation.encodedKey(), txn.startTs(), mutation.value());
@@ -144,7 +144,7 @@ public final class PrewriteLockWriter {
     lock.useOnePc(kind == CommitKind.ONE_PHASE);
     Lock requested = lock.build();
     ConcurrencyView.Guard guard = concurrency.lockKey(mutation.encodedKey());
-    LongFunction<@Nullable Lock> maker =
+    LongFunction<@Nullable Lock> lockFactory =
         maxTs -> {
           long newest = unsignedMax(unsignedMax(maxTs, txn.startTs()), txn.forUpdateTs());
           long minCommitTs = unsignedMax(requested.minCommitTs(), newest + 1);
@@ -154,7 +154,7 @@ public final class PrewriteLockWriter {
                       && Long.compareUnsigned(minCommitTs, txn.maxCommitTs()) > 0);
           return tooLarge ? null : requested.toBuilder().minCommitTs(minCommitTs).build();
         };
-    Lock published = guard.publish(maker);
+    Lock published = guard.publish(lockFactory);
     changes.addGuard(guard);
     return published;
   }
@@ -187,7 +187,7 @@ public final class PrewriteLockWriter {
       if (type == null) {
         throw new IllegalStateException("a prewritten lock must have a write type");
       }
-      Write write = CommitAction.write(pending.lock(), type, commitTs);
+      Write write = CommitAction.toWrite(pending.lock(), type, commitTs);
       changes.putWrite(pending.encodedKey(), commitTs, write);
       Lock replaced = pending.replaced();
       if (replaced != null) {

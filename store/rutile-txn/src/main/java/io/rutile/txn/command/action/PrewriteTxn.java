@@ -13,7 +13,7 @@ import java.util.List;
  * @param secondaries raw keys of the secondaries, for the primary's lock
  * @param maxCommitTs upper bound for async commit and 1PC, 0 for none
  * @param retry whether the request may have been processed before
- * @param unwritten whether the request's range has no write records
+ * @param rangeEmpty whether the request's range has no write records
  * @param generation flush number of a pipelined transaction, 0 for others
  */
 public record PrewriteTxn(
@@ -29,7 +29,7 @@ public record PrewriteTxn(
     AssertionLevel assertionLevel,
     boolean retry,
     long txnSource,
-    boolean unwritten,
+    boolean rangeEmpty,
     long generation) {
 
   public boolean isPessimistic() {

@@ -18,14 +18,14 @@ public final class Requests {
   /** Rejects a start_ts of 0. */
   public static void checkStartTs(long startTs) {
     if (startTs == 0) {
-      throw bad("start_ts must not be 0");
+      throw badRequest("start_ts must not be 0");
     }
   }
 
   /** Rejects a request without keys. */
-  public static void checkNotEmpty(List<?> keys, String what) {
+  public static void checkNotEmpty(List<?> keys, String fieldName) {
     if (keys.isEmpty()) {
-      throw bad("request has no " + what);
+      throw badRequest("request has no " + fieldName);
     }
   }
 
@@ -36,7 +36,7 @@ public final class Requests {
     }
   }
 
-  public static TxnException bad(String message) {
+  public static TxnException badRequest(String message) {
     return new TxnError.BadRequest(message).exception();
   }
 
@@ -44,7 +44,7 @@ public final class Requests {
    * Whether a request's timestamps are checked against the TSO without allowing for drift. Clients
    * other than TiDB have been seen to send invalid timestamps.
    */
-  public static boolean isExactOrigin(Context context) {
+  public static boolean needsExactTsCheck(Context context) {
     return context.getRequestOrigin() != RequestOrigin.RequestOriginTiDB;
   }
 

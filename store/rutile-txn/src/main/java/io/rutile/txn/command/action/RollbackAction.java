@@ -31,7 +31,7 @@ public final class RollbackAction {
     /** Write a protected rollback. */
     ROLL_BACK_PROTECTED,
     /** Fail with TxnNotFound. */
-    REFUSE
+    FAIL
   }
 
   private RollbackAction() {}
@@ -40,7 +40,7 @@ public final class RollbackAction {
    * Rolls back an existing lock.
    *
    * @param record the key's lock CF record
-   * @param own the transaction's lock: the record itself or a member of it
+   * @param ownLock the transaction's lock: the record itself or a member of it
    * @param collapse whether to remove an older unprotected rollback record
    */
   public static void rollBackLock(
@@ -48,31 +48,31 @@ public final class RollbackAction {
       MvccReader reader,
       byte[] encodedKey,
       LockRecord record,
-      Lock own,
+      Lock ownLock,
       boolean collapse) {
-    long startTs = own.startTs();
-    CommitRecord found = reader.commitRecord(encodedKey, startTs);
-    if (found.committedTs() != 0 && !own.isPessimistic()) {
-      throw new TxnError.Committed(startTs, found.committedTs(), KeyCodec.decode(encodedKey))
+    long startTs = ownLock.startTs();
+    CommitRecord commitRecord = reader.commitRecord(encodedKey, startTs);
+    if (commitRecord.committedTs() != 0 && !ownLock.isPessimistic()) {
+      throw new TxnError.Committed(startTs, commitRecord.committedTs(), KeyCodec.decode(encodedKey))
           .exception();
     }
-    if (found instanceof CommitRecord.None none) {
-      if (own.type() == LockType.PUT && own.shortValue() == null) {
+    if (commitRecord instanceof CommitRecord.None none) {
+      if (ownLock.type() == LockType.PUT && ownLock.shortValue() == null) {
         changes.deleteValue(encodedKey, startTs);
       }
       // An unprotected rollback leaves no trace on an overlapped commit, but CDC has sent the
       // prewrite and needs a record to send the rollback.
-      boolean sentToCdc = own.type() == LockType.PUT || own.type() == LockType.DELETE;
+      boolean sentToCdc = ownLock.type() == LockType.PUT || ownLock.type() == LockType.DELETE;
       boolean isProtected =
-          own.generation() > 0
-              || own.isPrimary(KeyCodec.decode(encodedKey))
+          ownLock.generation() > 0
+              || ownLock.isPrimary(KeyCodec.decode(encodedKey))
               || (sentToCdc && none.overlapped() != null);
       putRollback(changes, encodedKey, startTs, isProtected, none.overlapped());
       if (collapse) {
         collapsePrevious(changes, reader, encodedKey, startTs);
       }
     }
-    changes.unlock(encodedKey, record, own, 0);
+    changes.unlock(encodedKey, record, ownLock, 0);
   }
 
   /**
@@ -89,18 +89,18 @@ public final class RollbackAction {
       @Nullable LockRecord mismatch,
       IfMissing ifMissing,
       boolean resolvingPessimisticLock) {
-    CommitRecord found = reader.commitRecord(encodedKey, startTs);
-    if (found.committedTs() != 0) {
-      return new TxnStatusResult.Committed(found.committedTs());
+    CommitRecord commitRecord = reader.commitRecord(encodedKey, startTs);
+    if (commitRecord.committedTs() != 0) {
+      return new TxnStatusResult.Committed(commitRecord.committedTs());
     }
-    if (!(found instanceof CommitRecord.None none)) {
+    if (!(commitRecord instanceof CommitRecord.None none)) {
       return TxnStatusResult.ROLLED_BACK;
     }
-    if (ifMissing == IfMissing.REFUSE) {
+    if (ifMissing == IfMissing.FAIL) {
       throw new TxnError.TxnNotFound(startTs, KeyCodec.decode(encodedKey)).exception();
     }
     if (resolvingPessimisticLock) {
-      return TxnStatusResult.LEFT_ALONE;
+      return TxnStatusResult.NOT_FOUND;
     }
     boolean isProtected = ifMissing == IfMissing.ROLL_BACK_PROTECTED;
     if (!isProtected) {
@@ -126,19 +126,19 @@ public final class RollbackAction {
       byte[] encodedKey,
       long startTs,
       @Nullable LockRecord record) {
-    CommitRecord found = reader.commitRecord(encodedKey, startTs);
-    Lock own = Locks.own(record, startTs);
-    if (record != null && own != null) {
-      changes.unlock(encodedKey, record, own, 0);
+    CommitRecord commitRecord = reader.commitRecord(encodedKey, startTs);
+    Lock ownLock = Locks.ownedBy(record, startTs);
+    if (record != null && ownLock != null) {
+      changes.unlock(encodedKey, record, ownLock, 0);
     }
-    if (found instanceof CommitRecord.None none) {
-      if (own == null) {
+    if (commitRecord instanceof CommitRecord.None none) {
+      if (ownLock == null) {
         recordInOtherTxnLock(changes, encodedKey, startTs, record, true);
       }
       putRollback(changes, encodedKey, startTs, true, none.overlapped());
       collapsePrevious(changes, reader, encodedKey, startTs);
     }
-    return found;
+    return commitRecord;
   }
 
   /**
@@ -155,9 +155,9 @@ public final class RollbackAction {
         && mismatch instanceof Lock lock
         && lock.useAsyncCommit()
         && Long.compareUnsigned(lock.minCommitTs(), startTs) <= 0) {
-      long[] noted = Arrays.copyOf(lock.rollbackTs(), lock.rollbackTs().length + 1);
-      noted[noted.length - 1] = startTs;
-      changes.putLock(encodedKey, lock.toBuilder().rollbackTs(noted).build());
+      long[] rollbackTs = Arrays.copyOf(lock.rollbackTs(), lock.rollbackTs().length + 1);
+      rollbackTs[rollbackTs.length - 1] = startTs;
+      changes.putLock(encodedKey, lock.toBuilder().rollbackTs(rollbackTs).build());
     }
   }
 

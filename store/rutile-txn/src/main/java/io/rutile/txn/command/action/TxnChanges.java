@@ -4,7 +4,7 @@ import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.memory.MemoryAccount;
 import io.rutile.engine.api.Cf;
 import io.rutile.region.Modify;
-import io.rutile.region.ValueBefore;
+import io.rutile.region.OldValue;
 import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockRecord;
@@ -24,25 +24,25 @@ public final class TxnChanges {
   private final List<ReleasedLock> released = new ArrayList<>();
   private final List<AcquiredLock> acquired = new ArrayList<>();
   private final List<ConcurrencyView.Guard> guards = new ArrayList<>();
-  private final boolean noteBefore;
+  private final boolean recordOldValues;
   private final MemoryAccount memory;
-  private final List<ValueBefore> before = new ArrayList<>();
+  private final List<OldValue> oldValues = new ArrayList<>();
   private long sizeBytes;
 
   /** The Put with which {@link #unlock} last wrote the remaining members of a shared lock. */
-  private Modify.@Nullable Put sharedRest;
+  private Modify.@Nullable Put lastSharedLockPut;
 
   public TxnChanges() {
     this(false, MemoryAccount.UNLIMITED);
   }
 
   /**
-   * @param noteBefore whether to record old values
+   * @param recordOldValues whether to record old values
    * @param memory the memory account for new locks, each of which repeats the primary key
    */
-  public TxnChanges(boolean noteBefore, MemoryAccount memory) {
+  public TxnChanges(boolean recordOldValues, MemoryAccount memory) {
     this.memory = memory;
-    this.noteBefore = noteBefore;
+    this.recordOldValues = recordOldValues;
   }
 
   public void putLock(byte[] encodedKey, LockRecord lock) {
@@ -81,43 +81,44 @@ public final class TxnChanges {
    * Releases a transaction's lock on a key. Other members of a shared lock stay.
    *
    * @param record the key's lock CF record
-   * @param own the transaction's lock: the record itself or a member of it
+   * @param ownLock the transaction's lock: the record itself or a member of it
    * @param commitTs 0 unless this commits the transaction
    */
-  public void unlock(byte[] encodedKey, LockRecord record, Lock own, long commitTs) {
+  public void unlock(byte[] encodedKey, LockRecord record, Lock ownLock, long commitTs) {
     if (record instanceof SharedLocks shared) {
       // Replace the previous write of this key. Otherwise, releasing many members of one shared
       // lock would write a quadratic amount of data.
-      if (sharedRest != null && Arrays.equals(sharedRest.key(), encodedKey)) {
-        modifies.remove(modifies.lastIndexOf(sharedRest));
-        sizeBytes -= encodedKey.length + sharedRest.value().length;
+      if (lastSharedLockPut != null && Arrays.equals(lastSharedLockPut.key(), encodedKey)) {
+        modifies.remove(modifies.lastIndexOf(lastSharedLockPut));
+        sizeBytes -= encodedKey.length + lastSharedLockPut.value().length;
       }
-      sharedRest = null;
-      SharedLocks rest = shared.without(own.startTs());
-      if (rest.isEmpty()) {
+      lastSharedLockPut = null;
+      SharedLocks remaining = shared.without(ownLock.startTs());
+      if (remaining.isEmpty()) {
         deleteLock(encodedKey);
       } else {
-        putLock(encodedKey, rest);
-        sharedRest = (Modify.Put) modifies.getLast();
+        putLock(encodedKey, remaining);
+        lastSharedLockPut = (Modify.Put) modifies.getLast();
       }
     } else {
       deleteLock(encodedKey);
     }
-    release(encodedKey, own, commitTs);
+    release(encodedKey, ownLock, commitTs);
   }
 
   /** Records a released lock without changing the lock CF. */
-  void release(byte[] encodedKey, Lock own, long commitTs) {
-    released.add(new ReleasedLock(encodedKey, own.startTs(), commitTs, own.isPessimistic()));
+  void release(byte[] encodedKey, Lock ownLock, long commitTs) {
+    released.add(
+        new ReleasedLock(encodedKey, ownLock.startTs(), commitTs, ownLock.isPessimistic()));
   }
 
-  boolean notesBefore() {
-    return noteBefore;
+  boolean recordsOldValues() {
+    return recordOldValues;
   }
 
   /** Records the old value of a prewritten key. */
-  void addBefore(ValueBefore known) {
-    before.add(known);
+  void addOldValue(OldValue oldValue) {
+    oldValues.add(oldValue);
   }
 
   void addGuard(ConcurrencyView.Guard guard) {
@@ -133,10 +134,10 @@ public final class TxnChanges {
   /** Discards all changes, and releases the memory locks. */
   void clear() {
     modifies.clear();
-    sharedRest = null;
+    lastSharedLockPut = null;
     released.clear();
     acquired.clear();
-    before.clear();
+    oldValues.clear();
     sizeBytes = 0;
     dropGuards();
   }
@@ -168,8 +169,8 @@ public final class TxnChanges {
   }
 
   /** The old values of the prewritten keys, in mutation order. */
-  public List<ValueBefore> before() {
-    return before;
+  public List<OldValue> oldValues() {
+    return oldValues;
   }
 
   /** Bytes of keys and values in {@link #modifies()}. */

@@ -11,9 +11,9 @@ public sealed interface TxnStatusResult {
   record RolledBackNow() implements TxnStatusResult {}
 
   /** The transaction had no record, and none is written. */
-  record LeftAlone() implements TxnStatusResult {}
+  record NotFound() implements TxnStatusResult {}
 
   TxnStatusResult ROLLED_BACK = new RolledBack();
   TxnStatusResult ROLLED_BACK_NOW = new RolledBackNow();
-  TxnStatusResult LEFT_ALONE = new LeftAlone();
+  TxnStatusResult NOT_FOUND = new NotFound();
 }

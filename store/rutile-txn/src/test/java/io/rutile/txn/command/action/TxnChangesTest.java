@@ -13,21 +13,21 @@ class TxnChangesTest {
   @Test
   void releasingManySharedLockHoldersWritesTheLockOnce() {
     byte[] key = {1};
-    SharedLocks rest =
+    SharedLocks remaining =
         new SharedLocks(
             false,
             LongStream.rangeClosed(1, 100)
                 .mapToObj(ts -> Lock.builder(LockType.LOCK, key, ts).build())
                 .toList());
     TxnChanges changes = new TxnChanges();
-    for (Lock member : rest.members().subList(0, 99)) {
-      changes.unlock(key, rest, member, 0);
-      rest = rest.without(member.startTs());
+    for (Lock member : remaining.members().subList(0, 99)) {
+      changes.unlock(key, remaining, member, 0);
+      remaining = remaining.without(member.startTs());
     }
 
     assertThat(changes.modifies()).hasSize(1);
-    assertThat(((Modify.Put) changes.modifies().getFirst()).value()).isEqualTo(rest.encode());
-    assertThat(changes.sizeBytes()).isEqualTo(1 + rest.encode().length);
+    assertThat(((Modify.Put) changes.modifies().getFirst()).value()).isEqualTo(remaining.encode());
+    assertThat(changes.sizeBytes()).isEqualTo(1 + remaining.encode().length);
     assertThat(changes.released()).hasSize(99);
   }
 }

@@ -1,0 +1,19 @@
+package io.rutile.txn.gc;
+
+import java.util.OptionalLong;
+
+/** Bounds how far GC may have progressed in a store's data. Thread-safe. */
+@FunctionalInterface
+public interface GcProgress {
+  /**
+   * The highest safe point at which versions may have been removed; empty while unknown. Never
+   * decreases.
+   */
+  OptionalLong gcSafePoint();
+
+  /**
+   * A snapshot from another store is about to be applied. That store may have run GC at a safe
+   * point that this one has not seen yet.
+   */
+  default void beforeApplySnapshot() {}
+}

@@ -1,0 +1,496 @@
+package io.rutile.txn.gc;
+
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.codec.storage.KeyCodec;
+import io.rutile.base.threshold.Threshold;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.SparseRange;
+import io.rutile.region.Modify;
+import io.rutile.txn.gc.CompactionScheduler.Outcome;
+import io.rutile.txn.gc.LocalRegions.LocalRegion;
+import io.rutile.txn.gc.SurveySchedule.Declined;
+import io.rutile.txn.gc.SurveySchedule.RegionState;
+import io.rutile.txn.gc.SurveySchedule.ScanResult;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Collects transactional garbage in every region that has a peer on this store, leader or not.
+ * Nothing is replicated (see {@link LocalRemover}); {@link SurveySchedule} picks the regions.
+ *
+ * <p>With the compaction filter, a region is surveyed: a {@link VersionSurvey} counts its garbage
+ * without deleting any. If there is enough, the worker deletes what the filter cannot drop,
+ * compacts the write CF for the rest, and compacts the default CF to free the space of the deleted
+ * values. Smaller amounts wait for the engine's own compactions. Without the filter, a {@link
+ * VersionSweep} deletes all of a region's garbage; the default CF is then compacted by the same
+ * rule. The compactions of several regions are gathered in a {@link CompactionPlan}, and run by the
+ * {@link CompactionScheduler}.
+ *
+ * <p>Threads: the worker owns all state, and scans several regions at a time on the {@link
+ * GcThreads}.
+ */
+final class LocalGc {
+  private static final Logger LOG = LoggerFactory.getLogger(LocalGc.class);
+  private static final int MAX_BATCH_SCANNED = Threshold.of(100_000);
+
+  /**
+   * The interval between passes that reclaim deleted space. The first compaction of a pass drains
+   * L0, so passes are rare and cover many ranges.
+   */
+  private static final long RECLAIM_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private static final int RECLAIM_RANGES = 256;
+
+  /** A region whose compaction was declined is surveyed again after this long. */
+  private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(5);
+
+  /**
+   * A declined region is compacted after this long, whatever it costs: old versions also slow down
+   * scans.
+   */
+  private static final long OVERDUE_NANOS = TimeUnit.MINUTES.toNanos(30);
+
+  /** Regions whose compactions are planned together. */
+  private static final int PLANNED_REGIONS = 64;
+
+  private final KvEngine engine;
+  private final LocalRemover remover;
+  private final GcThreads threads;
+
+  /** Paces the steps that query the engine on the worker itself. */
+  private final Executor planning;
+
+  private final CompactionScheduler compactions;
+  private final Clock clock;
+  private final GcMetrics metrics;
+  private final Supplier<GcSettings> settings;
+  private final BooleanSupplier stopped;
+  private final SurveySchedule schedule;
+  private final ReportedRows reportedRows;
+  private long reclaimedNanos;
+
+  LocalGc(GcRuntime runtime, GcThreads threads) {
+    this.threads = threads;
+    this.engine = runtime.engine();
+    this.schedule = new SurveySchedule(engine);
+    this.remover = runtime.remover().unpaced(threads);
+    this.planning = step -> runtime.remover().after(0, step);
+    this.compactions = runtime.compactions();
+    this.clock = runtime.clock();
+    this.reclaimedNanos = clock.monotonicNanos();
+    this.metrics = runtime.metrics();
+    this.settings = runtime.settings();
+    this.stopped = runtime.stopped();
+    this.reportedRows =
+        new ReportedRows(
+            new ReportedRows.Runner(remover, threads, () -> settings.get().threads()),
+            metrics,
+            stopped,
+            this::onRemoved,
+            ReportedRows.MAX_QUEUED_BYTES);
+  }
+
+  /** Receives the compaction filter's reports. */
+  ReportedRows reportedRows() {
+    return reportedRows;
+  }
+
+  /** Scans the regions that are due; called on the worker, which then runs {@code done}. */
+  void runRound(List<LocalRegion> regions, SafePoints safePoints, Runnable done) {
+    GcSettings current = settings.get();
+    Deque<RegionState> due = new ArrayDeque<>();
+    try {
+      schedule.update(regions, reportedRows.takeMissed());
+      reportedRows.setRegionStarts(schedule.regionStarts());
+      due.addAll(schedule.due(safePoints, current));
+      due.removeIf(history ->
+          history.declined != null
+              && clock.monotonicNanos() - history.declined.lastNanos() < RETRY_NANOS);
+    } catch (RuntimeException e) {
+      metrics.failures.increment();
+      LOG.warn("failed to plan a GC round, will retry", e);
+    }
+    metrics.processed.set(0);
+    metrics.skipped.set(regions.size() - due.size());
+    new Batch(new Round(due, safePoints, current.compactionFilter(), () -> reclaimIfDue(done)))
+        .scanNext();
+  }
+
+  private void reclaimIfDue(Runnable next) {
+    if (clock.monotonicNanos() - reclaimedNanos >= RECLAIM_INTERVAL_NANOS) {
+      planning.execute(() -> reclaimSpace(RECLAIM_RANGES, next));
+    } else {
+      next.run();
+    }
+  }
+
+  /**
+   * Compacts ranges with a large share of deleted data, whether RawKV, GC or the removal of a
+   * replica deleted it.
+   */
+  private void reclaimSpace(int ranges, Runnable done) {
+    reclaimedNanos = clock.monotonicNanos();
+    Runnable step =
+        () -> {
+          SparseRange sparse = ranges == 0 ? null : engine.findDeletedSpace().orElse(null);
+          if (sparse == null) {
+            done.run();
+            return;
+          }
+          // The engine reports a deleted range only once, so it must not be declined.
+          compactions.submit(
+              new Compaction(sparse.cf(), sparse.range(), sparse.deletedFraction(), false, true),
+              stopped,
+              outcome -> reclaimSpace(outcome == Outcome.DONE ? ranges - 1 : 0, done));
+        };
+    guarded(step, e -> LOG.warn("failed to look for deleted data, will retry", e), done).run();
+  }
+
+  /**
+   * Returns a task that runs {@code step}, or {@code onAbort} if the step fails or GC has stopped
+   * by then.
+   */
+  private Runnable guarded(Runnable step, Consumer<RuntimeException> onError, Runnable onAbort) {
+    return () -> {
+      try {
+        if (!stopped.getAsBoolean()) {
+          step.run();
+          return;
+        }
+      } catch (RuntimeException e) {
+        metrics.failures.increment();
+        onError.accept(e);
+      }
+      onAbort.run();
+    };
+  }
+
+  private void onRemoved(GarbageSweep.Batch batch) {
+    metrics.scannedRecords.add(batch.scanned());
+    metrics.removedRecords.add(batch.removed());
+    for (Modify modify : batch.modifies()) {
+      if (modify instanceof Modify.Delete delete && delete.cf() == Cf.DEFAULT) {
+        schedule.onValueDeleted(delete.key());
+      }
+    }
+  }
+
+  /**
+   * The state of one GC round.
+   *
+   * @param due the regions that have not been scanned yet
+   * @param usesFilter whether the compaction filter is on
+   */
+  private record Round(
+      Deque<RegionState> due, SafePoints safePoints, boolean usesFilter, Runnable done) {}
+
+  /** Scans due regions until enough of them need compactions, and then runs those. */
+  private final class Batch {
+    private final Round round;
+    private final CompactionPlan plan = new CompactionPlan(engine);
+
+    /** The compactions that did not run, and why. */
+    private final Map<Compaction, Outcome> skipped = new HashMap<>();
+
+    private int pending;
+    private int scanning;
+
+    /** Actions that record the scan results, which are valid only after the compactions. */
+    private final List<Runnable> afterCompactions = new ArrayList<>();
+
+    Batch(Round round) {
+      this.round = round;
+    }
+
+    void scanNext() {
+      Deque<RegionState> due = round.due();
+      boolean isStopped = stopped.getAsBoolean();
+      int maxScans = Math.min(settings.get().threads(), PLANNED_REGIONS - afterCompactions.size());
+      List<Task> tasks = new ArrayList<>();
+      for (; !isStopped && scanning < maxScans && !due.isEmpty(); scanning++) {
+        metrics.tasks.increment();
+        tasks.add(new Task(due.remove(), this));
+      }
+      if (scanning > 0) {
+        tasks.forEach(Task::begin);
+      } else if (isStopped || afterCompactions.isEmpty()) {
+        round.done().run();
+      } else {
+        compact();
+      }
+    }
+
+    void onScanEnded() {
+      scanning--;
+      scanNext();
+    }
+
+    private void compact() {
+      pending = 1;
+      Runnable submitAll =
+          () -> {
+            for (Compaction compaction : plan.joined(CompactionPlan.MAX_JOINED_BYTES)) {
+              compactions.submit(compaction, stopped, outcome -> onCompacted(compaction, outcome));
+              pending++;
+            }
+            countDown();
+          };
+      // If that fails or GC stops, the regions of this batch are due again in the next round.
+      Runnable onAbort =
+          () -> {
+            afterCompactions.clear();
+            countDown();
+          };
+      planning.execute(
+          guarded(
+              submitAll, e -> LOG.warn("failed to plan GC compactions, will retry", e), onAbort));
+    }
+
+    private void onCompacted(Compaction compaction, Outcome outcome) {
+      if (outcome != Outcome.DONE) {
+        skipped.put(compaction, outcome);
+      }
+      countDown();
+    }
+
+    private void countDown() {
+      if (--pending == 0) {
+        Runnable recordResults =
+            () -> {
+              afterCompactions.forEach(Runnable::run);
+              nextBatch();
+            };
+        planning.execute(
+            guarded(
+                recordResults,
+                e -> LOG.warn("failed to save GC results, will retry", e),
+                this::nextBatch));
+      }
+    }
+
+    /** The outcome of a range's compaction; {@code DONE} if it had none. */
+    Outcome outcome(Cf cf, KeyRange range) {
+      return skipped.entrySet().stream()
+          .filter(entry -> entry.getKey().cf() == cf && entry.getKey().range().overlaps(range))
+          .map(Map.Entry::getValue)
+          .findAny()
+          .orElse(Outcome.DONE);
+    }
+
+    private void nextBatch() {
+      threads.onWorker(() -> reclaimIfDue(new Batch(round)::scanNext));
+    }
+  }
+
+  /**
+   * Collects one region. If the task does not finish, the region is due again in the next round.
+   */
+  private final class Task {
+    private final RegionState history;
+    private final LocalRegion region;
+    private final long safePoint;
+    private final byte[] start;
+    private final byte[] end;
+    private final @Nullable VersionSurvey survey;
+    private final Batch batch;
+    private long startedNanos;
+    private boolean wrote;
+    private long dueAt = TimeStamp.MAX;
+
+    Task(RegionState history, Batch batch) {
+      this.history = history;
+      this.batch = batch;
+      this.region = history.region();
+      this.safePoint = batch.round.safePoints().forRange(region.start(), region.end());
+      this.start = KeyCodec.dataKey(region.start());
+      this.end = KeyCodec.dataEndKey(region.end());
+      this.survey = batch.round.usesFilter() ? new VersionSurvey(safePoint) : null;
+    }
+
+    void begin() {
+      startedNanos = clock.monotonicNanos();
+      history.lastScan = null;
+      VersionSurvey counts = survey;
+      schedule(0, counts == null ? () -> sweep(start) : () -> survey(counts, start));
+    }
+
+    /** Queues the next step, delayed by the write limit for the bytes just written. */
+    private void schedule(long writtenBytes, Runnable step) {
+      remover.afterWriting(writtenBytes, guarded(step, this::logFailure, batch::onScanEnded));
+    }
+
+    /** Runs a step that blocks, unless GC has stopped by then, and continues on the worker. */
+    private <R> void offload(Supplier<R> step, Consumer<R> next) {
+      threads.run(
+          stopped,
+          step,
+          result -> guarded(() -> next.accept(result), this::logFailure, batch::onScanEnded).run(),
+          e -> {
+            metrics.failures.increment();
+            logFailure(e);
+          },
+          batch::onScanEnded);
+    }
+
+    private void logFailure(RuntimeException e) {
+      LOG.atWarn().addKeyValue("region_id", region.id()).setCause(e).log("GC failed, will retry");
+    }
+
+    private void survey(VersionSurvey counts, byte[] from) {
+      offload(
+          () -> {
+            long before = counts.records();
+            try (EngineSnapshot snapshot = engine.snapshot()) {
+              byte[] next = counts.scan(snapshot, from, end, MAX_BATCH_SCANNED);
+              metrics.scannedRecords.add(counts.records() - before);
+              return Optional.ofNullable(next);
+            }
+          },
+          next -> onSurveyed(counts, next.orElse(null)));
+    }
+
+    private void onSurveyed(VersionSurvey counts, byte @Nullable [] next) {
+      if (next != null) {
+        schedule(0, () -> survey(counts, next));
+      } else if (survey == null) {
+        finish(false, shouldCompactValues(counts), this::sweepResult);
+      } else if (counts.hasUnfilterableGarbage()
+          && (history.missedRows || counts.reachesThresholds(settings.get().compactAt()))) {
+        schedule(0, () -> sweep(start));
+      } else {
+        finishSurvey(counts);
+      }
+    }
+
+    private void sweep(byte[] from) {
+      GarbageSweep.Params params =
+          new GarbageSweep.Params(
+              safePoint,
+              TimeUnit.MILLISECONDS.toSeconds(clock.wallMillis()),
+              settings.get().batchKeys(),
+              GarbageSweep.MAX_BATCH_BYTES,
+              MAX_BATCH_SCANNED);
+      offload(
+          () ->
+              remover.remove(snapshot ->
+                  survey == null
+                      ? VersionSweep.next(snapshot, from, end, params)
+                      : VersionSweep.nextUnfilterable(snapshot, from, end, params)),
+          this::onSwept);
+    }
+
+    private void onSwept(GarbageSweep.Batch swept) {
+      onRemoved(swept);
+      wrote |= !swept.modifies().isEmpty();
+      dueAt = Long.compareUnsigned(swept.dueAt(), dueAt) < 0 ? swept.dueAt() : dueAt;
+      byte[] next = swept.next();
+      schedule(swept.bytes(), next == null ? this::afterSweep : () -> sweep(next));
+    }
+
+    private void afterSweep() {
+      if (survey != null) {
+        finishSurvey(survey);
+      } else if (history.deletedValues > 0) {
+        // The survey compares the deleted values with the live ones.
+        survey(new VersionSurvey(safePoint), start);
+      } else {
+        finish(false, false, this::sweepResult);
+      }
+    }
+
+    /**
+     * Returns the result of a sweep. A sweep skips the remaining versions of the keys that it
+     * collects, so its {@code dueAt} is unreliable if it deleted anything.
+     */
+    private ScanResult sweepResult() {
+      return new ScanResult(false, safePoint, wrote ? -1 : region.dataIndex(), 0, dueAt, 0);
+    }
+
+    private void finishSurvey(VersionSurvey counts) {
+      GcSettings.CompactionThresholds thresholds = settings.get().compactAt();
+      boolean reached = counts.reachesThresholds(thresholds);
+      long records = counts.records() - (reached ? counts.garbage() : 0);
+      long compactionDueAt = counts.compactionDueAt(thresholds, reached);
+      finish(
+          reached,
+          shouldCompactValues(counts),
+          () ->
+              new ScanResult(
+                  true,
+                  safePoint,
+                  region.dataIndex(),
+                  records,
+                  compactionDueAt,
+                  schedule.estimate(region)));
+    }
+
+    private boolean shouldCompactValues(VersionSurvey counts) {
+      history.liveValues = counts.liveValues();
+      if (counts.meanValueBytes() > 0) {
+        history.meanValueBytes = counts.meanValueBytes();
+      }
+      return history.hasSpaceToReclaim(settings.get().compactAt());
+    }
+
+    private void finish(
+        boolean compactsWrites, boolean compactsValues, Supplier<ScanResult> result) {
+      KeyRange range = new KeyRange(start, end);
+      Declined declined = history.declined;
+      boolean overdue =
+          declined != null && clock.monotonicNanos() - declined.firstNanos() >= OVERDUE_NANOS;
+      if (compactsWrites && survey != null) {
+        double share = survey.garbage() / (double) survey.records();
+        batch.plan.add(new Compaction(Cf.WRITE, range, share, true, overdue));
+      }
+      if (compactsValues) {
+        double share =
+            history.deletedValues / (double) (history.deletedValues + history.liveValues);
+        batch.plan.add(new Compaction(Cf.DEFAULT, range, share, false, overdue));
+      }
+      long freedValues =
+          history.deletedValues; // Captured now, because more values may be deleted during the
+      // compaction.
+      Runnable recordResults =
+          () -> {
+            Outcome writes = compactsWrites ? batch.outcome(Cf.WRITE, range) : Outcome.DONE;
+            Outcome values = compactsValues ? batch.outcome(Cf.DEFAULT, range) : Outcome.DONE;
+            if (compactsValues && values == Outcome.DONE) {
+              history.deletedValues -= freedValues;
+            }
+            if (writes == Outcome.DONE) {
+              schedule.onScanned(history, result.get());
+            }
+            long now = clock.monotonicNanos();
+            history.declined =
+                writes == Outcome.DECLINED || values == Outcome.DECLINED
+                    ? new Declined(declined == null ? now : declined.firstNanos(), now)
+                    : null;
+            metrics.processed.add(1);
+          };
+      if (compactsWrites || compactsValues) {
+        batch.afterCompactions.add(recordResults);
+      } else {
+        recordResults.run();
+      }
+      metrics.regionSeconds.observeNanos(clock.monotonicNanos() - startedNanos);
+      threads.onWorker(batch::onScanEnded);
+    }
+  }
+}

@@ -1,0 +1,80 @@
+package io.rutile.txn.latch;
+
+import io.rutile.base.codec.storage.BytesHash;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * The latches that one command needs, and how many of them it has acquired. Created for each run of
+ * a command. A latch is a {@code long}: its slot in the high half and its tag in the low half.
+ *
+ * <p>Threads: while the command waits, the thread that releases the latch it waits for continues
+ * acquiring on its behalf. This object passes between threads through the latch's queue, so its
+ * fields need no protection of their own.
+ */
+public final class LatchRequest {
+  private final long[] latches;
+  private final Runnable onAcquired;
+  private int owned;
+
+  private LatchRequest(long[] latches, Runnable onAcquired) {
+    this.latches = latches;
+    this.onAcquired = onAcquired;
+  }
+
+  /**
+   * @param mask the number of slots minus one
+   */
+  static LatchRequest of(List<byte[]> keys, int mask, Runnable onAcquired) {
+    long[] latches = new long[keys.size()];
+    for (int i = 0; i < latches.length; i++) {
+      latches[i] = latchOf(keys.get(i), mask);
+    }
+    return new LatchRequest(latches.length < 2 ? latches : sortedDistinct(latches), onAcquired);
+  }
+
+  private static long latchOf(byte[] key, int mask) {
+    long hash = BytesHash.of(key);
+    return (hash & mask) << Integer.SIZE | hash >>> Integer.SIZE | 1;
+  }
+
+  static int slotOf(long latch) {
+    return (int) (latch >>> Integer.SIZE);
+  }
+
+  /** Returns the tag, which distinguishes the keys of one slot and is always odd. */
+  static int tagOf(long latch) {
+    return (int) latch;
+  }
+
+  private static long[] sortedDistinct(long[] latches) {
+    Arrays.sort(latches);
+    int distinct = 1;
+    for (int i = 1; i < latches.length; i++) {
+      if (latches[i] != latches[distinct - 1]) {
+        latches[distinct++] = latches[i];
+      }
+    }
+    return distinct == latches.length ? latches : Arrays.copyOf(latches, distinct);
+  }
+
+  long[] latches() {
+    return latches;
+  }
+
+  boolean isComplete() {
+    return owned == latches.length;
+  }
+
+  long nextLatch() {
+    return latches[owned];
+  }
+
+  void onLatchAcquired() {
+    owned++;
+  }
+
+  void wake() {
+    onAcquired.run();
+  }
+}
