@@ -3,7 +3,9 @@
 import argparse
 import contextlib
 import json
+import os
 import resource
+import signal
 import ssl
 import subprocess
 import sys
@@ -15,7 +17,7 @@ START_SECONDS = 300
 
 STORE_CONFIG = """storage.reserve-space = "0MB"
 storage.reserve-raft-space = "0MB"
-storage.block-cache.capacity = "1024MB"
+storage.block-cache.capacity = "{}"
 rocksdb.max-open-files = 4096
 raftdb.max-open-files = 4096
 """
@@ -51,35 +53,71 @@ def create_certificates(directory):
         "-keyout", directory / "key.pem", "-out", directory / "cert.pem")
 
 
+def server(binaries, program):
+    launcher = binaries / "rutile"
+    return [launcher, program] if launcher.exists() else [binaries / program]
+
+
 class Cluster:
     """One PD and some stores, on the loopback interface."""
 
     def __init__(self, name, binaries, directory, port, options, certificates=None):
         self.name, self.binaries, self.port, self.options = name, binaries, port, options
+        self.pd_binaries = binaries
+        self.store_environment = {}
         self.directory = directory / name
         self.certificates = certificates
         self.scheme = "https" if certificates else "http"
         self.pd = f"127.0.0.1:{port}"
         self.processes, self.stores = [], []
 
-    def start(self, settings=()):
-        """Each of the stores' extra settings is a line of TOML with a dotted key."""
+    def start(self, settings=(), pd_settings=(), block_cache="1024MB"):
+        """Each extra setting of the stores and of PD is a line of TOML with a dotted key."""
         replicas = 3 if self.options.stores >= 3 else 1
         self.directory.mkdir(parents=True, exist_ok=True)
         (self.directory / "kv.toml").write_text(
-            STORE_CONFIG + self.security("ca-path") + "\n".join(settings))
+            STORE_CONFIG.format(block_cache) + self.security("ca-path") + "\n".join(settings))
         (self.directory / "pd.toml").write_text(
-            f"replication.max-replicas = {replicas}\n" + self.security("cacert-path"))
-        self.spawn("pd", *self.server("pd-server"), "--name=pd", "--data-dir=pd", "--config=pd.toml",
-                   f"--client-urls={self.scheme}://{self.pd}",
+            f"replication.max-replicas = {replicas}\n" + self.security("cacert-path")
+            + "\n".join(pd_settings))
+        self.spawn("pd", *server(self.pd_binaries, "pd-server"), "--name=pd", "--data-dir=pd",
+                   "--config=pd.toml", f"--client-urls={self.scheme}://{self.pd}",
                    f"--peer-urls={self.scheme}://127.0.0.1:{self.port + 1}")
-        for i in range(1, self.options.stores + 1):
-            address, status = (f"127.0.0.1:{self.port + 10 * i + offset}" for offset in (0, 1))
-            self.stores.append(self.spawn(
-                f"kv{i}", *self.server("tikv-server"), f"--pd-endpoints={self.pd}", f"--addr={address}",
-                f"--status-addr={status}", f"--data-dir=kv{i}", "--config=kv.toml"))
-            self.wait_for(lambda: self.get(f"{status}/status"))
+        self.stores = [None] * self.options.stores
+        for index in range(self.options.stores):
+            self.start_store(index)
+            self.wait_for(lambda: self.get(f"{self.status_address(index)}/status"))
         self.wait_for(lambda: self.is_replicated(replicas))
+
+    def address(self, index):
+        return f"127.0.0.1:{self.port + 10 * (index + 1)}"
+
+    def status_address(self, index):
+        return f"127.0.0.1:{self.port + 10 * (index + 1) + 1}"
+
+    def start_store(self, index):
+        name = f"kv{index + 1}"
+        self.stores[index] = self.spawn(
+            name, *server(self.binaries, "tikv-server"), f"--pd-endpoints={self.pd}",
+            f"--addr={self.address(index)}", f"--status-addr={self.status_address(index)}",
+            f"--data-dir={name}", "--config=kv.toml", environment=self.store_environment)
+
+    def stop_stores(self, indexes, kill=False):
+        """Signals the stores together, and waits for them to exit."""
+        stopping = [self.stores[index] for index in indexes]
+        for store in stopping:
+            store.send_signal(signal.SIGKILL if kill else signal.SIGTERM)
+        for store in stopping:
+            store.wait()
+            self.processes.remove(store)
+
+    def await_ready(self, index):
+        self.wait_for(lambda: self.get(f"{self.status_address(index)}/ready"))
+
+    def leader_counts(self):
+        stores = json.loads(self.get(f"{self.pd}/pd/api/v1/stores"))["stores"]
+        counts = {each["store"]["address"]: each["status"].get("leader_count", 0) for each in stores}
+        return [counts[self.address(index)] for index in range(len(self.stores))]
 
     def security(self, ca_key):
         files = {ca_key: "ca", "cert-path": "cert", "key-path": "key"} if self.certificates else {}
@@ -101,14 +139,11 @@ class Cluster:
         regions = json.loads(self.get(f"{self.pd}/pd/api/v1/regions"))["regions"]
         return bool(regions) and all(len(region["peers"]) >= replicas for region in regions)
 
-    def server(self, program):
-        launcher = self.binaries / "rutile"
-        return [launcher, program] if launcher.exists() else [self.binaries / program]
-
-    def spawn(self, log, *command):
-        with open(self.directory / f"{log}.out", "w") as out:
+    def spawn(self, log, *command, environment=None):
+        with open(self.directory / f"{log}.out", "a") as out:
             process = subprocess.Popen(
-                list(map(str, command)), cwd=self.directory, stdout=out, stderr=out)
+                list(map(str, command)), cwd=self.directory, stdout=out, stderr=out,
+                env=os.environ | (environment or {}))
         self.processes.append(process)
         return process
 
