@@ -147,7 +147,8 @@ record MemberStore(
 
     /**
      * Rejects an initial member that has lost its data, before it writes any file. If no other
-     * initial member responds yet, {@link io.rutile.meta.peer.PeerAdmission} stops it later.
+     * initial member responds yet, this check passes, and {@link io.rutile.meta.peer.PeerAdmission}
+     * stops such a member later.
      */
     private void requireFirstStart() {
       if (config.initialCluster().size() < 2) {

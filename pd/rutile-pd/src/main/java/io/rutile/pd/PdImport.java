@@ -12,7 +12,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** Prepares the first start of a member that continues an existing cluster. Stateless; blocks. */
+/**
+ * Prepares the first start of a PD member that takes over an existing cluster, by importing that
+ * cluster's metadata. Stateless; all methods block.
+ */
 public final class PdImport {
   private static final Duration STORE_TIMEOUT = Duration.ofSeconds(15);
 

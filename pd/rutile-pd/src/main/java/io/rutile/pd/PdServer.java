@@ -118,8 +118,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A PD member: the replicated metadata store, the leader cycle, a peer port for the other members,
- * and a client port for gRPC and HTTP. It can be embedded; {@link #close} stops all its threads.
+ * A PD member: the replicated metadata store, the {@linkplain LeaderCycle loop that starts and ends
+ * its leader terms}, a peer port for the other members, and a client port for gRPC and HTTP. It can
+ * be embedded; {@link #close} stops all its threads.
  *
  * <p>A single member is serving when {@link #start} returns. A member of a larger cluster serves
  * once it is elected.

@@ -58,7 +58,7 @@ public final class MemberAccess implements AutoCloseable {
     return AccessPolicy.parse(meta.get(AccessPolicy.KEY));
   }
 
-  /** Loads the policy now if it can, and keeps it current. */
+  /** Loads the policy now if the local replica is ready, and then polls it for changes. */
   public void follow(RaftMetaStore store, long memberId) {
     MetaKv meta = new MetaKv(store);
     refresh =

@@ -48,8 +48,8 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bootstrapped cluster on the PD leader: the cluster loop with its region map, the store registry
- * and the heartbeat streams. It lives for one leader term.
+ * A bootstrapped cluster on the PD leader: the {@link ClusterLoop}, which owns the region map,
+ * together with the store registry and the heartbeat streams. It lives for one leader term.
  */
 public final class Cluster implements AutoCloseable {
   /** How often a store's last heartbeat time is persisted. */

@@ -27,9 +27,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The single thread that updates the cluster's state and makes scheduling decisions. It handles
- * commands in order, builds and publishes the next image, and ticks the coordinator. It never waits
- * for a disk or the network. A single-threaded simulation calls {@link #runOnce} instead of
- * starting the thread, and {@link #call} then runs its task inline.
+ * commands in order, builds and publishes the next {@link ClusterImage} (an immutable snapshot of
+ * that state), and ticks the scheduling coordinator. It never waits for a disk or the network. A
+ * single-threaded simulation calls {@link #runOnce} instead of starting the thread, and {@link
+ * #call} then runs its task inline.
  *
  * <p>The queue needs no explicit bound: heartbeats {@linkplain #report block} while it is long, and
  * every other command corresponds to one waiting request.
@@ -57,8 +58,8 @@ public final class ClusterLoop implements AutoCloseable {
   private long nextKeepAliveNanos;
 
   /**
-   * The superseded regions as of the last keep-alive. Those that remain at the next keep-alive
-   * expire.
+   * The {@link SupersededRegions} as of the last heartbeat stream keep-alive. Entries that are
+   * still present at the next keep-alive expire.
    */
   private SupersededRegions superseded = SupersededRegions.NONE;
 

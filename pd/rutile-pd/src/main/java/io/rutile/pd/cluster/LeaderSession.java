@@ -151,7 +151,7 @@ public final class LeaderSession implements AutoCloseable {
     }
   }
 
-  /** Restores any of these keyspaces that PD has lost. */
+  /** Restores any of these keyspaces that PD has lost, from a store's copy of the metadata. */
   public void restoreKeyspaces(List<KeyspaceMeta> copies) {
     Cluster currentCluster = cluster;
     if (currentCluster != null) {

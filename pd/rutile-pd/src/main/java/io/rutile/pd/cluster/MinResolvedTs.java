@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The cluster's minimum resolved ts, below which all locks are resolved. It never decreases. Each
- * store reports its own, and only stores with region leaders count: a store without any has nothing
- * to report, so its last value would hold the minimum back. Thread-safe.
+ * store reports its own minimum, and only stores with region leaders count: a store without leaders
+ * has nothing to report, so its last value would hold the cluster's minimum back. Thread-safe.
  */
 public final class MinResolvedTs {
   /** The maximum unsigned value, reported for a store that does not affect the minimum. */
@@ -56,7 +56,8 @@ public final class MinResolvedTs {
 
   /**
    * Whether the store contributes to the minimum. After a PD leader change, region leaders are
-   * unknown until the map is complete, so until then every store that may hold regions contributes.
+   * unknown until PD's region map is complete, so until then every store that may hold regions
+   * contributes.
    */
   private boolean affectsMinimum(StoreInfo store, ClusterImage image) {
     boolean mayHaveLeaders =

@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  * is cached for longer in a larger cluster. Thread-safe.
  */
 final class RepairDetector {
-  /** Well above max-pending-peer-count. A store with more is catching up, and gets no new peers. */
+  /**
+   * The number of pending peers to inspect per store. It is well above max-pending-peer-count: a
+   * store with more pending peers is catching up, and gets no new peers.
+   */
   private static final int MAX_PENDING_PER_STORE = 256;
 
   private static final long CACHE_NANOS_PER_STORE = TimeUnit.MILLISECONDS.toNanos(20);

@@ -9,8 +9,9 @@ import io.rutile.proto.metapb.Region;
 import java.util.List;
 
 /**
- * The only regions in the replicated store: the bootstrap region, or the regions imported from the
- * PD that ran the cluster before. A leader without a region map starts from them.
+ * The regions with which a PD leader seeds an empty region map: the bootstrap region, or the
+ * regions imported from the PD that ran the cluster before. They are the only regions kept in the
+ * replicated store.
  *
  * <p>They are never updated, so they are deleted once heartbeats cover the whole key space and some
  * region differs from its seed. Otherwise a member with an empty disk could restore the outdated

@@ -29,7 +29,8 @@ public final class StoreProgress {
   private final Map<Long, Tracker> trackers = new HashMap<>();
 
   /**
-   * New stores' target sizes from the last forecast, which unlike an even share accounts for zones.
+   * The target size in MiB of each new store, from the latest rebalance estimate. Unlike an even
+   * share of the data, it accounts for zones.
    */
   private final Map<Long, Double> forecastShares = new HashMap<>();
 

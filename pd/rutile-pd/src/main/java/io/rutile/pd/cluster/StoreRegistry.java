@@ -131,9 +131,10 @@ public final class StoreRegistry {
   }
 
   /**
-   * Restores a store from a copy of metadata that PD has lost. If the store is already known, this
-   * restores only an irreversible state, or the addresses from a more recent start of the store.
-   * Those addresses are not checked for duplicates, because the other stores may have moved too.
+   * Restores a store's record from a copy of PD's metadata, after PD has lost it. If the store is
+   * already known, this restores only an irreversible state (tombstone or physically destroyed), or
+   * the addresses from a more recent start of the store. Those addresses are not checked for
+   * duplicates, because the other stores may have moved too.
    *
    * @throws ClusterException if another store has the same address
    */

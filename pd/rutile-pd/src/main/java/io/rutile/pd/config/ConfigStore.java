@@ -16,8 +16,9 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * The cluster's settings, in three layers: the startup values, the persisted changes, and temporary
- * (TTL) overrides. A change is validated, passed to the guard, persisted as JSON, published and
- * passed to the listener, in this order and one at a time. Callers are virtual threads.
+ * (TTL) overrides. A change is validated, checked by the {@linkplain #setGuard guard}, persisted as
+ * JSON, published and passed to the listener, in this order and one at a time. Callers are virtual
+ * threads.
  */
 public final class ConfigStore {
   private static final JsonMapper JSON = JsonMapper.shared();
@@ -153,7 +154,10 @@ public final class ConfigStore {
     }
   }
 
-  /** Adopts values that are persisted elsewhere. No other change runs during {@code source}. */
+  /**
+   * Applies {@code source} to the settings without persisting the result, for values that are
+   * persisted elsewhere. No other change runs concurrently.
+   */
   public void adopt(UnaryOperator<PdConfig> source) {
     lock.lock();
     try {

@@ -93,7 +93,7 @@ public record ClusterImage(
     return store != null && store.corruptRegions().contains(region.id());
   }
 
-  /** The region's voters that are not corrupt, on stores with that label. */
+  /** Returns the region's voters that are not corrupt and whose store has the given label. */
   public List<Peer> intactVoters(RegionInfo region, String labelKey, String value) {
     List<Peer> found = new ArrayList<>();
     for (Peer voter : region.voters()) {

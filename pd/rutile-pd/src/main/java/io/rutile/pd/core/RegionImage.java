@@ -15,12 +15,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The region map, indexed by key, ID and store. Immutable; a change returns a new image in O(peers
- * log n).
+ * PD's region map: all known regions, indexed by key, ID and store. Immutable; a change returns a
+ * new image in O(peers log n).
  *
  * @param tree non-overlapping regions, by start key
- * @param totalSizeMib sum of the approximate sizes
- * @param superseded regions from before a split that is only partly reported
+ * @param totalSizeMib the sum of the regions' approximate sizes
+ * @param superseded the pre-split regions of splits whose resulting regions have not all sent a
+ *     heartbeat yet
  */
 public record RegionImage(
     RegionTree tree,
@@ -33,7 +34,7 @@ public record RegionImage(
           RegionTree.EMPTY, LongTree.empty(), LongTree.empty(), 0, SupersededRegions.NONE);
 
   /**
-   * Builds a map in bulk, which is several times faster than one {@link #put} per region. Where
+   * Builds an image in bulk, which is several times faster than one {@link #put} per region. Where
    * regions overlap, the newer one wins.
    *
    * @param regions {@linkplain RegionInfo#inherited inherited} regions with distinct IDs
@@ -142,8 +143,9 @@ public record RegionImage(
    * Returns why {@code report} is stale, or null if it is not. It is stale if a newer region
    * overlaps it, or if the same region was seen with a later term or epoch.
    *
-   * <p>A heartbeat is compared only with other heartbeats. An inherited region may look newer than
-   * it is, because unsafe recovery can move epochs back.
+   * <p>A heartbeat is compared only with other heartbeats, never with an {@linkplain
+   * RegionInfo#inherited inherited} region. Such a region may look newer than it is, because unsafe
+   * recovery can move epochs back.
    */
   public @Nullable String staleReason(RegionInfo report) {
     RegionInfo known = byId.get(report.id());
@@ -227,7 +229,10 @@ public record RegionImage(
         superseded);
   }
 
-  /** Drops the superseded regions that {@code earlier} already held, leaving holes. */
+  /**
+   * Drops the superseded regions that were already in {@code earlier}. This leaves holes where the
+   * new regions have still not reported.
+   */
   public RegionImage expireSuperseded(SupersededRegions earlier) {
     SupersededRegions remaining = superseded.without(earlier);
     return remaining == superseded

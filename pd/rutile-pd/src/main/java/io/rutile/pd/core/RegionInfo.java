@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * One region as its leader last reported it. Immutable.
  *
- * <p>A peer counts as learner while its role is Learner, and as voter in every other role, joint
- * ones included. The leader, once known, is one of the peers.
+ * <p>A peer counts as a learner while its role is Learner, and as a voter in every other role,
+ * including the joint consensus roles. The leader, once known, is one of the peers.
  *
  * <p>A region that was loaded from disk or inherited from an earlier PD leader is not {@linkplain
  * #isReported reported}. It may be stale, so it serves only to route clients: it has no {@link

@@ -3,8 +3,9 @@ package io.rutile.pd.core;
 import io.rutile.proto.metapb.Region;
 
 /**
- * The region map that one member keeps outside the replicated store, so that it can route clients
- * as soon as it becomes leader. Best effort: heartbeats restore whatever is lost.
+ * A member's local copy of the region map, kept outside the replicated store, so that the member
+ * can route clients as soon as it becomes leader. It is best effort: heartbeats restore whatever is
+ * lost.
  */
 public interface RegionStorage extends AutoCloseable {
   /** Loads the stored regions, none of which is {@linkplain RegionInfo#isReported reported}. */
@@ -17,7 +18,7 @@ public interface RegionStorage extends AutoCloseable {
   /** Writes buffered changes to the operating system. */
   void flush();
 
-  /** Called with the final map when a leader term ends. */
+  /** Called with the final region map when a leader term ends. */
   default void release(RegionImage last) {}
 
   @Override

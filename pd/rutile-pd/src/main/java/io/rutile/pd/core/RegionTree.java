@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * An immutable set of regions, ordered by start key.
  *
- * <p>It allows overlapping regions, so a caller first removes what {@link #overlaps} finds.
+ * <p>It does not reject overlapping regions, so before adding a region the caller must remove those
+ * that {@link #overlaps} returns.
  */
 public final class RegionTree {
   public static final RegionTree EMPTY = new RegionTree(SortedTree.empty());

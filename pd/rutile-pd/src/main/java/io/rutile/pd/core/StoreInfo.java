@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A store's registered metadata and last heartbeat. Immutable.
  *
- * @param corruptRegions the regions whose replicas it reported as corrupt
- * @param constraints null for a store that does not report them, such as TiKV
+ * @param corruptRegions the regions whose replicas the store reported as corrupt
+ * @param constraints the store's size and rate limits, and the kinds of work that it currently
+ *     rejects; null for a store that does not report them, such as TiKV
  * @param freeSpace the store's recent reports of free space
  * @param lastHeartbeatNanos monotonic time of the last heartbeat; derived from the persisted
  *     metadata until the store sends one to this process
@@ -110,7 +111,7 @@ public record StoreInfo(
     return stats.getSlowScore() >= SLOW_SCORE;
   }
 
-  /** The state that operators see: Up, Disconnected, Down, Offline or Tombstone. */
+  /** The state shown to users: Up, Disconnected, Down, Offline or Tombstone. */
   public String stateName(long nowNanos, long maxDownNanos) {
     if (isUp()) {
       return silentNanos(nowNanos) > maxDownNanos

@@ -26,7 +26,10 @@ public record StoreRegions(
       new StoreRegions(
           LongTree.empty(), LongTree.empty(), LongTree.empty(), LongTree.empty(), 0, 0, 0);
 
-  /** Collects a store's inherited regions, which have no leader, size or pending peer. */
+  /**
+   * Collects a store's {@linkplain RegionInfo#inherited inherited} regions, which have no leader,
+   * size or pending peer.
+   */
   static final class InheritedBuilder {
     private final List<Long> followers = new ArrayList<>();
     private final List<Long> learners = new ArrayList<>();

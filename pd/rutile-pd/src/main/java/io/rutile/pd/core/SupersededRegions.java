@@ -7,10 +7,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Regions that have split, kept until heartbeats have accounted for all of their keys. Immutable.
  *
- * <p>The regions that come out of a split report one by one and in any order, so the map has a hole
- * in the meantime. A client that looks up a key in the hole would back off for up to half a second.
- * It gets the region from before the split instead, and learns the new ones from the store's
- * EpochNotMatch error.
+ * <p>The regions that result from a split report one by one and in any order, so PD's region map
+ * has a hole in the meantime. A client that looks up a key in the hole would back off for up to
+ * half a second. It gets the region from before the split instead, and learns the new regions from
+ * the store's EpochNotMatch error.
  *
  * <p>A superseded region is never trimmed. Clients cache regions by ID and epoch, and client-go
  * permanently loses a key range if it sees two ranges under one epoch.
@@ -35,10 +35,10 @@ public final class SupersededRegions {
   }
 
   /**
-   * Returns the superseded regions after a region with a new key range was added to the map.
+   * Returns the superseded regions after a region with a new key range was added to the region map.
    *
-   * @param replaced the entries that were removed to make room for {@code added}
-   * @param current the map, including {@code added}
+   * @param replaced the regions that were removed to make room for {@code added}
+   * @param current the region map, including {@code added}
    */
   SupersededRegions update(RegionInfo added, List<RegionInfo> replaced, RegionTree current) {
     RegionTree kept = tree;
@@ -81,7 +81,7 @@ public final class SupersededRegions {
     return changed.put(old);
   }
 
-  /** Drops the regions that {@code earlier} already held. */
+  /** Returns a copy without the regions that are also in {@code earlier}. */
   SupersededRegions without(SupersededRegions earlier) {
     RegionTree kept = tree;
     for (RegionInfo old : earlier.tree.overlaps(Bytes.EMPTY, Bytes.EMPTY)) {

@@ -4,10 +4,11 @@ import io.rutile.base.text.Texts;
 import io.rutile.pd.meta.MetaPaths;
 
 /**
- * A set of keys that share safe points, and the paths where those are stored. The txn safe point
- * uses the same etcd key that TiDB reads and writes, so that both see one value.
+ * A set of keys that share GC safe points, and the paths where those safe points are stored. The
+ * txn safe point uses the same etcd key that TiDB reads and writes, so that both see one value.
  *
- * @param keyspaceId a keyspace, or {@link #UNIFIED} for all that do not use keyspace-level GC
+ * @param keyspaceId a keyspace's ID, or {@link #UNIFIED} for all keys that do not use
+ *     keyspace-level GC
  */
 public record GcScope(long keyspaceId) {
   /** The null keyspace. */

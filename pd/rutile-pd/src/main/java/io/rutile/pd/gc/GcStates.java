@@ -25,11 +25,11 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The safe points and GC barriers of all scopes. Timestamps are compared unsigned.
+ * The safe points and GC barriers of every {@link GcScope}. Timestamps are compared unsigned.
  *
  * <p>A keyspace has its own safe points only if its config has {@code gc_management_type =
- * keyspace_level}. Otherwise user calls for it apply to the unified scope, and administrative calls
- * fail.
+ * keyspace_level}. For any other keyspace, user calls (such as setting a barrier) apply to the
+ * unified scope, and administrative calls (advancing a safe point) fail.
  */
 public final class GcStates {
   /** The GC worker's service ID in the legacy API. */
@@ -426,11 +426,12 @@ public final class GcStates {
   }
 
   /**
-   * The legacy update, whose clients are unaware of the txn safe point. It advances both safe
-   * points as far as barriers and running transactions allow, never decreases them, and returns the
-   * resulting GC safe point.
+   * Implements the legacy UpdateGCSafePoint call, whose clients are unaware of the txn safe point.
+   * It advances both safe points as far as barriers and running transactions allow, never decreases
+   * them, and returns the resulting GC safe point.
    *
-   * @throws GcException for a keyspace with unified GC, since all others would be affected
+   * @throws GcException for a keyspace with unified GC, since the update would affect all other
+   *     such keyspaces
    */
   public long updateGcSafePoint(long keyspaceId, long target) {
     lock.lock();

@@ -14,16 +14,16 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the retention period in time that is known to have passed. Simply subtracting the
- * retention from the newest timestamp would collect all history as soon as PD's wall clock jumped
- * ahead.
+ * Computes the cutoff timestamp for {@code gc.retention}, counting only time that is known to have
+ * passed. Simply subtracting the retention from the newest timestamp would make GC collect all
+ * history as soon as PD's wall clock jumped ahead.
  *
- * <p>If the TSO advances more than the monotonic clock between two rounds, the excess is a gap, and
- * gaps do not count toward the retention. A new leader cannot distinguish downtime from a clock
- * jump, so the whole time since its predecessor's last round is also a gap. Gaps are kept in the
- * replicated store until the safe point's target has passed them.
+ * <p>If the TSO advances more than the monotonic clock between two GC rounds, the excess is
+ * recorded as a gap, which does not count toward the retention. A new leader cannot distinguish
+ * downtime from a clock jump, so the whole time since its predecessor's last round is also a gap.
+ * Gaps are kept in the replicated store until the cutoff has passed them.
  *
- * <p>Owned by: the retention worker, during one leadership.
+ * <p>Owned by: the retention worker, during one leader term.
  */
 final class RetentionClock {
   /**
@@ -32,7 +32,10 @@ final class RetentionClock {
    */
   static final String PATH = "/rutile/gc/tso-gaps";
 
-  /** The TSO follows the wall clock in steps, and lags when PD is busy. */
+  /**
+   * How far the TSO may get ahead of the monotonic clock before a gap is recorded. The TSO follows
+   * the wall clock in steps, and lags when PD is busy.
+   */
   private static final long TOLERANCE_MILLIS = 1_000;
 
   private static final int MAX_GAPS = 64;

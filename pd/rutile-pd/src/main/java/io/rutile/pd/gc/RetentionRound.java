@@ -10,10 +10,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One round of GC for {@code gc.retention}, which does the job of TiDB's GC worker in every scope
- * that has no TiDB. It first resolves old locks, because a lock cannot be resolved once its primary
- * has been collected. Then it advances both safe points, as far as barriers and the scope's running
- * transactions allow. A lock that is written after the scan commits above the new safe point.
+ * Runs one round of GC for {@code gc.retention}, doing the job of TiDB's GC worker in every {@link
+ * GcScope} that has no TiDB. It first resolves old locks, because a lock cannot be resolved once
+ * its primary has been collected. Then it advances the txn and GC safe points, as far as barriers
+ * and the scope's running transactions allow. A lock that is written after the lock scan commits
+ * above the new safe point.
  *
  * <p>Owned by: the retention worker, during one leader term.
  */
@@ -44,7 +45,10 @@ public final class RetentionRound {
     this.locks = locks;
   }
 
-  /** Publishes the retention. Unless it is zero, stores reject reads below the safe point. */
+  /**
+   * Publishes the retention for the stores to read. Unless it is zero, stores reject reads below
+   * the safe point.
+   */
   public void publish(Duration retention) {
     String published = meta.getString(RetentionKey.PATH);
     String retentionMillis = Long.toString(retention.toMillis());

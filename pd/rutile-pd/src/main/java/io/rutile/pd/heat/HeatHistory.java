@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * The traffic of the last two days: one column per minute for three hours, and one per 15 minutes
- * before that. That is 372 columns of at most 256 ranges, or about 8 MB.
+ * The traffic of the last two days, as heat map columns: one column per minute for three hours, and
+ * one per 15 minutes before that. That is 372 columns of at most 256 key ranges, or about 8 MB.
  *
  * <p>The housekeeping thread calls {@link #tick}; {@link #map} is thread-safe.
  */

@@ -6,7 +6,9 @@ import java.util.Collection;
 import java.util.List;
 import java.util.TreeSet;
 
-/** A partition of the whole key space into contiguous ranges. Immutable. */
+/**
+ * The key axis of a heat map: a partition of the whole key space into contiguous ranges. Immutable.
+ */
 final class KeyAxis {
   private final byte[][] starts;
 

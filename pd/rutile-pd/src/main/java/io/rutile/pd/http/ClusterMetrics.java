@@ -25,7 +25,7 @@ import java.util.function.Predicate;
 
 /**
  * The cluster metrics of Grafana's PD dashboard, under PD's names. They are computed from the
- * leader's image on each scrape. Followers export none.
+ * leader's current {@link ClusterImage} on each scrape. Followers export none.
  */
 public record ClusterMetrics(LeaderCycle cycle) implements Readings {
   private static final String TYPE = "type";

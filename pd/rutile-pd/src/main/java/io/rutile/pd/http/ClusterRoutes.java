@@ -118,8 +118,8 @@ public final class ClusterRoutes {
   }
 
   /**
-   * Returns the minimum for the cluster, or for the stores in {@code scope} along with each one's
-   * value.
+   * Returns the minimum resolved ts of the cluster. If the {@code scope} parameter selects stores,
+   * returns the minimum for them, along with each store's value.
    */
   private static HttpResponse minResolvedTs(LeaderSession session, HttpRequest request) {
     MinResolvedTs resolved = session.cluster().minResolvedTs();
@@ -170,7 +170,7 @@ public final class ClusterRoutes {
 
   private static HttpResponse storeMinResolvedTs(LeaderSession session, HttpRequest request) {
     long id = request.longPathParameter("id");
-    session.cluster().store(id);
+    session.cluster().store(id); // Throws if the store is unknown.
     Map<Long, Long> found =
         session.cluster().minResolvedTs().ofStores(List.of(id), session.cluster().image());
     return HttpResponse.json(minResolved(session, found.getOrDefault(id, MinResolvedTs.UNBOUNDED)));
@@ -207,8 +207,8 @@ public final class ClusterRoutes {
   }
 
   /**
-   * Resets the TSO. With {@code force-use-larger}, which BR sets, the gap is unlimited, and a
-   * timestamp at or below the current TSO is not an error.
+   * Resets the TSO. With {@code force-use-larger}, which BR sets, the TSO may jump forward by any
+   * amount, and a timestamp at or below the current TSO is not an error.
    */
   private static HttpResponse resetTs(LeaderSession session, HttpRequest request) {
     Map<String, Object> body = Body.object(request);

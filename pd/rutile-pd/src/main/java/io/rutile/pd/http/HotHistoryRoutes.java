@@ -54,8 +54,8 @@ public final class HotHistoryRoutes {
 
   /**
    * Returns a filter that matches the values in a list field. A missing or empty list matches all
-   * records. Only hashes are kept, because the filter stays on the heap for as long as the client
-   * reads.
+   * records. Only hashes of the values are kept, because the filter stays on the heap until the
+   * client has read the whole response.
    */
   private static Predicate<HotRecord> filter(
       Map<String, Object> body, String list, Function<HotRecord, Object> field) {

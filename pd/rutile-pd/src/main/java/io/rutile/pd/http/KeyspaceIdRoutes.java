@@ -11,7 +11,10 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Routes that assign specific keyspace IDs for restored data, whose keys contain them. */
+/**
+ * Routes that create or reserve keyspaces with specific IDs. A restore needs them, because the
+ * restored keys contain their keyspace's ID.
+ */
 public final class KeyspaceIdRoutes {
   private static final String KEYSPACES = "/pd/api/v2/keyspaces";
 

@@ -50,8 +50,8 @@ public final class LeaderOnlyHandlers {
   }
 
   /**
-   * Wraps a call whose working memory grows with stored data, and runs it under a scan permit. The
-   * permit is not held while the body is sent.
+   * Wraps a handler whose working memory grows with stored data, and runs it under a {@link
+   * ScanLimiter} permit. The permit is not held while the body is sent.
    */
   HttpHandler scan(SessionHandler call) {
     return handler((session, request) -> ScanLimiter.call(() -> call.handle(session, request)));

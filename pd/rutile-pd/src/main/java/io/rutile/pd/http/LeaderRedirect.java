@@ -156,7 +156,10 @@ public final class LeaderRedirect implements AutoCloseable {
     }
   }
 
-  /** The duration of a request such as a profile, which extends the timeout. */
+  /**
+   * Returns the {@code seconds} parameter of a long-running request, such as a profile. It is added
+   * to the timeout.
+   */
   private static long seconds(HttpRequest request) {
     return Math.clamp(request.longQueryParameter("seconds", 0), 0, MAX_SECONDS);
   }

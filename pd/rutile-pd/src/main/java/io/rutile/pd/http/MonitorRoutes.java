@@ -22,7 +22,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 
-/** The monitor's findings and history as JSON, for the dashboard and for scripts. */
+/**
+ * Routes that serve the health monitor's findings and history as JSON, for the dashboard and for
+ * scripts.
+ */
 public final class MonitorRoutes {
   private static final String API = DashboardFiles.ROOT + "/api";
 

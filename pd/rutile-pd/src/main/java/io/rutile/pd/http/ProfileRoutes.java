@@ -22,8 +22,8 @@ import tools.jackson.databind.json.JsonMapper;
 /**
  * Profiles of this member, under the pprof paths of TiKV's PD. {@code profile}, {@code allocs} and
  * {@code mutex} return pprof data, or a flame graph to a browser. {@code heap} counts live objects,
- * and {@code goroutine} dumps threads. {@code zip} bundles those two and a CPU profile with the
- * settings and the version, for a bug report.
+ * and {@code goroutine} dumps threads. {@code zip} bundles the object counts, a thread dump and a
+ * CPU profile with the settings and the version, for a bug report.
  *
  * <p>Handlers block their virtual thread for the duration of a profile.
  */
@@ -38,7 +38,8 @@ public final class ProfileRoutes implements AutoCloseable {
   private final ProfilePages profiles;
 
   /**
-   * @param initial the startup settings, reported unless this member is the leader
+   * @param initial the startup settings, which the {@code zip} bundle contains when this member is
+   *     not the leader
    * @param member the name of this member
    */
   public ProfileRoutes(LeaderCycle cycle, PdConfig initial, String member) {

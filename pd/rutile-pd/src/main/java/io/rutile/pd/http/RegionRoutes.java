@@ -255,7 +255,7 @@ public final class RegionRoutes {
   /** The regions that overlap a keyspace. */
   private static HttpResponse keyspaceRegions(LeaderSession session, HttpRequest request) {
     int id = (int) request.longPathParameter("id");
-    session.keyspaces().load(id);
+    session.keyspaces().load(id); // Throws if the keyspace is unknown.
     int limit = limit(request, SCAN_LIMIT);
     Map<Long, RegionInfo> found = new LinkedHashMap<>();
     for (KeyRange range : KeyspaceBoundaries.rule(id).ranges()) {

@@ -50,7 +50,7 @@ public final class SchedulerRoutes {
             SETTINGS + "/{name}/delete/{store}", leaderOnly.handler(SchedulerRoutes::removeStore));
   }
 
-  /** A snapshot of a scheduler's status, taken on the loop's thread. */
+  /** A snapshot of a scheduler's status, taken on the cluster loop's thread. */
   private record State(String name, String status, String summary, long ageMillis) {}
 
   private static List<State> states(LeaderSession session) {
@@ -107,7 +107,7 @@ public final class SchedulerRoutes {
     }
     long store = body.containsKey("store_id") ? Body.number(body, "store_id") : 0;
     if (store != 0) {
-      session.cluster().store(store);
+      session.cluster().store(store); // Throws if the store is unknown.
     }
     schedulers.add(name, store, ranges);
     if (body.containsKey("limit")) {
@@ -240,14 +240,14 @@ public final class SchedulerRoutes {
 
   private static HttpResponse configure(LeaderSession session, HttpRequest request) {
     String name = request.pathParameter("name");
-    settingsOf(session, name);
+    settingsOf(session, name); // Throws if the scheduler is unknown.
     Map<String, Object> body = Body.object(request);
     if (!body.containsKey("store_id")) {
       session.cluster().schedulers().configure(name, body);
       return HttpResponse.json("Config is updated.");
     }
     long store = Body.number(body, "store_id");
-    session.cluster().store(store);
+    session.cluster().store(store); // Throws if the store is unknown.
     KeyRanges ranges = KeyRanges.of(rawKey(body, "start_key"), rawKey(body, "end_key"));
     if (body.containsKey("batch") && settingsOf(session, name).containsKey("batch")) {
       session.cluster().schedulers().configure(name, Map.of("batch", Body.number(body, "batch")));

@@ -13,13 +13,13 @@ import org.slf4j.LoggerFactory;
  * are reserved in advance, so that most calls need no write. The rest of a block is lost when the
  * leader changes.
  *
- * <p>The stored counter may come from an old copy of PD's data, and a duplicate ID makes stores
- * destroy a region. So a starting PD asks the stores for their highest IDs ({@link
- * #continueAfter}). Two more defenses cover stores that are down or do not support that request.
- * First, a new leader skips {@link #IDS_PER_DOWNTIME_MILLI} IDs for each millisecond since its data
- * last had a leader; for a restored copy, that is the copy's age. Second, when a store reports an
- * ID that this PD never allocated, the counter moves {@link #MARGIN} beyond that ID, which covers
- * bursts above the assumed rate.
+ * <p>The stored counter may be too low if PD's data was restored from an old copy, and a duplicate
+ * ID makes stores destroy a region. So a starting PD asks the stores for their highest IDs ({@link
+ * #continueAfter}). Two more safeguards cover stores that are down or do not support that request.
+ * First, a new leader skips {@link #IDS_PER_DOWNTIME_MILLI} IDs for each millisecond since a leader
+ * last updated the data; for a restored copy, that is the copy's age. Second, when a store reports
+ * an ID that this PD never allocated, the counter moves {@link #MARGIN} beyond that ID, which
+ * covers bursts above the assumed rate.
  *
  * <p>Thread-safe.
  */
@@ -46,7 +46,8 @@ public final class IdAllocator {
 
   private final AtomicLong lastAllocated = new AtomicLong();
 
-  // Written under the lock.
+  // The highest ID that earlier leaders reserved. This field and the next two are written under the
+  // lock.
   private volatile long inheritedEnd;
   private volatile long skippedEnd;
   private volatile long durableEnd;
@@ -59,7 +60,7 @@ public final class IdAllocator {
   /**
    * Skips past every ID that was ever reserved. Call on becoming leader.
    *
-   * @param downtimeMillis the time since the stored data last had a leader
+   * @param downtimeMillis the time since a leader last updated the stored data
    */
   public void rebase(long downtimeMillis) {
     lock.lock();

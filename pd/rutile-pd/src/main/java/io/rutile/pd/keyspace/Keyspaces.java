@@ -171,7 +171,11 @@ public final class Keyspaces {
     }
   }
 
-  /** Restores a keyspace, or a change of its state, that PD has lost. */
+  /**
+   * Restores a keyspace, or a change of its state, that PD has lost.
+   *
+   * @param copy the keyspace's record in a store's copy of PD's metadata
+   */
   public void restore(KeyspaceMeta copy) {
     lock.lock();
     try {

@@ -15,8 +15,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Mirrors the DR auto-sync state to the file {@code DR_STATE} in this member's data directory. If
- * only the DR data center survives, an operator can read there whether its data is complete,
- * without a running PD. Every member polls the replicated state once a second, on a virtual thread.
+ * only the DR data center survives, an administrator can tell from the file whether its data is
+ * complete, without a running PD. Every member polls the replicated state once a second, on a
+ * virtual thread.
  */
 public final class DrStateFile implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DrStateFile.class);

@@ -21,13 +21,13 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An unrelated cluster may list the same name and peer URL. So the member stops only if this
  * process created its cluster from scratch, and that cluster has no store and no other member.
- * Otherwise it logs a warning. Keys written by etcd clients do not show that the new cluster is
+ * Otherwise it logs a warning. Keys written by etcd clients are no evidence that the new cluster is
  * intended, since clients of the original cluster also write to it.
  *
  * <p>A marker file keeps the member from starting again. It is needed because the other members
- * stop connecting once the operator removes this member from their cluster, and a member with data
- * ignores {@code --join}. The file is named after the member ID, so it does not affect a member
- * whose files are restored into the same directory.
+ * stop connecting once an administrator removes this member from their cluster, and a member with
+ * data ignores {@code --join}. The file is named after the member ID, so it does not affect a
+ * member whose files are restored into the same directory.
  *
  * <p>Thread-safe.
  */
@@ -63,7 +63,10 @@ public final class DuplicateClusterGuard {
     }
   }
 
-  /** Handles a frame from another cluster that lists this member. Never blocks. */
+  /**
+   * Handles a peer message from another cluster whose member list includes this member. Never
+   * blocks.
+   */
   public void onListedByOtherCluster(RaftMetaStore store, long clusterId, String senderUrl) {
     if (warnings.record() > 0) {
       LOG.atWarn()

@@ -14,9 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A transport decorator that copies the member list into the identity file whenever it changes.
- * With that second copy, a {@link MemberRebuild} finds the other members even if the snapshot is
- * lost.
+ * A transport decorator that copies the member list into the identity file whenever the list
+ * changes. That lets a {@link MemberRebuild} find the other members even if the snapshot is lost.
  *
  * <p>Owned by: the store's thread.
  */
@@ -37,8 +36,8 @@ public final class KnownMembers implements PeerTransport {
   }
 
   /**
-   * Whether the member has participated in its Raft group. Its record has client URLs only if it
-   * has.
+   * Whether the member has participated in its Raft group. A member's record gets its client URLs
+   * only after it has joined the group.
    */
   static boolean hasParticipated(MemberIdentity identity) {
     return identity.getContactsList().stream()

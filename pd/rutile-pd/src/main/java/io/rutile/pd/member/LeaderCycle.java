@@ -33,8 +33,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Follows the leadership of the replicated store: starts a {@link LeaderSession} when this member
  * becomes leader, and closes it when the member steps down. The TSO starts first, and serves while
- * the session is still loading regions. The exception is the first leader after a full restart,
- * which first asks the stores whether its data is an old copy.
+ * the session is still loading regions. The exception is the first leader after all members
+ * restart: its data may have been restored from an old copy, so it catches up from the stores'
+ * copies of the metadata before it serves.
  *
  * <p>One thread starts and closes sessions, so that they never overlap. A second updates the TSO,
  * and a third does periodic work. {@link #session} and {@link #timestamps} are thread-safe.
@@ -45,7 +46,10 @@ public final class LeaderCycle implements AutoCloseable {
   /** The delay before retrying a failed session start. */
   private static final long RETRY_MILLIS = 50;
 
-  /** The number of consecutive attempts that count as {@linkplain #isLoading loading}. */
+  /**
+   * The number of consecutive attempts to start a session after which {@link #isLoading} stays
+   * false.
+   */
   private static final int MAX_LOAD_ATTEMPTS = 3;
 
   private static final long HOUSEKEEPING_NANOS = 1_000_000_000L;
@@ -75,15 +79,19 @@ public final class LeaderCycle implements AutoCloseable {
   /** This term's oracle, set even before it serves. */
   private @Nullable Timestamps termTimestamps;
 
-  /** Whether this process has not seen a leader yet, in which case its data may be an old copy. */
+  /**
+   * True until this process has seen another leader or has served as one. Until then, its data may
+   * be from an old copy.
+   */
   private boolean coldStart = true;
 
   /**
    * The sources of a leader's data, besides the replicated store.
    *
-   * @param initialImport imports the initial data, if any, into a store that has no cluster ID
-   * @param stores the client with which the first leader after a full restart queries the stores
-   *     before it serves
+   * @param initialImport imports the initial data, if any, into a replicated store that has no
+   *     cluster ID
+   * @param stores fetches the stores' copies of PD's metadata, which the first leader after a full
+   *     restart merges before it serves
    */
   public record DataSources(long memberId, Consumer<MetaKv> initialImport, StoreCopies stores) {}
 

@@ -84,8 +84,9 @@ public final class MemberFiles {
   }
 
   /**
-   * Whether a failed start is due to a file that is missing or fails its checksum. Intact but
-   * inconsistent files may be a bug or a mix of old and new, and are left to the operator.
+   * Whether a failed start is due to a file that is missing or fails its checksum. Files that are
+   * intact but inconsistent may come from a bug or from mixing old and new files, and are left to
+   * the administrator.
    */
   public static boolean areCorrupt(Path directory, CorruptionException failure) {
     try {

@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
  * Publishes this member's name and URLs to the replicated member list. It retries with each leader
  * until the record is current, on its own virtual thread.
  *
- * <p>The peer URL is published only once per start, so that it does not overwrite a change that the
- * operator makes before moving the member.
+ * <p>The peer URL is published only once per start, so that it does not overwrite a change that an
+ * administrator makes before moving the member.
  */
 public final class MemberPublisher implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MemberPublisher.class);
@@ -100,7 +100,8 @@ public final class MemberPublisher implements AutoCloseable {
 
   /**
    * Tries once to publish the record, if that is needed and possible. An initial member with an
-   * empty log waits, because the others treat its record as proof that its log has entries.
+   * empty Raft log does not publish yet, because the other members treat a published record as
+   * proof that the member's log has entries.
    */
   public CompletionStage<Void> publish() {
     Leadership leadership = store.leadership();

@@ -31,13 +31,14 @@ import org.slf4j.LoggerFactory;
  * Replaces a member whose files are corrupt with a new one that has the same name and URLs.
  *
  * <ol>
- *   <li>The other members remove this member. It does not vote on the removal, so the commit proves
- *       that the others have a majority and every entry, and makes its lost votes irrelevant. Until
- *       then its files are untouched. It first records the request in {@code pendingRemoval}, so
- *       that a start after a crash can distinguish this removal from a removal by an operator,
- *       which is final.
- *   <li>Its identity becomes {@link #RETIRED}, so that a start after a crash resumes here instead
- *       of creating a cluster. The old files move to {@code corrupt}, replacing any earlier ones.
+ *   <li>The member asks the others to remove it. It does not vote on the removal, so the commit
+ *       proves that the others have a majority and every entry, and makes its lost votes
+ *       irrelevant. Until then its files are untouched. It persists the request first ({@code
+ *       pendingRemoval}), so that after a crash it can distinguish this removal from a removal by
+ *       an administrator, which is final.
+ *   <li>Its member ID becomes {@link #RETIRED}, so that after a crash it resumes here instead of
+ *       creating a cluster. The old files move to the {@code corrupt} directory, replacing any
+ *       earlier ones.
  *   <li>It joins under a new ID, as a learner that is promoted once it has caught up.
  * </ol>
  *

@@ -9,8 +9,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Skips the timestamps and IDs that lost members may have reserved. Neither may be allocated twice,
- * so both resume well above the values that the surviving member has.
+ * Skips the timestamps and IDs that lost PD members may have reserved, when {@code
+ * force-new-cluster} restarts the cluster from one survivor. No timestamp or ID may be allocated
+ * twice, so both resume well above the values that the surviving member has.
  */
 public final class LostReservations implements ForceNewCluster.Reservations {
   /** How far the TSO jumps beyond both the clock and the last known window. */

@@ -7,11 +7,12 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The recorder's last observation. It is persisted, so that the next PD leader notices what changed
- * while there was no leader, and reports nothing twice.
+ * The store start times and GC progress that the health monitor last observed. They are persisted,
+ * so that the next PD leader notices what changed while there was no leader, and reports nothing
+ * twice.
  *
  * @param storeStarts the start time of each store by ID, in Unix seconds
- * @param garbageSinceMillis the time of the first transactional write since the safe point last
+ * @param garbageSinceMillis the time of the first transactional write since the GC safe point last
  *     advanced, or 0 if there was none
  */
 record Baseline(Map<Long, Long> storeStarts, long safePointMillis, long garbageSinceMillis) {
@@ -23,7 +24,9 @@ record Baseline(Map<Long, Long> storeStarts, long safePointMillis, long garbageS
   }
 
   /**
-   * @param written whether a transaction has written since the last round
+   * Returns the baseline after a new observation.
+   *
+   * @param written whether a transaction has written since the previous observation
    */
   Baseline next(List<StoreInfo> stores, long newSafePointMillis, boolean written, long nowMillis) {
     long since = newSafePointMillis == safePointMillis ? garbageSinceMillis : 0;

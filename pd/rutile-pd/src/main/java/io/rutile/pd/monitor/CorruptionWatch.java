@@ -15,8 +15,8 @@ final class CorruptionWatch {
   private static final long RETENTION_TICKS = Duration.ofDays(1).dividedBy(Probe.TICK);
 
   /**
-   * How long corruption may last before the repair counts as stuck. A repair removes its next
-   * replica sooner, unless PD rejects the removal.
+   * How long corruption may last without progress before the repair counts as stuck. A working
+   * repair removes the next corrupt replica well within this time, unless PD rejects the removal.
    */
   private static final long STUCK_TICKS = Duration.ofMinutes(5).dividedBy(Probe.TICK);
 
@@ -35,8 +35,10 @@ final class CorruptionWatch {
   private long healthyTicks = RETENTION_TICKS;
 
   /**
+   * Records one health check.
+   *
    * @param replicas the number of replicas that the store's last heartbeat listed as corrupt
-   * @param reported the causes of corruption in the store's vitals
+   * @param reported the causes of corruption that the store's status port reports
    */
   void tick(int replicas, List<String> reported) {
     boolean corrupt = replicas > 0 || !reported.isEmpty();

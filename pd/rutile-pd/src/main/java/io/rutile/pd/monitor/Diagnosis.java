@@ -10,9 +10,10 @@ import java.util.Map;
  * The result of one health check. The JSON of this record is a public API.
  *
  * @param status {@code critical}, {@code warning}, {@code unknown} or {@code ok}
- * @param findings the findings, most severe first
+ * @param findings the problems found, most severe first
  * @param stores the condition of each store by ID
- * @param scrubs the scrub status of each store that reports one, by ID
+ * @param scrubs the status of each store's scrub (background checksum verification), by ID, for the
+ *     stores that report one
  */
 public record Diagnosis(
     long millis,

@@ -7,6 +7,9 @@ import java.util.concurrent.CompletableFuture;
 public interface Fetcher {
   record Reply(int status, byte[] body) {}
 
-  /** Completes within a few seconds, exceptionally if the server does not answer. */
+  /**
+   * Sends a GET request. The future completes within a few seconds, exceptionally if the server
+   * does not respond.
+   */
   CompletableFuture<Reply> get(String url);
 }

@@ -5,7 +5,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A problem and the advice for it. The JSON of this record is a public API.
+ * A problem that the health check found, and the advice for it. The JSON of this record is a public
+ * API.
  *
  * @param subject the store ID, member or task that distinguishes findings of one kind; may be empty
  * @param advice what to do, with commands and settings in backticks; contains no user-supplied text

@@ -22,22 +22,30 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Produces a {@link Diagnosis} every {@link Probe#TICK}, during one leader term. It never blocks on
- * a server or a disk, and its cost does not depend on how many dashboards are open.
+ * Checks the cluster's health during one leader term, producing a {@link Diagnosis} every {@link
+ * Probe#TICK}. It never blocks on a server or a disk, and its cost does not depend on how many
+ * dashboards are open.
  *
  * <p>Owned by: its thread. Any thread may read the results.
  */
 final class HealthCheck {
-  /** The region map and the GC state are large, so they are read only this often. */
+  /**
+   * The minimum number of ticks between periodic scans of the region map and the GC state, which
+   * are large.
+   */
   private static final int SURVEY_TICKS = 4;
 
   /**
-   * While the map is healthy, the survey interval is at least one tick per this many regions. A
-   * change in the outages still triggers a survey immediately.
+   * While all regions are healthy, the interval between region scans is at least one tick per this
+   * many regions. A change in the lost stores or leaderless regions still triggers a scan
+   * immediately.
    */
   private static final int REGIONS_PER_TICK = 25_000;
 
-  /** The lag to expect with TiKV's default flush interval, for stores that report no vitals. */
+  /**
+   * The log backup lag to expect with TiKV's default flush interval. It applies if no store reports
+   * its own limit.
+   */
   private static final long LOG_LAG_LIMIT_MILLIS = 385_000;
 
   private final LeaderSession session;
@@ -47,7 +55,10 @@ final class HealthCheck {
   private final LongSupplier garbageSinceMillis;
   private final MemberWatch members;
 
-  /** Addresses with recent corruption. A rebuilt store has a new ID, but the same disk. */
+  /**
+   * The addresses of stores with recent corruption. They are tracked by address because a rebuilt
+   * store has a new ID, but the same disk.
+   */
   private final Set<String> suspectAddresses = new HashSet<>();
 
   private Map<Long, StoreWatch> stores = Map.of();
@@ -58,7 +69,8 @@ final class HealthCheck {
   private volatile Diagnosis diagnosis;
 
   /**
-   * @param garbageSinceMillis supplies the argument of the same name for {@link GcStatus#finding}
+   * @param garbageSinceMillis supplies the time of the first transactional write since the GC safe
+   *     point last advanced, or 0 if there was none
    */
   HealthCheck(
       LeaderSession session,

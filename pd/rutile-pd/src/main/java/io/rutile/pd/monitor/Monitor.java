@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a {@link HealthCheck} and a {@link Recorder}, each on a virtual thread, while this member
- * leads. Any thread may ask for their results.
+ * The dashboard's cluster monitor. While this member is the PD leader, it runs a {@link
+ * HealthCheck} and a {@link Recorder} of load and events, each on a virtual thread. Any thread may
+ * read their results.
  */
 public final class Monitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Monitor.class);
@@ -133,7 +134,7 @@ public final class Monitor implements AutoCloseable {
     try {
       task.run();
     } catch (RutileException | CancellationException e) {
-      // Expected when leadership ends during a round.
+      // Expected when this member loses leadership while the task is running.
       LOG.atInfo().addKeyValue("error", e.getMessage()).log("failed to record dashboard history");
     } catch (RuntimeException e) {
       LOG.error("unexpected error while monitoring the cluster", e);

@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Tracks when each finding opened, and reports its start and end as events. Owned by: the health
- * check's thread.
+ * Tracks when each {@link Finding} first appeared, and reports its start and end as timeline
+ * events. Owned by: the health check's thread.
  */
 final class OpenFindings {
   private final Consumer<Event> events;

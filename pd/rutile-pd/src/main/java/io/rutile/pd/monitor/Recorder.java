@@ -21,8 +21,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Records the charts and the timeline during one leader term. It blocks on stores and on PD's disk,
- * so it does not share the health check's thread.
+ * Records the dashboard's load history and event timeline during one leader term. It blocks on
+ * stores and on PD's disk, so it does not share the health check's thread.
  *
  * <p>Owned by: its thread. Any thread may read the results.
  */

@@ -21,18 +21,18 @@ import java.util.stream.Collectors;
 /**
  * Finds unavailable and under-replicated regions in one pass over the region map.
  *
- * <p>A region that has lost its majority sends no heartbeat to say so: the map keeps showing its
- * last, healthy state. So availability is derived from the stores that hold its voters. Pending
- * peers are ignored, because they are normal under load.
+ * <p>A region that has lost its majority sends no more heartbeats, so the region map keeps showing
+ * its last, healthy state. Availability is therefore derived from the health of the stores that
+ * hold its voters. Pending peers are ignored, because they are normal under load.
  *
  * <p>Immutable once constructed.
  */
 final class RegionSurvey {
   /**
-   * The outages that the probes have found.
+   * The outages found by probing the stores' status ports.
    *
    * @param lostStores stores whose replicas cannot acknowledge writes
-   * @param leaderless for each store, the regions whose replica on it knows no leader
+   * @param leaderless for each store, the regions whose replica on that store knows of no leader
    */
   record Outages(Set<Long> lostStores, Map<Long, Set<Long>> leaderless) {}
 

@@ -13,8 +13,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Turns operators and Raft elections into events. They are aggregated per round, because a large
- * cluster has thousands. Owned by: the recorder's thread.
+ * Turns operators and Raft elections into timeline events. Those of one call are aggregated,
+ * because a large cluster has thousands. Owned by: the recorder's thread.
  */
 final class SchedulingEvents {
   private RegionImage previous = RegionImage.EMPTY;

@@ -13,8 +13,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Builds findings for removals, repairs and other long operations on stores, with the remaining
- * time or the reason for a stall.
+ * Builds the health check's findings for store removals, repairs and other long operations, with
+ * the remaining time or the reason why an operation makes no progress.
  */
 final class SchedulingFindings {
   private SchedulingFindings() {}

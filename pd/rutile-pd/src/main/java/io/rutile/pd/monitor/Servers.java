@@ -6,7 +6,8 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * How the monitor reaches the other servers. It uses only the addresses that they registered.
+ * The HTTP client and addresses with which the monitor reaches stores and other PD members. It uses
+ * only the addresses that those servers registered.
  *
  * @param scheme the URL scheme of the stores' status ports, which use TLS if PD does
  * @param self the name of this member

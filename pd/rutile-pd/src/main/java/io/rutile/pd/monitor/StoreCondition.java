@@ -2,7 +2,10 @@ package io.rutile.pd.monitor;
 
 import java.util.Locale;
 
-/** A store's current health. PD's own store states take 20 seconds or more to change. */
+/**
+ * A store's current health, as the monitor sees it. It reacts faster than PD's own store states,
+ * which take 20 seconds or more to change.
+ */
 public enum StoreCondition {
   UP,
   /** The store has not reported to this PD leader yet. */

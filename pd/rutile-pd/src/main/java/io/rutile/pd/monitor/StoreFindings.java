@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Builds the findings about one store. */
+/** Builds the health check's {@link Finding}s about one store. */
 final class StoreFindings {
   /**
    * The clock skew at which a store is reported. It exceeds any delay that retries add to a

@@ -9,13 +9,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assesses one store from probes of its status port and from its heartbeats.
+ * Assesses one store's health from probes of its status port and from its heartbeats.
  *
  * <p>Heartbeats are ten seconds apart, so only the probe can detect a failure quickly. But a
  * firewall or a wrong address also makes the probe fail. If a heartbeat arrives while the probe
- * gets no response, only heartbeats are used until the store answers a probe again. Any HTTP reply
- * counts as an answer, since TiKV and earlier releases serve no vitals. If a store does not report
- * the state of its disks, its slow score is used.
+ * gets no response, only heartbeats are used until the store responds to a probe again. Any HTTP
+ * response counts, since TiKV and earlier releases do not serve the {@link Vitals} page that the
+ * probe requests. If a store does not report the state of its disks, its slow score is used.
  *
  * <p>Owned by: the health check's thread.
  */
@@ -89,9 +89,11 @@ final class StoreWatch {
   }
 
   /**
-   * @param anyProbeAnswered whether any store has answered a probe. If so, a store that has never
-   *     answered is more likely to have failed together with the previous PD leader than to be
-   *     behind a firewall.
+   * Returns the store's current condition.
+   *
+   * @param anyProbeAnswered whether any store has responded to a probe. If so, a store that has
+   *     never responded is more likely to have failed together with the previous PD leader than to
+   *     be behind a firewall.
    */
   StoreCondition condition(boolean anyProbeAnswered) {
     long limit = anyProbeAnswered && !probeUnreliable ? Probe.SILENT_TICKS : DISCONNECT_TICKS;
@@ -147,7 +149,7 @@ final class StoreWatch {
     return probe != null && probeUnreliable && probeSilentTicks() >= DISCONNECT_TICKS;
   }
 
-  /** Whether the store has long been answering probes without sending a heartbeat. */
+  /** Whether the store has long been responding to probes without sending a heartbeat. */
   boolean lacksHeartbeats() {
     return ticks - Math.max(heartbeatTick, servingSinceTick) > DISCONNECT_TICKS;
   }

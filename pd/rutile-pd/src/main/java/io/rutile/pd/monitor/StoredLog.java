@@ -9,9 +9,10 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The newest records of one kind, in PD's replicated store, so that they survive restarts and
- * leader changes and any member can read them. The keys are a ring of {@code capacity} slots, and a
- * counter says which is next. Stateless; only the leader's recorder appends.
+ * A bounded log of records of one type, kept in PD's replicated store so that it survives restarts
+ * and leader changes and any member can read it. The keys form a ring of {@code capacity} slots,
+ * and a counter selects the next slot to overwrite. Stateless; only the leader's {@link Recorder}
+ * appends.
  */
 record StoredLog<T>(String name, Class<T> type, int capacity) {
   static final String ROOT = "/rutile/dashboard/";

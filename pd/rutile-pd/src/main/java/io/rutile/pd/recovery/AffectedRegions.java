@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the data that may be incomplete after a recovery, for the operator to check: table IDs,
- * meta regions, and regions that were recreated empty. Guarded by its owner.
+ * Collects the data that may be incomplete after an unsafe recovery, for the administrator to
+ * check: table IDs, meta regions, and regions that were recreated empty. Guarded by its owner.
  */
 final class AffectedRegions {
   private static final int TABLE_KEY_LENGTH = 1 + Long.BYTES;
@@ -34,7 +34,10 @@ final class AffectedRegions {
   private final RangeSet<Long> tables = TreeRangeSet.create();
   private final Set<Long> created = new TreeSet<>();
 
-  /** Spans the regions that were added since the last gap was recorded. */
+  /**
+   * A range that spans the regions added since {@link #recordGap} last reported possible data loss;
+   * null if there are none.
+   */
   private @Nullable KeyRange unrecorded;
 
   void add(Region region) {

@@ -14,13 +14,16 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Selects the source of each lost key: its newest copy that is not corrupt, or else its newest
- * corrupt copy. A region created on unreadable data could never be replicated.
+ * Selects the surviving copy from which unsafe recovery restores each lost key: the newest copy
+ * that is not corrupt, or else the newest corrupt copy. Corrupt copies are avoided because a region
+ * created on unreadable data could never be replicated.
  *
- * <p>A corrupt file quarantines far more than its bad block, and an older copy lacks writes. So an
- * older copy is preferred to a quarantined one only after the store has failed to read the
- * quarantined copy. The chosen copy is verified by reading if it or a competing copy is
- * quarantined, or if its store has had few ranges to verify so far.
+ * <p>A store quarantines the whole key range of a corrupt file, which is far more than the bad
+ * block, while an older copy is certain to lack writes. So an older copy is preferred to a
+ * quarantined copy only after the store has failed to read the quarantined copy.
+ *
+ * <p>If another store also has a copy, the chosen store verifies its copy by reading it in two
+ * cases: either copy is quarantined, or the store has verified only a few ranges so far.
  *
  * <p>Guarded by the lock of {@link UnsafeRecovery}.
  */
@@ -58,7 +61,10 @@ final class CopySelector {
     });
   }
 
-  /** Selects a source for every key in the gaps, and returns the sources in key order. */
+  /**
+   * Selects a source for every key in {@code gaps}, the ranges that no working region serves.
+   * Returns the sources in key order.
+   */
   List<RangeSource> choose(List<KeyRange> gaps, List<Copy> copies) {
     List<Copy> ranked =
         copies.stream()

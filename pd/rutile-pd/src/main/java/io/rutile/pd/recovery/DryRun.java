@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The intersection of the reports from all rounds of a dry run. Scheduling and splits continue
- * during a dry run, and stores report at different times, so each round misses the leaders of a few
- * healthy regions. A round that has all of them might never occur. Guarded by the lock of {@link
- * UnsafeRecovery}.
+ * The state of a dry run of unsafe recovery: the intersection of what the stores reported in all
+ * its rounds. Scheduling and splits continue during a dry run, and stores report at different
+ * times, so each round of reports misses the leaders of a few healthy regions. A round that
+ * includes every leader might never occur. Guarded by the lock of {@link UnsafeRecovery}.
  */
 final class DryRun {
   private final long firstNanos;
@@ -33,7 +33,7 @@ final class DryRun {
     return !recoverable.isEmpty() && nowNanos - firstNanos < RangeRecovery.GRACE_NANOS;
   }
 
-  /** The ranges that were unserved in every round. */
+  /** The key ranges that no working region served in any round. */
   List<KeyRange> gaps() {
     return gaps;
   }

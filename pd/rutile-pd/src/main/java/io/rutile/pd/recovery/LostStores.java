@@ -6,7 +6,7 @@ import io.rutile.pd.core.StoreInfo;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Determines which stores a recovery treats as failed. Stateless. */
+/** Determines which stores an unsafe recovery treats as failed. Stateless. */
 final class LostStores {
   /** The time that a running store is given to find a new PD leader. */
   private static final long RECONNECT_NANOS = 60_000_000_000L;

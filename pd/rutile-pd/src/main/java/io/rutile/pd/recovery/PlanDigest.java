@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Describes recovery plans for the operator. Stateless. */
+/** Describes unsafe recovery plans for the administrator. Stateless. */
 final class PlanDigest {
   private PlanDigest() {}
 

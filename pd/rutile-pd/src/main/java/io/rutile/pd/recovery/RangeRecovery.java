@@ -18,18 +18,19 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides the steps of one recovery by key range. See {@code specs/RangeRecovery.tla}.
+ * Plans the steps of one unsafe recovery with Rutile's own protocol, which recovers by key range
+ * instead of by region. See {@code specs/RangeRecovery.tla}.
  *
- * <p>Every peer in a range that no working region serves is stopped. Its store applies the rest of
- * its log and keeps its data as a remnant. Once a range has no peers left, each of its keys gets a
- * new region on the store with the {@linkplain CopySelector best} remnant. No step deletes data,
- * and each step depends only on the latest reports, so an interrupted recovery can simply be run
- * again.
+ * <p>A gap is a key range that no working region serves. Every peer in a gap is stopped: its store
+ * applies the rest of its log, removes the peer and keeps its data, which is then called a remnant.
+ * Once a gap has no peers left, each of its keys gets a new region on the store with the
+ * {@linkplain CopySelector best} remnant. No step deletes data, and each step depends only on the
+ * latest reports, so an interrupted recovery can simply be run again.
  *
- * <p>A region that has a quorum gets time to elect a leader, finish a merge or bring a lagging
- * member up to date. Replacing the region after that time is also safe, since the most up-to-date
- * log in a quorum has every acknowledged write. If a region has a quorum without its lagging
- * member, only that member is removed.
+ * <p>A region that has a quorum gets a grace period to elect a leader, finish a merge or bring a
+ * lagging member up to date. Replacing the region after that time is also safe, since the most
+ * up-to-date log in a quorum has every acknowledged write. If a region has a quorum without its
+ * lagging member, only that member is removed.
  *
  * <p>Guarded by the lock of {@link UnsafeRecovery}.
  */
@@ -46,7 +47,7 @@ final class RangeRecovery {
    */
   static final long VERSION_MARGIN = 1000;
 
-  /** The next step of the stores. A store without a plan only reports again. */
+  /** The next step for the stores to execute. A store without a plan only reports again. */
   record Step(RecoveryStage stage, Map<Long, RecoveryPlan> plans) {}
 
   private static final Step WAIT = new Step(RecoveryStage.WAIT_FOR_REGIONS, Map.of());
@@ -115,7 +116,10 @@ final class RangeRecovery {
     return new RangeSurvey(reports);
   }
 
-  /** Plans the reads that stores must do before copies can be chosen; empty if there are none. */
+  /**
+   * Plans the verification reads that stores must do before the sources of the lost ranges can be
+   * chosen; empty if none are needed.
+   */
   Map<Long, RecoveryPlan> checks(List<KeyRange> gaps, Map<Long, StoreReport> reports) {
     Map<Long, RecoveryPlan.Builder> plans = new TreeMap<>();
     selector
@@ -199,7 +203,10 @@ final class RangeRecovery {
     return Collections.min(stores, Comparator.comparing(store -> selector.penalty(store, range)));
   }
 
-  /** A version that displaces every older region in PD's map, on the stores and in clients. */
+  /**
+   * Returns an epoch version that supersedes every older region in PD's region map, on the stores
+   * and in clients' caches.
+   */
   static long newVersion(RecoveryCluster cluster, Map<Long, StoreReport> reports) {
     List<Region> known = new ArrayList<>();
     cluster.image().regions().tree().forEach(Bytes.EMPTY, region -> known.add(region.meta()));

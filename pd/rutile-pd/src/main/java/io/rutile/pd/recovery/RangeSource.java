@@ -17,12 +17,18 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The source from which a lost key range is restored.
+ * The source from which unsafe recovery restores a lost key range.
  *
- * @param copy the best surviving copy, which may be wider; null if the range is recreated empty
+ * @param copy the best surviving copy of the data, which may cover a wider range; null if the range
+ *     is recreated empty
  */
 record RangeSource(KeyRange range, @Nullable Copy copy) {
-  /** A copy of a region's data on one store. */
+  /**
+   * A copy of a region's data on one store.
+   *
+   * @param remnant the region metadata and log position of the data that a stopped peer has left,
+   *     or that a running peer would leave
+   */
   record Copy(long storeId, Remnant remnant) {
     /**
      * Orders copies from oldest to newest. Every split or merge raises the epoch version, and
@@ -50,7 +56,10 @@ record RangeSource(KeyRange range, @Nullable Copy copy) {
     return copies;
   }
 
-  /** Assigns each key in the gaps to its newest copy. The result is in key order. */
+  /**
+   * Assigns each key in {@code gaps}, the ranges to restore, to its newest copy. The result is in
+   * key order.
+   */
   static List<RangeSource> choose(List<KeyRange> gaps, List<Copy> copies) {
     KeyRanges remaining = new KeyRanges(gaps);
     List<RangeSource> sources = new ArrayList<>();

@@ -16,10 +16,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Finds the key ranges that no working region serves, and the peers in them, from the reports of
- * all live stores. A region works if its leader reports that it serves, and a quorum of its voters
- * has reported and is caught up. Why another region does not work is irrelevant. Immutable once
- * built.
+ * Finds the gaps (key ranges that no working region serves) and the peers in them, from the unsafe
+ * recovery reports of all live stores. A region is working if its leader reports that it is
+ * serving, and a quorum of its voters has reported and is caught up. All other regions are treated
+ * alike, whatever the cause. Immutable once built.
  */
 final class RangeSurvey {
   private final Map<Long, List<ReportedPeer>> peers = new TreeMap<>();
@@ -29,7 +29,7 @@ final class RangeSurvey {
   private final Map<Long, List<Long>> peersToStop = new TreeMap<>();
   private final Set<Long> recoverable = new TreeSet<>();
 
-  /** The regions of peers in the gaps whose data has not become a remnant yet. */
+  /** The regions of the peers in the gaps that have not finished stopping. */
   private final List<Region> occupants = new ArrayList<>();
 
   RangeSurvey(Map<Long, StoreReport> reports) {

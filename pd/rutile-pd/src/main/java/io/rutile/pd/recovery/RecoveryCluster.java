@@ -20,7 +20,7 @@ public interface RecoveryCluster {
   /** Halts or resumes all schedulers, checkers and operators. */
   void haltScheduling(boolean halted);
 
-  /** Drops the region map, because recovered regions may report epochs that look stale. */
+  /** Drops PD's region map, because recovered regions may report epochs that look stale. */
   void dropRegions();
 
   /** Records that a range may have lost committed writes; see {@link RecoveryGaps}. */

@@ -13,8 +13,9 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Records, for backups and watches, that a range may have lost committed writes. The lost stores
- * can no longer commit, so the gap ends when it is recorded. Blocks. Stateless.
+ * Records that a key range may have lost committed writes in an unsafe recovery, as a {@link
+ * GapRecord} that backups and watches read. The lost stores can no longer commit, so the affected
+ * period ends at the time of recording. Blocks. Stateless.
  *
  * @param timestamps allocates a timestamp on each call
  */
@@ -39,8 +40,8 @@ public record RecoveryGaps(MetaKv meta, LongSupplier timestamps) {
   }
 
   /**
-   * The task's global checkpoint, which paused tasks also have. If it is missing or corrupt,
-   * returns the task's start ts.
+   * Returns a log backup task's global checkpoint, which paused tasks also have. If it is missing
+   * or corrupt, returns the task's start ts.
    */
   private long checkpoint(KeyValue task) {
     byte[] stored =

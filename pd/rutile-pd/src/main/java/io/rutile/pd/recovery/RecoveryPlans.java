@@ -143,8 +143,9 @@ final class RecoveryPlans {
   }
 
   /**
-   * Creates regions for the ranges that no region covers: on a remnant if there is one, and
-   * otherwise empty, on the store of a neighbor.
+   * Creates regions for the ranges that no region covers. A region is created on the data that a
+   * removed peer left (a remnant) if there is any, and otherwise empty, on the store of a
+   * neighboring region.
    *
    * @param version the epoch version of regions created on remnants
    * @param ids allocates IDs; may block

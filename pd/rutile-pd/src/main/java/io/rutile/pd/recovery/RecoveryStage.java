@@ -2,8 +2,9 @@ package io.rutile.pd.recovery;
 
 /**
  * The stages of an unsafe recovery. After the first reports, it uses either the four stages of
- * {@link RangeRecovery} or, in a mixed cluster, TiKV's stages, which are listed after them. A stage
- * without work is skipped, and new reports may lead back to an earlier one.
+ * {@link RangeRecovery} or, if any store does not support that protocol, TiKV's force-leader
+ * stages, which are listed after them. A stage without work is skipped, and new reports may lead
+ * back to an earlier stage.
  */
 public enum RecoveryStage {
   /** No recovery has been requested in this leader term. */
@@ -12,7 +13,7 @@ public enum RecoveryStage {
   COLLECT_REPORT("collect report"),
   /** Waits for regions that are changing or may still recover on their own. */
   WAIT_FOR_REGIONS("wait for regions"),
-  /** Stores verify the copies that lost ranges would be restored from. */
+  /** Stores verify the surviving data that lost ranges would be restored from. */
   CHECK_COPIES("check copies"),
   /** The peers in lost ranges stop, keeping their data. */
   STOP_PEERS("stop peers"),
@@ -22,7 +23,10 @@ public enum RecoveryStage {
    * TiFlash learners with the newest log of a lost region are removed, because they cannot lead.
    */
   TOMBSTONE_TIFLASH_LEARNER("tombstone TiFlash learner"),
-  /** Targets of committed merges go first, before any other force leader appends to its log. */
+  /**
+   * The targets of committed merges become force leaders first, before any other force leader
+   * appends to its log.
+   */
   FORCE_LEADER_FOR_COMMIT_MERGE("force leader for commit merge"),
   /** The best surviving peer of each lost region leads without a majority. */
   FORCE_LEADER("force leader"),

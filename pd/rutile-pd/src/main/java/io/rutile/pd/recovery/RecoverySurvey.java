@@ -18,8 +18,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The region map according to the reports of all live stores. It has the newest epoch of each
- * region, and newer regions displace older ones that they overlap. Immutable once built.
+ * The cluster's regions according to the unsafe recovery reports of all live stores, for TiKV's
+ * force-leader protocol. It has the newest epoch of each region, and newer regions displace the
+ * older regions that they overlap. Immutable once built.
  */
 final class RecoverySurvey {
   private final Map<Long, StoreReport> reports;

@@ -17,12 +17,12 @@ import java.util.concurrent.TimeUnit;
  * Decides which remnants (the data of removed peers) a store may delete. Every key of the remnant
  * must belong to a region that is at least as new and has a live majority on other stores. A voter
  * counts toward that majority if it is caught up and its store has sent a heartbeat since the
- * remnant was created, and at least one such voter must be intact. The region map alone is not
- * enough, since it still lists the peers of lost stores.
+ * remnant was created, and at least one such voter must not be corrupt. PD's region map alone is
+ * not enough, since it still lists the peers of lost stores.
  *
- * <p>The map also still lists a region whose peers a recovery has stopped. Those peers' stores are
- * alive, so each would count the others as a live majority. Therefore a store that the map lists as
- * a caught-up voter keeps its data.
+ * <p>The region map also still lists a region whose peers an unsafe recovery has stopped. Those
+ * peers' stores are alive, so each would count the others as a live majority. Therefore a store
+ * keeps its data while the region map lists it as a caught-up voter.
  */
 final class RemnantRelease {
   private final ClusterImage image;
@@ -65,9 +65,9 @@ final class RemnantRelease {
 
   /**
    * Whether a recovered region still has only one voter. Only its first snapshot proves that all
-   * its data can be read, so the remnant is kept until then. A quarantined remnant is exempt,
-   * because it may be blocking that snapshot; in that case {@link CopySelector} has verified the
-   * data instead.
+   * its data can be read, so the remnant is kept until then. A remnant that is quarantined for
+   * corruption is exempt, because it may be blocking that snapshot; in that case {@link
+   * CopySelector} has verified the data instead.
    */
   private boolean awaitsSecondReplica(RegionInfo region, Region remnant) {
     return region.epoch().getVersion()

@@ -8,9 +8,9 @@ import io.rutile.proto.pdpb.PeerReport;
 import io.rutile.proto.raftserverpb.Remnant;
 
 /**
- * One peer as its store reported it.
+ * One peer as its store reported it during unsafe recovery.
  *
- * @param storeId the store that reported
+ * @param storeId the store that sent the report
  */
 record ReportedPeer(long storeId, PeerReport report) {
   Region region() {
@@ -38,7 +38,7 @@ record ReportedPeer(long storeId, PeerReport report) {
     return report.getAppliedIndex() < commit();
   }
 
-  /** The remnant that the peer would leave if it stopped now. */
+  /** Describes the data that the peer would leave on its store if it stopped now. */
   Remnant asRemnant() {
     return Remnant.newBuilder()
         .setRegion(region())

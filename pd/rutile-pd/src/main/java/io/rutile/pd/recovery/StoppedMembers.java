@@ -6,8 +6,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Removes the peers that a recovery has stopped from regions that kept working. The checkers would
- * not remove them, since their stores are up. Guarded by the lock of {@link UnsafeRecovery}.
+ * Removes the peers that an unsafe recovery has stopped from the regions that kept working without
+ * them. The checkers would not remove them, since their stores are up. Guarded by the lock of
+ * {@link UnsafeRecovery}.
  */
 final class StoppedMembers {
   private final RecoveryCluster cluster;

@@ -97,12 +97,12 @@ public final class UnsafeRecovery {
   private final List<RecoveryOutput> outputs = new ArrayList<>();
   private AffectedRegions affected = new AffectedRegions();
 
-  /** Null before the first reports, and in a mixed cluster. */
+  /** Null until the first reports arrive, or if any store does not support range recovery. */
   private @Nullable RangeRecovery rangeRecovery;
 
   /**
-   * The corrupt copies that the operator was warned about by the last dry run, or by a failed run
-   * since.
+   * Corrupt replicas that the administrator has been warned about, by the last dry run or by a
+   * later failed run.
    */
   private final Set<String> warnedCopies = new HashSet<>();
 
@@ -118,8 +118,8 @@ public final class UnsafeRecovery {
   }
 
   /**
-   * Whether splits are rejected. They are during a recovery, but not during a dry run, which may
-   * wait a long time for an unresponsive store.
+   * Whether splits are rejected. They are rejected during a recovery, but not during a dry run,
+   * which may wait a long time for an unresponsive store.
    */
   public boolean rejectsSplits() {
     lock.lock();
@@ -234,8 +234,8 @@ public final class UnsafeRecovery {
       if (!stage.isRunning()) {
         return null;
       }
-      // Record the gap before any store can act on the plan. If this fails, the next heartbeat
-      // tries again.
+      // Record the range that may lose writes before any store can act on the plan. If this fails,
+      // the next heartbeat tries again.
       affected.recordGap(cluster);
       return planFor(storeId);
     } finally {
@@ -244,8 +244,8 @@ public final class UnsafeRecovery {
   }
 
   /**
-   * Returns the remnants in a heartbeat that the store may delete. None are released while a
-   * recovery may need them.
+   * Returns which of the reported remnants (data of removed peers) the store may delete. None are
+   * released while a recovery may need them.
    */
   public ReleasedRemnants release(StoreHeartbeatRequest heartbeat) {
     return heartbeat.getRemnantsCount() == 0 || isRunning()
@@ -271,8 +271,8 @@ public final class UnsafeRecovery {
   }
 
   /**
-   * Deduplicates region metadata. Replicas mostly agree with each other and with the map, and
-   * separate copies would take twice the map's heap.
+   * Deduplicates region metadata. Most replicas report the metadata that PD's region map already
+   * has, and keeping it all would take twice as much heap as that map.
    */
   StoreReport withSharedRegions(StoreReport report) {
     RegionImage map = cluster.image().regions();
@@ -349,7 +349,7 @@ public final class UnsafeRecovery {
     }
   }
 
-  /** Enters the check stage if any copy must be verified, and returns whether it did. */
+  /** Enters the check stage if any store must verify its data first, and returns whether it did. */
   private boolean enterChecks(RangeRecovery recovery, List<KeyRange> gaps) {
     Map<Long, RecoveryPlan> checks = recovery.checks(gaps, reports);
     if (!checks.isEmpty()) {
@@ -443,7 +443,8 @@ public final class UnsafeRecovery {
       return RecoveryPlans.emptyRegions(
           survey, affected, RangeRecovery.newVersion(cluster, reports), cluster::newId);
     } catch (RecoveryException e) {
-      // All other regions are recovered by now, and the map would reject their older epochs.
+      // All other regions are recovered by now, and PD's region map would reject their epochs as
+      // stale.
       cluster.dropRegions();
       haltedForLastCopy = survey.hasUncoveredCopy();
       throw e;

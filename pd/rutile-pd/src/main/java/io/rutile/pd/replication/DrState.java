@@ -10,7 +10,7 @@ import java.util.Map;
 
 /**
  * The DR auto-sync state. Immutable. It is stored in the JSON format of TiKV's PD, because
- * operators read it in the file {@code DR_STATE}.
+ * administrators read it in the file {@code DR_STATE}.
  *
  * @param stateId an ID allocated for each transition; 0 before the first
  * @param availableStores the stores that continue without the other data center

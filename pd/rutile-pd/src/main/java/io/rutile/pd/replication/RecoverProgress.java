@@ -9,11 +9,12 @@ import io.rutile.proto.replicationmodepb.RegionReplicationState;
 import java.util.List;
 
 /**
- * Tracks how many regions have caught up in DR auto-sync recovery, for one state ID. Regions before
- * the cursor have caught up and cannot fall behind while the ID is unchanged, so they are not
- * checked again. This requires every store to have the ID; otherwise a leader could still commit
- * with a simple majority. Corruption is the exception: the owner starts over when a data center's
- * copy is corrupt.
+ * Tracks how many regions have caught up in DR auto-sync recovery, for one state ID. A cursor scans
+ * the regions in key order. Regions before it have caught up and cannot fall behind while the state
+ * ID is unchanged, so they are not checked again. This holds only once every store has acknowledged
+ * the state ID; otherwise a leader could still commit with a simple majority. Corruption can also
+ * set a region back, so {@link ReplicationMode} starts over when a region has no intact voter in
+ * one data center.
  *
  * <p>Guarded by its owner.
  */

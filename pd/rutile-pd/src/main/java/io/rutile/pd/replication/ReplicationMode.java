@@ -29,7 +29,8 @@ import tools.jackson.databind.json.JsonMapper;
  * DrAutoSync}. A state is persisted before it is published.
  *
  * <p>The state does not change in the first minute of a leader term, because stores that have not
- * reported yet would appear down. Only reported corruption ends sync during that time.
+ * reported yet would appear down. The only exception is that reported corruption ends the sync
+ * state.
  *
  * <p>Virtual threads make changes under a lock; the status is published as one immutable value.
  */
@@ -43,8 +44,9 @@ public final class ReplicationMode {
   private static final int SYNC_TIMEOUT_HINT_SECONDS = 60;
 
   /**
-   * The initial state. {@code acid_consistent} promises that the DR data center has all data, which
-   * is known only once every region has reported so.
+   * The initial state. It is not sync, because that state ({@code acid_consistent}) promises that
+   * the DR data center has all data, which is known only once every region has reported that it has
+   * caught up.
    */
   private static final DrAutoSync.Change CATCH_UP =
       new DrAutoSync.Change(DRAutoSyncState.SYNC_RECOVER, List.of());

@@ -46,9 +46,9 @@ public final class ResourceGroups {
   private static final double INITIAL_TOKENS = 500_000;
 
   /**
-   * Every keyspace ID has an implicit default group, which the space quota does not count. Beyond
-   * this many accounts, an implicit group gets no account. Such a group has no rate limit, so only
-   * its statistics are lost.
+   * The limit on accounts. Every keyspace ID has an implicit default group, which the space quota
+   * does not count, so beyond this limit an implicit group gets no account. Such a group has no
+   * rate limit, so only its statistics are lost.
    */
   static final long MAX_ACCOUNTS = Share.PD_METADATA.bytes() / (16 << 10);
 
@@ -63,8 +63,8 @@ public final class ResourceGroups {
   }
 
   /**
-   * The maximum number of clients across all groups. Beyond it, a group's new clients share one
-   * slot.
+   * The maximum number of clients across all groups. Beyond it, a group's new clients are treated
+   * as a single client of its token bucket.
    */
   private static final long MAX_CLIENTS = Share.PD_METADATA.bytes() >> 10;
 

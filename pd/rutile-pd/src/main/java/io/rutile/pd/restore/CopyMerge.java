@@ -31,19 +31,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Merges the state that must never regress from a store's copy of the metadata: IDs, timestamps,
- * the access policy, keyspaces, GC safe points, and added, moved or removed stores. Each of these
- * only moves forward, so copies may arrive in any order, late or twice. PD keeps its own settings,
- * because a late copy would undo an operator's changes; settings that differ are logged.
+ * Merges a store's copy of PD's metadata into PD's own, in case PD was restored from older data.
+ * Only state that must never regress is merged: IDs, timestamps, the access policy, keyspaces, GC
+ * safe points, and added, moved or removed stores. Each of these only moves forward, so copies may
+ * arrive in any order, late or twice. PD keeps its own settings, because a late copy would undo an
+ * administrator's changes; settings that differ are logged.
  *
- * <p>If the copy shows that PD has lost history, the copy itself may lack the last seconds of that
- * history. All ID counters then skip a safety margin, and GC pauses, since barriers and {@code
- * gc.retention} may be stale.
+ * <p>If a copy shows that PD has lost recent updates, the copy itself may also lack the last
+ * seconds of those updates. All ID counters then skip a safety margin, and GC pauses, since
+ * barriers and {@code gc.retention} may be stale.
  *
  * <p>Used by one thread of the leader at a time; blocks on commits.
  */
 public final class CopyMerge {
-  /** The GC barrier that a PD sets when it finds that it has lost history. */
+  /** The ID of the GC barrier that PD sets when it finds that it has lost recent updates. */
   public static final String GC_BARRIER = "pd-restored";
 
   private static final Logger LOG = LoggerFactory.getLogger(CopyMerge.class);
@@ -66,7 +67,10 @@ public final class CopyMerge {
     this.paths = session.paths();
   }
 
-  /** Merges the copies that stores have sent. */
+  /**
+   * Merges and then deletes the copies that stores have written under {@link
+   * MetadataKeys#INBOX_PREFIX}.
+   */
   public void drainInbox() {
     for (KeyValue entry : meta.prefix(MetadataKeys.INBOX_PREFIX)) {
       String key = entry.getKey().toStringUtf8();

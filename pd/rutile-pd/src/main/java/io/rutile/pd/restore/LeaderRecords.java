@@ -5,14 +5,19 @@ import io.rutile.pd.tso.TimestampWindow;
 import io.rutile.rpc.metadata.LeaderHistory;
 import io.rutile.rpc.metadata.MetadataKeys;
 
-/** Writes the leader's records under {@link MetadataKeys#LEADER_PREFIX}. Stateless; blocks. */
+/**
+ * Writes the records that the PD leader publishes for stores under {@link
+ * MetadataKeys#LEADER_PREFIX}: the history of leader terms, and the TSO's clock skew. Stateless;
+ * blocks.
+ */
 public final class LeaderRecords {
   private static final long SKEW_STEP_MILLIS = 2_000;
 
   private LeaderRecords() {}
 
   /**
-   * Adds a leader term to the history. Call it before starting the oracle, which moves the window.
+   * Adds a leader term to the history. Call it before starting the timestamp oracle, which moves
+   * the TSO window.
    *
    * @param random the source of the term's ID
    */

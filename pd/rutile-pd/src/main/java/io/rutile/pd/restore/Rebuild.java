@@ -26,9 +26,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Builds the initial data of an empty PD from the metadata copies that the stores keep. The newest
- * copy supplies the settings, and all copies go into the inbox, which the first leader merges
- * before it serves. Stores that are down send their copies when they return. Stateless; blocks.
+ * Builds the initial data of an empty PD from the copies of its metadata that the stores keep. The
+ * newest copy supplies the settings. All copies are also queued under {@link
+ * MetadataKeys#INBOX_PREFIX}, and the first leader {@linkplain CopyMerge merges} them before it
+ * serves. Stores that are down send their copies when they return. Stateless; blocks.
  */
 public final class Rebuild {
   private static final Logger LOG = LoggerFactory.getLogger(Rebuild.class);
@@ -75,7 +76,7 @@ public final class Rebuild {
     return result.copies().stream().mapToLong(c -> c.seen().silentMillis()).min().orElseThrow();
   }
 
-  /** Queries the seeds, then every store that is listed in a copy. */
+  /** Queries the given stores, then every store that is listed in a fetched copy. */
   private static StoreCopies.FetchResult fetchCopies(List<String> seeds, StoreCopies stores) {
     List<MetadataCopy> copies = new ArrayList<>();
     Map<String, String> failures = new TreeMap<>();
@@ -126,8 +127,8 @@ public final class Rebuild {
   }
 
   /**
-   * The TSO window in a copy. It gives the age of the copy's key-value pairs, which are older than
-   * the rest of the copy.
+   * The TSO window in a copy, which dates the copy's key-value pairs. Those pairs are older than
+   * the copy's other fields.
    */
   private static long tsoWindow(MetadataCopy copy) {
     ByteString window = copy.pairs().get(new MetaPaths(copy.clusterId()).timestamp());

@@ -88,8 +88,8 @@ public record StoreCopies(@Nullable TlsIdentity tls, Duration timeout) {
   }
 
   /**
-   * Shares equal pairs with another copy. The copies are nearly identical, and those of many stores
-   * would otherwise fill the heap.
+   * Returns {@code copy} with its key-value pairs shared with {@code other} where they are equal.
+   * The copies are nearly identical, and those of many stores would otherwise fill the heap.
    */
   private static MetadataCopy deduplicate(MetadataCopy copy, MetadataCopy other) {
     Map<String, ByteString> pairs = new HashMap<>(other.pairs());

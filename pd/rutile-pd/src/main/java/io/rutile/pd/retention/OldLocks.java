@@ -35,9 +35,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * One pass over all regions that resolves the locks below each scope's target. A transaction whose
- * TTL has not expired is not resolved, and blocks GC only in its own scope. Owned by one virtual
- * thread.
+ * One pass over all regions that resolves old locks before GC. Each {@link GcScope} has its own
+ * target safe point, below which locks are resolved. A transaction whose TTL has not expired is not
+ * resolved, and blocks GC only in its own scope. Owned by one virtual thread.
  */
 final class OldLocks {
   private static final Logger LOG = LoggerFactory.getLogger(OldLocks.class);

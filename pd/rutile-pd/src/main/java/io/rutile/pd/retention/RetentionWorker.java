@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs {@link RetentionRound}s while this member leads. Owned by its virtual thread. */
+/**
+ * Runs GC for {@code gc.retention}, as periodic {@link RetentionRound}s, while this member is the
+ * PD leader. Owned by its virtual thread.
+ */
 public final class RetentionWorker implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RetentionWorker.class);
 

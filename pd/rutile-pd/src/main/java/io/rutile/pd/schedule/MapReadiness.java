@@ -13,17 +13,17 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tracks whether a new leader's region map is complete enough for scheduling.
+ * Tracks whether a new PD leader's region map is complete enough for scheduling.
  *
  * <p>Nothing is scheduled until most regions of each store have reported, or five minutes have
- * passed, because replicas missing from the map would look like spare capacity. Balancing waits for
- * all regions as long as reports keep arriving, because a region that has not reported has no size
- * and no leader. If the stores have also restarted, their first reports have no sizes, and
- * size-based scheduling waits for the sizes in the same way.
+ * passed, because replicas missing from the region map would look like spare capacity. Balancing
+ * waits for all regions as long as reports keep arriving, because a region that has not reported
+ * has no size and no leader. If the stores have also restarted, their first reports have no sizes,
+ * and size-based scheduling waits for the sizes in the same way.
  *
- * <p>Stores may start long after PD, and after each other. So the wait starts over at the first
- * heartbeat of each store that holds regions. While the map is incomplete, a store that has not
- * reported is awaited until it would be Down.
+ * <p>Stores may start long after PD, and at different times. So the wait starts over at the first
+ * heartbeat of each store that holds regions. While the region map is incomplete, PD waits up to
+ * {@code max-store-down-time} for a store that has not reported.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -37,7 +37,7 @@ final class MapReadiness {
    */
   private static final long REPORT_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(2);
 
-  /** The wait is extended only when more than this share of the map has newly reported. */
+  /** The wait is extended only when more than this fraction of all regions has newly reported. */
   private static final double PROGRESS_RATIO = 0.01;
 
   private final long startNanos;
@@ -52,7 +52,10 @@ final class MapReadiness {
   private long progressNanos;
   private long missingAtProgress = Long.MAX_VALUE;
 
-  /** Regions that reported no size while the map was filling, and none since. */
+  /**
+   * The regions that reported no size while the region map was incomplete, and have not reported
+   * one since.
+   */
   private Set<Long> unmeasured = new HashSet<>();
 
   MapReadiness(long startNanos) {
@@ -95,7 +98,7 @@ final class MapReadiness {
     }
   }
 
-  /** Whether anything may be scheduled. Called at every tick. */
+  /** Updates the readiness, and returns whether anything may be scheduled. Called at every tick. */
   boolean update(ClusterImage image) {
     long now = image.nowNanos();
     prepared =
@@ -135,12 +138,18 @@ final class MapReadiness {
     return scheduler.balancesSizes(config) ? sizesKnown : complete || !scheduler.balances();
   }
 
-  /** Whether regions that look empty may only be unmeasured. */
+  /**
+   * Whether PD is still waiting for region sizes, so that a region that looks empty may just not
+   * have been measured yet.
+   */
   boolean awaitsSizes() {
     return unmeasured.size() > 1;
   }
 
-  /** The inherited regions that have not reported, plus the replicas that the map lacks. */
+  /**
+   * Counts the known regions that have not reported to this leader, plus the replicas that stores
+   * report but the region map lacks.
+   */
   private static long missing(ClusterImage image) {
     long missing = image.regions().size();
     for (StoreInfo store : image.liveStores()) {
@@ -152,8 +161,9 @@ final class MapReadiness {
   }
 
   /**
-   * Whether at least {@code ratio} of the map's regions have reported, and the map has that share
-   * of each store's own region count. Disconnected stores are ignored after a grace period.
+   * Whether at least {@code ratio} of the known regions have reported, and the region map has that
+   * fraction of the regions that each store says it holds. Disconnected stores are ignored after a
+   * grace period.
    */
   private static boolean hasReportedRatio(ClusterImage image, double ratio, long sinceNanos) {
     boolean inGracePeriod = image.nowNanos() - sinceNanos <= StoreInfo.DISCONNECT_NANOS;

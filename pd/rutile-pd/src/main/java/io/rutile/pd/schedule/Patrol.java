@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Scans all regions repeatedly, one slice at a time. A small cluster fits in one slice and would
- * needlessly be checked a hundred times a second, so a round that finds no work lasts at least
- * {@value #QUIET_ROUND_INTERVALS} intervals.
+ * Runs the checkers over all regions repeatedly, one slice of regions per patrol interval. A small
+ * cluster fits in one slice and would needlessly be checked a hundred times a second, so a full
+ * pass that finds no work lasts at least {@value #QUIET_ROUND_INTERVALS} intervals.
  *
  * <p>Owned by: the cluster loop.
  */

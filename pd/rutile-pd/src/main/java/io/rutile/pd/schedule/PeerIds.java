@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Supplies IDs for new peers without blocking the cluster loop. Each is above all earlier IDs,
- * because stores treat the higher of two peer IDs as the successor. More are reserved in the
+ * Supplies IDs for new peers without blocking the cluster loop. Each ID is above all earlier IDs,
+ * because stores treat the higher of two peer IDs as the successor. More IDs are reserved in the
  * background. If none is available it returns 0, and the operator cannot be built yet.
  */
 public final class PeerIds implements LongSupplier {

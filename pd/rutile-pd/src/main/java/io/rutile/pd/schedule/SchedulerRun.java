@@ -51,12 +51,12 @@ public final class SchedulerRun {
     return halted ? "halted" : isPaused(nowNanos) ? "paused" : status;
   }
 
-  /** Why the last round started no operator; empty if it did. */
+  /** Why the last run started no operator; empty if it started one. */
   public String summary() {
     return summary;
   }
 
-  /** The monotonic time of the last round. */
+  /** The monotonic time of the last run. */
   public long diagnosedNanos() {
     return diagnosedNanos;
   }

@@ -27,9 +27,11 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * The registry of schedulers and their settings. Each change is persisted and then applied to the
- * coordinator on its loop. Virtual threads make changes one at a time, under a lock.
+ * {@link SchedulingCoordinator} on the cluster loop. Virtual threads make changes one at a time,
+ * under a lock.
  *
- * <p>A default scheduler runs unless it is stored as removed. Any other runs only if it is stored.
+ * <p>A default scheduler runs unless it is stored as removed. Any other scheduler runs only if it
+ * is stored.
  */
 public final class SchedulerTable {
   private static final JsonMapper JSON = JsonMapper.shared();

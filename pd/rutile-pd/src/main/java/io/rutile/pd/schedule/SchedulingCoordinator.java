@@ -43,8 +43,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Drives all scheduling from the cluster loop. It advances operators on each heartbeat, patrols the
- * regions with the checkers, and runs each scheduler at its own interval. After a start, it waits
- * for {@link MapReadiness}.
+ * regions with the checkers, and runs each scheduler at its own interval. At the start of a leader
+ * term, it waits until {@linkplain MapReadiness enough regions have reported}.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -155,7 +155,9 @@ public final class SchedulingCoordinator implements Coordinator {
     return runs.get(name);
   }
 
-  /** The stalled operations on stores. Thread-safe. */
+  /**
+   * The long-running work on stores, such as a removal, that is making no progress. Thread-safe.
+   */
   public List<Stalls.Stall> stalls() {
     return stalls.current();
   }
@@ -192,7 +194,10 @@ public final class SchedulingCoordinator implements Coordinator {
     }
   }
 
-  /** Suspends scheduling until the region map has been refilled, as after a start. */
+  /**
+   * Suspends scheduling until heartbeats have refilled the region map, as at the start of a leader
+   * term.
+   */
   public void resetReadiness() {
     readiness = new MapReadiness(nowNanos);
   }

@@ -24,8 +24,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects long-running work on a store that makes no progress. It finds the cause by consulting the
- * checker or the running operator of one of the remaining regions.
+ * Detects long-running work on a store that makes no progress: removing the store, replacing its
+ * replicas, evicting its leaders or filling it. To find the cause, it takes one of the regions
+ * still to be moved, and examines its running operator or runs the checker on it.
  *
  * <p>Owned by: the cluster loop. Any thread may read {@link #current}.
  */
@@ -218,8 +219,8 @@ public final class Stalls {
     }
 
     /**
-     * Returns why a new store is not being filled, or null if nothing blocks it. That is possible
-     * because labels or weights may give a store less than an even share.
+     * Returns why a new store is not being filled, or null if nothing blocks it. An unblocked store
+     * can still stop growing, because labels or weights may give it less than an even share.
      */
     private @Nullable String fillingStallReason(StoreInfo store) {
       SchedulerRun run = coordinator.run(BalanceRegionScheduler.NAME);

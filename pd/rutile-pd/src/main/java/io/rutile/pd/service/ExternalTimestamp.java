@@ -9,7 +9,7 @@ final class ExternalTimestamp {
   private ExternalTimestamp() {}
 
   static long get(LeaderSession session) {
-    session.cluster();
+    session.cluster(); // Throws unless bootstrapped.
     String stored = session.meta().getString(session.paths().externalTimestamp());
     return stored == null ? 0 : Long.parseUnsignedLong(stored, 16);
   }

@@ -25,9 +25,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The checks common to all RPCs: this member is the leader, and the cluster ID matches. Errors in
- * the request go in the response header, with status OK. Other errors become gRPC statuses, whose
- * text clients search for {@code "not leader"}, or before 8.0 for {@code "is not leader"}.
+ * The checks common to all of PD's RPCs: this member is the leader, and the cluster ID matches. It
+ * also converts failures to responses. Errors in the request go in the response header, with status
+ * OK. Other errors become gRPC statuses. Clients search a status's text for {@code "not leader"},
+ * or, before version 8.0, for {@code "is not leader"}.
  */
 public final class Gate {
   private static final Logger LOG = LoggerFactory.getLogger(Gate.class);
@@ -88,8 +89,8 @@ public final class Gate {
   }
 
   /**
-   * Handles a region lookup. A follower's map may lag, so it responds to a caller that allows
-   * follower reads with REGION_NOT_FOUND, which makes the caller retry on the leader.
+   * Handles a region lookup. A follower's region map may lag, so a follower responds to a caller
+   * that allows follower reads with REGION_NOT_FOUND, which makes the caller retry on the leader.
    */
   <R> void handleRegionLookup(
       StreamObserver<R> out,

@@ -25,8 +25,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * The global config RPCs, which store shared client settings under one path. A load by name returns
- * those names; a load of all items, or a watch, returns full keys.
+ * The global config RPCs, which store shared client settings under one path. A load by name labels
+ * each item with the requested name; a load of all items, or a watch, labels it with its full key.
  */
 final class GlobalConfigCalls {
   private static final String ROOT = "/global/config/";

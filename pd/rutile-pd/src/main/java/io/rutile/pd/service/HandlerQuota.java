@@ -16,8 +16,9 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Charges the request quota while a handler runs, since PD's handlers may wait for a commit or the
- * cluster loop. The server itself does not charge a cancelled call. Thread-safe.
+ * An interceptor that charges the request memory quota while a handler runs, since PD's handlers
+ * may wait for a commit or for the cluster loop. The gRPC server's own accounting does not cover a
+ * handler whose call has been cancelled. Thread-safe.
  */
 public final class HandlerQuota implements ServerInterceptor {
   /** The estimated heap size of a call and its waiting thread. */

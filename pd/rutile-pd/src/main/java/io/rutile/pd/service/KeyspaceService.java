@@ -59,7 +59,7 @@ public final class KeyspaceService extends KeyspaceGrpc.KeyspaceImplBase {
         out,
         caller,
         session -> {
-          session.cluster();
+          session.cluster(); // Throws unless bootstrapped.
           return LoadKeyspaceResponse.newBuilder()
               .setHeader(header(session))
               .setKeyspace(call.apply(session))
@@ -76,7 +76,7 @@ public final class KeyspaceService extends KeyspaceGrpc.KeyspaceImplBase {
             out,
             request.getHeader(),
             session -> {
-              session.cluster();
+              session.cluster(); // Throws unless bootstrapped.
               return GetAllKeyspacesResponse.newBuilder()
                   .setHeader(header(session))
                   .setUnknownFields(
@@ -95,7 +95,7 @@ public final class KeyspaceService extends KeyspaceGrpc.KeyspaceImplBase {
         out,
         request.getHeader(),
         session -> {
-          session.cluster();
+          session.cluster(); // Throws unless bootstrapped.
           return UpdateKeyspaceStateResponse.newBuilder()
               .setHeader(header(session))
               .setKeyspace(session.keyspaces().changeState(request.getId(), request.getState()))
@@ -115,7 +115,7 @@ public final class KeyspaceService extends KeyspaceGrpc.KeyspaceImplBase {
       WatchKeyspacesRequest request, StreamObserver<WatchKeyspacesResponse> observer) {
     try {
       LeaderSession session = gate.session(request.getHeader());
-      session.cluster();
+      session.cluster(); // Throws unless bootstrapped.
       long revision = session.meta().store().revision();
       WatchKeyspacesResponse all =
           WatchKeyspacesResponse.newBuilder()

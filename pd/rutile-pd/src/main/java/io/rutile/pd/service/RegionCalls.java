@@ -29,7 +29,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The region lookup RPCs, each served from one published image. A missing region is not an error.
+ * The region lookup RPCs, each served from one immutable {@link RegionImage}. A missing region is
+ * not an error.
  */
 final class RegionCalls {
   private RegionCalls() {}

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * wait in the store.
  *
  * <p>The window is small because a new leader gets every region's heartbeat at once. Virtual
- * threads are not preempted, so a lookup queues behind a full window of every store.
+ * threads are not preempted, so a client's region lookup may queue behind a full window of
+ * heartbeats from every store.
  */
 final class RegionHeartbeatCall implements StreamObserver<RegionHeartbeatRequest>, HeartbeatSink {
   private static final int WINDOW = 16;

@@ -12,9 +12,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The regions of some key ranges, read from one image: in key order, never overlapping.
+ * The regions of some key ranges, read from one {@link RegionImage}. They are in key order and
+ * never overlap.
  *
- * @param hole the first hole before the scan ended, or null
+ * @param hole the first scanned keys that no region covers, or null if there are none
  */
 record RegionScan(List<RegionInfo> regions, @Nullable Hole hole) {
   /** The longest pause between attempts. Pauses double from 1 ms, and total about 250 ms. */

@@ -13,10 +13,11 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The leader's end of one {@code SyncRegions} stream. After the follower's request, a virtual
- * thread sends a page whenever the map has changed and the transport has room, until the leadership
- * ends.
+ * thread sends a page of regions whenever the region map has changed and the transport has room,
+ * until the leadership ends.
  *
- * <p>A feed pins one image of the map, so only members are served, each with one stream.
+ * <p>Each stream's {@link RegionFeed} keeps an old version of the region map in memory, so only PD
+ * members are served, each with one stream.
  */
 final class RegionSyncCall implements StreamObserver<SyncRegionRequest> {
   /** The polling interval, which is also the lag of a follower that keeps up. */

@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
  * The follower's end of region sync: a thread that streams the leader's region map into this
  * member's {@link RegionReplica}, and reconnects whenever the leader changes.
  *
- * <p>A leader of a release without region sync answers UNIMPLEMENTED. The replica then keeps what
- * it has, and this member learns the rest from heartbeats if it becomes leader.
+ * <p>A leader that runs a release without region sync responds with UNIMPLEMENTED. The replica then
+ * keeps its current regions, and this member learns the rest from heartbeats if it becomes leader.
  *
  * <p>The thread is never interrupted, because that would close the replica's file channel.
  */
@@ -69,7 +69,7 @@ public final class RegionSyncClient implements AutoCloseable {
     try {
       while (running) {
         try (Context.CancellableContext context = Context.ROOT.withCancellation()) {
-          attempt = context; // Set before reading the leader, to miss no change.
+          attempt = context; // Set before reading the leader, so that no leader change is missed.
           Member leader = members.leader();
           if (running && leader != null && leader.getMemberId() != members.selfId()) {
             context.run(() -> syncFrom(leader));

@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Queries all members and stores in parallel on whether they enforce the access policy. Blocks. */
+/** Asks all PD members and stores, in parallel, whether they enforce the access policy. Blocks. */
 public final class ServerSurvey implements Supplier<List<ServerReport>> {
   private static final long TIMEOUT_SECONDS = 5;
 

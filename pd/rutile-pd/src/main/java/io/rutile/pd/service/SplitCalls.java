@@ -22,8 +22,8 @@ import java.util.List;
 import java.util.stream.LongStream;
 
 /**
- * The RPCs with which a region's leader requests and reports a split. Only heartbeats change the
- * map.
+ * The RPCs with which a region's leader requests and reports a split. They do not change PD's
+ * region map; only heartbeats do.
  */
 public final class SplitCalls {
   private SplitCalls() {}
@@ -115,14 +115,14 @@ public final class SplitCalls {
   }
 
   public static ReportSplitResponse report(LeaderSession session, ReportSplitRequest request) {
-    session.cluster();
+    session.cluster(); // Throws unless bootstrapped.
     checkAdjacent(List.of(request.getLeft(), request.getRight()));
     return ReportSplitResponse.newBuilder().setHeader(header(session)).build();
   }
 
   public static ReportBatchSplitResponse reportBatch(
       LeaderSession session, ReportBatchSplitRequest request) {
-    session.cluster();
+    session.cluster(); // Throws unless bootstrapped.
     checkAdjacent(request.getRegionsList());
     return ReportBatchSplitResponse.newBuilder().setHeader(header(session)).build();
   }

@@ -16,9 +16,9 @@ import java.util.concurrent.locks.LockSupport;
  * One TSO stream, with one response per request, in order. After the client half-closes, the stream
  * ends with OK following the last response.
  *
- * <p>It runs on the event loop, since a thread handoff costs many times what a timestamp does. Only
- * a request that finds the window exhausted waits on its own thread, and the stream is not read
- * meanwhile.
+ * <p>It runs on the event loop, since a thread handoff costs many times more than allocating a
+ * timestamp. Only a request that finds the TSO window exhausted waits on its own thread, and the
+ * stream is not read meanwhile.
  */
 final class TsoCall implements StreamObserver<TsoRequest> {
   /** The number of attempts while the window is exhausted. */

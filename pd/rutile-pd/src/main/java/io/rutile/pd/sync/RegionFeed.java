@@ -12,10 +12,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Produces the updates that bring one follower's region map up to date with the leader's.
  *
- * <p>The feed keeps the image that it sent last and compares it with the current one. Images share
- * their unchanged subtrees, so this costs time in proportion to the changes, and the cluster loop
- * does no work for it. There is no change log to overflow: a slow follower skips intermediate
- * states. Only changes of metadata and leader are sent, not traffic statistics.
+ * <p>The feed keeps the immutable {@link RegionImage} that it sent last, and compares it with the
+ * current one. Images share their unchanged subtrees, so this costs time in proportion to the
+ * changes, and the cluster loop does no work for it. There is no change log to overflow: a slow
+ * follower skips intermediate states. Only changes of metadata and leader are sent, not traffic
+ * statistics.
  *
  * <p>Owned by: the thread that serves the follower.
  */
@@ -26,7 +27,7 @@ public final class RegionFeed {
   private final Queue<Long> removed = new ArrayDeque<>();
   private final Queue<RegionInfo> changed = new ArrayDeque<>();
 
-  /** The follower's map once both queues have been sent. */
+  /** The regions that the follower will have once both queues have been sent. */
   private LongTree<RegionInfo> sent = LongTree.empty();
 
   /**

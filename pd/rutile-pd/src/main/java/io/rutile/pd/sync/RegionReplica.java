@@ -9,19 +9,19 @@ import io.rutile.proto.pdpb.SyncRegionResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member's copy of the region map. On a follower, pages from the leader update it; on the
- * leader, the cluster loop owns the map and writes through to disk. Region leaders are kept in
- * memory only.
+ * One member's copy of the region map. On a follower, pages of regions from the leader update it;
+ * on the leader, the cluster loop owns the region map and writes through to disk. Region leaders
+ * are kept in memory only.
  *
- * <p>A page never replaces a newer region, so a leader that starts with a stale map does not spread
- * it.
+ * <p>A region in a page never replaces a newer region, so a leader that starts with a stale region
+ * map does not spread it.
  *
  * <p>Guarded by {@code this}. The lock is uncontended except around a change of leader.
  */
 public final class RegionReplica implements RegionStorage {
   private final RegionStorage disk;
 
-  /** The map, or null while it is only on disk or is owned by the cluster loop. */
+  /** The region map, or null while it is only on disk or is owned by the cluster loop. */
   private @Nullable RegionImage image;
 
   /**
@@ -57,7 +57,10 @@ public final class RegionReplica implements RegionStorage {
     disk.flush();
   }
 
-  /** Transfers ownership of the map to the caller. The replica keeps no copy in the meantime. */
+  /**
+   * Transfers ownership of the region map to the caller. The replica keeps no copy until {@link
+   * #release}.
+   */
   @Override
   public synchronized RegionImage load() {
     RegionImage map = image;
@@ -78,8 +81,8 @@ public final class RegionReplica implements RegionStorage {
   }
 
   /**
-   * Takes the map back at the end of a leader term. It runs in constant time, because the caller
-   * may have to start serving timestamps next.
+   * Takes the region map back at the end of a leader term. It runs in constant time, because the
+   * caller may have to start serving timestamps next.
    */
   @Override
   public synchronized void release(RegionImage last) {

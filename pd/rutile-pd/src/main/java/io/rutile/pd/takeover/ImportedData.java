@@ -14,9 +14,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The imported data with which this member initializes a new store. It is kept in a file from the
- * time that the old PD stops, so that a crash loses nothing. The cluster ID is written to the store
- * last, and marks the import as complete. Owned by: the thread that starts the leader session.
+ * The metadata, imported by a takeover or a rebuild, with which this member initializes a new
+ * replicated store. It is kept in a file from the time that the old PD stops, so that a crash loses
+ * nothing. The cluster ID is written to the store last, and marks the import as complete. Owned by:
+ * the thread that starts the leader session.
  */
 public final class ImportedData {
   private static final int MAX_KEYS_PER_WRITE = 100;

@@ -310,7 +310,9 @@ public final class OldPd implements AutoCloseable {
     return takeoverError("the old PD at " + address + " rejected the request: " + reason(failure));
   }
 
-  /** Formats a failure for the operator, without the stack trace that the status would print. */
+  /**
+   * Formats a failure for the administrator, without the stack trace that the status would print.
+   */
   private static String reason(StatusRuntimeException failure) {
     Status status = failure.getStatus();
     Throwable cause = status.getCause();

@@ -5,9 +5,9 @@ import io.rutile.proto.mvccpb.KeyValue;
 import java.util.List;
 
 /**
- * The state of the old PD when it was deposed.
+ * The state of TiKV's PD at the time that a takeover stopped it from leading.
  *
- * @param pairs the keys of its etcd
+ * @param pairs the key-value pairs in its etcd
  * @param regions the old PD's region map, which it keeps outside etcd
  */
 public record OldState(long clusterId, List<KeyValue> pairs, List<Region> regions) {}

@@ -14,11 +14,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Takes over a running cluster from TiKV's PD.
  *
- * <p>The old PD's leader holds a leased key in its etcd. The takeover writes another owner to that
- * key, which the old members do not challenge, and revokes the lease. The old leader can then
- * neither allocate timestamps beyond its window nor extend it. Its state is read only once the
- * lease has certainly expired, so that no write follows and the next timestamp is above all earlier
- * ones. On any failure, the key is released and the old PD resumes.
+ * <p>The old PD's leader holds a leased leader key in its etcd. The takeover writes another owner
+ * to that key, which keeps the old members from campaigning, and revokes the lease. The old leader
+ * can then neither allocate timestamps beyond its TSO window nor extend that window. The old PD's
+ * state is read only once the lease has certainly expired, so that no write follows and the next
+ * timestamp is above all earlier ones. On any failure, the key is released and the old PD resumes.
  */
 public final class TakeOver {
   private static final Logger LOG = LoggerFactory.getLogger(TakeOver.class);

@@ -26,8 +26,8 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Translates the etcd keys of TiKV's PD to Rutile's layout, which is mostly the same. Leased keys
- * and those of the old members are dropped. Settings that Rutile does not have are reported to the
- * operator. Used once, by one thread.
+ * and the old members' own keys are dropped. Settings that Rutile does not have are reported as
+ * warnings. Used once, by one thread.
  */
 public final class Translation {
   private static final JsonMapper JSON = JsonMapper.shared();
@@ -128,8 +128,8 @@ public final class Translation {
   }
 
   /**
-   * Translates a store weight. The old PD has a key for each of the two: {@code <id>/leader} and
-   * {@code <id>/region}.
+   * Translates a store weight. The old PD has a separate key for each weight: {@code <id>/leader}
+   * and {@code <id>/region}.
    */
   private void translateWeight(String name, ByteString value) {
     String[] parts = name.split("/", -1);

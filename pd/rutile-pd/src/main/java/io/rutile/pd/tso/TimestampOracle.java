@@ -11,19 +11,20 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Allocates strictly increasing timestamps: physical milliseconds in the upper 46 bits, and a
- * logical counter in the lower 18.
+ * logical counter in the lower 18. The physical time always stays within a window, whose upper
+ * bound is persisted in advance.
  *
  * <p>{@link #allocate} is thread-safe and lock-free: one compare-and-set reserves a whole batch.
- * {@link #start}, {@link #stop}, {@link #update} and {@link #reset} change the durable window, one
- * at a time.
+ * {@link #start}, {@link #stop}, {@link #update} and {@link #reset} change the window, one at a
+ * time.
  *
  * <p>The wall clock is only a hint. Timestamps follow it forward, never back, and follow a jump
  * only once a window beyond it is durable. While they are more than a window ahead of the wall
- * clock, they advance by the monotonic clock, so that locks still expire, but slightly slower, so
- * that the wall clock eventually catches up.
+ * clock, they advance by the monotonic clock, so that locks still expire. They then advance
+ * slightly slower than that clock, so that the wall clock eventually catches up.
  *
- * <p>A new leader starts above the bound that the old one saved, and hence above all its
- * timestamps. Each reservation is followed by a check of its term's lease, so that a delayed
+ * <p>A new leader starts above the bound that the old leader saved, and hence above all its
+ * timestamps. Each allocation is followed by a check of its term's leader lease, so that a delayed
  * timestamp cannot follow a greater one from a new leader.
  */
 public final class TimestampOracle {

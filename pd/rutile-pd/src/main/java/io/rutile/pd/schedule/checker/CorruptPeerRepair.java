@@ -29,13 +29,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If there is a spare store, the new peer is added first. Otherwise the corrupt peer is removed
  * so that its own store can take the new one. That requires a majority of the region's voters to be
- * intact: connected, caught up and not corrupt. A store accepts no new peer until all replicas in
- * the corrupt file have been removed. So these removals begin only when all of them are possible,
- * and PD {@linkplain #blockReason would add the peers back}. The remaining voters must also have
- * free space, or the leader rejects the change.
+ * intact: connected, caught up and not corrupt. A store accepts no new peer until all replicas with
+ * data in the corrupt file have been removed. So these removals begin only when all of them are
+ * possible, and when {@linkplain #blockReason nothing would keep PD from adding the peers back}.
+ * The remaining voters must also have free space, or the leader rejects the change.
  *
- * <p>In dr-auto-sync, a data center's last voter is replaced only within that data center, and is
- * otherwise kept unless its store is rebuilding.
+ * <p>In dr-auto-sync, a data center's last voter is replaced only within that data center. If that
+ * is not possible, it is kept unless its store is rebuilding.
  *
  * <p>Used by the cluster loop.
  */
@@ -173,7 +173,7 @@ public final class CorruptPeerRepair {
    *
    * <p>Where rules overlap, the remaining peers are refitted, so the rule that loses a peer need
    * not be the rule that this peer satisfies. Orphan peers are left out of the simulation: an
-   * orphan that could fill the gap is already treated as a spare.
+   * orphan that could take this peer's place is already treated as its replacement.
    */
   private Proposal simulateRefill(CorruptPeer corrupt, boolean orphan) {
     RegionInfo region = corrupt.region();
@@ -204,8 +204,8 @@ public final class CorruptPeerRepair {
   }
 
   /**
-   * Whether the store has space for writes. Falls back to the low-space ratio for a store that
-   * reports no constraints.
+   * Whether the store has space for writes. Falls back to the low-space ratio for a store, such as
+   * TiKV, that does not report whether it rejects writes.
    */
   private boolean hasSpace(StoreInfo store) {
     return store.constraints() == null

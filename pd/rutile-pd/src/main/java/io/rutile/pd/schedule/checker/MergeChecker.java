@@ -24,8 +24,8 @@ public final class MergeChecker {
   private static final long SWEEP_NANOS = 1_000_000_000L;
 
   /**
-   * About as many regions as the heap holds. The limit is needed because failed splits also
-   * allocate region IDs.
+   * The limit on recorded splits, which is about the number of regions that fit in the heap. A
+   * limit is needed because failed splits also allocate region IDs.
    */
   private static final long MAX_RECORDED_SPLITS = Share.PD_METADATA.bytes() >> 10;
 
@@ -93,8 +93,8 @@ public final class MergeChecker {
 
   /**
    * Whether the region counts as non-empty only because of an earlier leader's report, which a
-   * merge would propagate. A store without constraints may run Rutile 0.4, which never reports a
-   * size for an empty region.
+   * merge would propagate. Always false if the leader's store reports no {@link
+   * StoreInfo#constraints}: it may run Rutile 0.4, which never reports a size for an empty region.
    */
   private static boolean hasStaleSize(ClusterImage image, RegionInfo region) {
     if (region.flow().measured() || region.sizeMib() <= 1) {

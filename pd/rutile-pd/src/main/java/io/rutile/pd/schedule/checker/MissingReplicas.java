@@ -15,13 +15,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Counts the regions that lack a voter that a given store could hold. The store is not ready while
- * any of them can be repaired, so that a rolling restart does not stop a second replica. A voter on
- * a destroyed store counts as missing if PD would replace it. A voter on a store that is down or
- * being scaled in does not count as missing.
+ * Counts the regions that lack a voter which a given store could hold, for that store's readiness
+ * check. The store is not ready while any of these regions can be repaired, so that a rolling
+ * restart does not stop a second replica. A voter on a physically destroyed store counts as missing
+ * if PD would replace it. A voter on a store that is down or being scaled in does not count as
+ * missing.
  *
- * @param repairable regions that have a quorum
- * @param withoutQuorum regions that must wait for other stores to start
+ * @param repairable the number of such regions that have a quorum
+ * @param withoutQuorum the number of such regions that must wait for other stores to start
  */
 public record MissingReplicas(int repairable, int withoutQuorum) {
   public static final MissingReplicas NONE = new MissingReplicas(0, 0);

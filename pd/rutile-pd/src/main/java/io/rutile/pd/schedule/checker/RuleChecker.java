@@ -56,7 +56,10 @@ public final class RuleChecker {
     return proposal;
   }
 
-  /** A fast path that avoids a fit in the common case: one voter rule, with nothing to improve. */
+  /**
+   * A fast path that skips fitting peers to rules in the common case: one voter rule, with nothing
+   * to improve.
+   */
   private static boolean isTriviallySatisfied(Planning planning, RegionInfo region) {
     List<PlacementRule> rules = planning.rules().of(region);
     if (rules.size() != 1 || !region.isHealthy()) {
@@ -132,7 +135,7 @@ public final class RuleChecker {
   }
 
   /**
-   * Whether the peer is a learner that has not caught up and whose store is silent, so that
+   * Whether the peer is a learner that has not caught up and whose store is disconnected, so that
    * promoting it would add no replica.
    */
   private boolean isAbandonedLearner(Peer peer) {

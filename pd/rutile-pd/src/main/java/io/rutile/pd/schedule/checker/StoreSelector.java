@@ -84,7 +84,7 @@ record StoreSelector(
     return new StoreSelector(planning, region, labels, isolationLevel, filter.and(stores));
   }
 
-  /** Whether the store's labels allow a peer there, given those on the other stores. */
+  /** Whether the store passes the filters, and is sufficiently isolated from {@code others}. */
   private boolean allows(List<StoreInfo> others, StoreInfo store) {
     Predicate<StoreInfo> dryRun = planning.dryRun();
     return (dryRun == null || dryRun.test(store))

@@ -1,6 +1,6 @@
 /**
  * Checkers, which examine one region at a time and propose operators to fix it. They are functions
- * of the image, called by the cluster loop.
+ * of the {@code ClusterImage}, called by the cluster loop.
  */
 @NullMarked
 package io.rutile.pd.schedule.checker;

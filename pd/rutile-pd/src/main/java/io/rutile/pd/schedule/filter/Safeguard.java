@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that a scheduler's move does not make a region's placement worse. With placement rules it
- * compares the fit, and otherwise the isolation by location labels.
+ * compares how well the peers fit the rules, and otherwise their isolation by location labels.
  *
- * <p>An instance is valid for one region in one image, and is cheap to create.
+ * <p>An instance is valid for one region in one {@link ClusterImage}, and is cheap to create.
  */
 public final class Safeguard {
   private final Planning planning;
@@ -98,8 +98,8 @@ public final class Safeguard {
   }
 
   /**
-   * Whether the target shares a zone with another peer. This rules out most targets without a new
-   * fit.
+   * Whether the target shares a zone with another peer. This rules out most targets without fitting
+   * the peers to the rules again.
    */
   private boolean losesIsolation(long from, StoreInfo target) {
     if (zones.isEmpty()) {

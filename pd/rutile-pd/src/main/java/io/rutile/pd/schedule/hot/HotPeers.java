@@ -24,15 +24,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only peers that reach a threshold are cached, so a quiet region's heartbeat costs two
  * comparisons. On a store with many hot peers, the threshold rises to 80% of the {@value #TOP_N}th
- * highest load. A cached peer gains a degree with each hot report and loses one with each cold one,
- * and is evicted at zero. A peer that moves keeps its history.
+ * highest load. A cached peer's hot degree rises by one with each hot report and falls by one with
+ * each cold report, and the peer is evicted at zero. A peer that moves keeps its history.
  *
  * <p>Owned by: the cluster loop.
  */
 public final class HotPeers {
   /**
-   * The maximum number of regions for each kind of traffic. A hot region takes more heap here than
-   * in the region map.
+   * The maximum number of cached regions for reads, and separately for writes. A hot region takes
+   * more heap here than in the region map.
    */
   static final long MAX_REGIONS = Share.PD_METADATA.bytes() / (16 << 10);
 

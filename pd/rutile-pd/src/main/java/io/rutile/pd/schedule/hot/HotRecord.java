@@ -10,7 +10,8 @@ import java.util.Map;
  * @param updateMillis when it was recorded, by the wall clock
  * @param kind {@code read} or {@code write}
  * @param bytes the bytes per second; {@code keys} and {@code queries} are also per second
- * @param startKey the region's start key in hexadecimal, as is the end key
+ * @param startKey the region's start key, in hexadecimal
+ * @param endKey the region's end key, in hexadecimal
  */
 public record HotRecord(
     long updateMillis,

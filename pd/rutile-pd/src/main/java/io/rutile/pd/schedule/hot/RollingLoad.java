@@ -31,7 +31,8 @@ final class RollingLoad {
   }
 
   /**
-   * Estimates the heartbeat interval. Region changes cause shorter ones, so it takes the longest.
+   * Estimates the heartbeat interval as the longest interval in the window, because region changes
+   * trigger early heartbeats.
    */
   long longestSeconds() {
     double longest = 0;

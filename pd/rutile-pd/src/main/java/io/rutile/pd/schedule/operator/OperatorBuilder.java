@@ -85,15 +85,19 @@ public final class OperatorBuilder {
   }
 
   /**
-   * Removes the store's peer. A store that is being removed transfers leadership first; otherwise
-   * it would have to send the snapshots of all the regions that it leads.
+   * Removes the store's peer. If the store is being removed and has the leader, leadership is
+   * transferred first; otherwise that store would have to send the snapshots of all the regions
+   * that it leads.
    */
   public OperatorBuilder vacate(long store) {
     evictsLeader |= store == region.leaderStoreId() && !stores.mayTakePeer(store);
     return remove(store);
   }
 
-  /** Removes the store's peer only as long as the store reports it as corrupt. */
+  /**
+   * Removes the store's corrupt peer. The operator is canceled if the store stops reporting the
+   * peer as corrupt.
+   */
   public OperatorBuilder removeCorrupt(long store) {
     corruptPeer = region.peerOnStore(store);
     return remove(store);
@@ -189,8 +193,8 @@ public final class OperatorBuilder {
       }
     });
     // Demote a voter before removing it. A demoted voter keeps its data until the remaining voters
-    // commit its removal without it. It also still answers vote requests, which the remaining
-    // voters need if they crash and forget a change that lowers the quorum.
+    // have committed its removal on their own. It also still responds to vote requests, which the
+    // remaining voters need if they crash and forget a change that lowers the quorum.
     int remainingVoters = Collections.frequency(target.values(), PeerRole.Voter);
     boolean lowersQuorum = remainingVoters / 2 < region.voters().size() / 2;
     boolean demotesFirst =

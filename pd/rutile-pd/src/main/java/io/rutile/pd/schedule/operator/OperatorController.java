@@ -40,7 +40,10 @@ public final class OperatorController {
    */
   private static final long MIN_STEP_NANOS = 10_000_000_000L;
 
-  /** How long a disconnected store may take to restart before its new peer is given up. */
+  /**
+   * How long a disconnected store may take to restart before the operator that waits for it is
+   * canceled.
+   */
   private static final long RESTART_NANOS = 20_000_000_000L;
 
   private final MemoryQuota splitKeys = new MemoryQuota(Share.REQUESTS.bytes() / 8);

@@ -46,7 +46,7 @@ public sealed interface OperatorStep {
     return false;
   }
 
-  /** Whether the step depends on a store that {@code isLost} accepts. */
+  /** Whether the step is waiting for a store for which {@code isLost} returns true. */
   default boolean waitsFor(LongPredicate isLost) {
     return false;
   }

@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
  * snapshot bandwidth allows, and at least TiKV's default number of peers. A store that is down or
  * being removed and has no explicit limit loses peers as fast as the other stores take them.
  *
- * <p>Each store and direction has a token bucket that holds one full region, or one second's worth
- * if that is more. No move begins until the bucket holds a full region's tokens.
+ * <p>Each store has a token bucket for each direction, in which one token is one full-size region.
+ * A bucket holds one token, or one second's worth if that is more. No move begins until the bucket
+ * has a whole token.
  *
  * <p>Owned by: the cluster loop.
  */

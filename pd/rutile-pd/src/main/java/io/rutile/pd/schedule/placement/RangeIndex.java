@@ -10,10 +10,11 @@ import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
- * Finds the rules that cover a key. Immutable.
+ * An index of rules by key range, which finds the rules that cover a key. Immutable.
  *
- * <p>The starts and ends of all ranges cut the key space into segments. The ranges form an interval
- * tree over those, so memory is linear in their number however much they overlap.
+ * <p>The starts and ends of all ranges cut the key space into segments. The ranges are kept in an
+ * interval tree over those segments, so memory is linear in the number of ranges however much they
+ * overlap.
  */
 final class RangeIndex<T> {
   /** A rule's range, as the segments [{@code first}, {@code end}), and the index of the rule. */

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * An immutable set of placement rules, indexed by key range.
  *
  * <p>The rules' bounds cut the key space into segments, within which the same rules apply. The
- * rules are sorted by group and index. An overriding rule drops the earlier ones of its group, and
+ * rules are sorted by group and index. An overriding rule drops the earlier rules of its group, and
  * an overriding group drops all earlier groups. A region that spans a boundary has no rules until
  * the split checker has split it there.
  */

@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  * @param pinsHotRegions whether a scheduler controls the placement of all hot regions
  * @param rules the placement rules, used only if they are enabled
  * @param hot load statistics; read-only here
- * @param dryRun the only stores that may get a peer, if this is a {@linkplain #asDryRun dry run}
+ * @param dryRun in a {@linkplain #asDryRun dry run}, selects the only stores that may get a peer;
+ *     otherwise null
  */
 public record Planning(
     ClusterImage image,
@@ -47,7 +48,7 @@ public record Planning(
     HotPeers hot,
     @Nullable Predicate<StoreInfo> dryRun) {
   /**
-   * Returns a context that shows what the replica checkers would do once stores are no longer busy
+   * Returns a copy for simulating what the replica checkers would do once stores are no longer busy
    * or at their limit. It consumes no IDs, and reads nothing that the cluster loop changes, so any
    * thread may use it. Its operators must not be started.
    */

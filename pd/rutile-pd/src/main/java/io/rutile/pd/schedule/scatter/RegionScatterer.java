@@ -54,8 +54,7 @@ public final class RegionScatterer {
   private final SequencedMap<HashCode, Group> groups = new LinkedHashMap<>(16, 0.75f, true);
 
   /**
-   * For each store ID, the time since which every scatter request has found the store's peer
-   * pending.
+   * For each store ID, the time since which its peers have been pending in every scatter request.
    */
   private final Map<Long, Long> laggingSinceNanos = new HashMap<>();
 

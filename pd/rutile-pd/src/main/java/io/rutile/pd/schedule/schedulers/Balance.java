@@ -108,9 +108,9 @@ final class Balance {
 
   /**
    * The store's free space for scoring. Stores whose free space differs only by noise all get the
-   * value of the first such store. On a nearly full disk, one megabyte of free space outweighs
-   * gigabytes of regions in the score. Without this, regions would move after every compaction, and
-   * never settle among stores that share a disk.
+   * value of the first such store. This is needed because, on a nearly full disk, one megabyte of
+   * free space outweighs gigabytes of regions in the score. Regions would otherwise move after
+   * every compaction, and never settle among stores that share a disk.
    */
   private static double freeBytes(List<StoreInfo> stores, StoreInfo store) {
     double storeFreeBytes = store.freeSpace().meanBytes();

@@ -27,17 +27,20 @@ import java.util.function.LongToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Balances load across stores. Each round considers three kinds of load: reads, writes by leader,
- * and writes by peer. A store that is clearly above the mean moves a hot peer to a target that
- * still ends up clearly below the source's current load. The higher of the two loads therefore
- * always falls, and nothing moves back. Each kind of load has two dimensions. A move that helps one
- * dimension must not overload the target in the other, and the second dimension is balanced when
- * the first yields no move.
+ * Balances hot region load across stores. Each run considers three kinds of load: reads, writes by
+ * leader, and writes by peer. A store that is clearly above the mean moves a hot peer to a target
+ * whose load, after the move, is still clearly below the source's current load. The higher of the
+ * two loads therefore always falls, and nothing moves back.
  *
- * <p>The noise of an even load would keep regions moving forever, so a store must be overloaded for
- * five minutes, as in PD. Only leaders, which need no snapshot, move sooner, and only from a store
- * that is far above the mean. Once the cluster has settled, the thresholds become stricter;
- * otherwise noise would eventually push a store past the threshold at which balancing stopped.
+ * <p>Each kind of load is balanced in two of the dimensions bytes, keys and queries, in order of
+ * priority. A move that helps one dimension must not overload the target in the other, and the
+ * second dimension is balanced only when the first yields no move.
+ *
+ * <p>Random fluctuations in an even load would keep regions moving forever, so a store must be
+ * overloaded for five minutes, as in PD. Only leaders, which need no snapshot, move sooner, and
+ * only from a store that is far above the mean. Once no operator has run for a while, a move
+ * requires a larger imbalance; otherwise fluctuations would eventually push a store past the
+ * threshold at which balancing stopped.
  *
  * <p>A move takes several heartbeats to show in the stores' statistics. Until then it counts as
  * pending influence, and the region is not moved again.
@@ -56,8 +59,8 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   private static final long OVERLOAD_NANOS = 300 * NANOS_PER_SECOND;
 
   /**
-   * The idle time after which the cluster counts as settled. It leaves time to act on an overload
-   * that the last operator caused.
+   * The time without operators after which the cluster counts as settled, and {@link
+   * #SETTLED_MARGIN} applies. It leaves time to act on an overload that the last operator caused.
    */
   private static final long SETTLED_NANOS = OVERLOAD_NANOS + 3 * MIN_LAG_NANOS;
 
@@ -133,9 +136,9 @@ public final class BalanceHotRegionScheduler implements Scheduler {
       LongToDoubleFunction secondBaselines) {}
 
   /**
-   * The search backoff of an overloaded store that has had nothing to move since {@code
-   * sinceNanos}, and its load at that time. The store is searched less and less often, because the
-   * stores of a smaller zone stay overloaded forever.
+   * The backoff state of an overloaded store for which no move has been found since {@code
+   * sinceNanos}, with its load at that time. Searches for a move become less and less frequent,
+   * because the stores of a smaller zone stay overloaded forever.
    */
   private record SearchBackoff(long sinceNanos, long searchedNanos, double load) {
     private static final int WAIT_DIVISOR = 4;
@@ -443,8 +446,8 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   }
 
   /**
-   * Whether the peer is too cold to be worth a snapshot. Region balance would replace it with an
-   * average one, and so undo the move.
+   * Whether the peer is too cold to be worth a snapshot. The balance-region scheduler would replace
+   * it with a peer of average load, and so undo the move.
    */
   private static boolean isTooColdToMove(
       Planning planning, HotPeer peer, Dimension dimension, double storeLoad) {

@@ -24,10 +24,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Balances data, by moving a peer from the fullest store to the emptiest one that preserves the
+ * Balances data, by moving a peer from the fullest store to the emptiest store that preserves the
  * region's isolation. Sizes are lagging estimates, so a region that moved recently moves again only
- * for a clear difference. Under an even load every region counts as hot, so a hot region moves too,
- * but only if that does not unbalance the load.
+ * if the stores' scores differ clearly. Under an even load every region counts as hot, so hot
+ * regions are moved too, but only if that does not unbalance the load.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -47,9 +47,9 @@ public final class BalanceRegionScheduler implements Scheduler {
   private final RecentMoves recent = new RecentMoves();
 
   /**
-   * For each source store, the time at which all attempts to pick a movable region failed. The
-   * store then gets one attempt per round for some seconds, because the stores of a smaller zone
-   * stay fuller than the others forever, and would take up most of each round.
+   * For each source store, the time at which all attempts to pick a movable region failed. For some
+   * seconds the store then gets only one attempt per scheduler run, because the stores of a smaller
+   * zone stay fuller than the others forever, and would take up most of each run.
    */
   private final Map<Long, Long> failedNanos = new HashMap<>();
 

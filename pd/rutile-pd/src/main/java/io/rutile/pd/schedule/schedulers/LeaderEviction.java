@@ -14,9 +14,9 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** Creates operators that evict leaders, one batch per store and round. Stateless. */
+/** Creates operators that evict leaders, one batch per store in each scheduler run. Stateless. */
 final class LeaderEviction {
-  /** The setting for how many leaders leave a store per round. */
+  /** The setting for how many leaders leave a store per scheduler run. */
   static final String BATCH = "batch";
 
   private static final int DEFAULT_BATCH = 3;

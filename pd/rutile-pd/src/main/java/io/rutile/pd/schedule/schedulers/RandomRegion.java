@@ -16,7 +16,10 @@ final class RandomRegion {
 
   private RandomRegion() {}
 
-  /** Picks a region, or returns null if that one is unhealthy, has no leader or has an operator. */
+  /**
+   * Picks a region within the ranges. Returns null if the picked region is unhealthy, has no leader
+   * or has an operator.
+   */
   static @Nullable RegionInfo pick(Planning planning, KeyRanges ranges) {
     RegionInfo region = within(planning, ranges);
     boolean usable =

@@ -20,12 +20,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The distribution of a key range's regions over the stores, and the next move that balances it. It
- * moves only between stores whose counts differ by at least two, so a move is never followed by its
- * reversal. Valid for one round.
+ * The distribution of a key range's regions over the stores, from which it finds the next balancing
+ * move. It proposes a move only between stores whose counts differ by at least two, so a move is
+ * never followed by its reversal. Valid for one scheduler run.
  */
 final class RangeSpread {
-  /** The maximum number of regions examined per range and round. */
+  /** The maximum number of regions examined per range in one scheduler run. */
   private static final int MAX_REGIONS = 4096;
 
   private final Planning planning;
