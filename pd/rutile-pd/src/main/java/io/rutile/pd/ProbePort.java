@@ -29,7 +29,7 @@ final class ProbePort implements AutoCloseable {
       }
     } catch (IOException e) {
       if (!Thread.currentThread().isInterrupted()) {
-        LOG.warn("failed to answer liveness probes during the rebuild", e);
+        LOG.warn("failed to respond to liveness probes during the rebuild", e);
       }
     }
   }

@@ -69,7 +69,7 @@ public final class ReadinessWatch implements AutoCloseable {
     }
     return store.members().stream().anyMatch(member -> member.getId() == leaderId)
         ? "it has not caught up with the leader; check that they reach each other's peer URLs"
-        : "it cannot answer the leader, which joined while it was down; check the leader's peer"
+        : "it cannot respond to the leader, which joined while it was down; check the leader's peer"
             + " URL, or transfer leadership to an older member";
   }
 

@@ -26,7 +26,7 @@ final class Probe {
    */
   static final int SILENT_TICKS = 6;
 
-  private static final String NO_ANSWER = "no answer";
+  private static final String NO_ANSWER = "no response";
 
   private final Fetcher fetcher;
   private final String url;

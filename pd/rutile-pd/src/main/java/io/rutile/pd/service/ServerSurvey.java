@@ -94,13 +94,13 @@ public final class ServerSurvey implements Supplier<List<ServerReport>> {
       String reason =
           status.getCode() == Status.Code.UNIMPLEMENTED
               ? "does not support access control and would stay open to every certificate"
-              : "did not answer: " + status.getDescription();
+              : "did not respond: " + status.getDescription();
       report.complete(new ServerReport.Unverified(server, reason));
     }
 
     @Override
     public void onCompleted() {
-      report.complete(new ServerReport.Unverified(server, "sent no answer"));
+      report.complete(new ServerReport.Unverified(server, "sent no response"));
     }
   }
 }

@@ -53,7 +53,7 @@ class AccessControlClusterTest {
 
     second.close();
     assertThat(cluster.access(leader(), "enable"))
-        .contains("store " + second.storeId() + " did not answer");
+        .contains("store " + second.storeId() + " did not respond");
     cluster.changePolicy(leader(), "enable --force");
     second = cluster.startStore("second", leader(), fixedPort);
     assertConfined(second.address());
