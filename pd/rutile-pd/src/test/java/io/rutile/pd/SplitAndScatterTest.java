@@ -29,6 +29,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -86,14 +88,19 @@ class SplitAndScatterTest {
         .isEqualTo(answer.join());
   }
 
-  @Test
-  void waitsForAMembershipChangeWithoutUsingRetries() throws Exception {
+  @ParameterizedTest
+  @EnumSource(names = {"Learner", "IncomingVoter"})
+  void waitsForAMembershipChangeWithoutUsingRetries(PeerRole role) throws Exception {
     Region.Builder region = PdHarness.region(2, "", "", 1, 1, 2, 3).toBuilder();
-    region.getPeersBuilder(2).setRole(PeerRole.IncomingVoter);
+    region.getPeersBuilder(2).setRole(role);
     region.getRegionEpochBuilder().setConfVer(2);
-    pd.report(PdHarness.healthy(region.build()).build());
+    RegionHeartbeatRequest.Builder changing = PdHarness.healthy(region.build());
+    if (role == PeerRole.Learner) {
+      changing.addPendingPeers(region.getPeers(2));
+    }
+    pd.report(changing.build());
     Awaitility.await()
-        .until(() -> pd.get("/pd/api/v1/region/id/2").toString().contains("Incoming"));
+        .until(() -> pd.get("/pd/api/v1/region/id/2").toString().contains(role.name()));
     CompletableFuture<SplitRegionsResponse> answer =
         CompletableFuture.supplyAsync(() ->
             pd.stub()

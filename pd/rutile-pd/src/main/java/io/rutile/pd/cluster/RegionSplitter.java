@@ -84,13 +84,15 @@ public final class RegionSplitter {
     }
   }
 
-  /** Whether the key's region is changing its membership, or has done so since {@code before}. */
+  /** Whether the key's region has been changing its membership at or since {@code before}. */
   private boolean hasConfChange(RegionTree before, byte[] key) {
     RegionInfo old = before.find(key);
     RegionInfo current = regions().find(key);
     return old != null
         && current != null
-        && (current.inJointState() || current.epoch().getConfVer() != old.epoch().getConfVer());
+        && (old.inJointState()
+            || old.learners().stream().anyMatch(learner -> old.isPending(learner.getId()))
+            || current.epoch().getConfVer() != old.epoch().getConfVer());
   }
 
   private RegionTree regions() {
