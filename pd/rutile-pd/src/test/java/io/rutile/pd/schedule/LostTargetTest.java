@@ -3,6 +3,7 @@ package io.rutile.pd.schedule;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.metric.MetricRegistry;
+import io.rutile.pd.cluster.ClusterCommand;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.schedule.checker.CheckerKind;
@@ -16,11 +17,13 @@ import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.StoreState;
 import io.rutile.proto.pdpb.OperatorStatus;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** An operator does not wait until its timeout for a store that is down or removed. */
 class LostTargetTest {
@@ -75,8 +78,12 @@ class LostTargetTest {
         .isTrue();
   }
 
-  @Test
-  void aMoveIsCanceledAndItsLearnerRemoved() {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aMoveIsCanceledAndItsLearnerRemoved(boolean usesRules) {
+    sim.loop.offer(
+        new ClusterCommand.ConfigChange(
+            PdConfig.DEFAULT.with(Map.of("enable-placement-rules", Boolean.toString(usesRules)))));
     sim.dead.add(4L);
     Operator move = request(new AdminOperators.TransferPeer(1, 3, 4));
 
@@ -127,6 +134,24 @@ class LostTargetTest {
     sim.runSeconds(30);
 
     assertThat(move.status()).isEqualTo(OperatorStatus.SUCCESS);
+  }
+
+  @Test
+  void aLearnerThatHasCaughtUpIsNotPromotedOnASilentStore() {
+    sim.reportsDownPeers = false;
+    sim.scheduling.pause(CheckerKind.RULE, 3600);
+    request(new AdminOperators.RemovePeer(1, 3));
+    sim.runSeconds(5);
+    request(new AdminOperators.AddPeer(1, 4, true));
+    sim.runSeconds(15);
+    sim.dead.add(4L);
+    sim.runSeconds(30);
+
+    sim.scheduling.pause(CheckerKind.RULE, 0);
+    sim.runSeconds(60);
+
+    assertThat(region().peers()).map(Peer::getStoreId).hasSize(3).doesNotContain(4L);
+    assertThat(region().learners()).isEmpty();
   }
 
   private Operator request(AdminOperators.Request request) {

@@ -144,6 +144,20 @@ public final class ReplicaChecker {
     return null;
   }
 
+  /** A learner that an abandoned operator left on a disconnected store, if all voters are healthy. */
+  private static @Nullable Peer lostLearner(ClusterImage image, RegionInfo region) {
+    for (Peer learner : region.learners()) {
+      StoreInfo store = image.store(learner.getStoreId());
+      if (store != null
+          && !store.isTiFlash()
+          && store.isDisconnected(image.nowNanos())
+          && region.voters().stream().allMatch(voter -> image.isHealthy(region, voter))) {
+        return learner;
+      }
+    }
+    return null;
+  }
+
   static Proposal checkMissing(Planning planning, RegionInfo region) {
     int maxReplicas = planning.image().config().replication().maxReplicas();
     if (region.voters().size() >= maxReplicas) {
@@ -176,6 +190,9 @@ public final class ReplicaChecker {
   private static Proposal checkExtra(Planning planning, RegionInfo region) {
     int maxReplicas = planning.image().config().replication().maxReplicas();
     Peer spare = spareLearner(planning, region);
+    if (spare == null) {
+      spare = lostLearner(planning.image(), region);
+    }
     if (region.voters().size() <= maxReplicas
         && (spare == null || region.voters().size() < maxReplicas)) {
       return Proposal.nothing("region has no extra peer");

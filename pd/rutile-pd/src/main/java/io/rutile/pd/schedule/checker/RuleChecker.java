@@ -134,14 +134,10 @@ public final class RuleChecker {
     return region.isDown(peer.getId());
   }
 
-  /**
-   * Whether the peer is a learner that has not caught up and whose store is disconnected, so that
-   * promoting it would add no replica.
-   */
+  /** Whether the peer is a learner on a disconnected store, which cannot be promoted. */
   private boolean isAbandonedLearner(Peer peer) {
     StoreInfo store = planning.image().store(peer.getStoreId());
     return RegionInfo.isLearner(peer)
-        && region.isDownOrPendingOn(peer.getStoreId())
         && store != null
         && store.isDisconnected(planning.image().nowNanos());
   }
