@@ -130,6 +130,10 @@ record BatchItem(long id, int command, long storeId, ByteString encoded, @Nullab
    * item, which clients treat as a transport error.
    */
   Response errorResponse(Error error) {
+    return errorResponse(command, error);
+  }
+
+  static Response errorResponse(int command, Error error) {
     FieldDescriptor field = Response.getDescriptor().findFieldByNumber(command);
     Message response = field == null ? null : Messages.withError(field.getMessageType(), error);
     return response == null

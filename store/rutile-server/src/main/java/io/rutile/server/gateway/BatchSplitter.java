@@ -17,7 +17,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -32,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * <p>One store must not hold up the requests for the others. So a slow store gets a queue, up to
  * its share of the quota, instead of pausing the client. And when a store's stream breaks, only its
  * own requests fail: those in flight with an empty item, which is how stores report an unknown
- * outcome, and those still queued with a region error.
+ * outcome, and those still queued, or on a stream that the store refused, with a region error.
  *
  * <p>Owned by the event loop.
  */
@@ -132,9 +131,11 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
   }
 
   private void rejectUnsent(BatchItem item) {
-    respond(
-        item.id(),
-        item.errorResponse(Messages.notLeader(topology.unreachableMessage(item.storeId()))));
+    respond(item.id(), item.errorResponse(unreachable(item.storeId())));
+  }
+
+  private Error unreachable(long storeId) {
+    return Messages.notLeader(topology.unreachableMessage(storeId));
   }
 
   private void respond(long id, Response response) {
@@ -205,7 +206,10 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
   private final class Upstream extends SimpleForwardingServerCall<byte[], byte[]> {
     private final Backend store;
     private final Deque<BatchItem> queued = new ArrayDeque<>();
-    private final Set<Long> inFlight = new HashSet<>();
+
+    /** The command of each request in flight, by request ID. */
+    private final Map<Long, Integer> inFlight = new HashMap<>();
+
     private final ServerCall.Listener<byte[]> proxy;
     private long heldBytes;
     private boolean frameRequested;
@@ -260,7 +264,8 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
       while (bytes < MAX_FRAME_BYTES && items.size() < MAX_FRAME_ITEMS && !queued.isEmpty()) {
         BatchItem item = queued.remove();
         items.add(item);
-        bytes += item.encoded().size() + (inFlight.add(item.id()) ? 0 : ITEM_OVERHEAD_BYTES);
+        boolean isDuplicate = inFlight.put(item.id(), item.command()) != null;
+        bytes += item.encoded().size() + (isDuplicate ? ITEM_OVERHEAD_BYTES : 0);
       }
       chargeQuota(-bytes); // The proxy counts these bytes as network buffers from here on.
       frameRequested = false;
@@ -307,6 +312,11 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
         BatchSplitter.this.close(status);
         return;
       }
+      if (Backend.neverArrived(status)) {
+        Error error = unreachable(store.target.storeId());
+        inFlight.forEach((id, command) -> respond(id, BatchItem.errorResponse(command, error)));
+        inFlight.clear();
+      }
       if (!inFlight.isEmpty() && WARNINGS.record() > 0) {
         LOG.atWarn()
             .addKeyValue("store_id", store.target.storeId())
@@ -326,7 +336,7 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
 
     private void fail() {
       rejectQueued();
-      inFlight.forEach(id -> respond(id, Response.getDefaultInstance()));
+      inFlight.keySet().forEach(id -> respond(id, Response.getDefaultInstance()));
       sendLocalResponses();
       discard();
     }

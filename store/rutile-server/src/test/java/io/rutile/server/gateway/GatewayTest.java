@@ -40,6 +40,7 @@ import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
 import io.rutile.proto.tikvpb.BatchCommandsResponse;
 import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
 import io.rutile.proto.tikvpb.TikvGrpc;
+import io.rutile.rpc.channel.CallFailures;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.channel.HostPort;
@@ -150,6 +151,17 @@ class GatewayTest {
       assertThat(batches.put(3).getError()).isEqualTo("1");
       assertThat(moved.received).as("no earlier write is sent again").hasValue(2);
     }
+  }
+
+  @Test
+  void batchedWritesThatAStartingStoreRefusedGetARegionError() {
+    first.refusal = CallFailures.NOT_READY;
+    second.refusal = Status.UNAVAILABLE;
+    Batches batches = new Batches();
+    batches.send(put(1), put(2));
+
+    assertThat(batches.put(0).getRegionError().hasNotLeader()).isTrue();
+    assertThat(batches.response(1)).as("undetermined").isEqualTo(Response.getDefaultInstance());
   }
 
   @Test
