@@ -9,7 +9,9 @@ import java.util.ArrayDeque;
  * within that hour. The current revision is sampled every few minutes, and history is compacted up
  * to the newest sample that is old enough.
  *
- * <p>Owned by: one thread of the leader, for one term.
+ * <p>Followers take samples too, so that a new leader does not have to wait another hour.
+ *
+ * <p>Owned by: one thread.
  */
 public final class HistoryCompactor {
   private static final long MINUTE_NANOS = 60_000_000_000L;
@@ -25,26 +27,32 @@ public final class HistoryCompactor {
   private final MetaStore store;
   private final ArrayDeque<Sample> samples = new ArrayDeque<>();
 
+  /** The revision of the newest sample that is old enough. */
+  private long expiredRevision;
+
   public HistoryCompactor(Clock clock, MetaStore store) {
     this.clock = clock;
     this.store = store;
   }
 
-  /**
-   * Compacts the history if that is due, and blocks until the compaction commits. Call
-   * periodically.
-   */
-  public void run() {
+  /** Samples the current revision if that is due. Call periodically on every member. */
+  public void sample() {
     long now = clock.monotonicNanos();
     if (samples.isEmpty() || now - samples.getLast().nanos >= SAMPLE_INTERVAL_NANOS) {
       samples.add(new Sample(now, store.revision()));
     }
-    long revision = 0;
-    while (!samples.isEmpty() && now - samples.getFirst().nanos >= RETENTION_NANOS) {
-      revision = samples.removeFirst().revision;
+    while (now - samples.getFirst().nanos >= RETENTION_NANOS) {
+      expiredRevision = samples.removeFirst().revision;
     }
-    if (revision > store.compactRevision()) {
-      MetaKv.await(store.compact(CompactionRequest.newBuilder().setRevision(revision).build()));
+  }
+
+  /**
+   * Compacts the expired history, and blocks until that commits. Call periodically on the leader.
+   */
+  public void compact() {
+    if (expiredRevision > store.compactRevision()) {
+      MetaKv.await(
+          store.compact(CompactionRequest.newBuilder().setRevision(expiredRevision).build()));
     }
   }
 }

@@ -331,13 +331,13 @@ public final class LeaderCycle implements AutoCloseable {
     long nextPriorityCheck = clock.monotonicNanos();
     try {
       while (running && !sleeper.tryAcquire(HOUSEKEEPING_NANOS, TimeUnit.NANOSECONDS)) {
+        history.sample();
         LeaderSession current = session();
         if (current == null) {
           continue;
         }
         if (current != last) {
           last = current;
-          history = new HistoryCompactor(clock, meta.store());
           nextPriorityCheck = clock.monotonicNanos() + PRIORITY_CHECK_NANOS;
         }
         boolean checkPriority = clock.monotonicNanos() - nextPriorityCheck >= 0;
@@ -357,7 +357,7 @@ public final class LeaderCycle implements AutoCloseable {
       new CopyMerge(current).drainInbox();
       LeaderRecords.publishSkew(current.meta(), current.oracle().skewMillis());
       current.runMaintenance();
-      history.run();
+      history.compact();
       if (checkPriority) {
         LeaderPriorities.check(meta, current.clusterId());
       }

@@ -82,7 +82,8 @@ class PdHeapGrowthTest {
         timeline.add(new Event(clock.wallMillis(), "start", "event " + minute));
         session.runMaintenance();
         recorder.record(Optional.empty());
-        compactor.run();
+        compactor.sample();
+        compactor.compact();
         if (minute % (12 * 60) == 0) {
           heapKib.add(liveHeapKib());
           System.out.printf("live heap after %d hours: %d KiB%n", minute / 60, heapKib.getLast());
