@@ -143,7 +143,8 @@ public final class Bulk {
   public long deleteRange(Range range) {
     long deleted = 0;
     for (Range remaining = range; ; ) {
-      // Each round has its own snapshot, so GC never overtakes it.
+      // Each group of deletes reads from a new snapshot, so a long deletion does not fall behind
+      // the GC safe point.
       WriteRound round = new WriteRound();
       for (KeyValue entry :
           (raw ? db.raw() : db.snapshot())

@@ -15,9 +15,10 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one export. The checkpoint holds only the timestamp and an ID, which names the partial file
- * and the GC hold. A resumed export continues after the partial file's last complete line. Owned by
- * the calling thread.
+ * Runs one export for {@link Bulk}. The checkpoint file stores only the snapshot timestamp and an
+ * export ID. The ID is part of the names of the partial output file and of the service safe point
+ * ({@link GcHold}) that protects the snapshot from GC. A resumed export continues after the partial
+ * file's last complete line. Owned by the calling thread.
  */
 final class Exporter {
   private static final Duration HOLD_TTL = Duration.ofMinutes(5);

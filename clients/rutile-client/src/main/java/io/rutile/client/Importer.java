@@ -15,9 +15,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One import. It parses the next {@link WriteRound} while the previous one is being written, so two
- * rounds are in memory. All lines before a bad line are written before the error is reported. Owned
- * by the calling thread.
+ * Runs one import for {@link Bulk}. Lines are written in rounds: groups of entries that are in
+ * flight together ({@link WriteRound}). The next round is parsed while the previous one is being
+ * written, so two rounds are in memory. All lines before an invalid line are written before the
+ * error is reported. Owned by the calling thread.
  */
 final class Importer {
   /**
@@ -163,7 +164,8 @@ final class Importer {
   /**
    * Creates the exception for a failed import, with a message that says which lines were written.
    *
-   * @param lastSent the last line that may also have been written, or 0
+   * @param lastSent the number of the last line that was sent and may have been written, or 0 if
+   *     there is no such line
    */
   private ImportException importFailure(String prefix, Exception cause, long lastSent) {
     String written =

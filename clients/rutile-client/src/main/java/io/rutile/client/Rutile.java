@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * try (Rutile db = Rutile.connect("127.0.0.1:2379")) {
  *   Bytes key = Bytes.of("visits");
  *   long visits = db.run(txn -> {
- *     long next = txn.get(key).map(Bytes::toLong).fallBackIfUnimplemented(0L) + 1;
+ *     long next = txn.get(key).map(Bytes::toLong).orElse(0L) + 1;
  *     txn.put(key, Bytes.ofLong(next));
  *     return next;
  *   });
@@ -42,8 +42,8 @@ public final class Rutile implements AutoCloseable {
   private static final long MIN_UNIX_TIME = 1_000_000_000;
 
   /**
-   * A Unix time is also smaller than the current timestamp by at least this factor, which no real
-   * timestamp is.
+   * A Unix time is also smaller than the current TSO timestamp by at least this factor, whereas
+   * real timestamps are much closer to it.
    */
   private static final long UNIX_TIME_FACTOR = 64;
 
@@ -114,13 +114,13 @@ public final class Rutile implements AutoCloseable {
    * Runs {@code body} in a transaction and commits it. After a {@link ConflictException} it pauses
    * briefly and runs {@code body} again in a new transaction, so {@code body} should have no other
    * side effects. Any other exception rolls the transaction back and is rethrown. If {@code body}
-   * itself commits or rolls back, that stands: once it has committed, it is not run again, whatever
-   * it throws.
+   * itself commits or rolls back, that decision is final: once it has committed, it is not run
+   * again, whatever it throws.
    *
-   * <p>If the response to the commit is lost, it finds out the {@linkplain #outcome outcome}. It
-   * returns if the commit happened, and runs {@code body} again if it did not, so at most one
-   * attempt takes effect. After any exception but {@link UndeterminedException}, none has, unless
-   * {@code body} committed.
+   * <p>If the response to the commit is lost, this method determines the {@linkplain #outcome
+   * outcome}. It returns if the transaction committed, and otherwise runs {@code body} again, so at
+   * most one attempt takes effect. If it throws anything other than {@link UndeterminedException},
+   * no attempt has taken effect, unless {@code body} itself committed.
    *
    * @return the result of the attempt that committed
    * @throws ConflictException if conflicts last beyond {@link TransactionOptions#withRetryTimeout}
@@ -164,19 +164,20 @@ public final class Rutile implements AutoCloseable {
   }
 
   /**
-   * Finds out whether the commit behind an {@link UndeterminedException} happened. If that is still
-   * open, this aborts the transaction, so the answer is final. Any client of the same cluster and
-   * keyspace can ask, any number of times, until the GC safe point passes the transaction's start.
+   * Determines whether the commit that threw an {@link UndeterminedException} took effect. If the
+   * transaction is still undecided, this aborts it, so the result is final. Any client of the same
+   * cluster and keyspace can call this, any number of times, until the GC safe point passes the
+   * transaction's start.
    *
-   * <p>The answer comes from the transaction's record on one of its keys. It is not reliable once
+   * <p>The result comes from the transaction's record on one of its keys. It is not reliable once
    * that key's history has been destroyed by other means, such as a range deletion that bypasses
    * transactions or a lossy recovery.
    *
    * @param token a token from {@link UndeterminedException#token}
-   * @return the commit timestamp, or nothing if the transaction did not commit and never will
-   * @throws UndeterminedException if the cluster did not answer in time; ask again
-   * @throws SnapshotTooOldException if GC may have removed the evidence, so that the outcome will
-   *     never be known
+   * @return the commit timestamp, or empty if the transaction did not commit and never will
+   * @throws UndeterminedException if the cluster did not respond in time; the call can be repeated
+   * @throws SnapshotTooOldException if GC may have removed the transaction's record, so that the
+   *     outcome will never be known
    * @throws IllegalArgumentException if the token is corrupt, or from another cluster or keyspace
    */
   public OptionalLong outcome(String token) {
@@ -235,7 +236,7 @@ public final class Rutile implements AutoCloseable {
     return calls.async(txns.begin(options.toSettings(timeout)), txn -> new Transaction(txn, calls));
   }
 
-  /** Returns a snapshot that has every commit acknowledged so far, by any client. */
+  /** Returns a snapshot that includes every commit acknowledged so far, to any client. */
   public Snapshot snapshot() {
     return new Snapshot(Calls.await(txns.latestSnapshot(timeout)), calls);
   }
@@ -302,7 +303,8 @@ public final class Rutile implements AutoCloseable {
 
   /**
    * Watches the transactional keys with a prefix for commits after {@code fromTimestamp}: exactly
-   * those that {@code snapshot(fromTimestamp)} does not have. An empty prefix means all keys.
+   * the commits that {@code snapshot(fromTimestamp)} does not include. An empty prefix means all
+   * keys.
    *
    * @throws IllegalArgumentException if the timestamp is negative or in the future
    * @throws SnapshotTooOldException if it is below the GC safe point

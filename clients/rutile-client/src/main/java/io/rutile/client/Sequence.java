@@ -33,7 +33,7 @@ public final class Sequence {
   private int unclaimed;
 
   /**
-   * @param reserveBlock yields the last ID of a new block
+   * @param reserveBlock reserves a new block of IDs, and returns its last ID
    */
   Sequence(Supplier<CompletableFuture<Long>> reserveBlock, int blockSize, Calls calls) {
     this.reserveBlock = reserveBlock;

@@ -143,16 +143,16 @@ public final class Transaction implements KeyReader, AutoCloseable {
   /**
    * Commits the transaction, which ends whether or not this succeeds. On success its writes are
    * durable, and visible to every transaction that begins afterwards. After any exception except
-   * {@link UndeterminedException}, none of them is.
+   * {@link UndeterminedException}, none of its writes takes effect.
    *
    * @return the commit timestamp, or 0 if the transaction neither wrote nor locked a key. Such a
    *     transaction takes effect at its {@link #startTimestamp}.
-   * @throws ConflictException if a concurrent transaction has won
+   * @throws ConflictException if the transaction conflicts with a concurrent one
    * @throws KeyExistsException if an {@linkplain #insert inserted} key exists
-   * @throws RejectedException if it has exceeded its {@linkplain
+   * @throws RejectedException if the transaction has exceeded its {@linkplain
    *     TransactionOptions#withReadSetLimit read set limit}
-   * @throws UndeterminedException if the transaction may or may not have committed; {@link
-   *     Rutile#outcome} tells which
+   * @throws UndeterminedException if the transaction may or may not have committed; use {@link
+   *     Rutile#outcome} to find out
    */
   public long commit() {
     return await(txn.commit());

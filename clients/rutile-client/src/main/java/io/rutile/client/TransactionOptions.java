@@ -129,9 +129,10 @@ public final class TransactionOptions {
   }
 
   /**
-   * Sets whether the transaction is {@linkplain #SERIALIZABLE serializable}, which a pessimistic
-   * one can be too. If it has scanned, or has read a key that it neither writes nor reads with a
-   * lock, it commits in two phases and validates those reads in between.
+   * Sets whether the transaction is {@linkplain #SERIALIZABLE serializable}. Pessimistic
+   * transactions can be serializable too. If a serializable transaction has scanned, or has read a
+   * key that it neither writes nor reads with a lock, it commits in two phases and validates those
+   * reads between the phases.
    */
   public TransactionOptions withSerializable(boolean enabled) {
     return with(new Isolation(enabled, isolation.readSetBytes()));

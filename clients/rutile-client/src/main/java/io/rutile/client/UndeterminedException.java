@@ -29,11 +29,11 @@ public final class UndeterminedException extends RutileClientException {
   }
 
   /**
-   * Returns the token that identifies the commit for {@link Rutile#outcome}. Every commit has one,
-   * and no raw write does.
+   * Returns the token that identifies the commit for {@link Rutile#outcome}. The token is always
+   * present for a commit, and empty for a raw write.
    *
    * <p>It is URL-safe text that can be stored and used in another process. It contains one of the
-   * transaction's keys and is not signed, so do not accept one from an untrusted source.
+   * transaction's keys and is not signed, so do not accept a token from an untrusted source.
    */
   public Optional<String> token() {
     return Optional.ofNullable(token);

@@ -12,9 +12,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * The entries that a {@link Bulk} operation has in flight at once. They are sorted and split into
- * transactions with disjoint keys, which run in parallel and mostly qualify for one-phase commit.
- * Rounds run sequentially, so a later write to a key wins. Owned by one thread.
+ * One round of a {@link Bulk} operation: the group of entries that are written or deleted
+ * concurrently. The entries are sorted and split into transactions with disjoint keys, which run in
+ * parallel and mostly qualify for one-phase commit. Each round finishes before the next starts, so
+ * a later write to a key wins. Owned by one thread.
  */
 final class WriteRound {
   private static final int TRANSACTION_ENTRIES = 1024;

@@ -29,7 +29,7 @@ public record Bootstrap(List<MemberRecord> members, boolean initialMember) {
     return new Bootstrap(members, false);
   }
 
-  /** Returns the initial snapshot. A joining member's has no Raft configuration. */
+  /** Returns the initial snapshot. For a joining member, it contains no Raft configuration. */
   MetaSnapshot initialSnapshot() {
     MetaSnapshot.Builder base =
         MetaSnapshot.newBuilder().setRevision(MvccState.FIRST_REVISION).addAllMembers(members);

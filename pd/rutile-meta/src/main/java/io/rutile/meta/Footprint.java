@@ -10,15 +10,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory that metadata uses, or that a write may add.
+ * The memory that PD's metadata uses, or that a write may add.
  *
- * @param totalBytes the heap usage, including history
+ * @param totalBytes the heap usage, including MVCC history
  * @param liveBytes the heap usage excluding history; compaction cannot free it
  * @param essentialBytes the part of {@code liveBytes} that running servers depend on: leases, their
- *     keys, the keys through which TiDB and its tools coordinate, and the bounded history of gaps
+ *     keys, the keys through which TiDB and its tools coordinate, and the bounded list of {@link
+ *     GapRecord}s
  * @param dataBytes the total length of the live keys and values
  * @param parsedBytes an allowance for the objects that the leader parses from live values, which
- *     the other figures exclude
+ *     the other components exclude
  */
 public record Footprint(
     long totalBytes, long liveBytes, long essentialBytes, long dataBytes, long parsedBytes) {
@@ -76,12 +77,12 @@ public record Footprint(
     return new Footprint(total, live, after.essentialBytes > 0 ? live : 0, data, parsed);
   }
 
-  /** Returns the heap that only a deletion frees. */
+  /** Returns the heap usage that only deleting keys can free. */
   public long retainedBytes() {
     return liveBytes + parsedBytes;
   }
 
-  /** Returns the heap that a compaction can free. */
+  /** Returns the heap usage that a compaction can free. */
   public long historyBytes() {
     return totalBytes - liveBytes;
   }

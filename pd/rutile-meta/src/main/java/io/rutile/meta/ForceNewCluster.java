@@ -18,17 +18,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@code force-new-cluster}: makes a member the only one in its group after the others
- * are permanently lost. Runs before its store is opened.
+ * are permanently lost. Runs before the member's store is opened.
  *
- * <p>The whole log is applied, committed or not: an entry may have been acknowledged without this
- * member learning of its commit, and applying any other is like a write with an unknown outcome.
- * The result replaces the snapshot atomically, so a crash leaves either the old group or the new
- * one. The other members are marked as removed, so one that returns is told so and stops.
+ * <p>The whole log is applied, committed or not. An entry may have been acknowledged without this
+ * member learning of its commit, and an entry that was never acknowledged is a write with an
+ * unknown outcome, which may take effect. The result replaces the snapshot atomically, so a crash
+ * leaves either the old group or the new one. The other members are marked as removed, so that any
+ * of them that comes back learns of its removal and stops.
  *
- * <p>Entries that only the others had are lost, and may include {@link Reservations}.
+ * <p>Entries that only the other members had are lost. These may include {@link Reservations}.
  */
 public final class ForceNewCluster {
-  /** Values that the store's owner reserves in the store and must never allocate twice. */
+  /**
+   * Ranges of values, such as IDs and timestamps, that PD reserves in the store and must never
+   * allocate twice.
+   */
   @FunctionalInterface
   public interface Reservations {
     /**

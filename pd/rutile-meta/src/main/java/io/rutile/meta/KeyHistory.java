@@ -16,7 +16,10 @@ final class KeyHistory {
   /** The heap overhead of a version, excluding its key and value. */
   static final int VERSION_OVERHEAD_BYTES = 160;
 
-  /** The heap overhead of a key's entries in the map, in a snapshot and in the lease table. */
+  /**
+   * The heap overhead of a key's entries in {@link MvccState}'s key index, in a snapshot and in the
+   * lease table.
+   */
   static final int KEY_OVERHEAD_BYTES = 192;
 
   private static final int CHUNK_BYTES = 32 << 10;
@@ -40,8 +43,8 @@ final class KeyHistory {
   }
 
   /**
-   * Splits a large key or value into small arrays. G1 rounds a large array up to whole regions,
-   * which can double its size.
+   * Splits a large key or value into small arrays. The G1 collector rounds a large array up to
+   * whole heap regions, which can double its size.
    */
   static KeyValue withChunkedBytes(KeyValue version) {
     return version.getSerializedSize() <= CHUNK_BYTES

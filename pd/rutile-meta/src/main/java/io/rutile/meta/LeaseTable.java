@@ -11,9 +11,9 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leases and the keys attached to them. Grants, revocations and attachments are replicated.
- * Deadlines are local, and only the leader's matter. A new leader renews every lease ({@link
- * #renewAll}), so that none expires early.
+ * The etcd leases and the keys attached to them. Grants, revocations and attachments are
+ * replicated. Expiry deadlines are local to each member, and only the leader acts on them. A new
+ * leader renews every lease ({@link #renewAll}), so that no lease expires early.
  *
  * <p>Owned by: the store's thread. Reads through {@link LeaseView} are safe from any thread.
  */

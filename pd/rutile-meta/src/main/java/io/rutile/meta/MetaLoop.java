@@ -37,16 +37,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The event loop of a member's store. Each iteration handles the queued tasks, ticks, and then
- * persists, sends and applies the Raft core's Ready. Writes that queue up during a log sync share
- * the next one.
+ * The event loop of a PD member's metadata store. Each iteration handles the queued tasks, ticks,
+ * and then persists, sends and applies the Raft core's Ready. Writes that queue up during a log
+ * sync share the next sync.
  *
- * <p>A leader starts serving once it has applied its claim, the first command of its term. By then
- * it has applied everything that an earlier leader acknowledged. It accepts writes only from then
- * on, and only in that term.
+ * <p>A new leader first proposes a {@link LeaderClaim} command, and starts serving once it has
+ * applied that claim. By then it has applied everything that an earlier leader acknowledged. It
+ * accepts writes only from then on, and only in that term.
  *
- * <p>Any failure of the core, the log or the state machine stops the loop for good, since its state
- * may no longer match what it has acknowledged.
+ * <p>Any failure of the Raft core, the log or the state machine stops the loop permanently, since
+ * its state may no longer match what it has acknowledged.
  */
 final class MetaLoop implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MetaLoop.class);
@@ -414,7 +414,10 @@ final class MetaLoop implements AutoCloseable {
     node.advanceApplied(snapshot.getAppliedIndex());
   }
 
-  /** Tracks the Raft role: proposes a claim on becoming leader, and steps down on losing it. */
+  /**
+   * Tracks the Raft role: proposes a {@link LeaderClaim} on becoming leader, and stops serving on
+   * losing leadership.
+   */
   private void updateLeadership() {
     if (!node.isLeader()) {
       if (claimedTerm != 0) {

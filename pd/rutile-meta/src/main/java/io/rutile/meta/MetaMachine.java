@@ -12,10 +12,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated state machine: keys, leases, members and the last leader claim.
+ * The replicated state machine of PD's metadata store: keys, leases, members, and the last leader
+ * claim (the command that a leader proposes at the start of its term).
  *
- * <p>Owned by: the store's thread. Any thread may watch, and read keys, leases, members and
- * removals.
+ * <p>Owned by: the store's thread. Any thread may register watches, and read the keys, leases,
+ * members and removed members.
  */
 final class MetaMachine {
   private final MvccState state;
@@ -71,7 +72,7 @@ final class MetaMachine {
     appliedTerm = term;
   }
 
-  /** Returns whether the last claim came from this member in this term. */
+  /** Returns whether the last applied leader claim came from {@code member} in {@code term}. */
   boolean isClaimedBy(long member, long term) {
     return leaderId == member && leaderTerm == term;
   }

@@ -22,7 +22,8 @@ sealed interface MetaTask {
   record SnapshotSent(long memberId, boolean delivered) implements MetaTask {}
 
   /**
-   * Stops this member, because another member has shown that it must not participate in the group.
+   * Stops this member, because another member has reported that it was removed or has lost its
+   * data.
    */
   record Leave(MetaStoreException reason) implements MetaTask {}
 

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only the apply thread changes it, and a command's changes become visible together when it
  * publishes the new revision. A read picks a revision and ignores newer versions, so it needs no
- * lock. If a compaction overtakes a read, it retries, or fails as compacted if it asked for that
- * revision.
+ * lock. If that revision is compacted during the read, the read is retried, or fails as compacted
+ * if the request named the revision.
  *
  * <p>Invariant: the same commands in the same order give the same state on every member. Only lease
  * deadlines read a clock, and they are not replicated.
@@ -210,8 +210,8 @@ final class MvccState {
   }
 
   /**
-   * Returns the version with its key replaced by the map's instance, so that all versions share one
-   * copy of the key. The map's instance outlives the first version.
+   * Returns the version with its key replaced by the instance in {@code histories}, so that all
+   * versions share one copy of the key. That instance outlives the key's first version.
    */
   KeyValue withStoredKey(KeyValue version) {
     ByteString stored = histories.ceilingKey(version.getKey());

@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
 
 /**
  * Estimates the heap that the leader needs to keep a stored value in parsed form. Every member
- * counts it, since any of them may become leader.
+ * accounts for this memory, since any of them may become leader.
  */
 public final class ParsedValueSize {
   // The prefixes below /pd/<cluster id> whose values the leader keeps parsed.

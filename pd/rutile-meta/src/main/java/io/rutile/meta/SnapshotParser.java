@@ -13,9 +13,9 @@ import io.rutile.proto.pdmetapb.MetaSnapshot;
 import java.io.IOException;
 
 /**
- * Parses a snapshot one version at a time, converting each to its {@linkplain
- * KeyHistory#withChunkedBytes packed} form. With the generated parser, large values could take
- * twice their size until all were read.
+ * Parses a snapshot one key version at a time, and {@linkplain KeyHistory#withChunkedBytes splits}
+ * large values into chunks as it goes. With the generated parser, large values could take twice
+ * their size in heap until the whole snapshot was read.
  */
 final class SnapshotParser extends AbstractParser<MetaSnapshot> {
   @Override

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member's snapshot file. The log always continues from it, and it is rewritten at every
- * membership change, so a lagging member can be sent the file as it is. That costs the leader no
- * heap.
+ * Manages a member's snapshot file. The log always continues from this snapshot, and the file is
+ * rewritten at every membership change. The leader can therefore stream the existing file to a
+ * lagging member, without building a snapshot on the heap.
  *
  * <p>Owned by: the store's thread.
  */

@@ -17,12 +17,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the data that clients write within the heap, while rejecting as few writes as possible.
- * Every write passes through here, but PD's own bookkeeping is never rejected.
+ * Enforces the space quota of PD's metadata store: keeps the data that clients write within the
+ * heap, while rejecting as few writes as possible. Every write passes through here, but PD's own
+ * bookkeeping is never rejected.
  *
- * <p>History never causes a rejection: when it fills the space, its older half is compacted early.
- * When live data fills the space, only writes that add to it are rejected. Two small reserves keep
- * a full cluster running: one for history, and one for {@linkplain Footprint essential} data.
+ * <p>MVCC history never causes a rejection: when it fills the quota, its older half is compacted
+ * early. When live data fills the quota, only writes that add live data are rejected. Two small
+ * reserves keep a full cluster running: one for history, and one for {@linkplain
+ * Footprint#essentialBytes essential} data such as leases.
  *
  * <p>An early compaction keeps the revisions that this member's watches still need. Clients' writes
  * wait until those revisions are delivered, which keeps the history bounded; PD's own writes do not

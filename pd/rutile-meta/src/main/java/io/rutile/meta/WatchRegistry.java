@@ -18,16 +18,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The watches of one member. Delivery costs watches times events, so it runs on its own thread,
- * where it cannot delay Raft or a write.
+ * Delivers events to the watches of one member. The cost of delivery is proportional to the number
+ * of watches times the number of events, so it runs on its own thread, where it cannot delay Raft
+ * or a write.
  *
- * <p>Each watch knows the next revision that it needs. A delivery round takes that from the backlog
- * of recent changes or, if the backlog does not reach back that far, from the state's history.
+ * <p>Each watch tracks the next revision that it needs. Its events come from a backlog of recent
+ * changes or, if the backlog does not reach back that far, are replayed from the MVCC history.
  *
- * <p>History is the last resort: a replay scans the watch's whole range, and a full store keeps
- * very little of it. A full backlog therefore first omits large events and keeps only their keys,
- * which affects just the watches on those keys. It is dropped if it still grows to twice its limit.
- * {@link SpaceQuota} does not compact beyond {@link #watchSafeRevision} unless delivery is late.
+ * <p>Replay is the last resort: it scans the watch's whole range, and a store that is near its
+ * quota keeps very little history. So once the backlog is full, large events are reduced to their
+ * keys, which forces a replay only for the watches on those keys. The whole backlog is dropped only
+ * if it still grows to twice its limit. {@link SpaceQuota} does not compact beyond {@link
+ * #watchSafeRevision} unless delivery is late.
  *
  * <p>Guarded by {@code this}. Listeners are called without the lock.
  */

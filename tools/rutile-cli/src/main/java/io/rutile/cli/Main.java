@@ -95,9 +95,9 @@ public final class Main implements Runnable {
   }
 
   /**
-   * Builds only the commands that the arguments name, and stubs for the rest. Building all of them
-   * takes longer than most take to run, and scripts call the tools hundreds of times. Generating
-   * shell completion needs the full tree.
+   * Builds only the commands that the arguments name, and stubs for the rest. Building the full
+   * command tree takes longer than running most commands, and scripts call the tools hundreds of
+   * times. Generating shell completion needs the full tree.
    */
   static CommandLine commandLineFor(String... arguments) {
     List<String> words = List.of(arguments);

@@ -17,8 +17,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 
 /**
- * Checks the replicas of a playground. A new cluster starts with one replica, and survives the loss
- * of any store only once it has three.
+ * Queries the replication state of a playground. A new cluster starts with one replica per region,
+ * and can survive the loss of any store only once every region has three.
  */
 final class PlaygroundReplicas {
   static final int REPLICAS = 3;

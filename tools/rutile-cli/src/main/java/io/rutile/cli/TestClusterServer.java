@@ -27,8 +27,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The main class of the child processes of {@code rutile-test}. It bypasses picocli, because a test
- * waits for every millisecond of this start.
+ * The main class of the child processes of {@code rutile-test}. It bypasses picocli, because tests
+ * have to wait for these processes to start.
  *
  * <pre>
  * pd DIR NAME                  reports its endpoint; after a line on stdin, reports full replication

@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 /**
  * The server files that {@code src/packaging/BundleServer.java} packs into this library's jar: the
  * jars, the JVM options, {@code find-jdk} and an AOT cache. The cache is valid only for the JDK
- * that built it; any other ignores it and starts more slowly.
+ * that built it; any other JDK ignores it and starts more slowly.
  */
 final class ServerBundle {
   static final String MAIN_CLASS = "io.rutile.cli.TestClusterServer";

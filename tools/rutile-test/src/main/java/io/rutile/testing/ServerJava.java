@@ -7,7 +7,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the {@code java} that runs the servers, which need a newer one than the tests do. */
+/**
+ * Finds the {@code java} executable that runs the servers, which may need a newer Java version than
+ * the tests use.
+ */
 final class ServerJava {
   private static final int MIN_VERSION = 25;
   private static final String VARIABLE = "RUTILE_JAVA_HOME";

@@ -34,7 +34,7 @@ final class ServerProcess {
 
   /**
    * Keeps a process stopped until the script's own stdin closes. A stopped server cannot notice
-   * that this JVM has died, so the script must survive to continue it.
+   * that this JVM has died, so the script must outlive this JVM to send it SIGCONT.
    */
   private static final String PAUSE_SCRIPT =
       "trap '' HUP INT TERM; kill -s STOP $1 || exit; echo; read line; kill -s CONT $1";
@@ -42,7 +42,10 @@ final class ServerProcess {
   private final String name;
   private final Process process;
 
-  /** The server's reports, followed by an empty one when its output ends. */
+  /**
+   * The server's readiness reports (output lines that start with {@code ready}), followed by an
+   * empty element when its output ends.
+   */
   private final BlockingQueue<Optional<String>> reports = new LinkedBlockingQueue<>();
 
   private final List<String> output = new ArrayList<>();
@@ -94,12 +97,15 @@ final class ServerProcess {
     }
   }
 
-  /** Returns the server's next report. Kills the server if there is none. */
+  /**
+   * Waits for the server's next readiness report. Kills the server and throws if it exits or times
+   * out first.
+   */
   String awaitReport() {
     return awaitReport(this);
   }
 
-  /** Like {@link #awaitReport()}, but gives up as soon as a server that this one needs exits. */
+  /** Like {@link #awaitReport()}, but also fails as soon as {@code dependency} exits. */
   String awaitReport(ServerProcess dependency) {
     try {
       for (long second = 0; second < START_TIMEOUT.toSeconds(); second++) {

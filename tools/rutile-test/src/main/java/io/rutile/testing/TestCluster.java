@@ -106,7 +106,10 @@ public final class TestCluster implements AutoCloseable {
         new ClusterSpec(stores, settings), spec -> start(stores, settings));
   }
 
-  /** Heals the shared cluster with these stores and settings, if it has been started. */
+  /**
+   * Restores the killed and paused stores of the shared cluster with these stores and settings, if
+   * it has been started.
+   */
   static void healShared(int stores, Map<String, String> settings) {
     TestCluster cluster = SHARED.get(new ClusterSpec(stores, settings));
     if (cluster != null) {

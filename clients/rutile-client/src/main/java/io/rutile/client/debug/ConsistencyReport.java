@@ -5,7 +5,10 @@ import com.google.protobuf.UnknownFieldSet;
 import io.rutile.proto.debugpb.RegionConsistencyCheckResponse;
 import java.util.Optional;
 
-/** The text that a Rutile store adds to TiKV's empty response, to say what it compared. */
+/**
+ * Encodes the report of a consistency check, which describes what the store compared. TiKV's
+ * response message has no fields, so a Rutile store sends the text as an unknown protobuf field.
+ */
 public final class ConsistencyReport {
   private static final int FIELD = 2000;
 
@@ -21,7 +24,7 @@ public final class ConsistencyReport {
         .build();
   }
 
-  /** Returns the report; empty from TiKV, and from Rutile before 0.6.0. */
+  /** Returns the report, or empty if the response comes from TiKV or from Rutile before 0.6.0. */
   public static Optional<String> of(RegionConsistencyCheckResponse response) {
     return response.getUnknownFields().getField(FIELD).getLengthDelimitedList().stream()
         .map(ByteString::toStringUtf8)

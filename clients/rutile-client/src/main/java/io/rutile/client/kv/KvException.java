@@ -12,7 +12,10 @@ import io.rutile.base.error.RutileException;
 public final class KvException extends RutileException {
   /** The kinds of failure that callers handle differently. */
   public enum Kind {
-    /** Another transaction won; retry in a new one. None of this one's writes is visible. */
+    /**
+     * The transaction conflicted with another one, and none of its writes is visible. Retry in a
+     * new transaction.
+     */
     CONFLICT(ErrorCategory.RETRY_LATER),
     /** Waiting for the lock would deadlock. */
     DEADLOCK(ErrorCategory.RETRY_LATER),

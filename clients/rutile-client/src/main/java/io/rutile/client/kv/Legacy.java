@@ -23,7 +23,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Adapters for the deprecated clients: they block, translate exceptions and copy arrays. */
-@SuppressWarnings("deprecation") // It serves the deprecated classes of this package.
+@SuppressWarnings("deprecation") // This class supports the deprecated classes of this package.
 final class Legacy {
   static final Duration TIMEOUT = Duration.ofSeconds(20);
 

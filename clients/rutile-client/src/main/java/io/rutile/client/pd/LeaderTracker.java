@@ -29,19 +29,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks PD's members and leader. Any member answers {@code GetMembers}, so a discovery asks all of
- * them at once and ends with the first response that names a leader. Dead or frozen members
- * therefore cause no delay. Concurrent callers share one discovery.
+ * Tracks PD's members and leader. Any member answers {@code GetMembers}, so leader discovery
+ * queries all members in parallel and ends with the first response that names a leader. Dead or
+ * frozen members therefore cause no delay. Concurrent callers share one discovery.
  *
- * <p>Members that have not noticed a leader's failure still report that leader. So the leader that
- * failed last is trusted again only when a majority has answered and no member reports a different
- * one.
+ * <p>Members that have not noticed a leader's failure still report that leader. So the most
+ * recently failed leader is trusted again only when a majority has responded and no member reports
+ * a different leader.
  *
  * <p>Addresses may be retired or reused, so a failure at one address says nothing about the others.
- * Until a member has answered, a discovery waits for all addresses, and a late response is still
+ * Until a member has responded, a discovery waits for all addresses, and a late response is still
  * used.
  *
- * <p>Thread-safe; nothing blocks.
+ * <p>Thread-safe; no method blocks.
  */
 final class LeaderTracker {
   /** Stores pass PD's errors on as text, and clients recognize an outage by this prefix. */
@@ -72,10 +72,10 @@ final class LeaderTracker {
   /** The leader that failed most recently. */
   private volatile @Nullable String suspected;
 
-  /** Why the suspected leader cannot be reached, until it answers. Guarded by {@code this}. */
+  /** Why the suspected leader is unreachable; cleared when it responds. Guarded by {@code this}. */
   private @Nullable String suspectFailure;
 
-  /** The leader in the latest answer to a discovery. Guarded by {@code this}. */
+  /** The leader named in the latest GetMembers response of a discovery. Guarded by {@code this}. */
   private @Nullable String lastReportedLeader;
 
   LeaderTracker(ChannelPool channels, List<String> endpoints) {

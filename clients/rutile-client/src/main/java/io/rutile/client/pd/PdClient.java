@@ -63,7 +63,7 @@ public interface PdClient extends AutoCloseable {
 
   /**
    * Bootstraps the cluster. Fails with {@link PdException.Kind#ALREADY_BOOTSTRAPPED} if another
-   * store already has.
+   * store has already bootstrapped it.
    */
   CompletableFuture<BootstrapResponse> bootstrap(Store store, Region region);
 
@@ -128,8 +128,9 @@ public interface PdClient extends AutoCloseable {
   }
 
   /**
-   * Returns the safe point that applies to one keyspace. The default looks it up in {@link
-   * #keyspaceGcSafePoints}, which needs admin rights; {@link GrpcPdClient} needs none.
+   * Returns the safe point that applies to one keyspace. The default implementation looks it up in
+   * {@link #keyspaceGcSafePoints}, which needs admin rights; {@link GrpcPdClient} overrides it with
+   * a call that does not need them.
    */
   default CompletableFuture<Long> keyspaceGcSafePoint(int keyspaceId) {
     return keyspaceGcSafePoints()
@@ -142,7 +143,8 @@ public interface PdClient extends AutoCloseable {
   }
 
   /**
-   * Advances the GC safe point. Returns the resulting one, which may differ from the requested one.
+   * Advances the GC safe point. Returns the resulting safe point, which may differ from {@code
+   * safePoint}.
    */
   CompletableFuture<Long> updateGcSafePoint(long safePoint);
 
@@ -216,7 +218,8 @@ public interface PdClient extends AutoCloseable {
   void close();
 
   /**
-   * Waits for a stage on a virtual thread or in a tool, and rethrows its own exception.
+   * Blocks until a stage completes, and throws its exception unwrapped if it fails. For use on
+   * virtual threads and in tools.
    *
    * @throws PdException with kind {@code CLOSED} when the thread is interrupted
    */

@@ -27,8 +27,9 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * The GC safe point RPCs. PD 9 has new ones, and logs a warning when it gets the old ones. So reads
- * try the new RPC first, and fall back to the old one if PD lacks it. Stateless.
+ * Makes the GC safe point RPCs. PD 9 introduced the GC state RPCs, and logs a warning when a client
+ * calls the deprecated safe point RPCs. So reads try the new RPC first, and fall back to the
+ * deprecated RPC if PD does not implement it. Stateless.
  */
 final class SafePointCalls {
   private final UnaryCalls calls;

@@ -145,7 +145,10 @@ public final class EtcdClusterService extends ClusterGrpc.ClusterImplBase {
         });
   }
 
-  /** The leader promotes learners automatically, so a member that is still one is not in sync. */
+  /**
+   * Only checks that the member is a voter. The leader promotes learners automatically, so a member
+   * that is still a learner has not caught up.
+   */
   @Override
   public void memberPromote(
       MemberPromoteRequest request, StreamObserver<MemberPromoteResponse> out) {

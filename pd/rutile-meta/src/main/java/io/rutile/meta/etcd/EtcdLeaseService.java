@@ -20,8 +20,8 @@ import io.rutile.rpc.server.RequestResponseStream;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * {@code etcdserverpb.Lease}. Only the leader knows a lease's deadline, so every call except the
- * listing is forwarded to it.
+ * {@code etcdserverpb.Lease}. Only the leader knows a lease's deadline, so every call except
+ * LeaseLeases is forwarded to it.
  */
 public final class EtcdLeaseService extends LeaseGrpc.LeaseImplBase {
   /** The minimum TTL. It is longer than an election, so that a lease survives a leader change. */

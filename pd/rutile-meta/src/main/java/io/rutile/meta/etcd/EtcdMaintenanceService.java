@@ -15,7 +15,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /** The status, alarm and leader transfer calls of {@code etcdserverpb.Maintenance}. */
 public final class EtcdMaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
-  /** The etcd version that this API emulates. Clients enable features by it. */
+  /** The etcd version that this API emulates. Clients use it to decide which features to enable. */
   static final String VERSION = "3.5.15";
 
   private static final long TRANSFER_TIMEOUT_NANOS = 5_000_000_000L;

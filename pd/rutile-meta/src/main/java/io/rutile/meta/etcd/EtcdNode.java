@@ -89,7 +89,10 @@ public final class EtcdNode {
     UnaryReply.send(out, call, EtcdNode::toStatus);
   }
 
-  /** Answers a linearizable read. A scan takes its permit only after the read barrier. */
+  /**
+   * Serves a linearizable read. If {@code scan} is set, it takes a {@link ScanLimiter} permit, but
+   * only after the read barrier.
+   */
   <R> void read(StreamObserver<R> out, boolean scan, Supplier<R> call) {
     try {
       awaitReadBarrier();

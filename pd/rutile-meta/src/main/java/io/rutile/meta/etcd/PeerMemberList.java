@@ -6,9 +6,10 @@ import io.rutile.proto.etcdserverpb.MemberListRequest;
 import io.rutile.proto.etcdserverpb.MemberListResponse;
 
 /**
- * The list of members on the peer port. etcd serves its API there too, so {@code tiup playground}
- * passes peer URLs to {@code --join}; this tells a joining member where the client port is. The
- * peer port must not block, so the list is always the local one.
+ * Serves etcd's MemberList call on the peer port. etcd serves its API on that port too, so {@code
+ * tiup playground} passes peer URLs to {@code --join}; a joining member uses this call to find the
+ * client port. Calls on the peer port must not block, so this always returns the local member list,
+ * without a read barrier.
  */
 public final class PeerMemberList extends ClusterGrpc.ClusterImplBase {
   private final EtcdClusterService cluster;

@@ -66,7 +66,10 @@ public final class ScanLimiter {
     return PERMITS.getQueueLength();
   }
 
-  /** Takes a permit only if the request is {@code large}, so that small ones never queue. */
+  /**
+   * Runs {@code scan}, taking a permit only if the request is {@code large}, so that small requests
+   * never queue.
+   */
   public static void runLimitedIf(boolean large, Runnable scan) {
     if (large) {
       run(scan);

@@ -105,7 +105,10 @@ final class TxnCheck {
       return writes;
     }
 
-    /** Only one of the two lists runs, so both may put the same key. */
+    /**
+     * Adds the writes of a nested transaction. Only one of its two branches runs, so both may put
+     * the same key.
+     */
     private void addNested(TxnRequest nested) {
       Writes success = of(nested.getSuccessList());
       Writes failure = of(nested.getFailureList());

@@ -14,12 +14,12 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Limits the heap usage of all watches. A connection may hold at most as much as it leaves free, so
- * the first connection gets at most half of the quota, and each further one half of the rest.
- * Thread-safe.
+ * Limits the heap usage of all watches. A connection may use at most as much of the quota as it
+ * leaves free, so the first connection gets at most half, and each further connection at most half
+ * of the rest. Thread-safe.
  *
- * <p>An etcd stream charges each of its watches itself. In PD's own protocols each call is one
- * watch, which this interceptor charges.
+ * <p>An etcd watch stream charges each of its watches to the quota itself. In PD's own protocols
+ * each call is one watch, and this interceptor charges it.
  */
 public final class WatchQuota implements ServerInterceptor {
   /** The heap overhead of a call and its watch, excluding the keys. */

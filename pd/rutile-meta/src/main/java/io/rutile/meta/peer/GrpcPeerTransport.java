@@ -21,11 +21,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link PeerTransport} over gRPC. It has one stream of frames to each member, and a separate
- * call for each snapshot, whose outcome it reports to Raft.
+ * A {@link PeerTransport} over gRPC. It keeps one stream to each member, which carries batches of
+ * Raft messages ({@code PeerFrame}s). Each snapshot is sent in a separate call, whose outcome is
+ * reported to Raft.
  *
- * <p>{@link #send} and {@link #updateMembers} are called by the store's thread, {@link #publish} by
- * any.
+ * <p>{@link #send} and {@link #updateMembers} are called by the store's thread; {@link #publish}
+ * may be called by any thread.
  */
 public final class GrpcPeerTransport implements PeerTransport, LeaderClient {
   private static final long PUBLISH_TIMEOUT_SECONDS = 5;
@@ -91,7 +92,7 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderClient {
   @Override
   public void send(List<Message> messages) {
     if (store == null) {
-      return; // The frames would lack the cluster ID.
+      return; // The cluster ID is not available yet, and every frame must carry it.
     }
     for (Message message : messages) {
       PeerLink link = links.get(message.getTo());

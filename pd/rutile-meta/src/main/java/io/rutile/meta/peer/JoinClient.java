@@ -27,8 +27,9 @@ import java.util.concurrent.locks.LockSupport;
  * Joins a running cluster through etcd's MemberAdd call on the client port. It blocks, and retries
  * for up to a minute while the cluster is unavailable.
  *
- * <p>An interrupted join leaves a nameless member at this peer URL. It is replaced, not resumed: it
- * may have acknowledged entries, which the leader would never send to that ID again.
+ * <p>An interrupted join leaves a member without a name at this peer URL. That member is removed
+ * and added again under a new ID, because it may have acknowledged entries that the leader would
+ * never resend to the old ID.
  */
 public final class JoinClient {
   private static final long CALL_TIMEOUT_SECONDS = 10;

@@ -9,9 +9,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This member's IDs, which every Raft frame carries. Clusters bootstrapped with the same settings
- * share their group and member IDs, so the cluster ID must match too, once both sides know it.
- * Thread-safe.
+ * This member's cluster, group and member IDs, which identify it in every frame (batch of Raft
+ * messages) that it sends. Clusters bootstrapped with the same settings have the same group and
+ * member IDs, so the cluster ID must match too, once both sides know it. Thread-safe.
  */
 public final class MemberIdentity {
   private final long groupId;
@@ -30,7 +30,7 @@ public final class MemberIdentity {
     storedClusterId = source;
   }
 
-  /** Sets the store whose view of the group is included in outgoing frames. */
+  /** Sets the store whose member list and applied index are included in outgoing frames. */
   public void attachStore(RaftMetaStore metaStore) {
     store = metaStore;
   }

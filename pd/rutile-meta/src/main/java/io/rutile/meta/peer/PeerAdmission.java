@@ -12,16 +12,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which frames reach Raft, and records their senders' addresses so that they can be
- * answered.
+ * Decides which incoming frames (batches of Raft messages) are passed to Raft, and records their
+ * senders' addresses for the responses.
  *
- * <p>An initial member's ID is derived from its flags. So a member that restarts on an empty volume
- * looks like one that starts for the first time, and would vote as if it had never acknowledged
- * anything. Only the other members can tell the difference: an initial member publishes its URLs
- * once its log has entries, and each frame says whether its receiver has done so. An initial member
- * with an empty log stops at the first such frame, before Raft sees it. A sole initial member
- * generates new IDs instead, so only its name and peer URL show that another group's frame is meant
- * for it.
+ * <p>It also detects a member that has lost its data. An initial member's ID is derived from its
+ * flags, so a member that restarts on an empty volume looks like a first start, and would vote as
+ * if it had never acknowledged anything. Only the other members can tell the difference: an initial
+ * member publishes its URLs once its log has entries, and each frame says whether its receiver has
+ * published them. If a frame says so and this member's log is empty, this member stops before Raft
+ * sees the frame.
+ *
+ * <p>A member that bootstraps a single-member group generates new IDs instead. In that case only
+ * its name and peer URL show that a frame from another group is meant for it.
  *
  * <p>Thread-safe; never blocks.
  */
@@ -80,7 +82,7 @@ public final class PeerAdmission {
       if (mismatch != null) {
         return toStatus(mismatch);
       }
-      // A forwarded transfer names the next leader in place of its sender.
+      // In a forwarded MsgTransferLeader, {@code from} is the transferee and not the sender.
       if (message.getMsgType() != MessageType.MsgTransferLeader
           && store.isRemoved(message.getFrom())) {
         return REMOVED;
@@ -122,9 +124,10 @@ public final class PeerAdmission {
   }
 
   /**
-   * Returns whether the sender belongs to a group that this member left with force-new-cluster. An
-   * unknown sender joined after everything that this member has applied, so it can list a member
-   * that was removed here only if force-new-cluster made the removal.
+   * Returns whether the sender belongs to a group that this member left with force-new-cluster. A
+   * sender that this member does not know must have joined after all the entries applied here,
+   * including every normal removal. So if it still lists a member that was removed here, that
+   * removal was made by force-new-cluster.
    */
   private boolean isFromAbandonedGroup(PeerView sender) {
     return store.members().stream().noneMatch(member -> member.getId() == sender.getMemberId())

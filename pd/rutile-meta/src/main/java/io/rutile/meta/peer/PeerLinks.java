@@ -11,13 +11,13 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks which members this member has a link to, and at which address.
+ * Tracks this member's connections (links) to the other members, and their addresses.
  *
- * <p>The member list alone is not enough. A member that was down while another joined or moved
- * learns of the change from the log. It gets the log only by responding to the leader, and the
- * leader may be that other member. So a sender that is unknown, or has applied more of the log, is
- * answered at the URL in its frames. Such a link lasts until the member list changes, and the next
- * frame restores it if it is still needed.
+ * <p>The member list alone is not enough. A member that was down while another member joined or
+ * moved learns of the change from the log. But it gets the log only by responding to the leader,
+ * and the leader may be the member that joined or moved. So if a sender is unknown, or has applied
+ * more of the log, responses go to the URL that it includes with its messages. Such a link lasts
+ * until the member list changes, and the sender's next message restores it if it is still needed.
  *
  * <p>Thread-safe. Changes are guarded by {@code this}; lookups take no lock.
  */
@@ -76,7 +76,7 @@ public final class PeerLinks<L extends PeerLinks.Link> {
   }
 
   /**
-   * Learns a sender's URL from an admitted frame.
+   * Records the URL that a sender included with its accepted messages.
    *
    * @param senderIsAhead whether the sender has applied more of the log than this member
    */

@@ -30,8 +30,9 @@ import java.util.SplittableRandom;
 @SuppressWarnings("ImmutableEnumChecker") // The lists are unmodifiable.
 enum SampleTable {
   /**
-   * The best case, with one version per row in one SST level: an integer key, a random bigint, a
-   * group of 10, a group of 100,000, a double below 1, texts of 10 and 33 characters, a date.
+   * The best case, with one version per row in one SST level. The columns are an integer key, a
+   * random bigint, integers with 10 and 100,000 distinct values, a double below 1, strings of 10
+   * and 33 characters, and a date.
    */
   PLAIN(77, List.of(LONG, LONG, LONG, LONG, DOUBLE, TEXT, TEXT, DATE)) {
     @Override

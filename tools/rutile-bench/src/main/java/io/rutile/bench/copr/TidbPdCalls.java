@@ -22,7 +22,10 @@ import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.proto.pdpb.QueryRegionRequest;
 import io.rutile.proto.pdpb.RequestHeader;
 
-/** The PD calls of {@link TidbCalls}, which no other training workload makes. */
+/**
+ * Makes the PD calls for {@link TidbCalls}. No other workload that trains the start-up cache makes
+ * these calls.
+ */
 final class TidbPdCalls {
   private static final ByteString KEY = ByteString.copyFromUtf8("/rutile/rehearsal");
   private static final int LEASE_SECONDS = 60;

@@ -9,14 +9,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A run's background commits. They are resent after a region error or a broken stream: the
- * benchmark resolves no locks, so a leftover lock would block every later use of its key.
- * Thread-safe.
+ * Sends the commit requests that no worker waits for, such as those of async commit. They are
+ * resent after a region error or a broken stream: the benchmark resolves no locks, so a leftover
+ * lock would block every later use of its key. Thread-safe.
  */
 final class BackgroundCommits {
   /**
-   * The first slot number in request IDs that denotes a background commit rather than a lane's
-   * slot.
+   * A request ID contains a slot number, normally the request's index in its worker's batch. Slot
+   * numbers from this value up denote background commits.
    */
   static final int FIRST_SLOT = 1 << 15;
 

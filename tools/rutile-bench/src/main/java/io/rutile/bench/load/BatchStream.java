@@ -12,16 +12,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One BatchCommands stream, shared by several lanes. A request ID encodes the lane and the slot, so
- * responses are routed without a lookup table. Sends are serialized, and responses arrive on the
- * channel's event loop.
+ * One BatchCommands stream, shared by several workers. A request ID encodes the worker and the slot
+ * (the request's index in that worker's batch), so responses are routed without a lookup table.
+ * Sends are serialized, and responses arrive on the channel's event loop.
  */
 final class BatchStream implements StreamObserver<BatchCommandsResponse> {
   /** Receives responses and stream failures. */
   interface Receiver {
     void onResponse(int lane, int slot, Response response);
 
-    /** Called when the stream has failed, and again for each frame that is sent afterwards. */
+    /** Called when the stream has failed, and again for each batch that is sent afterwards. */
     void onBroken(BatchStream stream, Throwable cause);
   }
 
@@ -54,7 +54,7 @@ final class BatchStream implements StreamObserver<BatchCommandsResponse> {
     return (long) lane << SLOT_BITS | slot;
   }
 
-  /** Sends one frame. */
+  /** Sends the commands in one BatchCommands message. */
   void send(List<Request> commands, List<Long> ids) {
     BatchCommandsRequest frame =
         BatchCommandsRequest.newBuilder().addAllRequests(commands).addAllRequestIds(ids).build();

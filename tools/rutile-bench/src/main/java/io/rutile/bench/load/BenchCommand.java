@@ -237,7 +237,7 @@ public final class BenchCommand implements Callable<Integer> {
 
   /**
    * Warms up all targets and this process, then measures the targets in interleaved rounds, so that
-   * changes in the machine's speed affect all alike. Every other round runs in reverse order, so
+   * changes in the machine's speed affect them equally. Every other round runs in reverse order, so
    * that no target always goes first.
    */
   private void measure(LoadConfig config, List<Target> targets, Progress progress)

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
-/** The client's region cache and its handling of region errors. */
+/** Routes requests with the Java client's region cache and region error handling. */
 final class ClusterRoutes implements Routes {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 

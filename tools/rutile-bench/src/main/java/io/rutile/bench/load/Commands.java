@@ -152,7 +152,7 @@ final class Commands {
     };
   }
 
-  /** Returns the region error of a response whose verdict is {@code REROUTE}. */
+  /** Returns the region error of a response whose outcome is {@code REROUTE}. */
   static Error regionError(Response response) {
     return switch (response.getCmdCase()) {
       case RAWGET -> response.getRawGet().getRegionError();

@@ -25,9 +25,9 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 
 /**
- * The network baseline: a bare gRPC server that replies to each BatchCommands frame at once, with
- * responses as large as a store's. It runs as a separate process, which prints its port and exits
- * when its standard input closes.
+ * The network baseline: a bare gRPC server that replies to each BatchCommands message immediately,
+ * with responses as large as a store's. It runs as a separate process, which prints its port and
+ * exits when its standard input closes.
  */
 public final class EchoServer extends TikvGrpc.TikvImplBase {
   private static final int WINDOW_BYTES = 8 << 20;

@@ -4,14 +4,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 
 /**
- * Chooses a lane's keys and operations from a seed. The zipfian distribution follows Gray et al.,
+ * Chooses a worker's keys and operations from a seed. The zipfian distribution follows Gray et al.,
  * "Quickly generating billion-record synthetic databases" (SIGMOD 1994), with YCSB's exponent of
  * 0.99. Ranks are scattered over the key space, so that hot keys are not adjacent.
  *
- * <p>Owned by: one lane.
+ * <p>Owned by: one worker.
  */
 final class KeyChooser {
-  /** The constants of the zipfian distribution for a key count, computed once for all lanes. */
+  /** The constants of the zipfian distribution for a key count, computed once for all workers. */
   record Zipf(long keys, double zetaN, double eta) {
     static final double THETA = 0.99;
     static final double ALPHA = 1 / (1 - THETA);

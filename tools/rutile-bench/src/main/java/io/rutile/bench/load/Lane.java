@@ -16,9 +16,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A closed-loop client: it sends a frame of requests, waits for all responses, and sends the next.
- * At a fixed rate, a frame waits until it is due. A late frame is sent at once, and its latency
- * counts from its due time.
+ * One closed-loop client of the benchmark: it sends a batch of requests, waits for all responses,
+ * and sends the next batch. At a fixed rate, each batch waits for its scheduled time. A late batch
+ * is sent immediately, and its latency is measured from its scheduled time.
  *
  * <p>In transactional mode, each put is a separate transaction. It completes when a client would
  * know that it is committed: after the commit, or after the prewrite with 1PC or async commit. Any
@@ -27,11 +27,11 @@ import org.jspecify.annotations.Nullable;
  * <p>A request that is lost with its stream counts as one error and is resent until it gets a
  * response. All requests are idempotent, and abandoning one could leave a lock behind.
  *
- * <p>Owned by: the event loop that delivers its responses. If there are several, the one that
- * handles the last outstanding response continues with the next frame.
+ * <p>Owned by: the event loop that delivers its responses. If they arrive on several event loops,
+ * the loop that handles the last outstanding response sends the next batch.
  */
 final class Lane {
-  /** The state of one request in the frame. */
+  /** The state of one request in the batch. */
   private static final class Slot {
     private Operation operation = Operation.GET;
     private byte[][] keys = {};
@@ -59,7 +59,7 @@ final class Lane {
   private long commitTs;
   private long sentNanos;
 
-  /** When the next frame is due. Used only at a fixed rate. */
+  /** When the next batch is due. Used only at a fixed rate. */
   private long dueNanos;
 
   Lane(int number, LoadRun run, KeyChooser chooser) {
@@ -68,12 +68,12 @@ final class Lane {
     this.chooser = chooser;
     this.slots = new Slot[run.config().batch()];
     Arrays.setAll(slots, i -> new Slot());
-    // Stagger the lanes.
+    // Stagger the workers.
     this.dueNanos =
         System.nanoTime() + run.config().frameIntervalNanos() * number / run.config().threads();
   }
 
-  /** Begins the next frame, unless the run is over. */
+  /** Starts the next batch, unless the run is over. */
   void sendNextFrame() {
     if (run.isFinished()) {
       run.onLaneEnded();
@@ -262,7 +262,7 @@ final class Lane {
     frames.values().forEach(frame -> frame.stream.send(frame.requests, frame.ids));
   }
 
-  /** Requests to one store. */
+  /** The requests of a batch that go to one store. */
   private static final class Frame {
     private final BatchStream stream;
     private final List<Request> requests = new ArrayList<>();

@@ -1,11 +1,11 @@
 package io.rutile.bench.load;
 
 /**
- * The parameters of a load.
+ * The parameters of a benchmark load.
  *
  * @param threads concurrent closed-loop clients
  * @param connections connections to each store
- * @param batch requests per BatchCommands frame
+ * @param batch requests per BatchCommands message
  * @param keys the number of distinct keys
  * @param readPercent the share of gets in the mixed workload
  * @param scanLimit rows per scan
@@ -84,12 +84,15 @@ public record LoadConfig(
     return mode == Mode.TXN ? txnKeys : 1;
   }
 
-  /** Returns the interval between a lane's frames at a fixed rate; otherwise 0. */
+  /**
+   * Returns the interval between one client's batches at a fixed rate, or 0 if the rate is
+   * unlimited.
+   */
   long frameIntervalNanos() {
     return rate == 0 ? 0 : Math.max(1, 1_000_000_000L * concurrency() / rate);
   }
 
-  /** Requests in flight. */
+  /** Returns the number of requests in flight. */
   int concurrency() {
     return threads * batch;
   }

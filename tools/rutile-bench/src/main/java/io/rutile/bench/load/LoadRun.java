@@ -15,19 +15,19 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of all lanes against a target: warm-up, measurement and drain. It survives failures of
+ * One benchmark run against a target: warm-up, measurement and drain. It survives failures of
  * stores and PD, which it counts as errors.
  */
 final class LoadRun implements BatchStream.Receiver {
   private static final long REROUTE_DELAY_MILLIS = 10;
   private static final long FAILURE_BACKOFF_MILLIS = 100;
 
-  /** A waiting lane checks this often whether the run is over. */
+  /** How often a waiting worker checks whether the run is over. */
   private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
-   * How long the lanes get to finish their frames. Requests still in flight after that are
-   * abandoned.
+   * How long the workers get to finish their current batches. Requests still in flight after that
+   * are abandoned.
    */
   private static final long DRAIN_TIMEOUT_SECONDS = 15;
 
@@ -185,7 +185,7 @@ final class LoadRun implements BatchStream.Receiver {
         });
   }
 
-  /** Calls back after the backoff for a server that is down. */
+  /** Runs {@code retry} after the backoff that applies when a server is down. */
   void retryAfterBackoff(Runnable retry) {
     timer.schedule(retry, FAILURE_BACKOFF_MILLIS, TimeUnit.MILLISECONDS);
   }

@@ -7,8 +7,8 @@ import java.util.Map;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The results of a benchmark: the cluster's figures, then the second cluster's and the baselines',
- * and the cluster's ratio to each.
+ * Formats the results of a benchmark: the measurements of the cluster, of the second cluster if
+ * any, and of the baselines, followed by the cluster's ratio to each of the others.
  */
 record Report(LoadConfig config, List<Measurement> measurements) {
   String toText() {
@@ -90,7 +90,7 @@ record Report(LoadConfig config, List<Measurement> measurements) {
   }
 
   /**
-   * Returns the cluster's figures relative to the second cluster's. For latency, lower is better.
+   * Returns the cluster's results relative to the second cluster's. For latency, lower is better.
    */
   private Map<String, Double> secondClusterRatios() {
     Measurement cluster = measurements.getFirst();

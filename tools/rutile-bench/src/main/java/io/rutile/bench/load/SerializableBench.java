@@ -30,9 +30,9 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code rutile bench serializable}: the cost of validating reads. Each load runs under snapshot
- * isolation with two-phase commit and as serializable, in short interleaved rounds, so that changes
- * in the machine's speed affect both alike.
+ * {@code rutile bench serializable}: measures the cost of validating reads. Each workload runs both
+ * under snapshot isolation with two-phase commit and as serializable transactions, in short
+ * interleaved rounds, so that changes in the machine's speed affect both equally.
  */
 @Command(
     name = "serializable",

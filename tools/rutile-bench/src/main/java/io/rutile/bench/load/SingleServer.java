@@ -11,7 +11,8 @@ import io.rutile.proto.metapb.RegionEpoch;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Sends everything to one address, such as the echo server, with contexts as large as a store's.
+ * Routes every request to one address, such as the echo server. It uses a dummy region, so that
+ * request contexts have a realistic size.
  */
 final class SingleServer implements Routes {
   private final Destination destination;

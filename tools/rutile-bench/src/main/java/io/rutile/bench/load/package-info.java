@@ -3,8 +3,9 @@
  * baselines (a bare gRPC echo of the same messages, and a bare storage engine), so that results can
  * be read as ratios on any machine.
  *
- * <p>Threads: lanes run on the channels' event loops and never block; the engine baseline has a
- * thread per request in flight. It measures real time, so it reads the system clock.
+ * <p>Threads: the load's workers run on the channels' event loops and never block; the engine
+ * baseline has a thread per request in flight. The tool measures real time, so it reads the system
+ * clock.
  */
 @NullMarked
 package io.rutile.bench.load;

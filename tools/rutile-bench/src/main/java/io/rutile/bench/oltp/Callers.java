@@ -14,9 +14,9 @@ import java.util.function.Consumer;
 import org.HdrHistogram.ConcurrentHistogram;
 
 /**
- * Repeats an operation on virtual threads until it is stopped. At a fixed rate, latency counts from
- * when an operation was due, so a stall also counts against the operations that it held up. A
- * failed operation counts with the time that it took. Owned by: the thread that starts it.
+ * A group of virtual threads that repeat an operation until they are stopped. At a fixed rate,
+ * latency is measured from each operation's scheduled start, which avoids coordinated omission. The
+ * latencies of failed operations are recorded too. Owned by: the thread that starts it.
  */
 final class Callers {
   private static final int SIGNIFICANT_DIGITS = 3;
@@ -33,7 +33,7 @@ final class Callers {
   /**
    * Starts the callers.
    *
-   * @param rate operations per second of all callers, or 0 for no limit
+   * @param rate the total operations per second, or 0 for no limit
    */
   Callers(int count, int rate, SplittableRandom seeds, Consumer<SplittableRandom> operation) {
     this.intervalNanos = rate == 0 ? 0 : TimeUnit.SECONDS.toNanos(1) / rate;

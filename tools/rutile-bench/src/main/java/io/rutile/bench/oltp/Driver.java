@@ -28,18 +28,19 @@ import java.util.stream.IntStream;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The client of {@code bin/bench-compare}. It runs for as long as the cluster does, so like an
- * application it has warm code and cached routes when a store stops. It reads one command per line,
- * and answers each with a line of JSON:
+ * The load generator for {@code bin/bench-compare}. It runs for as long as the cluster does, so
+ * that, like an application, it has warm code and cached routes when a store stops. It reads one
+ * command per line, and responds to each with a line of JSON:
  *
  * <ul>
- *   <li>{@code load} inserts both tables, and splits the first into the regions.
- *   <li>{@code mixed CALLERS RATE READ_PERCENT} starts gets and one-row updates of the first table.
- *       A rate of 0 sets no limit.
- *   <li>{@code queries LONG} starts queries of 100 rows, beside that many sessions that sum up the
- *       whole second table. Only the short queries are measured.
- *   <li>{@code stop} ends the load, and reports it.
- *   <li>{@code touch} returns when every region has taken a write.
+ *   <li>{@code load} inserts the rows of both tables, and splits the first table into the
+ *       configured number of regions.
+ *   <li>{@code mixed CALLERS RATE READ_PERCENT} starts gets and single-row updates on the first
+ *       table. A rate of 0 means no limit.
+ *   <li>{@code queries LONG} starts short queries of 100 rows, while {@code LONG} other sessions
+ *       run sums over the whole second table. Only the short queries are measured.
+ *   <li>{@code stop} ends the load and reports its results.
+ *   <li>{@code touch} returns once a write to every region has succeeded.
  * </ul>
  *
  * <p>Owned by: the main thread.
@@ -51,7 +52,7 @@ public final class Driver {
   private static final int SHORT_QUERY_SESSIONS = 16;
   private static final int SHORT_QUERIES_PER_SECOND = 50;
 
-  /** A long query names every so many rows, which is enough to find its regions. */
+  /** A long query lists only every Nth row key, which is enough to find the table's regions. */
   private static final int LONG_QUERY_STRIDE = 1000;
 
   private final Database database;
@@ -68,7 +69,10 @@ public final class Driver {
     this.regions = regions;
   }
 
-  /** Takes PD's address, the rows per table, the regions, and the directory of the certificates. */
+  /**
+   * Arguments: PD's address, the number of rows per table, the number of regions, and the
+   * certificate directory.
+   */
   public static void main(String[] args) throws IOException {
     Logging.start(LogConfig.quiet());
     Path ca = Path.of(args[3], "ca.pem");
@@ -107,7 +111,7 @@ public final class Driver {
     database.split(regionStarts().mapToObj(KEY_VALUE_TABLE::rowKey).toList());
   }
 
-  /** The first row of each region. */
+  /** Returns the ID of the first row of each region. */
   private IntStream regionStarts() {
     return IntStream.range(0, regions).map(i -> 1 + (int) ((long) i * rows / regions)).distinct();
   }

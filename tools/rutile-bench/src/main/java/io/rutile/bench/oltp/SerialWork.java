@@ -10,9 +10,10 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
- * A store's CPU time, and the parts of it that more cores cannot share.
+ * A store's CPU time, and the serial parts of it, which cannot be spread over more cores.
  *
- * @param micros the time of the busiest thread of each pool, and the time spent under each lock
+ * @param micros the CPU time of each serial part, by name: the busiest thread of each pool, and the
+ *     time spent holding each lock
  */
 record SerialWork(double totalMicros, Map<String, Double> micros) {
   /**
@@ -73,8 +74,8 @@ record SerialWork(double totalMicros, Map<String, Double> micros) {
   }
 
   /**
-   * Lists the parts above half a percent, largest first, and the core count that the largest
-   * allows.
+   * Formats the serial parts that exceed half a percent of the total, largest first, followed by
+   * the number of cores at which the largest part becomes the bottleneck.
    */
   List<String> report(long transactions) {
     List<String> lines = new ArrayList<>();

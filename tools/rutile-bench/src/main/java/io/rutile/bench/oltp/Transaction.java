@@ -230,7 +230,7 @@ final class Transaction {
     }
     long finalCommitTs = fellBack ? database.timestamp() : commitTs;
     if (fellBack) {
-      // In 2PC, the primary key's commit decides.
+      // In 2PC, committing the primary key commits the transaction.
       commit(List.of(primaryKey()), finalCommitTs);
     }
     background.execute(() -> commit(keys, finalCommitTs));

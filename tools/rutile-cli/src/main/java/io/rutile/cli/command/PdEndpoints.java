@@ -12,8 +12,9 @@ import java.util.List;
 import java.util.StringJoiner;
 
 /**
- * Checks a tool's {@code --pd} before the tool connects. The client waits for a PD leader, which is
- * right during an election, but would only keep the user waiting if the address is mistyped.
+ * Checks that a tool's {@code --pd} endpoints are reachable before the tool connects. The client
+ * waits for a PD leader, which makes sense during an election, but only delays the error if the
+ * address is mistyped.
  */
 public final class PdEndpoints {
   private static final int CONNECT_TIMEOUT_MILLIS = 5_000;

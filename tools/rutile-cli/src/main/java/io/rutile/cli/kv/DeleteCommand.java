@@ -18,8 +18,8 @@ import picocli.CommandLine.Parameters;
 @Command(name = "delete", description = "Deletes a key if it exists, or a range of keys.")
 final class DeleteCommand extends KvSubcommand {
   /**
-   * A margin on the current timestamp, for transactions that begin while the range is being
-   * checked.
+   * How far above the current timestamp a start ts is still considered plausible, to allow for
+   * transactions that begin while the range is being checked.
    */
   private static final long CLOCK_MARGIN = TimeStamp.compose(TimeUnit.DAYS.toMillis(1), 0);
 

@@ -2,7 +2,7 @@ package io.rutile.cli.kv;
 
 import picocli.CommandLine.Command;
 
-/** {@code rutile kv}: the parent of its subcommands. */
+/** {@code rutile kv}: groups the subcommands that read and write keys. */
 @Command(
     name = "kv",
     mixinStandardHelpOptions = true,

@@ -33,7 +33,10 @@ final class RangeFlags {
     return Range.of(start, end);
   }
 
-  /** Returns advice for a range that matched nothing, if it may have been meant as a tuple. */
+  /**
+   * Returns a hint about tuple syntax, to print when the range matched no keys. Returns an empty
+   * string if no key was given, or if it was already given as a tuple.
+   */
   String tupleHint(KvSubcommand command) {
     List<String> arguments = Stream.of(prefix, from, to).filter(key -> !key.isEmpty()).toList();
     return arguments.isEmpty() || (command.readsTuples() && arguments.getFirst().startsWith("("))

@@ -91,7 +91,8 @@ final class SubcommandTable {
   }
 
   /**
-   * Returns the help for the subcommands that begin with {@code first}, or for all if none does.
+   * Returns the help for the subcommands that begin with {@code first}, or for all subcommands if
+   * none match.
    */
   String help(String first) {
     List<Subcommand> matching =

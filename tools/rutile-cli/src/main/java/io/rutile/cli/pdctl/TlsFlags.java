@@ -27,9 +27,9 @@ public final class TlsFlags {
   CommandSpec command;
 
   /**
-   * Returns null if no TLS flag is given.
+   * Returns the TLS files, or null if no TLS flag is given.
    *
-   * @throws ParameterException if only some are given
+   * @throws ParameterException if only some of the flags are given
    */
   public @Nullable TlsFiles files() {
     if (cacert == null && cert == null && key == null) {

@@ -7,8 +7,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The service safe point that protects a flashback's version from GC. A run checks it before each
- * region, but renews it only once a minute, since that is a replicated write in PD.
+ * Manages the service safe point that protects a flashback's target version from GC. A flashback
+ * checks it before each region, but renews it only once a minute, since a renewal is a replicated
+ * write in PD.
  *
  * <p>Owned by: the command's thread.
  */
@@ -26,8 +27,8 @@ final class FlashbackGcHold {
   }
 
   /**
-   * Holds GC at the version, and returns the safe point. If the safe point is already above the
-   * version, nothing is held.
+   * Sets or renews a service safe point at {@code version}, and returns the current safe point. If
+   * that is already above {@code version}, the service safe point is removed.
    */
   long tryHold(long version) {
     long now = clock.monotonicNanos();

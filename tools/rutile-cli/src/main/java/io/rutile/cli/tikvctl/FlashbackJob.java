@@ -12,11 +12,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster's single unfinished flashback, stored in PD as lines of text.
+ * The state of the cluster's unfinished flashback, of which there is at most one. It is stored in
+ * PD as lines of text.
  *
- * @param flags the flags that selected the regions
+ * @param flags the command-line flags that selected the regions
  * @param ranges the encoded key ranges that were selected when the flashback began
- * @param commitTs the flashback's commit ts; 0 until all ranges are closed
+ * @param commitTs the flashback's commit ts; 0 until the prepare phase has finished in all ranges
  */
 record FlashbackJob(
     long version, String flags, List<KeyRange> ranges, long startTs, long commitTs) {
@@ -27,8 +28,8 @@ record FlashbackJob(
   }
 
   /**
-   * Returns whether all ranges have been closed. After that, a region that is open again has
-   * finished its flashback.
+   * Returns whether the prepare phase has finished in all ranges. After that, a region that is no
+   * longer in the flashback state has finished its flashback.
    */
   boolean isPrepared() {
     return commitTs != 0;

@@ -26,14 +26,15 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Flashes key ranges back to a version. It closes all their regions (the prepare phase) before it
- * rewrites any, so that no reader sees a mix of old and new rows. Each request specifies its key
- * range, because a region may have merged with a neighbor since it was listed.
+ * Flashes key ranges back to a version. It first prepares all their regions, which blocks reads and
+ * writes, and only then rewrites them, so that no reader sees a mix of old and new rows. Each
+ * request specifies its key range, because a region may have merged with a neighbor since it was
+ * listed.
  *
- * <p>An interrupted run leaves regions closed. Its {@link FlashbackJob} and its service safe point
+ * <p>An interrupted run leaves regions blocked. Its {@link FlashbackJob} and its service safe point
  * remain in PD, so the same command resumes the run as the same transaction, on the same keys.
  *
- * @param flags the flags that select the regions
+ * @param flags the command-line flags that select the regions
  * @param out receives progress messages
  */
 record FlashbackRun(
@@ -59,11 +60,11 @@ record FlashbackRun(
   }
 
   /**
-   * Returns whether this run resumes the job. The job is dropped if it has no closed region or GC
-   * has overtaken it.
+   * Returns whether this run resumes the job. The job is deleted if none of its regions is blocked,
+   * or if the GC safe point has passed its version.
    *
-   * @throws TikvCtlException if this flashback has already finished, GC has overtaken the job, or
-   *     the job is a different, unfinished flashback
+   * @throws TikvCtlException if this flashback has already finished, the GC safe point has passed
+   *     the job's version, or the job is a different, unfinished flashback
    */
   private boolean shouldResume(FlashbackJob job, List<KeyRange> closed) {
     boolean sameFlashback = job.version() == version && job.flags().equals(flags);
@@ -92,7 +93,7 @@ record FlashbackRun(
 
   /**
    * Starts a new job. Locks are resolved first, since they cannot be resolved once a region is
-   * closed.
+   * prepared.
    */
   private FlashbackJob begin(List<KeyRange> ranges) {
     requireApiV1(ranges.getFirst().start());
@@ -186,8 +187,8 @@ record FlashbackRun(
   }
 
   /**
-   * Holds GC at the version. A garbage-collected version looks like a row that did not exist, so
-   * the flashback would delete the row.
+   * Protects the version from GC, or throws if it is too late. A garbage-collected version looks
+   * like a row that did not exist, so the flashback would delete the row.
    */
   private void holdGc() {
     long safePoint = gc.tryHold(version);
@@ -228,7 +229,7 @@ record FlashbackRun(
             .setVersion(version)
             .build();
     FlashbackToVersionResponse response = store.tikv(tikv -> tikv.kvFlashbackToVersion(request));
-    // If the region reports "not prepared" and is open, an earlier attempt succeeded and its
+    // If the region reports "not prepared" and serves reads, an earlier attempt succeeded and its
     // response was lost.
     Error error = response.getRegionError();
     Optional<String> retryReason =

@@ -53,12 +53,14 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * RawKV operations on a user's keys. Immutable. Arrays must not change after they are passed in.
+ * Performs RawKV operations on user keys. Immutable. Arrays must not change after they are passed
+ * in.
  *
- * @param atomic whether writes are ordered with compare-and-swap, and never resent
+ * @param atomic whether writes use atomic mode ({@code for_cas}), in which they are serialized with
+ *     compare-and-swap and never resent
  */
 public record RawOps(Router router, Duration timeout, boolean atomic) {
-  /** No expiry, in requests and responses. */
+  /** The TTL of a key that never expires, in requests and responses. */
   public static final long NO_TTL = 0;
 
   /** The result of a compare-and-swap, with the value that it found. */

@@ -73,7 +73,8 @@ final class Attempt<Q extends MessageLite, A> {
     if (backoff.isPastDeadline(now)) {
       return failedFuture(backoff.timeoutException());
     }
-    // Older requests wait longer before checking, in case PD's leader information is stale.
+    // The longer a request has been running, the longer it waits before checking for a new leader,
+    // in case PD's leader information is stale.
     nextCheckNanos = now + Math.max(STALLED_NANOS, now - backoff.startNanos());
     ServerTarget store = new ServerTarget(cluster.pd().clusterId(), storeId(), address);
     Call<A> call = cluster.transport().send(store, rpc, request);
@@ -121,7 +122,8 @@ final class Attempt<Q extends MessageLite, A> {
       router.cluster().channels().onWrongServer(store, error.getMessage());
       router.cluster().transport().retireStream(store);
     }
-    // TiKV also answers StaleCommand for a proposal that the next leader may still commit.
+    // StaleCommand is ambiguous too: TiKV returns it for a proposal that the next leader may still
+    // commit.
     if (error.hasUndeterminedResult()
         || (error.hasStaleCommand() && rpc.resend() != Rpc.Resend.SAFE)) {
       return onUnanswered(error.getMessage(), null);

@@ -58,8 +58,8 @@ public final class Backoff {
   }
 
   /**
-   * Returns a backoff for a sub-request, with a full timeout. Its undetermined state propagates
-   * here.
+   * Returns a backoff for a sub-request, with a full timeout. Marking it undetermined also marks
+   * this backoff.
    */
   public Backoff fork() {
     return new Backoff(cluster, timeout, this);

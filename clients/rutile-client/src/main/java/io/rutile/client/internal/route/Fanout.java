@@ -41,7 +41,10 @@ public record Fanout<T>(
   /** One attempt at one batch. */
   @FunctionalInterface
   public interface Step<T> {
-    /** Yields false to have the batch sent again. The step is responsible for any backoff. */
+    /**
+     * Sends the batch. Completes with true on success, or with false if the batch must be sent
+     * again. The step is responsible for any backoff.
+     */
     CompletableFuture<Boolean> send(Route route, List<T> batch, Backoff backoff);
   }
 
@@ -69,7 +72,10 @@ public record Fanout<T>(
     return new Fanout<>(router, keyFunction, sizeFunction, parallelism, false);
   }
 
-  /** Like {@link #run}, for an RPC whose responses need no retry; {@code handler} may throw. */
+  /**
+   * Like {@link #run}, for an RPC that is retried only after region errors and transport failures.
+   * Passes each batch and its response to {@code handler}, which may throw.
+   */
   public <Q extends MessageLite, A> CompletableFuture<Void> send(
       List<T> items,
       Rpc<Q, A> rpc,

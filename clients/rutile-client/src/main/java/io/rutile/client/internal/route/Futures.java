@@ -51,7 +51,7 @@ public final class Futures {
     return wrapper && cause != null ? unwrap(cause) : failure;
   }
 
-  /** Blocks for a read, and rethrows its own exception. */
+  /** Blocks until a read completes. If the read failed, throws its exception, unwrapped. */
   public static <T> T await(CompletableFuture<T> read) {
     return await(read, RequestException.Kind.INTERRUPTED);
   }

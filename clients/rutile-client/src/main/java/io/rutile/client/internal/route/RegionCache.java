@@ -21,12 +21,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The regions of one keyspace by request key, and the addresses of their stores. PD fills it on a
- * miss and region errors correct it. A stale entry costs a retry, never a wrong result, because
- * stores check the epoch.
+ * Caches the regions of one keyspace by request key, and the addresses of their stores. Misses are
+ * loaded from PD, and region errors correct stale entries. A stale entry costs a retry, never a
+ * wrong result, because stores check the epoch.
  *
- * <p>A failover needs no PD: the other peers know the new leader first, so they are tried in turn
- * while PD is asked in the background. Thread-safe; lookups take no lock.
+ * <p>Failover does not depend on PD. A region's other peers learn the new leader before PD does, so
+ * they are tried one after another while PD is queried in the background. Thread-safe; lookups take
+ * no lock.
  */
 public final class RegionCache {
   /** How long an unreachable store is skipped, even if followers still report it as the leader. */
@@ -100,7 +101,7 @@ public final class RegionCache {
                     : Futures.retryAfter(backoff.pause("PD knows no region for the key"))));
   }
 
-  /** Asks PD about a region again and caches the answer. */
+  /** Reloads a region from PD and caches the result. */
   CompletableFuture<Optional<RegionInfo>> refresh(Route route) {
     byte[] regionKey = route.meta().getStartKey().toByteArray();
     return regionLookups.get(
@@ -180,7 +181,10 @@ public final class RegionCache {
     }
   }
 
-  /** Follows a store's hint. Returns false if the hinted leader is known to be unreachable. */
+  /**
+   * Applies the leader hint of a NotLeader error. Returns false if the hinted leader is known to be
+   * unreachable.
+   */
   boolean updateLeader(Route route, Peer leader) {
     if (isAvoided(leader)) {
       return false;

@@ -121,7 +121,9 @@ public final class RegionCursor implements Cursor {
         })
         .thenApply(response -> {
           if (response.isEmpty() && limit > SHORT_READ_ENTRIES) {
-            pageEntries = ResponseLimit.shrink(limit); // A store may be short of memory.
+            pageEntries =
+                ResponseLimit.shrink(
+                    limit); // The store may have rejected the page for lack of memory.
           }
           return response.map(pairs -> advance(route, pairs, limit));
         });

@@ -106,7 +106,7 @@ public record RegionWalk(RegionSource regions, Clock clock, Duration maxBackoff)
 
   private static Optional<String> visit(
       @Nullable RegionInfo info, byte[] from, byte[] end, Visitor visitor) {
-    // Right after a split, PD's map may have a hole. Skipping it would lose its keys.
+    // Right after a split, PD's region map may have a hole. Skipping the hole would miss its keys.
     if (info == null || !contains(info.region(), from)) {
       return Optional.of("PD has no region for key [" + Bytes.hex(from) + "]");
     }

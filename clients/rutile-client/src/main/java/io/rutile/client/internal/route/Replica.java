@@ -7,12 +7,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Where a read is tried first. A retry always goes to the leader. */
+/** The kind of replica that a read is sent to first. A retry always goes to the leader. */
 public enum Replica {
   LEADER,
-  /** A follower, which asks the leader for its commit index before it answers. */
+  /** A follower, which gets a read index from the leader before it responds. */
   FOLLOWER,
-  /** Any voter, which answers on its own if its safe ts has reached the read's timestamp. */
+  /** Any voter, which serves the read locally if its safe ts has reached the read's timestamp. */
   STALE;
 
   /**

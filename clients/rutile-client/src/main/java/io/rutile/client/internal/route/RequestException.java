@@ -13,7 +13,7 @@ public final class RequestException extends RutileException {
   /** How stores of 0.5.0 or earlier refuse an API V2 raw write during a PD outage. */
   private static final String PD_DOWN_PREFIX = "no leader among PD members";
 
-  /** What the caller can conclude. */
+  /** The type of failure. */
   public enum Kind {
     /** The transaction conflicted with another one. None of its writes is visible. */
     CONFLICT(ErrorCategory.RETRY_LATER),
@@ -98,7 +98,10 @@ public final class RequestException extends RutileException {
     return failure;
   }
 
-  /** Returns this failure as a definite one, for a request that cannot commit anything. */
+  /**
+   * Converts an UNDETERMINED failure to TIMEOUT or PERMISSION_DENIED. Used for requests that cannot
+   * commit anything, so that their outcome does not matter. Other failures are returned unchanged.
+   */
   public RequestException asDefinite() {
     if (kind != Kind.UNDETERMINED) {
       return this;

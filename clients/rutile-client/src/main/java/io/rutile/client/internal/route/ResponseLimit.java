@@ -14,8 +14,8 @@ import java.util.List;
  *
  * <p>Such a read is sent as a unary call, which is cancelled once its response exceeds the limit.
  * Whether this client, a gateway or a store rejects the response, the caller retries with fewer
- * entries, and other requests are not affected. Only the first attempt of a short read uses the
- * shared stream, which is cheaper.
+ * entries, and other requests are not affected. As an exception, the first attempt of a short read
+ * uses the shared {@code BatchCommands} stream, which is cheaper.
  */
 public final class ResponseLimit {
   /** A read of up to this many entries is short. */

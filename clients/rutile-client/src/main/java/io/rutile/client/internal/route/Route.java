@@ -8,8 +8,8 @@ import io.rutile.proto.metapb.Region;
 import java.util.function.Predicate;
 
 /**
- * A region and the peer that is believed to lead it. Immutable, and compared by identity: an error
- * corrects the cache only if the route that caused it is still there.
+ * A region and the peer that is believed to lead it. Immutable. Routes are compared by identity, so
+ * a region error updates the region cache only if the route that caused the error is still cached.
  */
 public final class Route {
   private final Region meta;

@@ -64,7 +64,10 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
     return closeStatus == null;
   }
 
-  /** Closes the stream as soon as no command is waiting, so that none becomes undetermined. */
+  /**
+   * Closes the stream as soon as no command is queued or in flight, so that closing it leaves no
+   * command's result undetermined.
+   */
   void retire() {
     retired = true;
     closeIfDrained();

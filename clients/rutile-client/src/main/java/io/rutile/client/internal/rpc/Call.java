@@ -5,15 +5,16 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * A request in flight. It completes on an event loop, and fails only with a {@link
- * StatusRuntimeException}. It has no deadline: the sender abandons it.
+ * StatusRuntimeException}. It has no deadline of its own; the sender calls {@link #abandon} to time
+ * it out.
  */
 public abstract class Call<A> extends CompletableFuture<A> {
   private volatile boolean sent;
   private volatile boolean inFlightWhenStreamEnded;
 
   /**
-   * Returns whether the request was handed to a connection. If a failed call was not, it had no
-   * effect.
+   * Returns whether the request was handed to a connection. A call that failed without being sent
+   * had no effect.
    */
   public final boolean wasSent() {
     return sent;
@@ -24,8 +25,9 @@ public abstract class Call<A> extends CompletableFuture<A> {
   }
 
   /**
-   * Returns whether the request was in flight on a stream that ended. It may then have taken effect
-   * even if its status is a denial, which can end a stream at any time.
+   * Returns whether the request was in flight on a stream that ended. The request may then have
+   * taken effect even if its status is PERMISSION_DENIED, because a store can end a stream with
+   * that status at any time.
    */
   public final boolean wasInFlightWhenStreamEnded() {
     return inFlightWhenStreamEnded;

@@ -86,7 +86,7 @@ public record Rpc<Q extends MessageLite, A>(
     SAFE,
     /** Send it again, but report an undetermined result if no attempt succeeds. */
     IN_DOUBT,
-    /** Report an undetermined result, because it must not take effect twice. */
+    /** Do not resend it, because it must not take effect twice. Report an undetermined result. */
     NEVER
   }
 

@@ -11,7 +11,10 @@ import io.grpc.Status;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.channel.ServerTarget;
 
-/** One gRPC call for each request. It holds no state, so it needs no closing. */
+/**
+ * Sends each request as a separate unary gRPC call. It has no state, so it does not need to be
+ * closed.
+ */
 public record UnaryTransport(ChannelPool channels) implements Transport {
   @Override
   public <Q extends MessageLite, A> Call<A> send(ServerTarget store, Rpc<Q, A> rpc, Q request) {

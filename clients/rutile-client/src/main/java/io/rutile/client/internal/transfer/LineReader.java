@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * decodes line by line, so malformed bytes are reported at their own line. Owned by one thread.
  */
 public final class LineReader {
-  /** Enough for a value of four times the default limit, in hexadecimal. */
+  /** Large enough for a hex-encoded value of four times the default size limit. */
   private static final int MAX_LINE_MIB = 64;
 
   private static final int BUFFER_BYTES = 64 << 10;

@@ -28,7 +28,7 @@ import java.util.Set;
  * Owned by one thread.
  */
 public final class PartialExport implements Closeable {
-  /** The complete lines that an earlier run has left. */
+  /** A summary of the complete lines that an earlier run wrote. */
   public record RecoveredPrefix(long entries, Optional<byte[]> lastKey) {}
 
   private final Path path;
@@ -85,13 +85,13 @@ public final class PartialExport implements Closeable {
         Entry entry = JsonLines.parse(line);
         long end = validBytes + Utf8.encodedLength(line) + 1;
         if (end > fileBytes) {
-          break; // Its line feed is missing.
+          break; // The line is torn: its line feed is missing.
         }
         validBytes = end;
         recovered = new RecoveredPrefix(recovered.entries() + 1, Optional.of(entry.key()));
       }
     } catch (IllegalArgumentException e) {
-      // The export continues from the line before.
+      // The line is corrupt. The export resumes after the preceding line.
     }
     channel.truncate(validBytes).position(validBytes);
     return recovered;

@@ -26,14 +26,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes one transaction to its commit point. With 1PC or async commit that is the end of the
+ * Drives one transaction to its commit point. With 1PC or async commit that is the end of the
  * prewrite; with 2PC it is the commit of the primary key. The remaining locks are committed or
  * rolled back in the background. Used once; its steps run sequentially.
  *
  * <p>How a failure is reported depends on what is known about the outcome. If a request that can
- * decide the outcome went unanswered, the result is UNDETERMINED and carries a token for {@link
- * Outcomes}. The locks then stay until the outcome is settled or a reader resolves them. Otherwise
- * the transaction is rolled back.
+ * decide the outcome went unanswered, the result is UNDETERMINED and carries a token with which
+ * {@link Outcomes} can later settle it, that is, establish whether the transaction committed. The
+ * locks stay until then, or until a reader resolves them. After any other failure, the transaction
+ * is rolled back.
  *
  * <p>A commit ts chosen by a store is returned only after the TSO has reached it, because otherwise
  * the next snapshot could miss the commit. If PD cannot confirm this, the result is also
@@ -67,7 +68,8 @@ final class Committer {
   private volatile boolean resolvedAsAborted;
 
   /**
-   * @param validation fails if the transaction must not commit at a timestamp; 2PC only
+   * @param validation checks the transaction's reads at a proposed commit ts, and fails if the
+   *     transaction must not commit at it; used only with 2PC
    */
   Committer(
       TxnContext txn,
@@ -97,8 +99,8 @@ final class Committer {
   }
 
   /**
-   * Commits, and settles an undetermined result. If the commit turns out not to have happened,
-   * fails with TIMEOUT, and {@link #isResolvedAsAborted} returns true.
+   * Commits, and if the result is undetermined, tries to establish the outcome. If the commit turns
+   * out not to have happened, fails with TIMEOUT, and {@link #isResolvedAsAborted} returns true.
    */
   CompletableFuture<Long> commitAndSettle(Duration timeout) {
     return commit()

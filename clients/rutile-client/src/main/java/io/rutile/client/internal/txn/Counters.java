@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Arithmetic on values of eight big-endian bytes. A failure is REJECTED and names the key. */
+/**
+ * Arithmetic on counters, which are stored as eight big-endian bytes. Overflows and malformed
+ * values fail with a REJECTED error that names the key.
+ */
 final class Counters {
   private Counters() {}
 

@@ -13,11 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A service safe point that protects a timestamp from GC. It is renewed in the background, so a
- * reader may stall indefinitely, and it expires one TTL after its process dies.
+ * Holds back GC at a timestamp, by registering a service safe point with PD. The service safe point
+ * is renewed in the background, so a reader may pause indefinitely, and it expires one TTL after
+ * this process dies.
  *
- * <p>Correctness does not depend on the hold, because {@link GcGuard} still checks every read. A
- * tenant without permission to hold back GC therefore reads without a hold. Thread-safe.
+ * <p>Correctness does not depend on it, because {@link GcGuard} still checks every read. A client
+ * without permission to set a service safe point therefore reads without one. Thread-safe.
  */
 public final class GcHold {
   private static final Logger LOG = LoggerFactory.getLogger(GcHold.class);
@@ -83,12 +84,15 @@ public final class GcHold {
     return false;
   }
 
-  /** Stops renewing, and lets the hold expire. */
+  /** Stops renewing the service safe point, and lets it expire. */
   public synchronized void abandon() {
     renewing = false;
   }
 
-  /** Removes the hold in the background, unless it was abandoned. If that fails, it expires. */
+  /**
+   * Removes the service safe point in the background, unless {@link #abandon} was called. If the
+   * removal fails, the service safe point expires after its TTL.
+   */
   public synchronized void release() {
     if (renewing) {
       renewing = false;

@@ -41,7 +41,8 @@ final class LockQueues {
   private final Map<ByteString, KeyQueue> queues = new HashMap<>();
 
   /**
-   * @param onWait gets the user's key and the duration of each wait, here or at a store
+   * @param onWait receives the user key and the duration of each wait, whether in this client or at
+   *     a store
    */
   LockQueues(Router router, BiConsumer<byte[], Duration> onWait) {
     this.router = router;

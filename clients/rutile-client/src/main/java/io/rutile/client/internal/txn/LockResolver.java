@@ -21,8 +21,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Resolves other transactions' locks. A lock's primary decides: the lock is committed or rolled
- * back if its transaction has ended or expired, and left alone otherwise. Thread-safe.
+ * Resolves other transactions' locks. The status of a transaction's primary key determines what
+ * happens to a lock: it is committed or rolled back if the transaction has ended or expired, and
+ * left alone otherwise. Thread-safe.
  */
 public final class LockResolver {
   /** Groups the locks that share one status check. Pessimistic locks need a different check. */
@@ -62,9 +63,9 @@ public final class LockResolver {
   }
 
   /**
-   * Resolves the locks that blocked a read that the caller sends itself.
+   * Resolves the locks that blocked a read, for callers that send and retry the read themselves.
    *
-   * @return the transactions whose locks that read can ignore
+   * @return the start timestamps of the transactions whose locks the read can ignore
    */
   public CompletableFuture<List<Long>> resolveForRead(
       List<KeyError> errors, long readTs, Backoff backoff) {

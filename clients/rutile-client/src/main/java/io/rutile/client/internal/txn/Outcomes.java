@@ -14,9 +14,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settles an undetermined commit from the transaction's own records, as {@code
- * specs/PercolatorOutcome.tla} specifies. Every commit mode leaves a commit record on the primary
- * key, even if that key is only locked.
+ * Determines whether an undetermined commit took effect ("settles" it), from the transaction's own
+ * MVCC records, as specified in {@code specs/PercolatorOutcome.tla}. Every commit mode leaves a
+ * commit record on the primary key, even if that key is only locked.
  *
  * <p>The transaction is resolved as if it had expired. Unless it has committed, this leaves a
  * protected rollback record, which makes any late request fail.
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * So a result of "not committed" is trusted only if PD's safe point, read afterwards, has not
  * passed the start ts. Stateless.
  *
- * @param safePoint null for clients that never settle a commit
+ * @param safePoint null for clients that never need the outcome of a commit
  */
 record Outcomes(Router router, @Nullable SafePoint safePoint) {
   /**

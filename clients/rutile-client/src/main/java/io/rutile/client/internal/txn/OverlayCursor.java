@@ -16,7 +16,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Merges a transaction's own writes into a scan of its snapshot. It works on a copy of the writes,
- * so a loop can change the range that it scans without meeting its own changes.
+ * so the application can write to the range while scanning it, and the scan does not see those
+ * writes.
  */
 final class OverlayCursor implements Cursor {
   private final Cursor source;

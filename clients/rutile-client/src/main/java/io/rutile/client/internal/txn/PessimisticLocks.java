@@ -146,7 +146,8 @@ final class PessimisticLocks {
         .thenCompose(now -> {
           forUpdateTs = Math.max(forUpdateTs, now);
           requestNanos = txn.nowNanos();
-          // One key cannot be split, so its retries after a lock wait stay on the shared stream.
+          // The response for a single key cannot be split, so it needs no size limit, and retries
+          // after a lock wait can keep using the BatchCommands stream.
           Rpc<PessimisticLockRequest, PessimisticLockResponse> rpc =
               keys.size() == 1
                   ? Rpc.PESSIMISTIC_LOCK

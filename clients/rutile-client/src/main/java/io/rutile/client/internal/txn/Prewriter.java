@@ -263,10 +263,11 @@ final class Prewriter {
   }
 
   /**
-   * Stores do not detect deadlocks between prewrites, and heartbeats would keep such a deadlock
-   * alive. So a transaction that may hold locks waits only for older transactions that are
-   * themselves committing, and otherwise aborts. It cannot abort while an earlier prewrite attempt
-   * may still reach the store.
+   * Handles the key errors of a prewrite by resolving locks, waiting or aborting. Stores do not
+   * detect deadlocks between prewrites, and heartbeats would keep such a deadlock alive. So a
+   * transaction that may hold locks waits only for older transactions that are themselves
+   * committing, and otherwise aborts. It cannot abort while an earlier prewrite attempt may still
+   * reach the store.
    */
   private CompletableFuture<Boolean> onKeyErrors(
       List<KeyError> errors, List<Mutation> batch, Backoff backoff) {

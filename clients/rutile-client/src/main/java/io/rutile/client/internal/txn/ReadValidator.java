@@ -34,21 +34,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Proves that nothing a prewritten transaction has read changes between its start ts and one commit
- * ts, as {@code specs/Serializable.tla} specifies. In each region that it has read:
+ * Validates the reads of a serializable transaction after its prewrite: checks that nothing it has
+ * read changes between its start ts and a given commit ts, as specified in {@code
+ * specs/Serializable.tla}. It sends two reads to each region that the transaction has read from:
  *
  * <ol>
- *   <li>A read at the commit ts raises {@code max_ts}, so that a later 1PC or async commit lands
- *       above it. A later 2PC does so anyway, and a new leader takes {@code max_ts} from the TSO.
+ *   <li>A read at the commit ts raises {@code max_ts}, so that any later 1PC or async commit gets a
+ *       higher commit ts. A later 2PC gets a higher commit ts anyway, and a new leader takes {@code
+ *       max_ts} from the TSO.
  *   <li>An {@code RCCheckTS} read at the start ts fails on any lock and any newer record. Unlike a
- *       comparison of values, it notices a key that was restored, or inserted and deleted. It also
- *       fails on lock and rollback records and on versions above the commit ts, which costs a
- *       retry.
+ *       comparison of values, it detects a key that was changed and changed back, or inserted and
+ *       deleted. It also fails on lock and rollback records and on versions above the commit ts,
+ *       which causes an unnecessary retry.
  * </ol>
  *
  * <p>A lock is ignored if it can only commit above the commit ts. Otherwise, like a prewrite, the
- * validator waits for an older transaction and aborts for a younger one. The older transaction's
- * rollback record is below the younger one's start ts, so the younger one can still commit.
+ * validator waits if the lock's transaction is older, and aborts if it is younger. The aborted
+ * transaction's rollback record is then below the younger transaction's start ts, so the younger
+ * transaction can still commit.
  *
  * <p>Used once. Thread-safe.
  */
@@ -79,7 +82,8 @@ final class ReadValidator {
   }
 
   /**
-   * Fails with CONFLICT unless the reads still hold. The caller checks the safe point afterwards.
+   * Fails with CONFLICT if anything that was read has changed. The caller checks the safe point
+   * afterwards.
    */
   CompletableFuture<Void> validate(ReadSet.ReadsToValidate reads) {
     Fanout<ByteString> fanout = Fanout.ofKeys(router);

@@ -32,8 +32,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Reads a user's keys as of one timestamp. A lock that blocks a read is resolved, or its
- * transaction's min_commit_ts is pushed past the timestamp. Thread-safe.
+ * Reads user keys as of one timestamp. A lock that blocks a read is resolved, or its transaction's
+ * min_commit_ts is pushed past the timestamp. Thread-safe.
  */
 public final class SnapshotReader {
   private final Router router;
@@ -70,7 +70,10 @@ public final class SnapshotReader {
     return gc.verify(true, timeout);
   }
 
-  /** Protects the timestamp from GC until the caller releases or abandons the hold. */
+  /**
+   * Protects the timestamp from GC with a service safe point, until the caller releases or abandons
+   * the returned {@link GcHold}.
+   */
   public CompletableFuture<GcHold> holdGc(String serviceId, Duration ttl) {
     return new GcHold(router, serviceId, timestamp, ttl, timeout).acquire();
   }

@@ -43,10 +43,11 @@ import org.jspecify.annotations.Nullable;
  * that key adds the delta to the stored value, and otherwise behaves like any other read.
  *
  * <p>A serializable transaction also validates the snapshot reads of keys that it does not write,
- * so that all its reads hold at its commit ts.
+ * so that everything it has read is still current at its commit ts.
  *
- * <p>Thread-safe. The state, the buffer and the reads are guarded by {@code this}. Once the
- * transaction has left {@code ACTIVE}, only its commit changes the buffer and the reads.
+ * <p>Thread-safe. The state, the write buffer and the recorded reads are guarded by {@code this}.
+ * Once the transaction has left {@code ACTIVE}, only its commit changes the write buffer and the
+ * recorded reads.
  */
 public final class Txn {
   private enum State {
@@ -250,7 +251,8 @@ public final class Txn {
   }
 
   /**
-   * Like {@link #commit()}, but spends up to {@code timeout} on settling an undetermined result.
+   * Like {@link #commit()}, but if the result is undetermined, spends up to {@code timeout} on
+   * finding out whether the transaction committed.
    */
   public CompletableFuture<Long> commitAndSettle(Duration timeout) {
     return commit(prepared -> prepared.commitAndSettle(timeout));
@@ -283,7 +285,7 @@ public final class Txn {
     };
   }
 
-  /** Returns whether settling has found that the commit did not happen. */
+  /** Returns whether an undetermined commit was later found not to have happened. */
   public synchronized boolean isResolvedAsAborted() {
     return committer != null && committer.isResolvedAsAborted();
   }

@@ -6,7 +6,8 @@ import java.time.Duration;
  * How a transaction locks and commits.
  *
  * @param pessimistic whether point reads and blind writes take locks
- * @param heartbeats whether {@code lockTtl} counts from the latest heartbeat or from the start
+ * @param heartbeats whether the transaction sends heartbeats. If so, {@code lockTtl} counts from
+ *     the latest heartbeat, and otherwise from the transaction's start
  * @param timeout the timeout of each request, including its retries
  * @param serializable whether a commit validates the reads from the snapshot
  * @param readSetBytes how much memory may be used to remember those reads

@@ -28,7 +28,7 @@ public final class Txns {
   }
 
   /**
-   * @param onLockWait gets the user's key and the duration of each wait for a pessimistic lock
+   * @param onLockWait receives the user key and the duration of each wait for a pessimistic lock
    */
   public Txns(
       Router router, @Nullable SafePoint safePoint, BiConsumer<byte[], Duration> onLockWait) {

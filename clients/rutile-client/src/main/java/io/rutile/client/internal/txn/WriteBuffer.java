@@ -101,12 +101,14 @@ final class WriteBuffer {
   }
 
   /**
-   * Checks the inserts of locked keys, for which a prewrite skips the check.
+   * Checks that inserted keys do not already exist. This covers the pessimistically locked keys,
+   * for which a prewrite skips that check.
    *
    * @param locked the values of the locked request keys
-   * @return the inserted keys that ended as deletes, which the caller must look up in its snapshot;
-   *     a later write to one of them fails the prewrite
-   * @throws RequestException ALREADY_EXISTS
+   * @return the unlocked keys that were inserted and then deleted, which the caller must look up in
+   *     its snapshot; if another transaction writes one of them after the snapshot, the prewrite
+   *     fails
+   * @throws RequestException ALREADY_EXISTS if an inserted key exists
    */
   List<byte[]> checkInserts(Map<ByteString, Optional<ByteString>> locked) {
     if (duplicate != null) {

@@ -9,14 +9,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sorts the changes of a watch, and hands each one to the consumer once no earlier change can
- * arrive.
+ * Sorts the changes of a watch by commit ts and key, and delivers each change to the consumer once
+ * no earlier change can arrive.
  *
- * <p>The buffer holds the changes from {@link #floor} up to {@link #ceiling}. Normally there is no
- * ceiling. When a change is dropped for lack of memory, or arrives without its value, the ceiling
- * is lowered to that change and all later changes are ignored. Once the consumer reaches the
- * ceiling, {@link #rewind} makes it the new floor. The first change is never dropped, so each pass
- * makes progress.
+ * <p>The buffer accepts a window of that order, from {@link #floor} up to {@link #ceiling}.
+ * Normally the window has no upper bound. When a change is evicted for lack of memory, or arrives
+ * without its value, the ceiling is lowered to that change and all later changes are ignored. Once
+ * the consumer reaches the ceiling, {@link #rewind} makes it the new floor, and the watch
+ * resubscribes to get the ignored changes again. The first change is never evicted, so the watch
+ * always makes progress.
  *
  * <p>The watch thread fills the buffer, and any thread may consume from it. Callbacks run outside
  * the monitor.
@@ -32,8 +33,8 @@ public final class ChangeBuffer {
   private final NavigableSet<Version> changes = new TreeSet<>(Version.ORDER);
 
   /**
-   * The commit ts of each change that was {@linkplain #pollUnacknowledged borrowed} and not
-   * acknowledged.
+   * The commit ts of each change that {@link #pollUnacknowledged} has returned and that has not
+   * been acknowledged yet.
    */
   private final PriorityQueue<Long> unacknowledged = new PriorityQueue<>();
 
@@ -87,7 +88,7 @@ public final class ChangeBuffer {
     return !closed && !change.isBefore(floor) && change.isBefore(ceiling);
   }
 
-  /** Drops the newest quarter of the changes. */
+  /** Evicts the newest quarter of the changes, by size. */
   synchronized void shed() {
     long target = bytes - bytes / 4;
     while (changes.size() > 1 && bytes >= target) {
@@ -105,7 +106,7 @@ public final class ChangeBuffer {
     return bytes;
   }
 
-  /** Returns the size of the first change, which cannot be shed. */
+  /** Returns the size of the first change, which cannot be evicted. */
   synchronized long pinnedBytes() {
     return changes.isEmpty() ? 0 : changes.first().bytes();
   }

@@ -6,9 +6,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * The cluster's change feeds, as seen by a watch. All keys are request keys, and an empty end is
- * unbounded. Methods are called on the watch thread, which also runs the listeners; futures
- * complete on any thread. A call that times out can be retried, and any other failure is final.
+ * The interface through which a watch uses the cluster's CDC feeds. All keys are request keys, and
+ * an empty end key means no upper bound. Methods are called on the watch thread, which also runs
+ * the listeners; futures complete on any thread. A call that times out can be retried, and any
+ * other failure is permanent.
  */
 public interface Feeds {
   /** Returns the region of a key. */
@@ -31,7 +32,9 @@ public interface Feeds {
     byte[] end();
 
     /**
-     * @param requestId must not have been used with this region before
+     * Subscribes to the changes in [start, end) after {@code checkpointTs}.
+     *
+     * @param requestId the CDC request ID, which must not have been used with this region before
      */
     Feed subscribe(long requestId, byte[] start, byte[] end, long checkpointTs, Listener listener);
   }
@@ -51,7 +54,7 @@ public interface Feeds {
     void cancel();
   }
 
-  /** Gets the events of one subscription. */
+  /** Receives the events of one subscription. */
   interface Listener {
     void onRows(List<Row> rows);
 

@@ -18,11 +18,12 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Maintains the subscriptions that cover a key range, and advances the resolved ts of the range's
- * {@link ChangeBuffer}.
+ * The state of one watch: maintains the CDC subscriptions that cover its key range, and advances
+ * the resolved ts of its {@link ChangeBuffer}. The range is divided into {@linkplain Spans spans},
+ * each with at most one subscription.
  *
  * <p>A subscription ends at any split, merge or leader change. Its span is then resubscribed from
- * its own resolved ts, so nothing is lost; a change that arrives twice is still in the buffer,
+ * the span's resolved ts, so nothing is lost; a change that arrives twice is still in the buffer,
  * which ignores the duplicate. Owned by the watch thread.
  */
 public final class RangeWatch implements Subscription.Owner {
@@ -204,12 +205,15 @@ public final class RangeWatch implements Subscription.Owner {
     return stalled;
   }
 
-  /** Returns how much memory {@link #shed} could free if it were called often enough. */
+  /** Returns how much memory repeated calls to {@link #shed} could free. */
   long sheddableBytes() {
     return memory.bytes() - buffer.pinnedBytes();
   }
 
-  /** Drops either the prewrites or some of the changes, whichever take more memory. */
+  /**
+   * Evicts either the buffered prewrites or some of the committed changes, whichever use more
+   * memory.
+   */
   void shed() {
     if (memory.bytes() - buffer.bytes() >= buffer.bytes() - buffer.pinnedBytes()) {
       subscriptions.values().forEach(Subscription::shed);

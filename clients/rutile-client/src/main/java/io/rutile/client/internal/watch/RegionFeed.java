@@ -19,14 +19,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * One subscription on a {@link StoreStream}. When it ends, it corrects the region cache and decides
- * whether another attempt makes sense. Owned by the watch thread.
+ * One CDC subscription to a region, on a {@link StoreStream}. When the subscription ends, this
+ * class updates the region cache and decides whether it can be retried. Owned by the watch thread.
  */
 final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
   private static final Duration RESOLVE_LOCKS_TIMEOUT = Duration.ofSeconds(10);
 
   /** The region, stream and key range of a subscription. The bounds are request keys. */
-  @SuppressWarnings("ArrayRecordComponent") // Never compared.
+  @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
   record Target(Route route, StoreStream stream, long requestId, byte[] start, byte[] end) {}
 
   private final Target target;

@@ -9,11 +9,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Turns the rows of one subscription into changes. A two-phase commit arrives as a PREWRITE, which
- * has the value, and a COMMIT, which has the timestamp.
+ * Turns the CDC rows of one subscription into committed changes. A two-phase commit arrives as a
+ * PREWRITE, which has the value, and a COMMIT, which has the timestamp.
  *
- * <p>Until INITIALIZED, TiKV interleaves new rows with those of its incremental scan, so a COMMIT
- * or ROLLBACK can overtake its PREWRITE; they are deferred until then. Owned by the watch thread.
+ * <p>Until INITIALIZED, TiKV interleaves new rows with the rows of its incremental scan, so a
+ * COMMIT or ROLLBACK can overtake its PREWRITE. COMMIT and ROLLBACK rows are therefore deferred
+ * until INITIALIZED. Owned by the watch thread.
  */
 final class RowMatcher {
   private record LockId(long startTs, ByteString key) {
@@ -110,7 +111,10 @@ final class RowMatcher {
     }
   }
 
-  /** Frees all memory. The affected changes are read from the store again later. */
+  /**
+   * Evicts all buffered rows to free memory. The affected changes are read from the store again
+   * later.
+   */
   void shed() {
     lossy |= bytes > 0;
     prewrites.values().forEach(row -> account(-sizeOf(row)));

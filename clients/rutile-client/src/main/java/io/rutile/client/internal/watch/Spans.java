@@ -10,11 +10,11 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Divides the keys of a watch into adjacent spans, each complete up to its own resolved ts. Owned
- * by the watch thread.
+ * Divides the key range of a watch into adjacent spans, and tracks the resolved ts of each span.
+ * Owned by the watch thread.
  */
 final class Spans {
-  /** A range of keys within one region, or one whose regions are not known yet. */
+  /** A key range that lies within one region, or whose regions have not been looked up yet. */
   static final class Span {
     final byte[] start;
     final byte[] end;
@@ -75,7 +75,7 @@ final class Spans {
     countByResolvedTs.merge(resolvedTs, change, (a, b) -> a + b == 0 ? null : a + b);
   }
 
-  /** Returns the timestamp up to which all spans are complete. */
+  /** Returns the minimum resolved ts of all spans. */
   long resolvedTs() {
     return countByResolvedTs.firstKey();
   }

@@ -38,7 +38,7 @@ final class StoreStream {
 
   private static final int PREFETCH_MESSAGES = 8;
 
-  /** Gets the events of one subscription. */
+  /** Receives the events of one subscription. */
   interface Receiver {
     void onRows(List<Row> rows);
 

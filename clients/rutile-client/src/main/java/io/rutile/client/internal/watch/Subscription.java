@@ -10,9 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * A watch's subscription to one span. It forwards no resolved ts until the store has finished its
- * incremental scan and PD has then confirmed that GC has not passed the checkpoint, because TiKV
- * does not check this. Owned by the watch thread.
+ * A watch's CDC subscription to one {@linkplain Spans.Span span} of its key range. It forwards no
+ * resolved ts until the store has finished its incremental scan and PD has then confirmed that GC
+ * has not passed the checkpoint, because TiKV does not check this. Owned by the watch thread.
  */
 final class Subscription implements Feeds.Listener {
   /**
@@ -170,7 +170,10 @@ final class Subscription implements Feeds.Listener {
     return feed.hasMoved();
   }
 
-  /** For how many ticks {@link #unblock} has been due; negative if it is not. */
+  /**
+   * Returns the number of ticks by which lock resolution is overdue, or a negative number if it is
+   * not due or is already running.
+   */
   int overdueTicks() {
     return unblocking.isDone() ? silentTicks - unblockAtTick : -1;
   }

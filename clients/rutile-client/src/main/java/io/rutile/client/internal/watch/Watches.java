@@ -15,8 +15,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Opens and closes the watches of one client, and owns the watch thread, which exists only while
- * there are any. Thread-safe.
+ * Opens and closes the watches of one client. It owns the watch thread, which runs only while
+ * watches are open. Thread-safe.
  */
 public final class Watches {
   private static final long TICK_SECONDS = 1;
