@@ -527,10 +527,10 @@ public final class GrpcPdClient implements PdClient {
         .thenApply(GrpcPdClient::toRegionInfo);
   }
 
-  private <Q, A> CompletableFuture<A> call(
-      MethodDescriptor<Q, A> method,
+  private <Q, R> CompletableFuture<R> call(
+      MethodDescriptor<Q, R> method,
       Function<RequestHeader, Q> request,
-      Function<A, @Nullable ResponseHeader> header) {
+      Function<R, @Nullable ResponseHeader> header) {
     return calls.call(
         method,
         clusterId -> request.apply(RequestHeader.newBuilder().setClusterId(clusterId).build()),

@@ -46,27 +46,27 @@ final class UnaryCalls {
    * @param request builds the request from the cluster ID
    * @param header extracts the response's header; an error in the header fails the result
    */
-  <Q, A> CompletableFuture<A> call(
-      MethodDescriptor<Q, A> method,
+  <Q, R> CompletableFuture<R> call(
+      MethodDescriptor<Q, R> method,
       Function<Long, Q> request,
-      Function<A, @Nullable ResponseHeader> header) {
-    CompletableFuture<A> result = new CompletableFuture<>();
+      Function<R, @Nullable ResponseHeader> header) {
+    CompletableFuture<R> result = new CompletableFuture<>();
     new Attempt<>(method, request, header, result, clock.monotonicNanos() + timeoutNanos).run();
     return result;
   }
 
-  private final class Attempt<Q, A> implements Runnable {
-    private final MethodDescriptor<Q, A> method;
+  private final class Attempt<Q, R> implements Runnable {
+    private final MethodDescriptor<Q, R> method;
     private final Function<Long, Q> request;
-    private final Function<A, @Nullable ResponseHeader> header;
-    private final CompletableFuture<A> result;
+    private final Function<R, @Nullable ResponseHeader> header;
+    private final CompletableFuture<R> result;
     private final long deadlineNanos;
 
     Attempt(
-        MethodDescriptor<Q, A> method,
+        MethodDescriptor<Q, R> method,
         Function<Long, Q> request,
-        Function<A, @Nullable ResponseHeader> header,
-        CompletableFuture<A> result,
+        Function<R, @Nullable ResponseHeader> header,
+        CompletableFuture<R> result,
         long deadlineNanos) {
       this.method = method;
       this.request = request;
@@ -87,7 +87,7 @@ final class UnaryCalls {
     }
 
     private void send(long clusterId, String leader) {
-      CompletableFuture<A> future =
+      CompletableFuture<R> future =
           Futures.of(
               ClientCalls.futureUnaryCall(
                   leaders

@@ -286,11 +286,11 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
         .build();
   }
 
-  private <Q extends MessageLite, A> CompletableFuture<A> send(
+  private <Q extends MessageLite, R> CompletableFuture<R> send(
       byte[] key,
-      Rpc<Q, A> rpc,
+      Rpc<Q, R> rpc,
       BiFunction<Context, ByteString, Q> request,
-      Function<A, String> getError) {
+      Function<R, String> getError) {
     byte[] requestKey = router.keyspace().toRequestKey(key);
     Backoff backoff = router.backoff(timeout);
     return router
@@ -301,14 +301,14 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
         });
   }
 
-  private <T, Q extends MessageLite, A> CompletableFuture<Void> writeAll(
+  private <T, Q extends MessageLite, R> CompletableFuture<Void> writeAll(
       Fanout<T> fanout,
       List<T> items,
-      Rpc<Q, A> rpc,
+      Rpc<Q, R> rpc,
       BiFunction<Context, List<T>, Q> request,
-      Function<A, String> getError) {
+      Function<R, String> getError) {
     Backoff parent = router.backoff(timeout);
-    BiConsumer<List<T>, A> onResponse =
+    BiConsumer<List<T>, R> onResponse =
         (batch, response) -> {
           checkError(getError.apply(response), parent);
           parent.markUndetermined();
@@ -330,7 +330,7 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
     return failedFuture(new RequestException(Kind.UNDETERMINED, message, cause));
   }
 
-  private <Q extends MessageLite, A> Rpc<Q, A> writeRpc(Rpc<Q, A> rpc) {
+  private <Q extends MessageLite, R> Rpc<Q, R> writeRpc(Rpc<Q, R> rpc) {
     return atomic ? rpc.atMostOnce() : rpc;
   }
 

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * deadline only when PD reports a different leader. The {@link Watchdog} polls for the deadline and
  * for a leader change.
  */
-final class Attempt<Q extends MessageLite, A> {
+final class Attempt<Q extends MessageLite, R> {
   private static final String STORE_HINT =
       "; if the store is up, connect through `rutile gateway`, or give it an"
           + " --advertise-addr that clients can reach";
@@ -39,13 +39,13 @@ final class Attempt<Q extends MessageLite, A> {
   private final Router router;
   private final Route route;
   private final Context context;
-  private final Rpc<Q, A> rpc;
+  private final Rpc<Q, R> rpc;
   private final Backoff backoff;
 
   /** When to ask PD for the leader; owned by the watchdog once the request is sent. */
   private long nextCheckNanos;
 
-  Attempt(Router router, Route route, Context context, Rpc<Q, A> rpc, Backoff backoff) {
+  Attempt(Router router, Route route, Context context, Rpc<Q, R> rpc, Backoff backoff) {
     this.router = router;
     this.route = route;
     this.context = context;
@@ -54,7 +54,7 @@ final class Attempt<Q extends MessageLite, A> {
   }
 
   /** See {@link Router#attempt}. */
-  CompletableFuture<Optional<A>> run(Function<Context, Q> request) {
+  CompletableFuture<Optional<R>> run(Function<Context, Q> request) {
     return backoff
         .awaitPd(router.regions().address(storeId()))
         .handle((address, failure) ->
@@ -62,12 +62,12 @@ final class Attempt<Q extends MessageLite, A> {
         .thenCompose(Function.identity());
   }
 
-  private CompletableFuture<Optional<A>> onUnknownStore(Throwable failure) {
+  private CompletableFuture<Optional<R>> onUnknownStore(Throwable failure) {
     router.regions().invalidate(route);
     return Futures.retryAfter(router.cluster().onPdFailure(failure, backoff));
   }
 
-  private CompletableFuture<Optional<A>> send(String address, Q request) {
+  private CompletableFuture<Optional<R>> send(String address, Q request) {
     Cluster cluster = router.cluster();
     long now = cluster.clock().monotonicNanos();
     if (backoff.isPastDeadline(now)) {
@@ -77,14 +77,14 @@ final class Attempt<Q extends MessageLite, A> {
     // in case PD's leader information is stale.
     nextCheckNanos = now + Math.max(STALLED_NANOS, now - backoff.startNanos());
     ServerTarget store = new ServerTarget(cluster.pd().clusterId(), storeId(), address);
-    Call<A> call = cluster.transport().send(store, rpc, request);
+    Call<R> call = cluster.transport().send(store, rpc, request);
     cluster.watchdog().watch(nowNanos -> poll(call, nowNanos));
     return call.handle((response, failure) ->
             failure == null ? onResponse(store, response) : onFailure(address, call, failure))
         .thenCompose(Function.identity());
   }
 
-  private boolean poll(Call<A> call, long now) {
+  private boolean poll(Call<R> call, long now) {
     if (call.isDone()) {
       return true;
     }
@@ -111,7 +111,7 @@ final class Attempt<Q extends MessageLite, A> {
     return leader.getStoreId() != storeId();
   }
 
-  private CompletableFuture<Optional<A>> onResponse(ServerTarget store, A response) {
+  private CompletableFuture<Optional<R>> onResponse(ServerTarget store, R response) {
     router.cluster().onStoreResponse();
     Error error = rpc.regionError(response);
     if (error == null) {
@@ -134,8 +134,8 @@ final class Attempt<Q extends MessageLite, A> {
             : router.onRegionError(route, error, backoff));
   }
 
-  private CompletableFuture<Optional<A>> onFailure(
-      String address, Call<A> call, Throwable failure) {
+  private CompletableFuture<Optional<R>> onFailure(
+      String address, Call<R> call, Throwable failure) {
     boolean sent = call.wasSent();
     Status status = Status.fromThrowable(failure);
     String reason = "store " + storeId() + " at " + address + ": " + CallFailures.describe(failure);
@@ -162,7 +162,7 @@ final class Attempt<Q extends MessageLite, A> {
         : Futures.retryAfter(backoff.pauseForLeader(reason + hint, failure));
   }
 
-  private CompletableFuture<Optional<A>> onUnanswered(String reason, @Nullable Throwable cause) {
+  private CompletableFuture<Optional<R>> onUnanswered(String reason, @Nullable Throwable cause) {
     markUndeterminedIf(true);
     return rpc.resend() == Rpc.Resend.NEVER
         ? failedFuture(backoff.failure(Kind.UNDETERMINED, reason, cause))

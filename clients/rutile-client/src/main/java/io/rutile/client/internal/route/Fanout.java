@@ -76,11 +76,11 @@ public record Fanout<T>(
    * Like {@link #run}, for an RPC that is retried only after region errors and transport failures.
    * Passes each batch and its response to {@code handler}, which may throw.
    */
-  public <Q extends MessageLite, A> CompletableFuture<Void> send(
+  public <Q extends MessageLite, R> CompletableFuture<Void> send(
       List<T> items,
-      Rpc<Q, A> rpc,
+      Rpc<Q, R> rpc,
       BiFunction<Context, List<T>, Q> request,
-      BiConsumer<List<T>, A> handler,
+      BiConsumer<List<T>, R> handler,
       Backoff backoff) {
     Step<T> step =
         (route, batch, batchBackoff) ->

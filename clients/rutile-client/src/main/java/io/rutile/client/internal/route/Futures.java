@@ -33,8 +33,8 @@ public final class Futures {
    * For a step of {@link #retry}: applies {@code handler} to the response, or retries if there is
    * none.
    */
-  public static <A, T> CompletableFuture<Optional<T>> ifPresent(
-      Optional<A> response, Function<A, CompletableFuture<Optional<T>>> handler) {
+  public static <R, T> CompletableFuture<Optional<T>> ifPresent(
+      Optional<R> response, Function<R, CompletableFuture<Optional<T>>> handler) {
     return response.isPresent() ? handler.apply(response.get()) : completedFuture(Optional.empty());
   }
 

@@ -46,7 +46,7 @@ public final class RegionCursor implements Cursor {
    */
   public record Page(ByteString from, ByteString to, int limit, boolean useSharedStream) {
     /** Returns the variant of the scan RPC to use for this page. */
-    public <Q extends MessageLite, A> Rpc<Q, A> selectRpc(Rpc<Q, A> scan) {
+    public <Q extends MessageLite, R> Rpc<Q, R> selectRpc(Rpc<Q, R> scan) {
       return useSharedStream ? scan : ResponseLimit.withLimit(scan, limit);
     }
   }

@@ -27,8 +27,8 @@ public final class ResponseLimit {
   private ResponseLimit() {}
 
   /** Returns the variant of {@code rpc} to use for a request that reads {@code keyCount} keys. */
-  public static <Q extends MessageLite, A> Rpc<Q, A> forBatch(
-      Rpc<Q, A> rpc, int keyCount, Backoff backoff) {
+  public static <Q extends MessageLite, R> Rpc<Q, R> forBatch(
+      Rpc<Q, R> rpc, int keyCount, Backoff backoff) {
     return isShort(keyCount, backoff) ? rpc : withLimit(rpc, keyCount);
   }
 
@@ -40,7 +40,7 @@ public final class ResponseLimit {
    * Returns {@code rpc} as a unary call with a response limit. A single entry cannot be split, so
    * its size is not limited.
    */
-  static <Q extends MessageLite, A> Rpc<Q, A> withLimit(Rpc<Q, A> rpc, int entries) {
+  static <Q extends MessageLite, R> Rpc<Q, R> withLimit(Rpc<Q, R> rpc, int entries) {
     return rpc.unary(entries == 1 ? Integer.MAX_VALUE : MAX_RESPONSE_BYTES);
   }
 

@@ -63,8 +63,8 @@ public final class Router {
   }
 
   /** Sends a request to the region of a request key until it is answered without a region error. */
-  public <Q extends MessageLite, A> CompletableFuture<A> send(
-      byte[] key, Rpc<Q, A> rpc, Function<Context, Q> request, Backoff backoff) {
+  public <Q extends MessageLite, R> CompletableFuture<R> send(
+      byte[] key, Rpc<Q, R> rpc, Function<Context, Q> request, Backoff backoff) {
     return Futures.retry(() ->
         regions.locate(key, backoff).thenCompose(route -> attempt(route, rpc, request, backoff)));
   }
@@ -75,8 +75,8 @@ public final class Router {
    * @return empty if the caller should look up its keys and retry; by then the cache has been
    *     updated and the backoff has elapsed
    */
-  public <Q extends MessageLite, A> CompletableFuture<Optional<A>> attempt(
-      Route route, Rpc<Q, A> rpc, Function<Context, Q> request, Backoff backoff) {
+  public <Q extends MessageLite, R> CompletableFuture<Optional<R>> attempt(
+      Route route, Rpc<Q, R> rpc, Function<Context, Q> request, Backoff backoff) {
     Context context =
         replica == Replica.LEADER || backoff.isRetry()
             ? route.context()

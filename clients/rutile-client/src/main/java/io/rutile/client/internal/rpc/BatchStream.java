@@ -86,8 +86,8 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
     sender.execute(() -> call.cancel("reconnecting", null));
   }
 
-  <Q, A> Call<A> send(Rpc.BatchCodec<Q, A> codec, Q request) {
-    Command<A> command =
+  <Q, R> Call<R> send(Rpc.BatchCodec<Q, R> codec, Q request) {
+    Command<R> command =
         new Command<>(
             codec.request().apply(Request.newBuilder(), request).build(), codec.response());
     Status closed;
@@ -202,12 +202,12 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
         .withCause(status.getCause());
   }
 
-  private final class Command<A> extends Call<A> {
+  private final class Command<R> extends Call<R> {
     private final Request request;
-    private final Function<Response, A> unwrap;
+    private final Function<Response, R> unwrap;
     private long id;
 
-    Command(Request request, Function<Response, A> unwrap) {
+    Command(Request request, Function<Response, R> unwrap) {
       this.request = request;
       this.unwrap = unwrap;
     }

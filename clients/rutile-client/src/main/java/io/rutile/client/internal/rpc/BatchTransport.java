@@ -27,8 +27,8 @@ public final class BatchTransport implements Transport {
   }
 
   @Override
-  public <Q extends MessageLite, A> Call<A> send(ServerTarget store, Rpc<Q, A> rpc, Q request) {
-    Rpc.BatchCodec<Q, A> codec = rpc.batchCodec();
+  public <Q extends MessageLite, R> Call<R> send(ServerTarget store, Rpc<Q, R> rpc, Q request) {
+    Rpc.BatchCodec<Q, R> codec = rpc.batchCodec();
     return codec == null || request.getSerializedSize() > MAX_BATCHED_BYTES
         ? unary.send(store, rpc, request)
         : stream(store).send(codec, request);

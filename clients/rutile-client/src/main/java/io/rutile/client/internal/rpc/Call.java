@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
  * StatusRuntimeException}. It has no deadline of its own; the sender calls {@link #abandon} to time
  * it out.
  */
-public abstract class Call<A> extends CompletableFuture<A> {
+public abstract class Call<R> extends CompletableFuture<R> {
   private volatile boolean sent;
   private volatile boolean inFlightWhenStreamEnded;
 

@@ -63,19 +63,19 @@ import org.jspecify.annotations.Nullable;
  * @param batchCodec the mapping to {@code BatchCommands}; null if this RPC cannot be batched
  * @param maxResponseBytes the response size above which a unary call fails with OUT_OF_RANGE
  */
-public record Rpc<Q extends MessageLite, A>(
-    MethodDescriptor<Q, A> method,
-    Function<A, Error> regionErrorField,
-    @Nullable BatchCodec<Q, A> batchCodec,
+public record Rpc<Q extends MessageLite, R>(
+    MethodDescriptor<Q, R> method,
+    Function<R, Error> regionErrorField,
+    @Nullable BatchCodec<Q, R> batchCodec,
     Resend resend,
     int maxResponseBytes) {
   /** The error text with which gRPC, and therefore a gateway, rejects an oversized message. */
   public static final String MESSAGE_TOO_LARGE = "gRPC message exceeds maximum size";
 
   public Rpc(
-      MethodDescriptor<Q, A> method,
-      Function<A, Error> regionErrorField,
-      @Nullable BatchCodec<Q, A> batchCodec,
+      MethodDescriptor<Q, R> method,
+      Function<R, Error> regionErrorField,
+      @Nullable BatchCodec<Q, R> batchCodec,
       Resend resend) {
     this(method, regionErrorField, batchCodec, resend, Integer.MAX_VALUE);
   }
@@ -91,8 +91,8 @@ public record Rpc<Q extends MessageLite, A>(
   }
 
   /** Wraps a request in a {@code BatchCommands} item, and unwraps its response. */
-  public record BatchCodec<Q, A>(
-      BiFunction<Request.Builder, Q, Request.Builder> request, Function<Response, A> response) {}
+  public record BatchCodec<Q, R>(
+      BiFunction<Request.Builder, Q, Request.Builder> request, Function<Response, R> response) {}
 
   public static final Rpc<RawGetRequest, RawGetResponse> RAW_GET =
       new Rpc<>(
@@ -238,16 +238,16 @@ public record Rpc<Q extends MessageLite, A>(
           Resend.SAFE);
 
   /** Returns this RPC, but never resent. */
-  public Rpc<Q, A> atMostOnce() {
+  public Rpc<Q, R> atMostOnce() {
     return new Rpc<>(method, regionErrorField, batchCodec, Resend.NEVER, maxResponseBytes);
   }
 
   /** Returns this RPC as a unary call with a limit on the response size. */
-  public Rpc<Q, A> unary(int limitBytes) {
+  public Rpc<Q, R> unary(int limitBytes) {
     return new Rpc<>(method, regionErrorField, null, resend, limitBytes);
   }
 
-  public @Nullable Error regionError(A response) {
+  public @Nullable Error regionError(R response) {
     Error error = regionErrorField.apply(response);
     return error == Error.getDefaultInstance() ? null : error;
   }

@@ -5,10 +5,10 @@ import io.rutile.rpc.channel.ServerTarget;
 
 /** Sends a request to a store without blocking. Thread-safe. */
 public interface Transport {
-  <Q extends MessageLite, A> Call<A> send(ServerTarget store, Rpc<Q, A> rpc, Q request);
+  <Q extends MessageLite, R> Call<R> send(ServerTarget store, Rpc<Q, R> rpc, Q request);
 
   /** Sends to whichever store is at the address. */
-  default <Q extends MessageLite, A> Call<A> send(String address, Rpc<Q, A> rpc, Q request) {
+  default <Q extends MessageLite, R> Call<R> send(String address, Rpc<Q, R> rpc, Q request) {
     return send(new ServerTarget(0, 0, address), rpc, request);
   }
 

@@ -17,18 +17,18 @@ import io.rutile.rpc.channel.ServerTarget;
  */
 public record UnaryTransport(ChannelPool channels) implements Transport {
   @Override
-  public <Q extends MessageLite, A> Call<A> send(ServerTarget store, Rpc<Q, A> rpc, Q request) {
+  public <Q extends MessageLite, R> Call<R> send(ServerTarget store, Rpc<Q, R> rpc, Q request) {
     return new UnaryCall<>(channels.channel(store), rpc.method(), request, rpc.maxResponseBytes());
   }
 
-  private static final class UnaryCall<Q, A> extends Call<A> {
-    private final ClientCall<Q, A> call;
+  private static final class UnaryCall<Q, R> extends Call<R> {
+    private final ClientCall<Q, R> call;
     private final int maxResponseBytes;
 
     /** Owned by the event loop. */
     private long responseBytes;
 
-    UnaryCall(Channel channel, MethodDescriptor<Q, A> method, Q request, int maxResponseBytes) {
+    UnaryCall(Channel channel, MethodDescriptor<Q, R> method, Q request, int maxResponseBytes) {
       this.maxResponseBytes = maxResponseBytes;
       call = channel.newCall(method, CallOptions.DEFAULT.withStreamTracerFactory(new Tracer()));
       call.start(new Listener(), new Metadata());
@@ -55,9 +55,9 @@ public record UnaryTransport(ChannelPool channels) implements Transport {
       }
     }
 
-    private final class Listener extends ClientCall.Listener<A> {
+    private final class Listener extends ClientCall.Listener<R> {
       @Override
-      public void onMessage(A response) {
+      public void onMessage(R response) {
         complete(response);
       }
 

@@ -146,11 +146,11 @@ final class ReadValidator {
                 r -> handleCheckResponse(route, r.getError(), r.getPairsList(), backoff)));
   }
 
-  private <A> CompletableFuture<Optional<A>> afterRaisingMaxTs(
+  private <R> CompletableFuture<Optional<R>> afterRaisingMaxTs(
       Route route,
       ByteString key,
       Backoff backoff,
-      Supplier<CompletableFuture<Optional<A>>> check) {
+      Supplier<CompletableFuture<Optional<R>>> check) {
     if (maxTsRaised.contains(route.context())) {
       return check.get();
     }
