@@ -8,9 +8,9 @@ public sealed interface OldValue {
   byte[] key();
 
   /**
-   * The value itself.
+   * The writer read the old value.
    *
-   * @param value empty when there was none
+   * @param value the old value; empty if the key had none
    */
   record Known(byte[] key, byte[] value) implements OldValue {}
 

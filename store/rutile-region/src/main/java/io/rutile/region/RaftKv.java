@@ -9,9 +9,10 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Access to the regions of this store, implemented by replication (and by a single engine in unit
- * tests). It makes all checks of a request's region context: store, peer, epoch, term, leadership,
- * flashback, disk space and key range. Thread-safe and non-blocking.
+ * The interface through which the transaction layer reads and writes this store's regions.
+ * Raftstore implements it, as does a single engine in unit tests. It validates a request's region
+ * context: store, peer, epoch, term, leadership, flashback, disk space and key range. Thread-safe
+ * and non-blocking.
  *
  * <p>Unless the store has failed, reads and writes fail only with {@link RegionErrorException}. The
  * exception is a replica read that is blocked by a memory lock on the leader, which fails as it
@@ -19,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 public interface RaftKv {
   /**
-   * A consistent snapshot of the region that satisfies {@code guard}. With a valid lease the stage
-   * is complete on return. The caller closes the snapshot.
+   * Takes a consistent snapshot of the region that satisfies {@code guard}. If the leader's lease
+   * is valid, the returned stage is already complete. The caller closes the snapshot.
    */
   CompletionStage<RegionSnapshot> snapshot(RegionContext context, ReadGuard guard);
 

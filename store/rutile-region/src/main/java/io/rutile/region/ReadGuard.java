@@ -3,7 +3,10 @@ package io.rutile.region;
 import io.rutile.base.bytes.KeyRange;
 import java.util.List;
 
-/** What a snapshot must guarantee. Which one applies follows from the request's context. */
+/**
+ * The consistency that a snapshot must guarantee. The request's context determines which kind
+ * applies.
+ */
 public sealed interface ReadGuard {
   /** Linearizable read on the leader, by lease or read index. */
   record Leader() implements ReadGuard {}
@@ -16,7 +19,8 @@ public sealed interface ReadGuard {
   record Replica(long startTs, List<KeyRange> ranges) implements ReadGuard {}
 
   /**
-   * Read at {@code readTs} on any replica whose safe ts has passed it; data_is_not_ready otherwise.
+   * Stale read at {@code readTs}, on any replica whose safe ts has passed it. Otherwise the read
+   * fails with data_is_not_ready.
    */
   record Stale(long readTs) implements ReadGuard {}
 

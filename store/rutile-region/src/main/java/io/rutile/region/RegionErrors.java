@@ -174,7 +174,8 @@ public final class RegionErrors {
   }
 
   /**
-   * Refuses an API V2 raw write, with the error that clients retry until a store has heard from PD.
+   * Returns the error for an API V2 raw write on a store that cannot get a timestamp from PD. It is
+   * MaxTimestampNotSynced, which clients retry.
    */
   public static RegionErrorException noTimestampFromPd() {
     return maxTimestampNotSynced("the store cannot get a timestamp from PD");

@@ -21,12 +21,12 @@ public interface RegionSnapshot extends EngineReader, AutoCloseable {
   /** Encoded end key, exclusive; empty for no bound. */
   byte[] endKey();
 
-  /** Raft term under which this peer leads (or, on a follower, its current term). */
+  /** This peer's current Raft term. On the leader, it is the term of its leadership. */
   long term();
 
   /**
-   * Applied Raft index: changes with every write to the region, so it versions the data. The
-   * snapshot may hold later entries too.
+   * The applied Raft index. It changes with every write to the region, so it serves as a version of
+   * the data. The snapshot may also include later entries.
    */
   long dataVersion();
 

@@ -16,8 +16,8 @@ public interface RowCacheReader {
   @Nullable CachedRow find(Cf cf, byte[] encodedKey);
 
   /**
-   * Whether the rows found are valid, since this peer may have lost its lease meanwhile. Call once,
-   * after the last lookup and before using any result.
+   * Whether the results of {@link #find} are valid. They are not if this peer has lost its lease in
+   * the meantime. Call once, after the last lookup and before using any result.
    */
   boolean validate();
 }

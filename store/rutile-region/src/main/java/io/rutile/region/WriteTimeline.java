@@ -1,9 +1,9 @@
 package io.rutile.region;
 
 /**
- * When a Raft entry passed each stage on its leader, by the monotonic clock. It travels with the
- * entry: the store loop owns it, then the apply worker, and once the entry is applied it is only
- * read.
+ * The times at which a Raft entry passed each stage on its leader, by the monotonic clock. It is
+ * handed along with the entry: the raftstore thread owns it first, then the apply worker. Once the
+ * entry is applied, it is read-only.
  */
 public final class WriteTimeline {
   private final long proposedNanos;
@@ -61,7 +61,7 @@ public final class WriteTimeline {
     return logSyncNanos;
   }
 
-  /** From proposal to commit. */
+  /** Time from the proposal until the entry was committed. */
   public long commitNanos() {
     return committedAtNanos - proposedNanos;
   }

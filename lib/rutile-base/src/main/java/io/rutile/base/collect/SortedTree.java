@@ -327,8 +327,7 @@ public final class SortedTree<V> {
   }
 
   /**
-   * Joins two subtrees under the entry of {@code getByRank}. Their heights must differ by at most
-   * two.
+   * Joins two subtrees under the entry of {@code parent}. Their heights must differ by at most two.
    */
   private static <V> Node<V> rebalance(
       Node<V> parent, @Nullable Node<V> left, @Nullable Node<V> right) {

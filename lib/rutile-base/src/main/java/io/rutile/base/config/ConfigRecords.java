@@ -20,7 +20,7 @@ public final class ConfigRecords {
    *     the component's type
    */
   public static <T extends Record> T with(T config, Map<String, ?> changes) {
-    @SuppressWarnings("unchecked") // getClass of a T is a Class<T>
+    @SuppressWarnings("unchecked") // Safe: the class of a T is a Class<T>.
     Class<T> type = (Class<T>) config.getClass();
     Schema schema = Schema.of(type);
     Map<String, @Nullable Object> values = new LinkedHashMap<>();

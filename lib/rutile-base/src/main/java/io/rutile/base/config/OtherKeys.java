@@ -14,14 +14,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The known keys that no record declares. There are three kinds: keys that are accepted and
- * ignored, so that a TiKV configuration file works; former names of settings; and keys that are
- * rejected, because whoever sets them relies on their effect. A key that ends in {@code .*} matches
- * everything below it.
+ * The known configuration keys that no {@link Setting} declares. There are three kinds: keys that
+ * are accepted and ignored, so that a TiKV configuration file works; former names of settings; and
+ * keys that are rejected, because a user who sets them relies on their effect. A key that ends in
+ * {@code .*} matches everything below it.
  *
- * <p>The list has lines of the form {@code key | type | note}. The type is one of bool, integer,
- * float, string, size, duration, strings, any, renamed (the note is then the current name) or
- * refused. Lines that start with {@code #} are comments.
+ * <p>The keys are read from a text file with lines of the form {@code key | type | note}. The type
+ * is one of bool, integer, float, string, size, duration, strings, any, renamed (the note is then
+ * the current name) or refused. Lines that start with {@code #} are comments.
  */
 public final class OtherKeys {
   private static final String REFUSED = "refused";
@@ -59,7 +59,10 @@ public final class OtherKeys {
       return type.equals(RENAMED);
     }
 
-    /** Describes the expected type if the value is of another one; otherwise null. */
+    /**
+     * Returns a description of the expected type if the value has a different type, and otherwise
+     * null.
+     */
     @Nullable String typeMismatch(Object toml) {
       ValueType expected = TYPES.get(type);
       return expected == null || expected.read(toml) != null ? null : expected.description();

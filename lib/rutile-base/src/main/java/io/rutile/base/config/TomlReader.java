@@ -119,7 +119,8 @@ final class TomlReader {
     } else if (entry.isRejected()) {
       addProblem(position, key + " is not supported and cannot be ignored: " + entry.note());
     } else if (entry.isRenamed()) {
-      // A former name. If the file also uses the current name, that one wins.
+      // The key is a setting's former name. If the file also has the current name, the current name
+      // wins.
       readSetting(Objects.requireNonNull(items.get(entry.note())), key, toml, position, renamed);
     } else {
       String expected = entry.typeMismatch(toml);

@@ -14,18 +14,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A small file that records how much of another file is durable, as a few numbers and their CRC32C.
- * Recovery uses it to distinguish data lost from the end of that file from a write that a crash
- * interrupted.
+ * A small file that holds a high-water mark: how much of a data file has been synced, as a few
+ * numbers and their CRC32C. Recovery uses the mark to distinguish synced data that was lost from
+ * the end of the data file from a write that a crash interrupted.
  *
- * <p>The mark is overwritten in place after each sync of the other file, and is never synced
- * itself. So it is exact after a process crash, and may be behind after a power failure, but is
- * never ahead. A mark that is missing, corrupt or cannot be written only weakens the check.
+ * <p>The mark is overwritten in place after each sync of the data file, and is never synced itself.
+ * So it is exact after a process crash, and may be behind after a power failure, but is never
+ * ahead. A mark that is missing, corrupt or cannot be written only weakens the check.
  *
  * <p>Used by one thread at a time.
  */
 public final class MarkFile implements AutoCloseable {
-  /** The name of the mark in the directory that it describes. */
+  /** The default name of the mark file, which is in the same directory as the data. */
   public static final String NAME = "SYNCED";
 
   private static final Logger LOG = LoggerFactory.getLogger(MarkFile.class);

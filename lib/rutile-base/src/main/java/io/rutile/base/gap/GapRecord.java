@@ -17,9 +17,10 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The stored form of a {@link LogGap}. A store writes the record before the change, and again with
- * the actual end ts afterwards. In between, the end ts is that of a lease which the store renews,
- * so that the gap also ends if the store stops.
+ * The stored form of a {@link LogGap}: a data change, such as an SST ingest, that log backup and
+ * CDC cannot see. A store writes the record before the change, and rewrites it afterwards with the
+ * actual end ts. While the change runs, the end ts is the expiry of a lease that the store keeps
+ * renewing, so the gap still ends if the store stops.
  *
  * @param id a timestamp that identifies the gap; the same in all versions of the record
  */
@@ -35,10 +36,10 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
 
   public static final Duration LEASE = Duration.ofSeconds(30);
 
-  /** The longest lease in any release. */
+  /** The longest lease that any release has used. */
   private static final Duration LEASE_MAX = Duration.ofMinutes(10);
 
-  /** A longer range bound is shortened, in the direction that widens the range. */
+  /** Longer range bounds are truncated, in the direction that widens the range. */
   private static final int MAX_BOUND_BYTES = 128;
 
   private static final HexFormat HEX = HexFormat.of();
@@ -74,7 +75,9 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
     return Arrays.copyOf(bound, Math.min(bound.length, MAX_BOUND_BYTES));
   }
 
-  /** Stands in for a corrupt record, which may have been any change of any keys. */
+  /**
+   * Returns a substitute for a corrupt record. It assumes that any key may have changed in any way.
+   */
   public static GapRecord unreadable(long id) {
     return new GapRecord(id, new LogGap(Kind.UNKNOWN, 0, plus(id, LEASE_MAX), KeyRange.ALL), true);
   }
@@ -84,12 +87,14 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
   }
 
   /**
-   * Returns the record for a log backup that had reached this checkpoint before the change began.
+   * Returns this record as it applies to a log backup that had reached {@code checkpoint} before
+   * the change began.
    *
-   * <p>A change that erases history begins right after the checkpoint. It may erase versions that
-   * were not logged yet, and the locks or the primary key of a committed transaction. But every
-   * transaction up to the checkpoint was already in the log with all its keys, so no change of the
-   * cluster can affect a restore up to there.
+   * <p>If the change erases history, the gap is extended back to just after the checkpoint, because
+   * the change may erase versions that were not backed up yet, and the locks or the primary key of
+   * a committed transaction. The gap need not start earlier: every transaction up to the checkpoint
+   * was already backed up with all its keys, so no later change can affect a restore up to the
+   * checkpoint.
    */
   public GapRecord forCheckpoint(long checkpoint) {
     return gap.kind().erasesHistory()

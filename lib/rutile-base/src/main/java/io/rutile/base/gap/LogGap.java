@@ -6,11 +6,12 @@ import io.rutile.base.codec.TimeStamp;
 import java.time.Instant;
 
 /**
- * A data change that no change stream delivers. It took effect at some time between the two
- * timestamps, regardless of the timestamps in its data, so only a backup taken after {@code endTs}
- * is guaranteed to include it.
+ * A gap in the change log: a data change, such as an SST ingest or a range deletion, that neither
+ * CDC nor log backup delivers. The change took effect at some time between the two timestamps,
+ * regardless of the timestamps in its data, so only a backup taken after {@code endTs} is
+ * guaranteed to include it.
  *
- * @param range encoded keys
+ * @param range the affected range, in encoded keys
  */
 public record LogGap(Kind kind, long beginTs, long endTs, KeyRange range) {
   public enum Kind {
@@ -29,7 +30,9 @@ public record LogGap(Kind kind, long beginTs, long endTs, KeyRange range) {
       this.description = description;
     }
 
-    /** Whether it removes committed versions, which a later scan then cannot find. */
+    /**
+     * Whether this kind of change removes committed versions, which a later scan then cannot find.
+     */
     public boolean erasesHistory() {
       return this == DELETE_RANGE || this == UNSAFE_RECOVERY || this == UNKNOWN;
     }
@@ -41,7 +44,7 @@ public record LogGap(Kind kind, long beginTs, long endTs, KeyRange range) {
     return key.length > offset + 1 && key[offset] == 't' && key[offset + 1] == (byte) 0x80;
   }
 
-  /** Whether it touched any of the encoded keys [start, end). */
+  /** Whether the change affected any of the encoded keys in [start, end). */
   public boolean overlaps(byte[] start, byte[] end) {
     return Bytes.overlap(range.start(), range.end(), start, end);
   }

@@ -27,17 +27,17 @@ public record LogTaskKeys(String name) {
     return ROOT + "checkpoint/" + name + "/";
   }
 
-  /** Followed by the start key of each range. */
+  /** The prefix of the keys for the task's ranges. Each key ends with the start key of a range. */
   public String rangePrefix() {
     return ROOT + "ranges/" + name + "/";
   }
 
-  /** Followed by a store ID. */
+  /** The prefix of the keys for the stores' storage checkpoints. Each key ends with a store ID. */
   public String storageCheckpointPrefix() {
     return ROOT + "storage-checkpoint/" + name + "/";
   }
 
-  /** Followed by a store ID. */
+  /** The prefix of the keys for the stores' last errors. Each key ends with a store ID. */
   public String lastErrorPrefix() {
     return ROOT + "last-error/" + name + "/";
   }

@@ -1,6 +1,7 @@
 /**
- * Records of changes that leave no commit record in the Raft log, so that no stream can deliver
- * them. Stores and PD write them. Log backup, incremental backups and watches read them.
+ * Records of log gaps: data changes that leave no commit record in the Raft log, so that no change
+ * stream can deliver them. Stores and PD write the records; log backup, incremental backups and
+ * watches read them.
  */
 @NullMarked
 package io.rutile.base.gap;

@@ -1,8 +1,8 @@
 package io.rutile.base.heartbeat;
 
 /**
- * A store's region size limits. It splits a region that reaches either maximum into regions of the
- * split size.
+ * A store's region size limits. The store splits a region that reaches either maximum into regions
+ * of the split size.
  */
 public record RegionSizes(long maxBytes, long splitBytes, long maxKeys, long splitKeys) {
   /** TiKV's defaults, for stores that do not report their settings. */
@@ -13,7 +13,7 @@ public record RegionSizes(long maxBytes, long splitBytes, long maxKeys, long spl
     return bytes >= maxBytes || keys >= maxKeys;
   }
 
-  /** The stricter of each limit. */
+  /** Returns the lower value of each limit. */
   public RegionSizes min(RegionSizes other) {
     return new RegionSizes(
         Math.min(maxBytes, other.maxBytes),

@@ -17,7 +17,10 @@ public record ErrorCounts(String metric) implements Readings {
   private static final String PACKAGE_PREFIX = "io.rutile.";
   private static final String LIBRARY_LABEL = "library";
 
-  /** Modules that are counted under another's label, which existing alerts select. */
+  /**
+   * Modules whose errors are counted under another module's label, because existing alerts select
+   * that label.
+   */
   private static final Map<String, String> LABELS = Map.of("cdc", "backup", "importer", "backup");
 
   /** Prepopulated with zeros: an alert only detects an increase in a series that already exists. */

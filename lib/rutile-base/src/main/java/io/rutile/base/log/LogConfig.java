@@ -57,8 +57,8 @@ public record LogConfig(
   }
 
   /**
-   * The defaults for tools: warnings only, on standard error. Spelled out, to spare tools the cost
-   * of reflecting on the declarations.
+   * The defaults for tools: warnings only, on standard error. The values are hard-coded so that
+   * tools avoid the cost of reading the annotations by reflection.
    */
   public static LogConfig quiet() {
     return new LogConfig("warn", "text", true, new LogFile("", 300, 0, 0));

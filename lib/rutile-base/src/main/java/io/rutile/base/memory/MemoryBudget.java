@@ -3,12 +3,12 @@ package io.rutile.base.memory;
 import java.util.Locale;
 
 /**
- * Divides a server's memory. The record's components divide the memory of a store process, and the
- * {@linkplain Share shares} divide the heap of a store or of PD.
+ * Divides a server's memory among its consumers. The record's components divide the memory of a
+ * store process, and the {@linkplain Share shares} divide the heap of a store or of PD.
  *
- * <p>The heap is fixed before any code runs; the launcher gives it a quarter. Of the rest, a sixth
- * each is for network buffers and memtables, and a twelfth is left to the operating system. The
- * block cache gets what remains, up to TiKV's 45% of the memory.
+ * <p>The heap size is fixed when the JVM starts; the launcher gives it a quarter of the memory. Of
+ * the rest, a sixth each is for network buffers and memtables, and a twelfth is left to the
+ * operating system. The block cache gets what remains, up to TiKV's 45% of the memory.
  *
  * @param memoryBytes the limit for the process
  * @param directBytes the memory for network buffers
@@ -26,11 +26,12 @@ public record MemoryBudget(
   private static final long NO_MAX = Integer.MAX_VALUE;
 
   /**
-   * A quota in the heap. Whatever grows with data, load or connections is charged to one.
+   * A share of the heap, enforced as a quota. Every structure that grows with data, load or
+   * connections is charged to a share.
    *
    * <p>With all of a server's shares at their peaks, about a tenth of the heap remains for region
-   * metadata, for structures of a fixed size (latches, write staging, the lock index) and for the
-   * garbage collector.
+   * metadata, for fixed-size structures (latches, write staging buffers, the lock index) and for
+   * the garbage collector.
    */
   public enum Share {
     /**
@@ -45,12 +46,19 @@ public record MemoryBudget(
     /** CDC events. The subscriptions themselves may use another quarter of this quota. */
     CDC(4, 1.25, 1, 512),
     /**
-     * The peak is twice the quota, because changes keep arriving while a full buffer is flushed.
+     * Log backup's buffered changes. The peak is twice the quota, because changes keep arriving
+     * while a full buffer is flushed.
      */
     LOG_BACKUP(2, 2, 1, 256),
-    /** The peak is twice the quota, because the apply queues may hold the same amount. */
+    /**
+     * Cached Raft entries. The peak is twice the quota, because the apply queues may hold the same
+     * amount.
+     */
     RAFT_ENTRY_CACHE(3, 2, 8, 1024),
-    /** Entries that wait for the Raft log. The store loops' mailboxes may hold half as much. */
+    /**
+     * Entries that wait to be written to the Raft log. The mailboxes of the raftstore threads may
+     * hold another half of this quota.
+     */
     RAFT_APPENDS(4, 1.5, 8, NO_MAX),
     RAFT_SEND_QUEUES(4, 1, 8, 256),
     /** The index of entry positions in the Raft log, which grows while a follower is down. */
@@ -61,7 +69,10 @@ public record MemoryBudget(
      * second copy while it installs a snapshot; the leader uses that headroom to parse HTTP bodies.
      */
     PD_METADATA(16, 2.125, 0, NO_MAX),
-    /** PD's log since the last snapshot. The previous interval is kept for lagging members. */
+    /**
+     * PD's Raft log since the last snapshot. The log of the previous snapshot interval is also
+     * kept, for lagging members.
+     */
     PD_LOG(2, 2, 0, NO_MAX),
     PD_WATCHES(2, 1, 0, NO_MAX),
     PD_WATCH_EVENTS(2, 1, 0, NO_MAX);

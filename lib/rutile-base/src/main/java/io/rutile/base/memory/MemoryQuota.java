@@ -3,13 +3,13 @@ package io.rutile.base.memory;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Limits the bytes of messages in flight. A request counts from its arrival until it is answered,
- * and a response from the first row read for it until the transport has sent it. Holders call
- * {@link #tryAcquire} if the work can still be refused, or {@link #charge} if the bytes are already
- * allocated, and later {@link #release}.
+ * Limits the bytes of messages in flight. A request counts from its arrival until it is answered. A
+ * response counts from when its first row is read until the transport has sent it. Callers use
+ * {@link #tryAcquire} if the work can still be rejected, or {@link #charge} if the bytes are
+ * already allocated, and later call {@link #release}.
  *
- * <p>The quota exists to protect the heap, so it is a limit with a margin, not exact accounting:
- * copies count once, and a charge may exceed it. Thread-safe.
+ * <p>The quota only has to protect the heap, so the accounting is approximate: data that is copied
+ * counts only once, and a charge may exceed the limit. Thread-safe.
  */
 public final class MemoryQuota {
   /** Enough for a write of the largest Raft entry, however small the quota is. */

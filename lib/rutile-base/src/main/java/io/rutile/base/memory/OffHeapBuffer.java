@@ -6,9 +6,9 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A small, growable off-heap buffer, in which a reader keeps a key after the engine's copy becomes
- * invalid. Short reads are frequent, so closing a small buffer returns its memory to a pool. An
- * unclosed buffer is garbage collected. Owned by one thread.
+ * A small, growable off-heap buffer, which a reader uses to save a key before the engine's copy
+ * becomes invalid. Short reads are frequent, so closing a small buffer returns its memory to a
+ * pool. An unclosed buffer is garbage collected. Owned by one thread.
  */
 public final class OffHeapBuffer implements AutoCloseable {
   private static final int INITIAL_BYTES = 512;

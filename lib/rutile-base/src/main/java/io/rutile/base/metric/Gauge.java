@@ -49,7 +49,10 @@ public final class Gauge extends MetricFamily<Gauge.Child> {
       delta.add(amount);
     }
 
-    /** Reads the value from {@code source} at each scrape. It must be fast and must not throw. */
+    /**
+     * Reads the value from {@code source} at each scrape. The source must be fast and must not
+     * throw.
+     */
     public synchronized void setSource(DoubleSupplier source) {
       delta.reset();
       base = source;

@@ -62,7 +62,7 @@ public final class MetricRegistry {
     omitZeroSeries = omit;
   }
 
-  /** Everything in the Prometheus text format 0.0.4. */
+  /** Writes all metrics in the Prometheus text format 0.0.4. */
   public void scrape(OutputStream out) throws IOException {
     MetricSnapshots all = registry.scrape();
     PrometheusTextFormatWriter.create().write(out, omitZeroSeries ? withoutZeroSeries(all) : all);
@@ -92,7 +92,7 @@ public final class MetricRegistry {
             .toList());
   }
 
-  /** Everything in the Prometheus text format 0.0.4. */
+  /** Returns all metrics in the Prometheus text format 0.0.4. */
   public byte[] scrape() {
     var out = new ByteArrayOutputStream(1 << 16);
     try {

@@ -5,8 +5,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Limits the combined throughput of its callers to a number of bytes per second. Each reservation
- * queues behind the earlier ones, and idle time is not saved up for a burst. A change of the rate
- * forgives the backlog, so that raising a very low limit takes effect at once. Thread-safe.
+ * queues behind the earlier ones, and idle time does not accumulate into a burst. Changing the rate
+ * clears the backlog, so that raising a very low limit takes effect at once. Thread-safe.
  */
 public final class RateLimiter {
   private static final double NANOS_PER_SECOND = 1e9;
@@ -15,7 +15,7 @@ public final class RateLimiter {
   private final Clock clock;
   private long lastRate;
 
-  /** The time at which the bytes reserved so far have been paid for at the current rate. */
+  /** The time at which all reservations so far end, at the current rate. */
   private long nextFreeNanos;
 
   /**
@@ -31,7 +31,7 @@ public final class RateLimiter {
     return first == 0 || (second != 0 && second < first) ? second : first;
   }
 
-  /** Blocks until these bytes are paid for, or the thread is interrupted. */
+  /** Blocks until the rate permits these bytes, or the thread is interrupted. */
   public void acquire(long bytes) {
     long nanos = reserve(bytes);
     if (nanos > 0) {
@@ -39,20 +39,24 @@ public final class RateLimiter {
     }
   }
 
-  /** Returns the nanoseconds until these bytes, and all before them, are paid for. */
+  /**
+   * Reserves the bytes, and returns the nanoseconds to wait for this reservation and all earlier
+   * ones.
+   */
   public synchronized long reserve(long bytes) {
     return reserveOnCredit(bytes) + costNanos(bytes);
   }
 
   /**
-   * Returns the nanoseconds until all earlier bytes are paid for. The cost of these bytes delays
-   * the next caller instead, so a large write is not delayed by its own size.
+   * Reserves the bytes, and returns the nanoseconds to wait for the earlier reservations only. The
+   * cost of these bytes delays the next caller instead, so a large write is not delayed by its own
+   * size.
    */
   public long reserveOnCredit(long bytes) {
     return reserveOnCredit(bytes, Long.MAX_VALUE);
   }
 
-  /** Like {@link #reserveOnCredit(long)}, but forgives any backlog beyond {@code maxDelayNanos}. */
+  /** Like {@link #reserveOnCredit(long)}, but discards any backlog beyond {@code maxDelayNanos}. */
   public synchronized long reserveOnCredit(long bytes, long maxDelayNanos) {
     long rate = bytesPerSecond.getAsLong();
     long now = clock.monotonicNanos();

@@ -1,7 +1,7 @@
 package io.rutile.base.release;
 
 /**
- * A store's program and version, as reported to PD.
+ * The software that a store runs (Rutile, TiKV or TiFlash) and its version, as reported to PD.
  *
  * @param name the store's name in messages
  */

@@ -36,7 +36,7 @@ public final class MixedCluster {
         : Optional.of(existing + ": mixed clusters are supported only with TiKV " + KNOWN_VERSIONS);
   }
 
-  /** Whether Rutile can share a cluster with this TiKV version, and stand in for it. */
+  /** Whether Rutile can share a cluster with this TiKV version, and replace its stores. */
   public static boolean isKnown(String version) {
     ReleaseVersion parsed = ReleaseVersion.parse(version);
     return parsed != null

@@ -5,7 +5,7 @@ import org.slf4j.Marker;
 import org.slf4j.MarkerFactory;
 
 /**
- * Handles an unrecoverable failure, such as the death of an owner thread, or a failed log write
+ * Handles an unrecoverable failure, such as the death of an essential thread, or a failed log write
  * that leaves the disk's contents unknown. Continuing could acknowledge writes that may be lost.
  */
 @FunctionalInterface

@@ -15,12 +15,15 @@ package io.rutile.base.threshold;
 public final class Threshold {
   private Threshold() {}
 
-  /** Returns {@code value}. The code must also be correct with anything from 1 up to it. */
+  /** Returns {@code value}. The code must also be correct for any value from 1 to {@code value}. */
   public static int of(int value) {
     return value;
   }
 
-  /** Returns {@code value}. The code must also be correct with anything from {@code min} up. */
+  /**
+   * Returns {@code value}. The code must also be correct for any value from {@code min} to {@code
+   * value}.
+   */
   public static int of(int min, int value) {
     if (min > value) {
       throw new IllegalArgumentException("threshold " + value + " is below its minimum " + min);

@@ -10,15 +10,15 @@ import java.util.Objects;
 /** Describes a failed gRPC call in one line. */
 public final class CallFailures {
   /**
-   * The status with which a starting server refuses a call before it reads any request. Clients
-   * match on its text.
+   * The status with which a server that is still starting rejects a call, before it reads any
+   * request. Clients match on its text.
    */
   public static final Status NOT_READY =
       Status.UNAVAILABLE.withDescription("the server is not ready yet");
 
   private CallFailures() {}
 
-  /** Whether the server that was reached refused the whole call, which therefore had no effect. */
+  /** Whether the server rejected the whole call, which therefore had no effect. */
   public static boolean wasRefused(Status status) {
     return status.getCause() instanceof WrongServerException
         || (status.getCode() == NOT_READY.getCode()

@@ -65,7 +65,7 @@ public final class ChannelPool implements AutoCloseable {
 
   /**
    * The idle timeout of forwarding connections. A spike in clients leaves many connections open,
-   * and keepalive does not check idle ones.
+   * and keepalive pings are not sent on idle connections.
    */
   private static final int FORWARDING_IDLE_SECONDS = 30;
 
@@ -124,12 +124,12 @@ public final class ChannelPool implements AutoCloseable {
     return channel(address, 0);
   }
 
-  /** One of several connections to the same address, identified by {@code number}. */
+  /** Returns one of several channels to the same address, identified by {@code number}. */
   public ManagedChannel channel(String address, int number) {
     return channel(address, Integer.toString(number));
   }
 
-  /** A connection to the address that is dedicated to one purpose. */
+  /** Returns a channel to the address that is dedicated to one purpose. */
   public ManagedChannel channel(String address, String purpose) {
     String target = withoutScheme(address);
     ManagedChannel channel = channels.computeIfAbsent(target + '#' + purpose, key -> open(target));
@@ -169,8 +169,9 @@ public final class ChannelPool implements AutoCloseable {
 
   /**
    * Closes the target's established connections, so that the next call resolves its name again.
-   * Rate-limited. The channels stay usable. Calls in flight finish on their old connection, since
-   * they may have reached the right server; the caller ends those that have not.
+   * Reconnects are rate-limited, and the channels stay usable. Calls in flight finish on their old
+   * connection, since they may have reached the right server; the caller must end any call that
+   * reached the wrong server.
    */
   public void reconnect(ServerTarget target) {
     String prefix = keyPrefix(target);
@@ -203,7 +204,7 @@ public final class ChannelPool implements AutoCloseable {
     return withoutScheme(target.address()) + '#' + target.storeId() + '#';
   }
 
-  /** Turns {@link #directSender} on. */
+  /** Enables {@link #directSender}. */
   public void allowDirectSenders() {
     directSendersAllowed = true;
   }

@@ -9,9 +9,9 @@ import io.netty.handler.codec.http2.Http2FrameListener;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 
 /**
- * Passes gRPC a copy of each DATA frame. gRPC retains the frames of a paused call, and without the
- * copy each would pin a whole read buffer of the shared connection. Owned by the connection's event
- * loop.
+ * Passes gRPC a copy of each HTTP/2 DATA frame. gRPC retains the frames of a paused call, and
+ * without copying, each frame would pin a whole read buffer of the shared connection. Owned by the
+ * connection's event loop.
  */
 final class CopiedFrames extends Http2FrameListenerDecorator {
   private CopiedFrames(Http2FrameListener delegate) {

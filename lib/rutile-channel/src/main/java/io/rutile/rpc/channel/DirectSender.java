@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  * HTTP/2 stream is identified.
  *
  * <p>This is only a fast path: gRPC still opens and ends the call, and sends the messages that this
- * class declines. gRPC hands a message to Netty in a later event loop task. To keep messages in
- * order, the fast path is disabled until a task queued after that one has run, and while Netty has
- * flow-controlled data pending.
+ * class declines. gRPC passes such a message to Netty in a later event loop task. To keep messages
+ * in order, the fast path is disabled until that task has run, and while Netty has flow-controlled
+ * data pending.
  *
  * <p>Owned by the connection's event loop, except where a method says otherwise.
  */

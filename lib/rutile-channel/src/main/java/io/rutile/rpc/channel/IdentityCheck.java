@@ -19,10 +19,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rejects gRPC calls and HTTP requests whose headers name another cluster, store or PD member.
- * Servers take over each other's IP addresses, and every cluster allocates the same store, region
- * and peer IDs, so a request can look valid to the wrong server. TiKV and its clients do not send
- * the headers, so a request without them is accepted. Thread-safe.
+ * Rejects gRPC calls and HTTP requests whose headers name another cluster, store or PD member. An
+ * IP address can be reassigned to another server, and every cluster allocates the same store,
+ * region and peer IDs, so a request can look valid to the wrong server. TiKV and its clients do not
+ * send the headers, so a request without them is accepted. Thread-safe.
  */
 public final class IdentityCheck implements ServerInterceptor {
   private static final Metadata.Key<String> CLUSTER = key("rutile-cluster-id");
@@ -42,7 +42,7 @@ public final class IdentityCheck implements ServerInterceptor {
   private final LongSupplier storeId;
   private final long memberId;
 
-  /** Creates the check for a store. An ID is not checked while it is 0. */
+  /** Creates the check for a store. An ID is not checked while its supplier returns 0. */
   public IdentityCheck(LongSupplier clusterId, LongSupplier storeId) {
     this(clusterId, storeId, 0);
   }

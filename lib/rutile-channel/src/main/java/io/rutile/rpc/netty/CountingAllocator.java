@@ -50,7 +50,7 @@ public abstract class CountingAllocator extends AbstractByteBufAllocator {
     onFreed(bytes);
   }
 
-  /** Includes the pool's rounding. */
+  /** Returns the buffer's size, including the pool's rounding. */
   private static int sizeOf(ByteBuf memory) {
     return Math.max(memory.maxFastWritableBytes(), MIN_BYTES);
   }

@@ -5,7 +5,9 @@ import io.netty.util.internal.PlatformDependent;
 
 /** Limits and measures the direct memory that connections use. */
 public final class DirectMemory {
-  /** Netty reads it once, when its first class is initialized. */
+  /**
+   * The system property for the limit. Netty reads it once, when its first class is initialized.
+   */
   public static final String PROPERTY = "io.netty.maxDirectMemory";
 
   /** The largest buffer that a server pools. Netty's thread caches hold nothing larger. */

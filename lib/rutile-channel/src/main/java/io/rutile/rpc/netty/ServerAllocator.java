@@ -5,10 +5,10 @@ import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
 
 /**
- * Keeps a server's allocated memory close to the message bytes that its quotas count. A pool rounds
- * sizes up and leaves gaps in its chunks, which can add over half to large buffers. So those are
- * allocated at their exact size and freed on release. Both kinds count against {@link
- * DirectMemory}'s limit. Thread-safe.
+ * A buffer allocator that keeps a server's allocated memory close to the message bytes that its
+ * quotas count. Pooling rounds sizes up and leaves gaps in chunks, which can add over 50% to large
+ * buffers, so large buffers are allocated at their exact size and freed on release. Pooled and
+ * unpooled buffers both count against {@link DirectMemory}'s limit. Thread-safe.
  */
 final class ServerAllocator extends PooledByteBufAllocator {
   static final ServerAllocator INSTANCE = new ServerAllocator();

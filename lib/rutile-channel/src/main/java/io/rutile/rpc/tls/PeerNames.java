@@ -47,7 +47,9 @@ public final class PeerNames {
     return session == null ? ANONYMOUS : namesOf(session).name();
   }
 
-  /** The Common Name or, without one, the first URI or DNS Subject Alternative Name. */
+  /**
+   * Returns the Common Name or, if there is none, the first URI or DNS Subject Alternative Name.
+   */
   static String name(X509Certificate certificate) {
     try {
       String commonName = commonName(certificate);

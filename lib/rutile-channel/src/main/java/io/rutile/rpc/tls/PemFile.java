@@ -30,7 +30,10 @@ final class PemFile {
   private static final Pattern BEGIN =
       Pattern.compile("(?m)(?:^[ \\t]*|(?<=-----))-----BEGIN ([A-Z0-9 ]{1,40})-----");
 
-  /** The body stays encoded until it is needed, so that unrelated blocks cannot cause errors. */
+  /**
+   * A PEM block. Its body stays encoded until it is needed, so that unrelated blocks cannot cause
+   * errors.
+   */
   record Block(String label, String body) {
     @Override
     public String toString() {
@@ -110,7 +113,7 @@ final class PemFile {
 
   /**
    * Returns the error for a file that has no {@code expected} block. The message lists the blocks
-   * that it does have.
+   * that were found instead.
    */
   TlsException missingBlockError(String expected) {
     if (blocks.isEmpty()) {

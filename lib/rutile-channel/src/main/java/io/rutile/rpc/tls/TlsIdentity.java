@@ -191,7 +191,7 @@ public final class TlsIdentity implements AutoCloseable {
     return client;
   }
 
-  /** For {@code java.net.http}. */
+  /** The client context for {@code java.net.http}. */
   public SSLContext httpClientContext() {
     return httpClient;
   }

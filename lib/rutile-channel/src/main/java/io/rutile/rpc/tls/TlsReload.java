@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Loads an identity's files into its key and trust managers, and reloads them when they change. The
- * managers can watch files themselves, but at most once a minute. Owned by the reloading thread.
+ * Loads a {@link TlsIdentity}'s files into its key and trust managers, and reloads the files when
+ * they change. gRPC's managers can watch files themselves, but check at most once a minute. Owned
+ * by the reloading thread.
  */
 final class TlsReload {
   private static final Logger LOG = LoggerFactory.getLogger(TlsReload.class);
@@ -41,7 +42,7 @@ final class TlsReload {
   }
 
   /**
-   * Reads and checks all three files before it puts any of them to use.
+   * Reads and validates all three files before it installs any of them.
    *
    * @throws TlsException when a file is unusable or the key does not match the certificate
    */
@@ -54,7 +55,10 @@ final class TlsReload {
     loadedVersions = versions;
   }
 
-  /** Reloads the files if they have changed; the old ones stay in use until the new ones work. */
+  /**
+   * Reloads the files if they have changed. The old certificates stay in use until the new files
+   * load successfully.
+   */
   void reloadIfChanged(Listener listener) {
     try {
       if (!versions().equals(loadedVersions)) {
@@ -78,7 +82,10 @@ final class TlsReload {
     return List.of(version(files.cert()), version(files.key()), version(files.ca()));
   }
 
-  /** Empty for a file that is not accessible; the subsequent read reports the error. */
+  /**
+   * Returns a fingerprint of one file. It is empty if the file is not accessible; the subsequent
+   * read reports the error.
+   */
   private static List<Object> version(Path file) {
     try {
       BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);

@@ -22,8 +22,8 @@ public interface Clock {
   }
 
   /**
-   * Blocks until the monotonic clock reaches {@code nanos}. With a manual clock, it checks again
-   * whenever the remaining time has passed in real time.
+   * Blocks until the monotonic clock reaches {@code nanos}. A manually advanced clock is checked
+   * again each time the remaining duration has passed in real time.
    *
    * @return false if the thread was interrupted first; the interrupt flag stays set
    */

@@ -5,9 +5,9 @@ import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
 /**
- * A factory of random number generators. Each user gets its own, named for its purpose, so that in
- * a simulation one user's random sequence does not depend on another's. The generators are not
- * thread-safe.
+ * A factory of random number generators. Each component gets its own generator, named for its
+ * purpose, so that in a simulation one component's random sequence does not depend on another's.
+ * The generators are not thread-safe.
  */
 @FunctionalInterface
 public interface Randoms {

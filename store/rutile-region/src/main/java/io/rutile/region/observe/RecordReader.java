@@ -20,7 +20,10 @@ public interface RecordReader {
   /** Whether the current record is a Put or a Delete, and so hides older versions. */
   boolean changesValue();
 
-  /** Whether a read at {@code readTs} that finds this version first sees a value. */
+  /**
+   * Whether a read at {@code readTs} sees a value, if this record is the newest version visible to
+   * it.
+   */
   boolean hasValueAt(long readTs);
 
   /** Whether the value is inlined in the record. */
@@ -33,14 +36,17 @@ public interface RecordReader {
    */
   long lockStartTs(byte[] value);
 
-  /** Whether a replica may drop this value of the default CF by its own clock. */
+  /**
+   * Whether this default CF value can expire, so that a replica may drop it according to its local
+   * clock.
+   */
   default boolean mayExpire(byte[] value) {
     return false;
   }
 
   /**
-   * Whether this entry of the default CF is a RawKV version of API V2 that GC keeps until it is
-   * overwritten: neither a deletion nor a value with a TTL.
+   * Whether this default CF entry is an API V2 RawKV version that GC keeps until it is overwritten,
+   * which means that it is not a deletion and has no TTL.
    */
   default boolean isPermanentRawVersion(byte[] dataKey, byte[] value) {
     return false;

@@ -9,8 +9,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Callbacks from replication into the transaction layer. Called on the store loop unless noted;
- * must not block.
+ * Callbacks from raftstore into the transaction layer. Unless noted, they are called on a raftstore
+ * thread. They must not block.
  */
 public interface TxnHooks {
 
@@ -20,8 +20,8 @@ public interface TxnHooks {
   void raiseMaxTs(long timestamp);
 
   /**
-   * A memory lock that blocks a read of {@code ranges} at {@code startTs}. The caller must raise
-   * max_ts first.
+   * Returns a memory lock that blocks a read of {@code ranges} at {@code startTs}, if there is one.
+   * The caller must raise max_ts first.
    */
   Optional<LockInfo> memoryLock(long regionId, long startTs, List<KeyRange> ranges);
 
@@ -34,7 +34,7 @@ public interface TxnHooks {
   /**
    * The highest safe point at which GC may have removed versions from this store's data. Replicas
    * may differ in versions that are invisible at or above it. Never decreases; empty while unknown.
-   * Any thread.
+   * May be called from any thread.
    */
   OptionalLong gcSafePoint();
 
@@ -58,9 +58,10 @@ public interface TxnHooks {
   }
 
   /**
-   * The leader is about to transfer, split or merge the region, which drops its in-memory
-   * pessimistic locks. Replicates them, and new ones for the next few seconds. The stage completes
-   * when they are applied or lost; a call right after that returns a completed stage.
+   * Called before the leader transfers its leadership, splits the region or merges it, all of which
+   * drop its in-memory pessimistic locks. Replicates the existing locks, and also those acquired
+   * during the next few seconds. The stage completes when the locks are applied or lost; a call
+   * right after that returns a completed stage.
    */
   default CompletionStage<?> replicatePessimisticLocks(long regionId) {
     return CompletableFuture.completedFuture(null);

@@ -29,8 +29,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Acquires pessimistic locks on all keys or none. If another transaction holds one, nothing is
- * written, and the request waits for that key.
+ * Acquires pessimistic locks on all keys or none. If another transaction has locked one of the
+ * keys, nothing is written, and the request waits for that key.
  *
  * <p>In ForceLock mode, the single key is locked even if it has a version newer than for_update_ts.
  * The response then reports the conflict and includes the value.
@@ -103,7 +103,10 @@ public final class AcquirePessimisticLock extends Command<PessimisticLockRespons
         .build(response(acquired));
   }
 
-  /** Marks the shared lock shrink-only. This request fails now, and waits when it is retried. */
+  /**
+   * Marks the shared lock shrink-only, so that it accepts no new holders. This request fails now,
+   * and waits for the lock when it is retried.
+   */
   private WriteResult<PessimisticLockResponse> markShrinkOnly(Key key, Shrinking shrinking) {
     TxnChanges changes = new TxnChanges();
     changes.putLock(key.encodedKey(), shrinking.shrinkOnlyLock());

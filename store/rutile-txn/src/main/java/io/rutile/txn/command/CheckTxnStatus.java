@@ -25,10 +25,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks a transaction's status at its primary key, for a caller that one of its locks blocks.
- * Rolls the transaction back if its TTL has expired. Otherwise pushes its min_commit_ts, if it has
- * one, above the caller, which can then read past the lock. An async-commit lock is neither rolled
- * back nor pushed, unless the request sets force_sync_commit.
+ * Checks a transaction's status at its primary key, for a caller that is blocked by one of the
+ * transaction's locks. Rolls the transaction back if its TTL has expired. Otherwise, if the lock
+ * has a min_commit_ts, pushes it above the caller's start_ts, so that the caller can read past the
+ * lock. An async-commit lock is neither rolled back nor pushed, unless the request sets
+ * force_sync_commit.
  */
 public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
   private final CheckTxnStatusRequest request;
@@ -62,7 +63,8 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
     TxnChanges changes = new TxnChanges();
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
       LockRecord record = reader.loadLock(encodedKey);
-      // A shared lock is never a primary. Shared locks of other transactions are simply a mismatch.
+      // A shared lock is never a primary lock. A shared lock that only other transactions hold is
+      // treated below like any other transaction's lock.
       if (record instanceof SharedLocks shared && shared.member(request.getLockTs()) != null) {
         throw new TxnError.PrimaryMismatch(LockInfos.of(rawKey, shared)).exception();
       }
@@ -96,7 +98,8 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
       return uncommittedResult(changes, lock, Action.NoAction);
     }
     if (lock.isPessimistic() && lock.lockedWithConflict()) {
-      // Such a lock may have been acquired after its transaction ended.
+      // A lock that was acquired despite a conflict may have been acquired after its transaction
+      // ended.
       CommitRecord commitRecord = reader.commitRecord(encodedKey, lock.startTs());
       if (commitRecord.committedTs() != 0 || commitRecord.isRolledBack()) {
         changes.unlock(encodedKey, lock, lock, 0);
@@ -119,7 +122,7 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
     return result(changes, Action.TTLExpireRollback);
   }
 
-  /** Pushes min_commit_ts above the caller, if the lock's client supports that. */
+  /** Pushes min_commit_ts above the caller's start_ts, if the lock's client supports that. */
   private WriteResult<CheckTxnStatusResponse> pushMinCommitTs(TxnChanges changes, Lock lock) {
     long callerStartTs = request.getCallerStartTs();
     Lock pushed = lock;

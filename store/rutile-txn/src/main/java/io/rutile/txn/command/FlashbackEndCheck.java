@@ -10,8 +10,9 @@ import io.rutile.txn.error.TxnException;
 import java.util.List;
 
 /**
- * Returns one of a flashback's locks, if any is left in the region. Each prepared non-empty range
- * keeps a lock until it is restored, and the region must stay in the flashback state until then.
+ * Checks whether a flashback has finished in the region, by returning one of its remaining locks,
+ * if any. Each prepared non-empty range keeps a lock until it is restored, and the region must stay
+ * in the flashback state until then.
  */
 public final class FlashbackEndCheck extends Command<ScanLockResponse> {
   private final long startTs;

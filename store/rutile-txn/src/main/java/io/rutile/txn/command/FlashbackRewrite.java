@@ -73,7 +73,10 @@ public final class FlashbackRewrite extends Command<FlashbackToVersionResponse> 
     }
   }
 
-  /** Whether the keys before {@code bound} are unchanged, or this flashback has committed them. */
+  /**
+   * Whether the keys before {@code bound} are unchanged since the target version, or have already
+   * been restored by this flashback.
+   */
   private boolean isRestored(CommandEnv env, MvccReader reader, byte[] bound) {
     byte[] changed =
         FlashbackAction.firstChangedKey(env.snapshot(), start, bound, request.getVersion());

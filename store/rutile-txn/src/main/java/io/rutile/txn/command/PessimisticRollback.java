@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Releases the pessimistic locks of a failed statement, without writing a rollback record.
- * Prewritten locks, and locks that a later statement took with a larger for_update_ts, are kept.
+ * Prewritten locks, and locks that a later statement acquired with a larger for_update_ts, are
+ * kept.
  */
 public final class PessimisticRollback extends Command<PessimisticRollbackResponse> {
   private final PessimisticRollbackRequest request;

@@ -122,9 +122,9 @@ public final class Prewrite extends Command<PrewriteResponse> {
   }
 
   /**
-   * Returns the max_commit_ts, beyond which the transaction falls back to 2PC. The store sets one
-   * if the client does not, because any read can raise max_ts into the future, and a commit above
-   * that would be invisible to its own client.
+   * Returns the max_commit_ts, beyond which the transaction falls back to 2PC. If the client sets
+   * none, the store does, because any read can raise max_ts into the future, and a commit above
+   * such a max_ts would be invisible to its own client.
    */
   private long maxCommitTs(CommandEnv env) {
     return request.getMaxCommitTs() != 0 || commitKind() == CommitKind.TWO_PHASES
@@ -155,7 +155,7 @@ public final class Prewrite extends Command<PrewriteResponse> {
   }
 
   /**
-   * Whether to skip the per-key conflict check, as a large batch can if its whole range is empty.
+   * Whether to skip the per-key conflict check. A large batch skips it if its whole range is empty.
    * Sorts the mutations to find the range.
    */
   private boolean skipsConstraintCheck(MvccReader reader, List<PrewriteMutation> mutations) {

@@ -16,12 +16,15 @@ public interface ReadEnv {
   RequestMemory memory();
 
   /**
-   * Lets the read be suspended, or ends it by throwing. The snapshot does so as it is read; other
-   * work must call this about once per millisecond.
+   * A yield point, at which the read may be suspended, or aborted with an exception. The snapshot
+   * calls this as it is read; other work must call it about once per millisecond.
    */
   default void checkpoint() {}
 
-  /** A view of another region's snapshot that passes checkpoints too. It need not be closed. */
+  /**
+   * Wraps another region's snapshot so that reading it also calls {@link #checkpoint}. The wrapper
+   * need not be closed.
+   */
   default RegionSnapshot withCheckpoints(RegionSnapshot other) {
     return other;
   }

@@ -61,8 +61,9 @@ public final class ReadPreparation {
   }
 
   /**
-   * Throws if the lock blocks the read. A memory lock is never read through, since its value may
-   * not be in the snapshot yet.
+   * Returns a visitor that throws if a lock blocks the read. A read never takes its value from a
+   * memory lock, even if the transaction is known to be committed, since the value may not be in
+   * the snapshot yet.
    */
   private static ConcurrencyView.LockVisitor lockChecker(ReadSpec spec) {
     ReadSpec strict = spec.withoutReadThrough();

@@ -11,8 +11,8 @@ import java.util.List;
 
 /**
  * Writes in-memory pessimistic locks to the lock CF, so that they survive a leader transfer, split
- * or merge. It holds their latches like any command, and so cannot overwrite a prewrite in flight.
- * If it fails the locks are lost, as in a crash.
+ * or merge. Like any command, it holds the keys' latches, so it cannot overwrite a prewrite in
+ * flight. If it fails, the locks are lost, as in a crash.
  */
 public final class ReplicateLocks extends Command<Empty> {
   public ReplicateLocks(Context region, List<byte[]> encodedKeys) {

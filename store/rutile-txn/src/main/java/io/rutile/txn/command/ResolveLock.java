@@ -92,7 +92,10 @@ public final class ResolveLock extends Command<ResolveLockResponse> {
     }
   }
 
-  /** Records the status only for a lock that was resolved, since the request alone may be wrong. */
+  /**
+   * Records a transaction's status only after one of its locks was resolved, since the status in
+   * the request may be wrong.
+   */
   private void recordStatus(WriteResult.Builder<ResolveLockResponse> result, Lock resolved) {
     result.status(resolved.startTs(), commitTsByStartTs.getOrDefault(resolved.startTs(), 0L));
   }

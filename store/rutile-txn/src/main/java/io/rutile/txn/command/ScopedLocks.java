@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * The locks that a request without keys acts on: all locks of its region, or only those within the
- * request's scope.
+ * Scans the locks that a request without keys applies to: all locks of its region, or only those
+ * within the key ranges that the request gives as its scope.
  */
 record ScopedLocks(List<KeyRange> ranges) {
   static ScopedLocks of(boolean hasScope, KeyRanges scope) {

@@ -22,14 +22,15 @@ import org.jspecify.annotations.Nullable;
  *     {@code lockWait} is set
  * @param modifies the changes in order; empty if there is nothing to write
  * @param oldValues the old values of prewritten keys
- * @param flags properties of the entry
+ * @param flags properties of the Raft entry
  * @param released locks that this write releases
  * @param acquired locks that this write acquires or refreshes
  * @param guards memory lock handles to release after the write
  * @param statuses transactions whose outcome this write decides
- * @param lockWait the lock that the request must wait for; nothing is written then
+ * @param lockWait the lock that the request must wait for; if set, nothing is written
  * @param next the command that continues the work
- * @param amendable whether the write may be lost, because the transaction's prewrite would amend it
+ * @param amendable whether the write only acquires pessimistic locks that are safe to lose, because
+ *     the transaction's prewrite can amend a missing lock
  */
 public record WriteResult<R extends Message>(
     R response,
@@ -55,7 +56,7 @@ public record WriteResult<R extends Message>(
    * A lock to wait for.
    *
    * @param encodedKey the contended key
-   * @param lock what the client gets if the wait times out
+   * @param lock the lock to report to the client if the wait times out
    * @param mayWait false if the request must fail immediately, regardless of its timeout
    */
   public record LockWait(byte[] encodedKey, LockInfo lock, boolean mayWait) {}

@@ -16,18 +16,18 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store's {@link ConcurrencyView}: max_ts in one atomic, and memory locks in a concurrent
- * ordered table.
+ * The store's {@link ConcurrencyView}. It keeps max_ts in an atomic variable, and memory locks in a
+ * concurrent ordered table with one slot per key.
  *
  * <p>The order of steps matters. A reader raises max_ts, checks the table, and then takes its
- * snapshot. A writer enters the table; then, under the slot's monitor, reads max_ts and publishes
- * its lock with a min_commit_ts above it; then writes; and leaves the table only after the write is
- * applied. In every interleaving, either the reader finds the lock (in the table or in its
- * snapshot), or it raised max_ts before the writer read it, so the commit is above the read. A
- * reader that does not find the slot ran before the writer entered; the fences guarantee that,
- * since the table's own ordering is weaker.
+ * snapshot. A writer adds the key's slot to the table. Under the slot's monitor, it reads max_ts
+ * and publishes its lock with a larger min_commit_ts. It then writes, and removes the slot only
+ * after the write is applied. In every interleaving, either the reader finds the lock (in the table
+ * or in its snapshot), or it raised max_ts before the writer read it, so the commit is above the
+ * read. If a reader does not find the slot, it ran before the writer added it. The memory fences
+ * guarantee this, since the table's own memory ordering is weaker.
  *
- * <p>A key's latch keeps two writers from using its slot at once. A slot counts its handles, so
+ * <p>A key's latch keeps two writers from using its slot at once. A slot is reference counted, so
  * that one command may list a key twice.
  */
 public final class ConcurrencyManager implements ConcurrencyView {
@@ -66,8 +66,9 @@ public final class ConcurrencyManager implements ConcurrencyView {
   }
 
   /**
-   * Raises max_ts without validation, to a timestamp from the TSO or one that another store has
-   * validated. MAX is rejected: it means the newest version, and no commit could be above it.
+   * Raises max_ts without validation, to a timestamp that comes from the TSO or that another store
+   * has validated. {@link TimeStamp#MAX} is rejected: it stands for the newest version, and no
+   * commit could be above it.
    */
   public void raiseMaxTs(long timestamp) {
     if (TimeStamp.isMax(timestamp)) {

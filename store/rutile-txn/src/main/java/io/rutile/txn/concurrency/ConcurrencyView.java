@@ -5,16 +5,16 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The concurrency manager as commands and reads use it: max_ts, the largest timestamp read on this
- * store, and the memory locks of commits in flight, which are visible before they reach the engine.
- * Thread-safe.
+ * The concurrency manager's interface for commands and reads. It tracks max_ts, the largest
+ * timestamp read on this store, and the memory locks of commits in flight, which are visible before
+ * they reach the engine. Thread-safe.
  *
- * <p>Async commit depends on this order. A reader raises max_ts, checks memory locks, and then
- * takes its snapshot. A writer takes the key's handle, atomically reads max_ts and publishes its
- * lock, and then writes.
+ * <p>Async commit depends on the following order. A reader raises max_ts, checks memory locks, and
+ * then takes its snapshot. A writer takes the key's handle, atomically reads max_ts and publishes
+ * its lock, and then writes.
  */
 public interface ConcurrencyView {
-  /** Every read so far had a timestamp at or below this. */
+  /** Returns max_ts. Every read so far had a timestamp at or below it. */
   long maxTs();
 
   /**

@@ -12,13 +12,13 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An upper bound on the timestamps that the TSO can have issued: the last sample, plus the time
- * since. A request with a larger timestamp would raise max_ts into the future and make every later
- * commit wait for it, so it is rejected.
+ * An upper bound on the timestamps that the TSO can have issued: the timestamp last sampled from
+ * the TSO, plus the time elapsed since. A request with a larger timestamp would raise max_ts into
+ * the future and make every later commit wait for it, so it is rejected.
  *
- * <p>The last sample may be old, and the TSO's clock may have jumped since. So such a timestamp
- * first triggers a new sample and gets a retryable error. It is rejected permanently only if the
- * new sample shows that the TSO cannot have issued it.
+ * <p>The last sample may be old, and the TSO's clock may have jumped since. So a request above the
+ * limit first triggers a new sample and gets a retryable error. It is rejected permanently only if
+ * the new sample shows that the TSO cannot have issued its timestamp.
  *
  * <p>Thread-safe. There is no limit before the first sample.
  */
@@ -29,8 +29,9 @@ final class MaxTsLimit {
   /**
    * A TSO sample.
    *
-   * @param atNanos the time at which it was requested
-   * @param lowestInvalidTs the lowest timestamp that it showed to be invalid, or MAX for none
+   * @param atNanos the time at which the sample was requested
+   * @param lowestInvalidTs the lowest request timestamp that the sample proved invalid, or MAX for
+   *     none
    */
   private record Sample(long physicalMillis, long atNanos, long lowestInvalidTs) {}
 
@@ -53,10 +54,10 @@ final class MaxTsLimit {
   }
 
   /**
-   * Starts a TSO sample; pass the TSO's timestamp to the returned consumer. The sample is dated to
-   * the request, since the response can take seconds, and timestamps issued meanwhile are valid. A
-   * sample can show a timestamp to be invalid only if that timestamp exceeded the limit before the
-   * sample started.
+   * Starts a TSO sample; pass the TSO's timestamp to the returned consumer. The sample's time is
+   * that of the request, since the response can take seconds, and timestamps issued meanwhile are
+   * valid. A sample can prove a timestamp invalid only if that timestamp exceeded the limit before
+   * the sample started.
    */
   LongConsumer beginSample() {
     long requestNanos = clock.monotonicNanos();

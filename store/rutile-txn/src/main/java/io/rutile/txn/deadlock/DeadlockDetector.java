@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * This store's deadlock detector. While the store leads the first region, it is the detector
- * leader: it keeps the wait-for graph, and checks its own waits and those of other stores.
- * Otherwise it forwards its waits to the leader. A lost report only makes a waiter time out.
+ * leader: it keeps the wait-for graph, and checks its own lock waits and those of other stores.
+ * Otherwise it forwards its lock waits to the leader. If a message is lost, a deadlocked waiter
+ * simply times out.
  *
  * <p>Thread-safe, with one monitor that is never held during callbacks.
  */
@@ -70,7 +71,8 @@ public final class DeadlockDetector {
   }
 
   /**
-   * Sets the listener for deadlocks of this store's own waits. Call once, before the first wait.
+   * Sets the listener for deadlocks that this store's lock waits cause. Call once, before the first
+   * wait.
    */
   public synchronized void onDeadlock(Consumer<DeadlockResponse> newListener) {
     listener = newListener;
@@ -103,12 +105,12 @@ public final class DeadlockDetector {
     graph.setTtl(ttl);
   }
 
-  /** Reports a wait of this store. */
+  /** Reports a lock wait on this store for deadlock detection. */
   public void detect(WaitForEntry wait) {
     report(DeadlockRequestType.Detect, wait);
   }
 
-  /** Withdraws one wait of this store. */
+  /** Removes a lock wait on this store from the wait-for graph. */
   public void cleanUpWaitFor(WaitForEntry wait) {
     report(DeadlockRequestType.CleanUpWaitFor, wait);
   }

@@ -1,6 +1,6 @@
 /**
  * Deadlock detection. The store that leads the first region keeps the cluster's wait-for graph, and
- * the others report to it. State is guarded by one monitor, and listeners run outside it.
+ * the other stores report to it. State is guarded by one monitor, and listeners run outside it.
  * Invariant: the wait that completes a cycle is the one that is rejected.
  */
 @NullMarked

@@ -38,7 +38,7 @@ public final class LockInfos {
     return info.build();
   }
 
-  /** A shared lock has only its key and its members. */
+  /** The info of a shared lock has only the key and the member locks. */
   private static LockInfo ofShared(byte[] rawKey, SharedLocks shared) {
     LockInfo.Builder info =
         LockInfo.newBuilder().setKey(unsafeWrap(rawKey)).setLockType(Op.SharedLock);

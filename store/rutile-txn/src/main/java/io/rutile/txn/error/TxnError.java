@@ -13,9 +13,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a transactional request failed. Keys are raw keys. The first group of errors have their own
- * fields in {@code KeyError}. The rest, {@link Abort}, reach the client only as text, in which
- * operators and upper layers match on the variant's name.
+ * Why a transactional request failed. Keys are raw keys. Some errors have their own fields in
+ * {@code KeyError}. The others implement {@link Abort} and reach the client only as text, in which
+ * operators and upper layers match on the error's name.
  */
 public sealed interface TxnError {
 

@@ -9,7 +9,8 @@ import io.rutile.engine.api.Cf;
  * @param garbageShare the fraction of the range that it would free, from 0 to 1
  * @param usesFilter whether a compaction filter frees the space, so that the last level must be
  *     rewritten too
- * @param overdue whether it must run regardless of how much it rewrites
+ * @param overdue whether it has been postponed too long, and must run regardless of how much it
+ *     rewrites
  */
 public record Compaction(
     Cf cf, KeyRange range, double garbageShare, boolean usesFilter, boolean overdue) {}

@@ -10,8 +10,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the ranges that several regions need compacted. A compaction rewrites whole SST files,
- * which small regions share, so nearby ranges are joined. Owned by the GC worker.
+ * Collects the ranges that need compaction in several regions. A compaction rewrites whole SST
+ * files, which small regions share, so nearby ranges are joined. Owned by the GC worker.
  */
 final class CompactionPlan {
   /**

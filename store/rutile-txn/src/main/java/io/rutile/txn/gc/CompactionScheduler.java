@@ -22,16 +22,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs all compactions that a store starts to free space: for GC, expired keys, orphan values and
- * deleted ranges.
+ * Runs all compactions that a store starts in order to free space: for GC, expired keys, orphan
+ * values and deleted ranges.
  *
  * <p>They run one at a time, starting with the one that frees the most bytes per byte rewritten. A
  * compaction that would rewrite more than {@value #MAX_REWRITE_RATIO} times what it frees is
- * declined, unless it is small or overdue.
+ * declined, unless it is small or {@linkplain Compaction#overdue overdue}.
  *
  * <p>All replicas of a region find the same garbage at the same time, and if they all compacted at
- * once, every quorum would be slow. So each replica gets its own time slot by the wall clock. That
- * needs no messages, and a skewed clock costs only latency.
+ * once, every quorum would be slow. So each replica compacts in its own time slot, determined by
+ * the wall clock. This needs no coordination, and clock skew can only increase latency.
  *
  * <p>Owned by: the GC worker.
  */

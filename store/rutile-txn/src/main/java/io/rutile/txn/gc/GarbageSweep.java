@@ -28,11 +28,11 @@ public interface GarbageSweep {
    *
    * @param modifies the deletions, which may be applied in one write
    * @param bytes the size of {@code modifies}
-   * @param next where the next batch starts; null if the region is done
-   * @param scanned records scanned
-   * @param removed records removed
+   * @param next the key at which the next batch starts; null if the region is done
+   * @param scanned the number of records scanned
+   * @param removed the number of records removed
    * @param dueAt the lowest safe point at which a kept record becomes garbage; {@link
-   *     io.rutile.base.codec.TimeStamp#MAX} if none will without another write
+   *     io.rutile.base.codec.TimeStamp#MAX} if no record becomes garbage without another write
    */
   record Batch(
       List<Modify> modifies,

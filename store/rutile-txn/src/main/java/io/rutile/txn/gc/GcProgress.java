@@ -2,7 +2,7 @@ package io.rutile.txn.gc;
 
 import java.util.OptionalLong;
 
-/** Bounds how far GC may have progressed in a store's data. Thread-safe. */
+/** Reports an upper bound on how far GC has progressed in a store's data. Thread-safe. */
 @FunctionalInterface
 public interface GcProgress {
   /**

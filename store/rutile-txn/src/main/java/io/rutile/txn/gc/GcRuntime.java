@@ -6,9 +6,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * The dependencies that the jobs on the GC thread share.
+ * The dependencies shared by the jobs on the GC thread.
  *
- * @param remover deletes garbage, and queues a job's next step subject to the common write limit
+ * @param remover deletes garbage, and schedules a job's next step under GC's write rate limit
  * @param stopped whether GC is paused or closed
  */
 public record GcRuntime(

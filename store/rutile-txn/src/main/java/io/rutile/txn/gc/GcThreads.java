@@ -8,10 +8,11 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Runs GC's scans, deletions and compactions concurrently, off the worker that owns its state.
+ * The threads that GC runs on. A single worker owns GC's state, and offloads scans, deletions and
+ * compactions to a pool, where they run concurrently.
  *
  * @param pool a pool of {@code gc.num-threads} threads, plus one for the compaction in flight
- * @param paced runs a step on {@code pool}, under the background quota
+ * @param paced runs a step on {@code pool}, throttled by the CPU quota for background work
  * @param worker the GC worker
  */
 public record GcThreads(TaskPool pool, Executor paced, TaskPool worker) {
@@ -19,7 +20,7 @@ public record GcThreads(TaskPool pool, Executor paced, TaskPool worker) {
     pool.resize(threads + 1, 1);
   }
 
-  /** Queues a short task, which is not paced. */
+  /** Queues a short task on the worker, without throttling. */
   void onWorker(Runnable task) {
     worker.resume(Priority.LOW, task);
   }

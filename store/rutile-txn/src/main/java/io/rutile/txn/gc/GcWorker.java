@@ -17,12 +17,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls the safe point, hands it to the {@link VersionFilter}, and runs one round after another:
- * first {@link LocalGc}, then a {@link GcJob}. Polling continues during a round, which can take
+ * Drives GC on a store. It polls PD for the safe point, passes it to the compaction filter ({@link
+ * VersionFilter}), and runs GC rounds one after another. A round runs {@link LocalGc} over the
+ * store's regions, and then a {@link GcJob}. Polling continues during a round, which can take
  * hours.
  *
- * <p>Threads: each step is a task of the given worker and queues the next, so the state has one
- * owner at a time.
+ * <p>Threads: each step is a task of the given worker and queues the next step, so the state has
+ * one owner at a time.
  */
 public final class GcWorker implements GcProgress, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GcWorker.class);
@@ -30,7 +31,7 @@ public final class GcWorker implements GcProgress, AutoCloseable {
   /**
    * The worker's dependencies.
    *
-   * @param scans runs steps on the worker, under the background quota
+   * @param scans runs steps on the worker, throttled by the CPU quota for background work
    * @param local the regions that have a peer on this store
    * @param filter drops versions in {@code engine}'s compactions
    */
@@ -69,9 +70,12 @@ public final class GcWorker implements GcProgress, AutoCloseable {
   private volatile Timers.Timeout nextPoll = () -> false;
 
   /**
-   * @param restoring pauses the deletion of transactional garbage. A restore writes old versions
-   *     out of order, so a Delete that currently hides no version may still have to hide one, and a
-   *     value's write record may not have arrived yet
+   * Creates the worker.
+   *
+   * @param restoring whether a restore is running, which pauses the deletion of transactional
+   *     garbage. A restore writes old versions out of order, so a Delete that currently hides no
+   *     version may be needed to hide one that arrives later, and a value's write record may not
+   *     have arrived yet
    */
   public GcWorker(Dependencies deps, GcSettings settings, BooleanSupplier restoring) {
     this.restoring = restoring;
@@ -100,7 +104,10 @@ public final class GcWorker implements GcProgress, AutoCloseable {
     return closed || settings.isPaused() || restoring.getAsBoolean();
   }
 
-  /** Sets the guard to notify. It must be watching this worker's safe point source. */
+  /**
+   * Sets the guard to notify of retention changes and Raft snapshots. The guard must wrap this
+   * worker's safe point source.
+   */
   public void setRetentionGuard(RetentionGuard newGuard) {
     guard = newGuard;
   }
@@ -148,8 +155,8 @@ public final class GcWorker implements GcProgress, AutoCloseable {
   }
 
   /**
-   * Makes the limit unknown until the next safe point from PD, which covers whatever any store has
-   * collected by now.
+   * Makes {@link #gcSafePoint} unknown until the next safe point arrives from PD. That safe point
+   * is at least as high as any that another store has used so far.
    */
   @Override
   public void beforeApplySnapshot() {

@@ -13,11 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks whether the write records that a compaction sees are still visible to readers. Keys are
- * looked up in ascending order, so a single cursor follows the compaction and passes each tombstone
- * once.
+ * Checks whether the write records that a compaction sees are still live, that is, not deleted from
+ * the engine. Keys are looked up in ascending order, so a single cursor follows the compaction and
+ * passes each tombstone once.
  *
- * <p>Owned by the thread that compacts.
+ * <p>Owned by the compaction's thread.
  */
 final class LiveRecords implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LiveRecords.class);
@@ -73,7 +73,7 @@ final class LiveRecords implements AutoCloseable {
     return iterator;
   }
 
-  /** Releases the memtables and files that the cursor pins; the next lookup opens another. */
+  /** Releases the memtables and files that the cursor pins. The next lookup opens a new cursor. */
   @Override
   public void close() {
     EngineIterator current = cursor;

@@ -32,16 +32,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Collects transactional garbage in every region that has a peer on this store, leader or not.
- * Nothing is replicated (see {@link LocalRemover}); {@link SurveySchedule} picks the regions.
+ * Collects transactional garbage in every region that has a peer on this store, leader or not. The
+ * deletions are not replicated (see {@link LocalRemover}). {@link SurveySchedule} picks the
+ * regions.
  *
- * <p>With the compaction filter, a region is surveyed: a {@link VersionSurvey} counts its garbage
- * without deleting any. If there is enough, the worker deletes what the filter cannot drop,
- * compacts the write CF for the rest, and compacts the default CF to free the space of the deleted
- * values. Smaller amounts wait for the engine's own compactions. Without the filter, a {@link
- * VersionSweep} deletes all of a region's garbage; the default CF is then compacted by the same
- * rule. The compactions of several regions are gathered in a {@link CompactionPlan}, and run by the
- * {@link CompactionScheduler}.
+ * <p>A region is scanned in one of two ways: a survey ({@link VersionSurvey}) only counts its
+ * garbage, and a sweep ({@link VersionSweep}) deletes it. With the compaction filter on, the region
+ * is surveyed first. If it has enough garbage, the worker sweeps the versions that the filter
+ * cannot drop, compacts the write CF to drop the other versions, and compacts the default CF to
+ * free the space of the deleted values. Smaller amounts of garbage are left to the engine's own
+ * compactions. With the filter off, a sweep deletes all of a region's garbage, and the default CF
+ * is compacted if enough values were deleted. The compactions of several regions are gathered in a
+ * {@link CompactionPlan}, and run by the {@link CompactionScheduler}.
  *
  * <p>Threads: the worker owns all state, and scans several regions at a time on the {@link
  * GcThreads}.
@@ -51,30 +53,33 @@ final class LocalGc {
   private static final int MAX_BATCH_SCANNED = Threshold.of(100_000);
 
   /**
-   * The interval between passes that reclaim deleted space. The first compaction of a pass drains
-   * L0, so passes are rare and cover many ranges.
+   * The interval between passes that compact ranges of deleted data. The first compaction of a pass
+   * has to compact all of L0, so passes are infrequent and cover many ranges.
    */
   private static final long RECLAIM_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private static final int RECLAIM_RANGES = 256;
 
-  /** A region whose compaction was declined is surveyed again after this long. */
+  /**
+   * If the scheduler declines a region's compaction as too costly, the region is surveyed again
+   * after this long.
+   */
   private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(5);
 
   /**
-   * A declined region is compacted after this long, whatever it costs: old versions also slow down
-   * scans.
+   * A region whose compactions have been declined for this long is compacted regardless of the
+   * cost, because old versions also slow down scans.
    */
   private static final long OVERDUE_NANOS = TimeUnit.MINUTES.toNanos(30);
 
-  /** Regions whose compactions are planned together. */
+  /** The number of regions whose compactions are planned together. */
   private static final int PLANNED_REGIONS = 64;
 
   private final KvEngine engine;
   private final LocalRemover remover;
   private final GcThreads threads;
 
-  /** Paces the steps that query the engine on the worker itself. */
+  /** Runs the steps that query the engine from the worker itself, throttled as background work. */
   private final Executor planning;
 
   private final CompactionScheduler compactions;
@@ -107,7 +112,7 @@ final class LocalGc {
             ReportedRows.MAX_QUEUED_BYTES);
   }
 
-  /** Receives the compaction filter's reports. */
+  /** Returns the queue of keys whose garbage the compaction filter could not drop. */
   ReportedRows reportedRows() {
     return reportedRows;
   }
@@ -201,7 +206,10 @@ final class LocalGc {
   private record Round(
       Deque<RegionState> due, SafePoints safePoints, boolean usesFilter, Runnable done) {}
 
-  /** Scans due regions until enough of them need compactions, and then runs those. */
+  /**
+   * A batch of regions. It scans due regions until enough of them need compaction, and then runs
+   * those compactions.
+   */
   private final class Batch {
     private final Round round;
     private final CompactionPlan plan = new CompactionPlan(engine);
@@ -252,7 +260,7 @@ final class LocalGc {
             }
             countDown();
           };
-      // If that fails or GC stops, the regions of this batch are due again in the next round.
+      // If planning fails or GC stops, the regions of this batch are due again in the next round.
       Runnable onAbort =
           () -> {
             afterCompactions.clear();
@@ -408,7 +416,7 @@ final class LocalGc {
       if (survey != null) {
         finishSurvey(survey);
       } else if (history.deletedValues > 0) {
-        // The survey compares the deleted values with the live ones.
+        // Survey the region to count its live values, which the deleted values are compared with.
         survey(new VersionSurvey(safePoint), start);
       } else {
         finish(false, false, this::sweepResult);

@@ -15,16 +15,16 @@ import java.util.function.Function;
 /**
  * Deletes garbage from this store's engine directly, without replication.
  *
- * <p>Each removal is decided on all versions of a row that this replica has, and written before a
- * Raft snapshot can replace them ({@link KvEngine#runWithIngestBlocked}). So a Delete is removed
- * only when no older version is left for it to hide. If any replica collects locally, all replicas
- * must: a Delete that the leader removed through Raft could be the only thing hiding an older
- * version on a replica that has not collected yet. Entries applied concurrently do no harm, because
- * the versions of a row are committed in timestamp order and are therefore newer than anything
- * examined here.
+ * <p>Each removal is computed from all versions of a key that this replica has, and is written
+ * before a Raft snapshot can replace them ({@link KvEngine#runWithIngestBlocked}). So a Delete is
+ * removed only when no older version is left for it to hide. If any replica runs GC locally, all
+ * replicas must do so: a Delete that the leader removed through Raft could be the only record that
+ * hides an older version on a replica that has not run GC yet. Entries applied concurrently do no
+ * harm, because the versions of a key are committed in timestamp order and are therefore newer than
+ * anything examined here.
  *
  * <p>A removal is one atomic batch, so a write record and its value disappear together. Batches are
- * not synced: a power loss brings both back.
+ * not synced, so a power loss may bring both back.
  *
  * <p>Thread-safe. Removals may overlap, since what is garbage in one snapshot stays garbage.
  */
@@ -46,7 +46,10 @@ public final class LocalRemover {
     this.timers = timers;
   }
 
-  /** A remover with the same write limit, for a job that paces its own steps. */
+  /**
+   * Returns a remover that has the same write rate limit but bypasses the CPU quota, for a job that
+   * throttles its own steps.
+   */
   LocalRemover unpaced(GcThreads threads) {
     return new LocalRemover(engine, threads::onWorker, limiter, timers);
   }

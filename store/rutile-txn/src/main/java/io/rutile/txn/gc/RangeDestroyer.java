@@ -58,9 +58,10 @@ public final class RangeDestroyer {
   }
 
   /**
-   * Lock CF files are not dropped. A lock's tombstone could be in a dropped file while the lock is
-   * in an older one that stays. A reader that found the lock before the second step, or after a
-   * crash between the two, would roll back a committed transaction.
+   * Drops whole SST files, and then deletes the remaining keys. Files of the lock CF are not
+   * dropped, because a lock's tombstone could be in a dropped file while the lock is in an older
+   * file that stays. A reader that found this lock before the range deletion, or after a crash
+   * between the two steps, would roll back a committed transaction.
    */
   private void destroyNow(byte[] start, byte[] end) {
     engine.deleteFilesInRange(Cf.WRITE, start, end);

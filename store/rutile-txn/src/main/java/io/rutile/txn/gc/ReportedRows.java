@@ -21,16 +21,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Collects the rows that compactions report because {@link VersionFilter} cannot drop all their
- * garbage.
+ * Garbage-collects the rows (user keys) that the compaction filter, {@link VersionFilter}, reports
+ * because it cannot drop all their garbage.
  *
- * <p>A report is only a hint: the garbage is still on disk, complete with its write records, so
+ * <p>A report is only a hint: the garbage is still on disk, together with its write records, so
  * losing a report in a crash or shutdown does not leak space. The queue is bounded by bytes. Rows
- * that do not fit, or whose removal fails, are folded into one key range per region, which {@link
- * LocalGc} sweeps in its next round.
+ * that do not fit, or whose removal fails, are recorded as missed. The missed rows of a region are
+ * merged into one key range, which {@link LocalGc} scans in its next round.
  *
  * <p>Threads: compaction threads report and never wait for the worker; the {@link GcThreads} remove
- * the garbage. The queue is guarded by this.
+ * the garbage. The queue is guarded by {@code this}.
  */
 final class ReportedRows implements VersionFilter.RemainingGarbageListener {
   private static final Logger LOG = LoggerFactory.getLogger(ReportedRows.class);
@@ -132,7 +132,9 @@ final class ReportedRows implements VersionFilter.RemainingGarbageListener {
   }
 
   /**
-   * @param starts the regions' first keys as on disk; not modified afterwards
+   * Sets the region boundaries by which missed rows are grouped.
+   *
+   * @param starts the regions' start keys in on-disk form; must not be modified afterwards
    */
   synchronized void setRegionStarts(NavigableSet<byte[]> starts) {
     regionStarts = starts;

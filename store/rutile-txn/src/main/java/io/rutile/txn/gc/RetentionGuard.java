@@ -18,10 +18,11 @@ import org.jspecify.annotations.Nullable;
  * Rejects transactions below the GC safe point while PD's {@code gc.retention} is on. Without that
  * setting they are served from whatever versions are left, as in TiKV.
  *
- * <p>GC removes versions even from open snapshots, so a read is checked <em>after</em> it has read.
- * GC gets each safe point through this class, so the check covers everything that was removed here.
- * That does not hold after a restart, or after a Raft snapshot from a store that has collected
- * further. Until PD has answered again, reads older than the retention get a retryable error.
+ * <p>GC removes versions even from open snapshots, so a read is checked <em>after</em> it has
+ * finished. GC gets each safe point through this class, so the check covers every version that this
+ * store has removed. After a restart, however, or after a Raft snapshot from a store whose GC is
+ * further ahead, the cached safe point may be too low. Until PD has responded again, reads older
+ * than the retention period get a retryable error.
  *
  * <p>Thread-safe.
  */
@@ -51,7 +52,8 @@ public final class RetentionGuard {
     this.engine = engine;
     this.clock = clock;
     byte[] stored = engine.get(Cf.RAFT, RETENTION_KEY);
-    // In an older data directory, this key may hold the scrubber's state, which is longer.
+    // In an older data directory, this key may instead hold the scrubber's state, which is a longer
+    // value.
     this.saved =
         Duration.ofMillis(
             stored != null && stored.length == Long.BYTES ? Numbers.getLong(stored, 0) : 0);
@@ -97,7 +99,10 @@ public final class RetentionGuard {
     return !cached.safePoints().retention().isZero();
   }
 
-  /** Whether the timestamp is below the safe point of any key. */
+  /**
+   * Whether a request at this timestamp could be rejected, because it is below the highest safe
+   * point.
+   */
   public boolean mayReject(long timestamp) {
     return isEnabled() && Long.compareUnsigned(timestamp, cached.safePoints().newest()) < 0;
   }
@@ -123,8 +128,8 @@ public final class RetentionGuard {
   /**
    * Checks a finished read of the encoded keys from {@code start} to {@code end}.
    *
-   * @throws io.rutile.txn.error.TxnException if it is below the safe point
-   * @throws io.rutile.region.RegionErrorException if that is not known yet
+   * @throws io.rutile.txn.error.TxnException if the timestamp is below the safe point
+   * @throws io.rutile.region.RegionErrorException if the safe point is not known yet
    */
   public void check(long timestamp, byte[] start, byte[] end) {
     if (!isEnabled()) {

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletionStage;
  * The GC safe points from PD: one for the cluster, and one for each API V2 keyspace that has its
  * own. Immutable.
  *
- * @param cluster the safe point of all other keys, 0 while there is none
+ * @param cluster the safe point for keys outside those keyspaces; 0 if none has been set
  * @param keyspaces safe points by keyspace ID
  * @param retention PD's {@code gc.retention}; zero when it is off
  */
@@ -52,14 +52,14 @@ public record SafePoints(long cluster, Map<Integer, Long> keyspaces, Duration re
     return safePoint == 0 ? 0 : safePoint - 1;
   }
 
-  /** A copy with each safe point raised to at least the other's. */
+  /** Returns a copy in which each safe point is at least the corresponding one in {@code other}. */
   SafePoints atLeast(SafePoints other) {
     Map<Integer, Long> raised = new HashMap<>(keyspaces);
     raised.replaceAll((id, safePoint) -> Math.max(safePoint, other.keyspaces.getOrDefault(id, 0L)));
     return new SafePoints(Math.max(cluster, other.cluster), raised, retention);
   }
 
-  /** Whether nothing may be collected anywhere. */
+  /** Whether all safe points are 0, so that nothing may be collected. */
   boolean isNone() {
     return newest() == 0;
   }
@@ -82,7 +82,7 @@ public record SafePoints(long cluster, Map<Integer, Long> keyspaces, Duration re
     return forRange(key, key);
   }
 
-  /** The safe point that holds for every key of an encoded range. */
+  /** Returns a safe point that is valid for every key of an encoded range. */
   public long forRange(byte[] start, byte[] end) {
     if (keyspaces.isEmpty()) {
       return cluster;

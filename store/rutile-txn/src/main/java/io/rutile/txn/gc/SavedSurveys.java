@@ -15,14 +15,14 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Keeps the result of each region's last survey in the raft CF, so that a restart does not survey
- * the whole store again. Writes are not synced: a lost result costs one survey. Owned by: the GC
- * worker.
+ * Persists the result of each region's last garbage count ({@link VersionSurvey}) in the raft CF,
+ * so that the whole store need not be scanned again after a restart. Writes are not synced: losing
+ * a result costs only one more scan. Owned by: the GC worker.
  */
 final class SavedSurveys {
   /**
-   * The key prefix, which the region ID follows. TiKV and earlier releases use no key with this
-   * prefix.
+   * The key prefix, which is followed by the region ID. Neither TiKV nor earlier releases use keys
+   * with this prefix.
    */
   private static final byte[] PREFIX = {0x01, 0x7e};
 

@@ -19,17 +19,18 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which regions {@link LocalGc} scans in a round.
+ * Decides which regions {@link LocalGc} scans in a GC round. A scan is either a survey, which only
+ * counts garbage ({@link VersionSurvey}), or a sweep, which deletes it ({@link VersionSweep}).
  *
- * <p>A region is skipped while there is certainly nothing to do: nothing was written to it since
- * its last scan, and the safe point has not reached the timestamp that this scan predicted.
+ * <p>A region is skipped if it cannot need any work: it has not been written since its last scan,
+ * and the safe point has not reached the timestamp at which that scan predicted new work.
  *
- * <p>A survey of a changed region is due at once if it costs at most {@value #RECORDS_PER_ENTRY}
- * records per applied entry. A single entry can delete thousands of rows, though, so the other
- * changed regions are surveyed too, least recent first, within {@value #RECORDS_PER_ROUND} records
- * per round on average. After a restart, it is unknown which entries were writes. A large region
- * then does not count as changed if it applied only a few entries and the engine's estimate of its
- * size is the same.
+ * <p>A region that has been written is surveyed at once if the survey would read at most {@value
+ * #RECORDS_PER_ENTRY} records per Raft entry applied since the last scan. A single entry can delete
+ * thousands of rows, though, so the other written regions are surveyed too, least recently scanned
+ * first, within an average budget of {@value #RECORDS_PER_ROUND} records per round. After a
+ * restart, it is unknown which entries were writes. A large region is then treated as unwritten if
+ * it applied only a few entries and the engine's estimate of its size is the same.
  *
  * <p>Regions with the most expected garbage come first. Results are kept across restarts.
  *
@@ -40,7 +41,9 @@ final class SurveySchedule {
   private static final long VERSION_BYTES = 64;
   private static final long RECORDS_PER_ROUND = 200_000;
 
-  /** Elections and log truncation alone may account for this many entries. */
+  /**
+   * The number of entries that elections and log truncation alone may produce in an idle region.
+   */
   private static final int IDLE_ENTRIES = 16;
 
   /** The fixed cost of a survey, expressed in records. */
@@ -49,10 +52,11 @@ final class SurveySchedule {
   /**
    * The result of a region's last scan.
    *
-   * @param surveyed whether it was a survey rather than a sweep
-   * @param index data index at which it was accurate, -1 for none
-   * @param dueAt the lowest safe point at which there may be work without further writes
-   * @param estimate the engine's estimate of the region's write records at that time
+   * @param surveyed whether the scan was a survey rather than a sweep
+   * @param index the region's data index at which the result was accurate, or -1 if there is no
+   *     such index
+   * @param dueAt the lowest safe point at which the region may need work without further writes
+   * @param estimate the engine's estimate of the region's write records at the time of the scan
    */
   record ScanResult(
       boolean surveyed, long safePoint, long index, long records, long dueAt, long estimate) {}
@@ -69,13 +73,20 @@ final class SurveySchedule {
      */
     @Nullable ScanResult lastScan;
 
-    /** Whether rows that a compaction reported here are still uncollected. */
+    /**
+     * Whether the compaction filter reported keys in this region that have not been collected yet.
+     */
     boolean missedRows;
 
-    /** When a compaction of the region was first and last declined; null if none is outstanding. */
+    /**
+     * When the scheduler first and last declined to compact the region; null if the last compaction
+     * was not declined.
+     */
     @Nullable Declined declined;
 
-    /** Values that GC deleted since the default CF was last compacted here. */
+    /**
+     * The number of values that GC has deleted since the region's default CF was last compacted.
+     */
     long deletedValues;
 
     /**
@@ -116,7 +127,7 @@ final class SurveySchedule {
   private final KvEngine engine;
   private final SavedSurveys saved;
 
-  /** Saved results whose regions have not been seen since the start; null until they are loaded. */
+  /** Saved results whose regions have not been seen since startup; null until they are loaded. */
   private @Nullable Map<Long, ScanResult> restored;
 
   SurveySchedule(KvEngine engine) {
@@ -139,7 +150,7 @@ final class SurveySchedule {
     }
   }
 
-  /** Picks up splits, merges and moves; called before each round. */
+  /** Updates the region list after splits, merges and peer moves. Called before each round. */
   void update(List<LocalRegion> regions, List<KeyRange> missed) {
     if (!tryRefresh(regions)) {
       rebuild(regions);
@@ -196,7 +207,7 @@ final class SurveySchedule {
     }
   }
 
-  /** The regions' first keys as on disk. Later updates do not change the result. */
+  /** Returns the regions' start keys in on-disk form. Later updates do not change the result. */
   NavigableSet<byte[]> regionStarts() {
     return byStart.navigableKeySet();
   }

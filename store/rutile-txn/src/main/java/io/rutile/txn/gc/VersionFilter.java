@@ -15,27 +15,29 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The GC compaction filter: drops versions that no reader at or above the safe point can see. It
- * needs no replicated writes. Each replica collects independently, so replicas may differ in
+ * needs no replicated writes. Each replica runs it independently, so replicas may differ in
  * invisible versions at or below the safe point.
  *
- * <p>This is correct even though a compaction sees only some versions of a row. It drops Lock and
- * Rollback records at or below the safe point, which never hide a version, and Puts and Deletes for
- * which it has seen a newer Put or Delete at or below the safe point. That newer version stays, and
- * hides the dropped version from every such reader, whatever other files contain.
+ * <p>This is correct even though a compaction sees only some versions of a row (a user key). The
+ * filter drops Lock and Rollback records at or below the safe point, which never hide a version. It
+ * also drops a Put or Delete if it has seen a newer Put or Delete at or below the safe point. That
+ * newer version stays, and hides the dropped version from every such reader, whatever other files
+ * contain.
  *
  * <p>A compaction also sees records that are already deleted: RocksDB applies range tombstones
- * after the filter, and a point tombstone may be in another file. A restore can put older versions
- * under such a record, so a record counts as hiding older versions only once {@link LiveRecords}
- * has confirmed that it is live. Only rows with garbage pay for that read.
+ * after the filter, and a point tombstone may be in another file. A restore can write older
+ * versions below such a record, so a record counts as hiding older versions only once {@link
+ * LiveRecords} has confirmed that it is live. That extra read is needed only for rows with garbage.
  *
- * <p>Two kinds of garbage are kept, and their rows reported to {@link ReportedRows}. A Delete that
- * is the newest version at or below the safe point may hide versions in other files. A Put whose
- * value is in the default CF is the only reference to that value: a compaction cannot drop both
- * atomically, so dropping the record would leak the value whenever its deletion failed or the
- * process died first. The worker deletes record and value in one batch instead.
+ * <p>Two kinds of garbage are kept, and their rows are reported to {@link ReportedRows}. The first
+ * is a Delete that is the newest version at or below the safe point, since it may hide versions in
+ * other files. The second is a Put whose value is in the default CF, since it is the only reference
+ * to that value. A compaction cannot drop both atomically, so dropping the record would leak the
+ * value if the value's deletion failed or the process died first. The GC worker deletes the record
+ * and the value in one batch instead.
  *
  * <p>Thread-safe. The engine's background threads call {@link #begin}, and each run is owned by one
- * thread. They read the engine, but never wait for the worker.
+ * thread. These threads read the engine, but never wait for the GC worker.
  */
 public final class VersionFilter implements CompactionFilter {
   /** The number of records after which a compaction closes its iterator, which pins memtables. */
@@ -99,7 +101,10 @@ public final class VersionFilter implements CompactionFilter {
     return new FilterRun(activeSafePoints, gcMetrics, new LiveRecords(reader));
   }
 
-  /** Whether a write CF key has the form of an MVCC version. Raw keys there do not. */
+  /**
+   * Whether a write CF key has the form of an MVCC version, as opposed to a RawKV key that is
+   * stored in that CF.
+   */
   public static boolean isVersion(byte[] key, int rowLength) {
     return rowLength > GROUP_BYTES
         && (rowLength - 1) % GROUP_BYTES == 0
@@ -107,7 +112,8 @@ public final class VersionFilter implements CompactionFilter {
   }
 
   /**
-   * Whether a record at or below the safe point is garbage that a compaction must keep.
+   * Whether a record at or below the safe point is garbage that only the GC worker can remove, so
+   * that a compaction must keep it.
    *
    * @param newest whether no newer Put or Delete of its row is at or below the safe point
    */
@@ -139,7 +145,10 @@ public final class VersionFilter implements CompactionFilter {
 
     private byte[] newestValue = Bytes.EMPTY;
 
-    /** Whether that record is confirmed to be live, and so hides the rest of the row. */
+    /**
+     * Whether the record at {@code newestKey} is confirmed to be live, and so hides the row's older
+     * versions.
+     */
     private boolean hidden;
 
     private long dropped;
@@ -174,7 +183,7 @@ public final class VersionFilter implements CompactionFilter {
         hidden = false;
         reported = false;
       } else if (timestamp == lastTimestamp) {
-        return false; // An older state of the same record, kept for some snapshot.
+        return false; // An older copy of the same record, which the engine keeps for a snapshot.
       }
       lastTimestamp = timestamp;
       return safePoint != TimeStamp.ZERO && Long.compareUnsigned(timestamp, safePoint) <= 0;

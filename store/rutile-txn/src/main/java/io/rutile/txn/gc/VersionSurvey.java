@@ -11,10 +11,10 @@ import io.rutile.txn.record.WriteType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the records in a range of the write CF that a compaction could drop at a safe point, and
- * builds a log-scale histogram of when the rest become garbage. It makes one pass, in any number of
- * steps. The size of obsolete values is estimated from a logarithmic number of samples. Owned by
- * one thread.
+ * Counts the garbage in a range of the write CF without deleting it: the records that a compaction
+ * could drop at a safe point. It also builds a log-scale histogram of when the other records become
+ * garbage. It makes one pass, in any number of steps. The size of obsolete values is estimated from
+ * a logarithmic number of samples. Owned by one thread.
  */
 final class VersionSurvey {
   /** A survey must not evict clients' data from the block cache. */
@@ -28,7 +28,8 @@ final class VersionSurvey {
   private long values;
   private long garbageValues;
 
-  // The number of values that are garbage now or will be, and the samples taken of them.
+  // The number of values that a newer version has superseded, and the number and size of the
+  // samples taken from them.
   private long supersededValues;
   private long samples;
   private long sampledBytes;
@@ -42,8 +43,8 @@ final class VersionSurvey {
   /** The same histogram, for only those records that have a value in the default CF. */
   private final long[] futureGarbageValues = new long[Long.SIZE + 1];
 
-  // State of the current row: its last Put or Delete above the safe point, and whether one at or
-  // below it was seen.
+  // The current row (user key), the commit_ts of the last Put or Delete seen above the safe point,
+  // and whether a Put or Delete at or below the safe point has been seen.
   private byte @Nullable [] row;
   private long newerChange;
   private boolean hidden;
@@ -121,7 +122,10 @@ final class VersionSurvey {
     return samples == 0 ? 0 : valueCount * (sampledBytes / samples);
   }
 
-  /** Whether some garbage needs the worker, because a compaction would keep it. */
+  /**
+   * Whether there is garbage that the compaction filter cannot drop, so that the GC worker must
+   * delete it.
+   */
   boolean hasUnfilterableGarbage() {
     return unfilterable > 0;
   }
@@ -131,7 +135,7 @@ final class VersionSurvey {
     return thresholds.isReached(garbage, records, bytesOf(garbageValues));
   }
 
-  /** Values that readers at or above the safe point can still see. */
+  /** The number of values that readers at or above the safe point can still see. */
   long liveValues() {
     return values - garbageValues;
   }
@@ -141,19 +145,19 @@ final class VersionSurvey {
     return bytesOf(1);
   }
 
-  /** Records seen. */
+  /** The number of records scanned. */
   long records() {
     return records;
   }
 
-  /** The records that no reader at or above the safe point can see. */
+  /** The number of records that no reader at or above the safe point can see. */
   long garbage() {
     return garbage;
   }
 
   /**
-   * Returns a safe point below which the garbage stays under the thresholds, barring new writes;
-   * {@link TimeStamp#MAX} if it always will.
+   * Returns a safe point below which the garbage stays under the thresholds, barring new writes.
+   * Returns {@link TimeStamp#MAX} if the garbage never reaches them.
    *
    * @param collected whether the current garbage has been removed since the survey
    */

@@ -13,11 +13,11 @@ import io.rutile.txn.record.WriteRef;
 import io.rutile.txn.record.WriteType;
 
 /**
- * Scans the write CF once, and passes the keys that have garbage to {@link GcAction}. It also
- * computes the lowest safe point at which a kept record becomes garbage, so that an idle region
- * need not be scanned before then.
+ * Finds the garbage in a range: scans the write CF once, and passes the keys that have garbage to
+ * {@link GcAction}. It also computes the lowest safe point at which a kept record becomes garbage,
+ * so that an idle region need not be scanned before then.
  *
- * <p>Keys have the data prefix if the reader's do.
+ * <p>Keys are in the same form as the reader's keys, with or without the data prefix.
  */
 final class VersionSweep {
   /** GC must not evict clients' data from the block cache. */

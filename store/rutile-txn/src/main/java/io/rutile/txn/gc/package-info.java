@@ -1,12 +1,12 @@
 /**
- * Removal of data that no reader can see any more, and of whole ranges on request. Owns the thread
- * {@code gc-worker-0}, where blocking engine work runs. Invariant: no version that a reader at or
- * above the safe point can see is removed.
+ * Garbage collection: removes data that no reader can see any more, and destroys whole ranges on
+ * request. Owns the thread {@code gc-worker-0}, where blocking engine work runs. Invariant: no
+ * version that a reader at or above the safe point can see is removed.
  *
  * <ol>
- *   <li>{@code GcWorker} polls the safe point and starts a round.
- *   <li>{@code VersionFilter} drops old versions during compactions, and passes the rows that it
- *       cannot finish to {@code ReportedRows}.
+ *   <li>{@code GcWorker} polls the safe point and starts a GC round.
+ *   <li>{@code VersionFilter} drops old versions during compactions, and passes the keys whose
+ *       garbage it cannot drop to {@code ReportedRows}.
  *   <li>{@code LocalGc} visits the regions that {@code SurveySchedule} picks. It counts their
  *       garbage ({@code VersionSurvey}), deletes it ({@code VersionSweep}) and compacts them.
  *   <li>{@code LocalRemover} writes all those deletions, without Raft.

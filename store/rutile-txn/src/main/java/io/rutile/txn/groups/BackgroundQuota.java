@@ -16,16 +16,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the CPU time of background work with a token bucket. Time is charged after it is used, and
- * steps queue while the balance is negative. Each step prepays an estimate, so that a queue is not
- * released all at once.
+ * Limits the CPU time of background work with a token bucket. The work runs in short steps, whose
+ * time is charged afterwards, and steps queue while the balance is negative. An estimate is charged
+ * in advance for each step, so that the queue is not released all at once.
  *
  * <p>Two limits apply. TiKV's limit covers the background jobs of resource groups: it falls to one
- * core while the store uses 60 to 70% of the machine, and recovers by a tenth at a time. The
- * {@linkplain #setPacingLimit pacedExecutor limit} is set while foreground requests are slow, and
- * also covers GC and backups.
+ * core as the store's CPU usage rises from 60% to 70% of the machine, and recovers by 10% at a
+ * time. The {@linkplain #setPacingLimit pacing limit} is set while foreground requests are slow,
+ * and also covers GC and backups.
  *
- * <p>Elapsed time is charged, so a step also pays for disk waits. Thread-safe.
+ * <p>Elapsed time is charged, so a step's cost includes disk waits. Thread-safe.
  */
 public final class BackgroundQuota {
   private static final int MAX_WAITING = 10_000;
@@ -39,12 +39,12 @@ public final class BackgroundQuota {
   /** The minimum cost of a step, which covers its thread handoffs. */
   private static final long MIN_STEP_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
-  /** While paced, unused time accumulates for at most this long. */
+  /** Under a pacing limit, unused time accumulates for at most this long. */
   private static final long PACED_BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
-   * While paced, a debt is repaid and the queue drains within this time, so that clients do not
-   * time out.
+   * Under a pacing limit, a negative balance is repaid and the queue drains within this time, so
+   * that clients do not time out.
    */
   private static final long PACED_MAX_WAIT_NANOS = 5 * SECOND;
 
@@ -59,8 +59,9 @@ public final class BackgroundQuota {
   private volatile double pacingLimit;
 
   /**
-   * Guarded by {@code this}, like the fields below. The two queues are served alternately, so that
-   * neither starves.
+   * The waiting steps of client requests, and below, of the store's own jobs. The two queues are
+   * served alternately, so that neither starves. Guarded by {@code this}, like the following
+   * fields.
    */
   private final Queue<Runnable> requests = new ArrayDeque<>();
 

@@ -16,12 +16,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Assigns each request a priority. Its resource group's priority decides, unless the request
- * overrides it, as TiDB does to cool down a runaway query. Among requests of medium priority, and
- * while no groups are known, {@code Context.priority} decides.
+ * Assigns each request a priority. The priority of its resource group applies, unless the request
+ * overrides it, as TiDB does to cool down a runaway query. {@code Context.priority} applies among
+ * requests of medium priority, and while no groups are known.
  *
  * <p>Groups of equal priority share the read pool in proportion to their RU rates, within a factor
- * of {@value #WEIGHT_RANGE}. A group without a limit counts like the largest one with a limit.
+ * of {@value #WEIGHT_RANGE}. A group without a limit gets the same weight as the limited group with
+ * the highest rate.
  *
  * <p>A request is background work if its group, or else the default group, lists the last part of
  * {@code Context.request_source} among its background job types. Thread-safe.
@@ -33,7 +34,7 @@ public final class ResourceGroups {
   private static final int MEDIUM = 8;
   private static final int WEIGHT_RANGE = 8;
 
-  /** The RU rate by which TiDB and PD mean "no limit". */
+  /** The RU rate that TiDB and PD use to mean "no limit". */
   private static final long UNLIMITED_RATE = Integer.MAX_VALUE;
 
   /**
@@ -49,7 +50,7 @@ public final class ResourceGroups {
   /**
    * All groups by name.
    *
-   * @param fallback the fallback for unknown names
+   * @param fallback the group to use for unknown names
    * @param hasNonDefault whether there are several groups, or one with a priority or background
    *     jobs
    */

@@ -6,9 +6,9 @@ import io.rutile.txn.pool.Share;
 /**
  * How a request's tasks are scheduled.
  *
- * @param queue the pool's queue in which they wait
- * @param background whether they are charged to the {@link BackgroundQuota}
- * @param share their resource group's claim on the read pool
+ * @param queue the priority queue of the pool in which the tasks wait
+ * @param background whether the tasks are charged to the {@link BackgroundQuota}
+ * @param share the resource group's share of the read pool
  */
 public record TaskPriority(Priority queue, boolean background, Share share) {
   /** For system commands, which finish the work of other requests. */

@@ -67,7 +67,7 @@ public sealed interface ModeViolation {
           + range();
     }
 
-    /** Both ends as TiKV prints them; an empty end is unbounded. */
+    /** Formats the range as TiKV prints it. An empty end means unbounded. */
     public String range() {
       String last = end.length == 0 ? "None" : "Some(\"" + Bytes.hex(end) + "\")";
       return "(Some(\"" + Bytes.hex(start) + "\"), " + last + ")";

@@ -6,11 +6,12 @@ import java.util.List;
 
 /**
  * The latches that one command needs, and how many of them it has acquired. Created for each run of
- * a command. A latch is a {@code long}: its slot in the high half and its tag in the low half.
+ * a command. A latch is identified by a {@code long} derived from the key's hash: the high half is
+ * a slot in {@link Latches}, and the low half is a tag that distinguishes the keys of that slot.
  *
- * <p>Threads: while the command waits, the thread that releases the latch it waits for continues
- * acquiring on its behalf. This object passes between threads through the latch's queue, so its
- * fields need no protection of their own.
+ * <p>Threads: while the command waits for a latch, the thread that releases that latch acquires the
+ * remaining latches on the command's behalf. This object passes between threads through the latch's
+ * queue, so its fields need no synchronization of their own.
  */
 public final class LatchRequest {
   private final long[] latches;

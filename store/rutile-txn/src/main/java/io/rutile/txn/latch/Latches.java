@@ -12,22 +12,26 @@ import org.jspecify.annotations.Nullable;
  * Serializes commands that touch the same keys. A command holds the latches of all its keys while
  * it runs, so two commands on one key run one after the other, in FIFO order.
  *
- * <p>A key hashes to one of a fixed number of slots, and to a tag. Keys that only share a slot do
- * not wait for each other: two batches of a large transaction nearly always share one.
+ * <p>A key hashes to one of a fixed number of slots, and to a tag that distinguishes the keys of a
+ * slot. Keys with the same slot but different tags do not wait for each other. This matters because
+ * two batches of a large transaction nearly always have a slot in common.
  *
- * <p>A slot is a number: free, the tag of its only holder, or contended. Taking and releasing an
- * uncontended slot is one compare-and-set each. The holders and waiters of a contended slot are in
- * a map. A slot becomes contended, and free again, only under the lock of its map entry.
+ * <p>A slot is an integer: {@code FREE}, the tag of its only holder, or {@code CONTENDED}.
+ * Acquiring and releasing an uncontended slot is one compare-and-set each. The holders and waiters
+ * of a contended slot are kept in a map. A slot becomes contended, and free again, only under the
+ * lock of its map entry.
  *
- * <p>Latches are acquired in ascending order, so there is no deadlock. A command that finds one
- * taken queues there and stops; the thread that releases it hands it over and acquires the rest on
- * the waiter's behalf. The waiter is therefore woken once, when it has all of its latches.
+ * <p>Latches are acquired in ascending order, so there is no deadlock. A command that finds a latch
+ * taken joins its queue. The thread that releases the latch hands it over, and acquires the
+ * remaining latches on the waiter's behalf. The waiter is therefore woken only once, when it has
+ * all of its latches.
  *
- * <p>Threads: any; nothing blocks. Invariants: each latch has at most one holder; every hold that
- * {@link #acquire} returned false for is woken exactly once, provided that holders release.
+ * <p>Thread-safe and non-blocking. Invariants: each latch has at most one holder; every request for
+ * which {@link #acquire} returned false is woken exactly once, provided that holders release their
+ * latches.
  */
 public final class Latches {
-  /** Bound on the number of slots. */
+  /** The maximum number of slots. */
   public static final int MAX_SLOTS = 1 << 24;
 
   // The special slot values are even, so they differ from every tag.
@@ -70,7 +74,10 @@ public final class Latches {
     return LatchRequest.of(keys, mask, onAcquired);
   }
 
-  /** Returns whether all latches were acquired. If not, the hold's callback runs once they are. */
+  /**
+   * Returns whether all latches were acquired. If not, the request's callback runs when they have
+   * been.
+   */
   public boolean acquire(LatchRequest request) {
     while (!request.isComplete()) {
       if (!acquireLatch(request.nextLatch(), request)) {
@@ -82,7 +89,8 @@ public final class Latches {
   }
 
   /**
-   * Releases all latches of a complete hold, and wakes the waiters that then have all of theirs.
+   * Releases the latches of a request that has acquired all of them, and wakes each waiter that now
+   * has all of its latches.
    */
   public void release(LatchRequest request) {
     ArrayDeque<LatchRequest> ready = null;

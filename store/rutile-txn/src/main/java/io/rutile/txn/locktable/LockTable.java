@@ -52,7 +52,8 @@ public final class LockTable {
   }
 
   /**
-   * Positive if this table is newer than that term and version, and zero if it has the same ones.
+   * Compares this table's term and epoch version with the given ones. The result is positive if
+   * this table is newer, and zero if they are equal.
    */
   int compareWith(long otherTerm, long version) {
     return term != otherTerm
@@ -61,11 +62,13 @@ public final class LockTable {
   }
 
   /**
-   * Applies a write in memory, atomically, if it only removes locks of this table or acquires locks
-   * that fit.
+   * Atomically applies a write in memory, if the write only removes locks of this table, or
+   * acquires locks that fit in the budget.
    *
-   * @param mayBeLost whether prewrite can amend the locks that the write puts
-   * @return false if the write has to be replicated; call {@link #onReplicated} once it is
+   * @param mayBeLost whether the locks that the write acquires are safe to lose, because prewrite
+   *     can amend them
+   * @return false if the write has to be replicated instead; call {@link #onReplicated} after it
+   *     has been applied
    */
   public boolean apply(List<Modify> modifies, boolean mayBeLost, RegionSnapshot snapshot) {
     boolean acquires = mayBeLost && budget.isEnabled();
@@ -131,7 +134,7 @@ public final class LockTable {
     return record == null ? 0 : key.length + record.length + OVERHEAD_BYTES;
   }
 
-  /** The keys that are locked now, in groups whose locks take about {@code groupBytes}. */
+  /** Returns the currently locked keys, in groups whose locks take about {@code groupBytes}. */
   public List<List<byte[]>> keys(long groupBytes) {
     SortedTree<byte[]> current = locks;
     List<List<byte[]>> groups = new ArrayList<>();

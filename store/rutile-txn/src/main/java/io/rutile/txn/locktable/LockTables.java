@@ -58,8 +58,9 @@ public final class LockTables {
   }
 
   /**
-   * Captures a region's in-memory locks, for a snapshot that is taken afterwards. A reader without
-   * latches needs that order, or it would miss a lock that moves to the lock CF in between.
+   * Captures a region's in-memory locks, for use with a snapshot that is taken afterwards. A reader
+   * without latches must capture the locks first, or it would miss a lock that moves to the lock CF
+   * in between.
    */
   public Function<RegionSnapshot, SortedTree<byte[]>> capture(Context request) {
     LockTable captured = tables.getOrDefault(request.getRegionId(), disabledTable);
@@ -98,7 +99,7 @@ public final class LockTables {
 
   /**
    * Closes the region's table, so that new locks are replicated, and calls {@code replicate} to
-   * write the existing ones. Calls while it is closed return the same stage.
+   * write the existing locks. Further calls return the same stage while the table is closed.
    */
   public CompletionStage<?> closeAndReplicate(
       long regionId, Function<LockTable, CompletionStage<?>> replicate) {

@@ -66,7 +66,10 @@ final class KeyQueue {
     return head;
   }
 
-  /** Removes all waiters up to and including the first resumable one. */
+  /**
+   * Removes all waiters up to and including the first {@linkplain WaitRequest#resumable resumable}
+   * one.
+   */
   List<Waiter> popForDelayedWakeUp() {
     List<Waiter> woken = new ArrayList<>();
     Waiter next = waiters.pollFirst();

@@ -37,15 +37,16 @@ import java.util.function.Function;
 /**
  * The lock wait queues of this store: one per key, ordered by start_ts.
  *
- * <p>A release wakes the first waiter. An ordinary waiter gets a write conflict, and retries with a
- * newer for_update_ts. The waiters behind it, up to the first resumable one, are woken after a
- * short delay, so that each need not wait for a separate release. A resumable waiter acquires the
- * lock itself; if it fails to, the next waiter is woken.
+ * <p>Releasing a lock wakes the first waiter. An ordinary waiter gets a write conflict, and its
+ * client retries with a newer for_update_ts. A resumable waiter (a ForceLock request) is run again
+ * to acquire the lock; if it fails to, the next waiter is woken. The waiters behind an ordinary
+ * waiter, up to the first resumable one, are woken after a short delay, so that each need not wait
+ * for a separate release.
  *
  * <p>A wait is reported to the deadlock detector when it begins. Most waiters leave soon after
- * their key gets a new holder, so the remaining ones are reported again only once that holder has
- * kept the key for a while. Otherwise, a key that passes quickly through a long queue would cause a
- * quadratic number of reports.
+ * their key gets a new holder, so the remaining waiters are reported again only once that holder
+ * has kept the key for a while. Otherwise, a key that passes quickly through a long queue would
+ * cause a quadratic number of reports.
  *
  * <p>Thread-safe, with one monitor. Acquiring or releasing a lock without waiters does not take the
  * monitor. That is safe because requests are queued, and locks are acquired and released, under the
@@ -438,7 +439,7 @@ public final class LockManager implements LockEvents {
     cancelled.forEach(this::onTimeout);
   }
 
-  /** Removes a waiter from its queue and answers it, unless it is already done. */
+  /** Removes a waiter from its queue and responds to it, unless it is already done. */
   private void remove(Waiter waiter, Runnable respond) {
     List<Runnable> actions = new ArrayList<>();
     synchronized (this) {

@@ -137,7 +137,7 @@ public final class PessimisticWaits implements LockWaits<PessimisticLockResponse
     }
 
     /**
-     * Whether the request acquired the lock. A request without an error did, unless
+     * Whether the request acquired the lock. That is so if it has no error, unless
      * lock_only_if_exists skipped its key.
      */
     private boolean holdsLock(PessimisticLockResponse response) {

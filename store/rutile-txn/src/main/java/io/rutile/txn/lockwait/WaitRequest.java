@@ -37,7 +37,7 @@ record WaitRequest(
     void fail(RegionErrorException error);
 
     /**
-     * Runs the request again; calls {@code notLockedAction} if it ends without holding the lock.
+     * Runs the request again, and calls {@code onNotLocked} if it ends without holding the lock.
      */
     void resume(Runnable onNotLocked);
   }

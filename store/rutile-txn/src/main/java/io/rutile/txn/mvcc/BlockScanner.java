@@ -1,11 +1,12 @@
 package io.rutile.txn.mvcc;
 
 /**
- * Reads the rows of successive ranges into sinks, at one timestamp. Keys are user keys: not
- * encoded, and without a timestamp. Owned by one thread; closed before its snapshot.
+ * Scans successive ranges at one timestamp, and adds their rows to a {@link RowSink} in batches.
+ * Keys are user keys: not encoded, and without a timestamp. Owned by one thread; must be closed
+ * before its snapshot.
  *
  * <p>Read methods throw {@link io.rutile.txn.error.TxnException} at a locked key or, under
- * RCCheckTS, at a newer version. The rows before it are already in the sink.
+ * RCCheckTS, at a newer version. The preceding rows are already in the sink by then.
  */
 public interface BlockScanner extends AutoCloseable {
   /**

@@ -11,16 +11,16 @@ public sealed interface CommitRecord {
   record Single(long commitTs, Write write) implements CommitRecord {}
 
   /**
-   * The transaction's rollback, flagged on the record that another transaction committed at its
-   * start_ts.
+   * The transaction was rolled back, and the rollback is flagged on another transaction's commit
+   * record, whose commit_ts equals this transaction's start_ts.
    */
   record OverlappedRollback() implements CommitRecord {}
 
   /**
-   * No record.
+   * The transaction has no record.
    *
-   * @param overlapped another transaction's record committed at this one's start_ts, on which a
-   *     rollback would have to be flagged
+   * @param overlapped another transaction's record whose commit_ts equals this transaction's
+   *     start_ts, or null. A rollback would have to be flagged on that record
    */
   record None(@Nullable Overlapped overlapped) implements CommitRecord {
     public static final None WITHOUT_OVERLAP = new None(null);

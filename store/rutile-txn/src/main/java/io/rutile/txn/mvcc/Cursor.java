@@ -6,9 +6,9 @@ import io.rutile.engine.api.PrefixCursor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A write CF cursor over the versions of one key at a time, newest first. It counts its moves, and
- * can try a few steps before it seeks, since keys that are read in order are usually close. Owned
- * by one thread.
+ * A write CF cursor over the versions of one key at a time, newest first. It records read
+ * statistics, and can try a few steps (calls of next) before it seeks, since keys that are read in
+ * order are usually close together. Owned by one thread.
  */
 final class Cursor implements AutoCloseable {
   /** Steps to try before a seek. */
@@ -25,8 +25,8 @@ final class Cursor implements AutoCloseable {
   private byte @Nullable [] value;
 
   /**
-   * The number of further keys to seek directly without trying steps, and that number after the
-   * next failed attempt.
+   * The backoff of {@link #adaptiveSeekVersion}: how many more keys to seek without trying steps,
+   * and how many to seek that way after the next failed attempt.
    */
   private int directSeeksLeft;
 
@@ -110,7 +110,7 @@ final class Cursor implements AutoCloseable {
 
   /**
    * Updates the cursor's state after a move. RawKV can put keys of any length into the write CF, so
-   * a key of another length ends the versions.
+   * a key of a different length is not treated as a version of the current key.
    */
   private void onMoved(boolean hasEntry) {
     value = null;

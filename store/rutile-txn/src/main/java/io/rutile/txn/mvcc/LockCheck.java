@@ -15,7 +15,7 @@ import io.rutile.txn.record.SharedLocks;
 
 /** Checks whether a lock blocks a read. The same rules apply to memory locks. */
 public final class LockCheck {
-  /** What a read does about a lock that does not block it. */
+  /** How a read handles a lock that does not block it. */
   public enum Verdict {
     IGNORE,
     /** Read the value from the lock, whose transaction is known to be committed. */

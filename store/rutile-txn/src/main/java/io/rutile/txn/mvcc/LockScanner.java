@@ -27,9 +27,9 @@ public final class LockScanner {
   @FunctionalInterface
   public interface Visitor {
     /**
-     * Returns whether the scan should continue.
+     * Visits a lock, and returns whether the scan should continue.
      *
-     * @param bytes the size of its key and record
+     * @param bytes the size of the lock's key and record
      */
     boolean visit(KeyLock lock, int bytes);
   }
@@ -50,7 +50,7 @@ public final class LockScanner {
       return locks;
     }
 
-    /** Whether more locks may follow the last one. */
+    /** Whether the batch has reached its limit, in which case the range may have more locks. */
     public boolean isFull() {
       return locks.size() >= BATCH_LOCKS || totalBytes >= BATCH_BYTES;
     }

@@ -51,8 +51,10 @@ public final class MvccReader implements AutoCloseable {
   }
 
   /**
-   * @param keys the number of keys in the command; a large command tries stepping from the first
-   *     key on
+   * Creates a reader for a command with several keys.
+   *
+   * @param keys the number of keys; for a large command, the reader tries stepping from the start
+   *     instead of seeking each key
    */
   public MvccReader(RegionSnapshot snapshot, ReadStatistics statistics, int keys) {
     this.nextStepAttempt = keys > SEEKS_BEFORE_STEPPING ? 1 : SEEKS_BEFORE_STEPPING;
@@ -97,8 +99,9 @@ public final class MvccReader implements AutoCloseable {
   }
 
   /**
-   * The last-change hint for a record that commits above {@code seenTs}. The hint is unknown if the
-   * key may have changed since {@code seenTs}, because the record could commit below that change.
+   * Returns the last-change hint for a record that will commit above {@code seenTs}. The hint is
+   * unknown if the key may have changed since {@code seenTs}, because the record could commit below
+   * that change.
    */
   public LastChange lastChange(byte[] encodedKey, long seenTs) {
     Cursor writes = seek(encodedKey, TimeStamp.MAX);
@@ -113,7 +116,8 @@ public final class MvccReader implements AutoCloseable {
               new LastChange.Exist(changeTs, distance + versionsBelow), changeTs, seenTs);
         }
         case LastChange.NotExist none -> {
-          return hintOrUnknown(none, commitTs, seenTs); // TiKV also writes this above a Delete.
+          return hintOrUnknown(
+              none, commitTs, seenTs); // TiKV also writes this hint after a Delete.
         }
         case LastChange.Unknown _ -> writes.next();
       }
@@ -189,8 +193,9 @@ public final class MvccReader implements AutoCloseable {
   }
 
   /**
-   * Advances to a later key. The keys of a large command are often neighbors, which a cursor over
-   * all rows reaches in a step or two. Otherwise, seeks with Bloom filters are cheaper.
+   * Advances to a later key. The keys of a large command are often adjacent, so a cursor over the
+   * whole CF reaches the next key in a step or two. For scattered keys, seeks with Bloom filters
+   * are cheaper.
    */
   private Cursor advance(Cursor from, byte[] target) {
     Cursor writes = from;

@@ -12,14 +12,15 @@ import io.rutile.txn.record.LockCodec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads single keys at one timestamp. A single get borrows a write CF cursor for that key's
+ * Reads single keys at one timestamp. A single get uses a write CF cursor over just that key's
  * versions. A batch, whose keys must be in ascending order, shares one cursor. Owned by one thread;
- * closed before its snapshot.
+ * must be closed before its snapshot.
  */
 public final class PointGetter implements AutoCloseable {
   /**
-   * The number of keys to seek through Bloom filters before a batch counts as large. The keys of a
-   * large batch are often neighbors, which a cursor over all rows reaches by steps.
+   * The number of keys that a batch looks up by seeks with Bloom filters before it tries stepping.
+   * The keys of a large batch are often adjacent, so a cursor over the whole CF reaches them in a
+   * few steps.
    */
   private static final int SEEKS_BEFORE_STEPPING = Threshold.of(16);
 
@@ -77,7 +78,7 @@ public final class PointGetter implements AutoCloseable {
 
   /**
    * Whether the last row returned is the key's newest version and is unlocked, so that every later
-   * reader finds it until the key is written.
+   * read would return it until the key is written.
    */
   public boolean isLastRowCacheable() {
     return lockFree && newest && !versions.write().isFenced();

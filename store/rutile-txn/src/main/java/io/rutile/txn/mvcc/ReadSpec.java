@@ -8,13 +8,14 @@ import java.util.List;
  * The parameters of a transactional read.
  *
  * @param readTs the read timestamp; {@code TimeStamp.MAX} reads the newest version
- * @param isolation how it treats locks
- * @param resolvedLocks start_ts of transactions whose locks it may ignore
- * @param committedLocks start_ts of transactions that are known to be committed at or below {@code
- *     readTs}, whose values are read from their locks
- * @param replicaRead whether it is a replica read, which may not skip the primary's lock
+ * @param isolation the isolation level, which determines how locks are treated
+ * @param resolvedLocks the start_ts of transactions whose locks the read may ignore
+ * @param committedLocks the start_ts of transactions that are known to be committed at or below
+ *     {@code readTs}, whose values are read from their locks
+ * @param replicaRead whether this is a replica read, which may not skip the primary's lock
  * @param fillCache whether blocks that are read enter the block cache
- * @param needCommitTs whether each value's commit_ts is needed, which a lock does not have
+ * @param needCommitTs whether each value's commit_ts is needed, in which case a value cannot be
+ *     read from a lock
  */
 public record ReadSpec(
     long readTs,
@@ -53,7 +54,10 @@ public record ReadSpec(
         needCommitTs);
   }
 
-  /** A copy that never reads through locks. */
+  /**
+   * Returns a copy that never reads a value from a lock, even if its transaction is known to be
+   * committed.
+   */
   public ReadSpec withoutReadThrough() {
     return committedLocks.isEmpty()
         ? this

@@ -190,8 +190,8 @@ public final class RowBlock implements RowSink {
   }
 
   private byte[] ensureCapacity(byte[] array, int used, int length) {
-    // Most scans read their rows in place and never use their block, so the arrays are allocated on
-    // first use.
+    // Most scans read their rows directly from the engine's memory and never use their block, so
+    // the arrays are allocated on first use.
     long initialBytes = Math.min((long) INITIAL_ROWS * length, MAX_INITIAL_BYTES);
     return memory.ensureCapacity(
         array, array.length == 0 ? Math.max(length, initialBytes) : (long) used + length);

@@ -25,17 +25,18 @@ final class Versions {
     this.statistics = statistics;
   }
 
-  /** The record that the last successful walk ended on. */
+  /** The record that the last successful {@link #walkToChange} found. */
   WriteRef write() {
     return write;
   }
 
   /**
-   * Walks from the cursor's position, a version of {@code encodedKey} or past its versions, to the
-   * newest Put or Delete. Last-change hints skip long runs of other records.
+   * Advances the cursor to the newest Put or Delete at or after its position. The cursor must be on
+   * a version of {@code encodedKey}, or past its versions. Last-change hints are used to skip long
+   * runs of Lock and Rollback records.
    *
    * @return the commit_ts of the record now in {@link #write()}, or 0 if there is none. The cursor
-   *     is left on that record, past the key's versions, or where the jump began
+   *     is left on that record, past the key's versions, or on the record whose hint was followed
    */
   long walkToChange(Cursor cursor, byte[] encodedKey) {
     while (cursor.valid()) {

@@ -7,14 +7,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * Keeps causal timestamps above two bounds that this store's cached batch does not reflect.
+ * Keeps the causal timestamps of API V2 raw writes above two bounds. The store caches a batch of
+ * timestamps from the TSO, which may be below either bound.
  *
- * <p>The first is the timestamps that other stores have used, as an earlier leader of a region or
- * the leader of a merge source. So the first write in each term and epoch version of a region
- * flushes the cache.
+ * <p>The first bound is the timestamps that other stores have used, as an earlier leader of a
+ * region or as the leader of a merge source. So the first write in each term and epoch version of a
+ * region flushes the cached batch.
  *
- * <p>The second is the resolved ts reported to CDC. Resolving flushes the cache too, and writes in
- * flight hold the resolved ts where it was when they began.
+ * <p>The second bound is the resolved ts reported to CDC. Advancing the resolved ts flushes the
+ * cached batch too, and a write in flight keeps the resolved ts at the value that it had when the
+ * write began.
  *
  * <p>Thread-safe.
  */

@@ -7,7 +7,7 @@ import java.util.concurrent.CompletionStage;
  * blocks.
  */
 public interface CausalTimestamps {
-  /** The next timestamp; usually complete on return. */
+  /** Returns the next timestamp. The stage is usually already complete. */
   CompletionStage<Long> next();
 
   /** Drops cached timestamps, so that later ones are above any that the TSO has issued so far. */

@@ -13,9 +13,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a key if its visible value is the expected one. Linearizable: under the key's latch no
- * other atomic write can come between the read and the proposal, and a change of leader in between
- * fails the proposal.
+ * The RawKV compare-and-swap command: writes a key if its visible value equals the expected value.
+ * It is linearizable: the key's latch keeps other atomic writes from running between the read and
+ * the proposal, and a leader change in between fails the proposal.
  */
 final class CompareAndSwap extends RawWork<RawCASResponse> {
   private final RawCASRequest cas;

@@ -19,13 +19,13 @@ import org.jspecify.annotations.Nullable;
  * key's oldest versions, as long as each is expired or a deletion. They are removed oldest first,
  * so no older version is ever exposed.
  *
- * <p>An expired version above a live version is an overwrite, and waits for the safe point like any
- * other overwrite. Otherwise a change feed that resumed between the two versions would keep the
- * older value forever. A feed that misses the versions removed here ends up with no live value
- * either way.
+ * <p>An expired version that is newer than a live version is an overwrite, and is kept until the GC
+ * safe point passes it, like any other overwrite. Otherwise a changefeed that resumed between the
+ * two versions would keep the older value forever. Missing the versions that are removed here does
+ * a changefeed no harm, since it ends up with no live value either way.
  *
- * <p>The safe point passed in is the newest version that may be removed. No write may be in flight
- * below it.
+ * <p>The safe point passed in is the timestamp of the newest version that may be removed. No write
+ * may be in flight below it.
  */
 final class ExpiredVersionSweep implements GarbageSweep {
   @Override

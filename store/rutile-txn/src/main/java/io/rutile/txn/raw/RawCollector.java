@@ -31,15 +31,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Collects old RawKV versions in API V2, through Raft. It visits the regions that this store leads,
- * one batch at a time: it takes a snapshot, sweeps it, and proposes the deletions as an ordinary
- * write. The write carries the snapshot's term, so it fails if another peer has led in between.
+ * Garbage-collects old RawKV versions in API V2, through Raft. It visits the regions that this
+ * store leads, one batch at a time: it takes a snapshot, finds the garbage with a {@link
+ * GarbageSweep}, and proposes the deletions as an ordinary write. The write carries the snapshot's
+ * term, so it fails if the leader has changed in between.
  *
  * <p>A region is skipped if it has not changed since its last sweep and the safe point has not
  * reached the first timestamp at which one of its versions becomes garbage. A region that could not
- * be finished, because it split or its leader moved, is retried in the next round.
+ * be finished, because it split or its leader moved, is retried in the next GC round.
  *
- * <p>Owned by: the GC thread, which never waits for replication or for the write limit.
+ * <p>Owned by: the GC thread, which never blocks on replication or on the write rate limit.
  */
 public final class RawCollector implements GcJob {
   private static final Logger LOG = LoggerFactory.getLogger(RawCollector.class);
@@ -51,8 +52,8 @@ public final class RawCollector implements GcJob {
     List<LeaderRegion> list();
 
     /**
-     * Returns a view without the regions that have only transactional keys, which a snapshot would
-     * wake from hibernation unnecessarily.
+     * Returns a view that omits the regions with only transactional keys, because taking a snapshot
+     * would needlessly wake them from hibernation.
      */
     default LeaderRegions withRawKeys() {
       return () ->

@@ -19,11 +19,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Removes expired raw keys in API V2, where a cluster without TiDB has no GC safe point by default.
  * A pass runs {@link ExpiredVersionSweep}, through a {@link RawCollector}, on the regions that have
- * changed or have expired keys. It keeps every version at or above the oldest GC barrier, which is
- * how backups and change feeds protect the versions that they need.
+ * changed or have expired keys. It keeps every version at or above the oldest GC barrier (service
+ * safe point), which is how backups and changefeeds protect the versions that they need.
  *
  * <p>The pause after a pass grows with the number of versions that it read, so a small store frees
- * space within minutes, and a large one is not scanned all the time.
+ * space within minutes, and a large store is not scanned all the time.
  *
  * <p>Owned by the GC thread.
  */
@@ -33,8 +33,12 @@ public final class RawExpiry implements GcJob {
   private static final long PAUSE_NANOS_PER_VERSION = TimeUnit.MICROSECONDS.toNanos(100);
 
   /**
-   * @param barriers for each GC scope, the newest timestamp that no barrier protects
-   * @param resolved a recent timestamp at or below which this store will write no raw version
+   * The limits on what a pass removes, and on how often it runs.
+   *
+   * @param barriers supplies, for the cluster and for each keyspace, the newest timestamp that no
+   *     GC barrier protects
+   * @param resolved supplies a recent timestamp at or below which this store will write no raw
+   *     version
    * @param maxPause the longest pause between two passes
    */
   public record Limits(
@@ -58,8 +62,8 @@ public final class RawExpiry implements GcJob {
 
   @Override
   public void runRound(SafePoints safePoints, Runnable done) {
-    // Requested in every round, because a write in flight holds the resolved timestamp at its
-    // previous value.
+    // Request the resolved ts in every GC round, even if no pass is due, because a write in flight
+    // keeps it at its previous value.
     Async.whenComplete(
         limits.resolved().get(),
         (resolved, failure) ->
@@ -67,8 +71,8 @@ public final class RawExpiry implements GcJob {
   }
 
   /**
-   * The barriers are read after the resolved timestamp, so any barrier that this pass misses was
-   * set after every removable version was written.
+   * Runs a pass if the pause has ended. The barriers are read after the resolved ts, so any barrier
+   * that this pass misses was set after every removable version was written.
    */
   private void runPassIfDue(long resolved, Runnable done) {
     long pauseNanos =

@@ -16,11 +16,11 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Batches raw puts that arrived together. Those with the same context and CF become one write, and
- * so one proposal. Each put is answered as if it had come alone: if one put causes the region to
- * reject the write, they are retried one by one.
+ * Batches raw puts that arrived together. Puts with the same context and CF become one write, and
+ * so one proposal. Each put gets the response that it would have had alone: if the region rejects
+ * the write because of a single put, the puts are retried one by one.
  *
- * <p>Used by the thread that submits the puts; its writes complete on any thread.
+ * <p>Used by the thread that submits the puts; the writes complete on any thread.
  */
 final class RawPuts {
   /** The size limit of one write; a larger put is written alone. */
@@ -75,7 +75,7 @@ final class RawPuts {
       RawPut put = puts.get(i);
       try {
         RawChange change = service.change(put);
-        // Most frames are for one region, with the same context in each request.
+        // Most batches are for one region, with the same context in each request.
         if (last == null || !last.accepts(put)) {
           Route route = new Route(put.context(), put.cf());
           last = openGroups.get(route);
@@ -122,7 +122,9 @@ final class RawPuts {
     }
   }
 
-  /** Whether a single put may have caused the error. Nothing was written then. */
+  /**
+   * Whether a single put may have caused the error. Such an error means that nothing was written.
+   */
   private static boolean mayBeCausedByOnePut(Error error) {
     return error.hasKeyNotInRegion() || error.hasRaftEntryTooLarge();
   }

@@ -9,7 +9,10 @@ import java.util.List;
 final class RawRanges {
   private RawRanges() {}
 
-  /** Gives each range without an end, except the last, the start of the next range as its end. */
+  /**
+   * Fills in each missing end key, except that of the last range, with the start key of the next
+   * range.
+   */
   static List<KeyRange> fillEndKeys(List<KeyRange> ranges) {
     List<KeyRange> resolved = new ArrayList<>(ranges);
     for (int i = 0; i + 1 < resolved.size(); i++) {

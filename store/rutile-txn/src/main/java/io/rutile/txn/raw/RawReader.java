@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
  * thread.
  */
 final class RawReader {
-  /** The number of entries that a scan reads between two pauses. */
+  /** A scan briefly unpins the engine each time it has read this many entries. */
   private static final int ENTRIES_PER_PAUSE = Threshold.of(512);
 
-  /** Copying this many bytes costs about as much as a step. */
+  /** Copying this many bytes costs about as much as one iterator step. */
   private static final int BYTES_PER_STEP = 1024;
 
   private final RawFormat format;
@@ -67,8 +67,8 @@ final class RawReader {
   }
 
   /**
-   * Looks up a prefix of the keys, and returns their values, with null for absent keys. Reads at
-   * least one key, and usually all unless the values are large.
+   * Looks up the first keys of the list, and returns their values, with null for absent keys. Reads
+   * at least one key, and usually all keys unless the values are large.
    */
   List<@Nullable RawValue> getAll(List<byte[]> userKeys) {
     List<@Nullable RawValue> values = new ArrayList<>(userKeys.size());
@@ -136,17 +136,15 @@ final class RawReader {
   }
 
   /**
-   * Copies the value, and charges the cursor for the copy, because a value that is not returned
-   * counts against no memory limit.
+   * Copies the value, and adds the copy to the scan's cost. A value that is not returned counts
+   * against no memory limit, so nothing else would account for it.
    */
   private static byte[] copyValue(InPlaceCursor cursor) {
     cursor.charge(cursor.valueLength() / BYTES_PER_STEP);
     return cursor.value();
   }
 
-  /**
-   * Charges the request for one entry, and briefly releases the engine every few hundred entries.
-   */
+  /** Adds one entry to the scan's cost, and briefly unpins the engine every few hundred entries. */
   private void pause(InPlaceCursor cursor) {
     cursor.charge(1);
     if (--untilPause == 0) {

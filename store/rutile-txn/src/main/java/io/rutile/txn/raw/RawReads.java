@@ -136,7 +136,10 @@ public final class RawReads {
         .shortIf(keys.size() <= Dispatcher.SHORT_KEYS_MAX);
   }
 
-  /** Looks up a prefix of the keys and returns its length; see {@link RawReader#getAll}. */
+  /**
+   * Looks up the first keys of the list, and returns how many it read; see {@link
+   * RawReader#getAll}.
+   */
   private static int getAll(RawReader reader, List<byte[]> keys, Consumer<KvPair> sink) {
     List<@Nullable RawValue> values = reader.getAll(keys);
     for (int i = 0; i < values.size(); i++) {

@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the garbage of API V2 raw keys, where each write is a version. Of the versions at or below
- * the safe point, only the newest is kept, and only while it is neither deleted nor expired. It is
- * removed last, with the others or in a later write, so that no older version is exposed.
+ * the safe point, only the newest is kept, and only if it is neither a deletion nor expired.
+ * Otherwise it is removed last, in the same write as the older versions or in a later one, so that
+ * no older version is exposed.
  */
 public final class RawVersionSweep implements GarbageSweep {
   private static final ReadOptions SCAN = ReadOptions.DEFAULT.withFillCache(false);
@@ -39,8 +40,8 @@ public final class RawVersionSweep implements GarbageSweep {
   }
 
   /**
-   * Calls {@code scanVersions} with an iterator positioned on the region's first raw version at or
-   * after {@code from}, if there is one.
+   * Calls {@code scanner} with an iterator positioned on the region's first raw version at or after
+   * {@code from}, if there is one.
    */
   static void scan(RegionSnapshot snapshot, byte[] from, Consumer<EngineIterator> scanner) {
     byte[] begin = Bytes.compare(from, FIRST_RAW_KEY) < 0 ? FIRST_RAW_KEY : from;

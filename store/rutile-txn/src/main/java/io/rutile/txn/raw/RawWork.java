@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * A raw write that runs through the scheduler, because it must be atomic with compare-and-swap, or
  * needs a causal timestamp from the region's current term.
  *
- * <p>For an atomic write, the timestamp is taken under the latches, so that a key's versions are
- * stamped in the order in which they are applied.
+ * <p>For an atomic write, the timestamp is allocated under the latches, so that the timestamps of a
+ * key's versions are in the order in which the versions are applied.
  */
 abstract class RawWork<R extends Message> implements Work<R> {
   private final RawWriteRequest<R> request;

@@ -39,8 +39,8 @@ public final class TtlChecker implements AutoCloseable {
   private static final int STEP_ENTRIES = Threshold.of(50_000);
 
   /**
-   * A region is compacted when its expired data reaches this size, or the following share of its
-   * data.
+   * A region is compacted when its expired data reaches this size, or the fraction {@code
+   * EXPIRED_SHARE} of its data.
    */
   private static final long EXPIRED_BYTES = 32L << 20;
 
@@ -198,8 +198,8 @@ public final class TtlChecker implements AutoCloseable {
     }
 
     /**
-     * Submits the compaction as overdue, so that it is not declined, because the next check is
-     * hours away.
+     * Submits the compaction, marked as overdue so that the scheduler does not decline it as too
+     * costly. The next check is hours away.
      */
     void compact(Runnable onDone) {
       long startNanos = deps.clock().monotonicNanos();
@@ -218,7 +218,7 @@ public final class TtlChecker implements AutoCloseable {
     }
   }
 
-  /** Ends the round after the current step. */
+  /** Stops the check in progress after its current step. */
   @Override
   public void close() {
     closed = true;

@@ -3,8 +3,9 @@ package io.rutile.txn.raw;
 import io.rutile.base.clock.Clock;
 
 /**
- * A clock that combines several clocks, which may disagree. Keys expire by {@link #wallMillis}, the
- * earliest of their times. New TTLs are counted from the latest.
+ * A clock for TTLs that combines several clocks, which may disagree. Expiry uses the earliest of
+ * their times, {@link #wallMillis}. A new TTL is counted from the latest, {@link
+ * #latestWallMillis}.
  */
 public interface TtlClock extends Clock {
   long latestWallMillis();

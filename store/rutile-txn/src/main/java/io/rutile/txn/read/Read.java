@@ -28,7 +28,10 @@ public interface Read<R> {
     return false;
   }
 
-  /** Identifies the reads whose running time the pool adds up. */
+  /**
+   * Identifies the SQL statement that the read belongs to. The pool schedules the reads of one
+   * statement by their combined running time.
+   */
   default long statement() {
     return TaskSpec.NO_STATEMENT;
   }
@@ -39,8 +42,8 @@ public interface Read<R> {
   }
 
   /**
-   * Runs just before the snapshot is taken; may reject the request by throwing. A read that was
-   * abandoned restarts from here.
+   * Runs just before the snapshot is taken; may reject the request by throwing. If an attempt to
+   * run the read is abandoned, the next attempt starts here.
    */
   void beforeSnapshot();
 

@@ -23,15 +23,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs reads inline or on the pool, as their {@link Dispatcher} decides. Under the leader's lease,
- * a read is one step on one thread: its checks, the snapshot, the read and the response. If it must
- * wait for the snapshot (a read index, a lagging follower), it frees the thread and resumes on the
- * pool.
+ * Runs reads, either inline on the calling thread or on the read pool, as the {@link Dispatcher}
+ * decides. Under the leader's lease, a read runs on one thread from start to finish: its checks,
+ * the snapshot, the read and the response. If it must wait for the snapshot (for a read index, or
+ * on a lagging follower), it frees the thread and resumes on the pool.
  *
- * <p>A read restarts from its checks, with a new snapshot, if it is abandoned inline or if the pool
- * has no room to suspend it.
+ * <p>A read restarts from its checks, with a new snapshot, if an inline attempt is abandoned or if
+ * the pool has no room to suspend it.
  *
- * <p>Threads: any thread may start reads. A response completes on the thread that ran or refused
+ * <p>Threads: any thread may start reads. A response completes on the thread that ran or rejected
  * the read.
  */
 public final class ReadExecutor {

@@ -18,20 +18,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads that share a task and a snapshot, and which of them are still unanswered. Owned by the
- * thread that runs the task.
+ * A group of reads that share one task and one snapshot. It tracks which of them have no response
+ * yet. Owned by the thread that runs the task.
  */
 final class ReadGroup<R> {
   private static final int[] NONE = {};
 
-  /** The values that were looked up in advance, for a prefix of the keys. */
+  /** The values that were looked up in advance, which may cover only the first keys. */
   private record Prefetch(Cf cf, List<byte[]> keys, byte[] @Nullable [] values) {}
 
   private final RaftKv raftKv;
   private final List<Read<R>> reads;
   private final ReadExecutor.Sink<R> sink;
 
-  /** Positions of the unanswered reads, in order. */
+  /** The indexes of the reads that have no response yet, in order. */
   private int[] pending;
 
   ReadGroup(RaftKv raftKv, List<Read<R>> reads, ReadExecutor.Sink<R> sink) {
@@ -79,7 +79,10 @@ final class ReadGroup<R> {
     }
   }
 
-  /** Runs and answers the reads. If one is abandoned, it and the reads after it stay unanswered. */
+  /**
+   * Runs the reads and sends their responses. If a read is abandoned, for example because it would
+   * block an inline attempt, that read and the following ones stay pending.
+   */
   void read(
       RequestContext request, RequestSnapshot snapshot, RequestMemory memory, boolean cacheOnly) {
     Prefetch prefetch = cacheOnly ? null : prefetch(snapshot);
@@ -115,7 +118,8 @@ final class ReadGroup<R> {
         keepPendingFrom(position);
         return;
       }
-      // The writer accounts for a large response from here on, so the next read starts at zero.
+      // The transport accounts for a large response from here on, so release its memory before the
+      // next read.
       boolean large = memory.isLarge();
       if (large) {
         memory.close();

@@ -6,10 +6,10 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Delays queries while unsent responses fill half of the memory quota. Many large responses at once
- * would fill all of it, and the store would then reject gets too.
+ * would fill the whole quota, and the store would then reject point gets too.
  *
- * <p>A query waits only while usage is falling. If clients do not read, queries continue after a
- * short wait, and do not wait again for a while. Thread-safe; may block.
+ * <p>A query waits only while usage is falling. If clients are not reading their responses, queries
+ * continue after a short wait, and do not wait again for a while. Thread-safe; may block.
  */
 public final class ResponseBackpressure {
   /** How long to wait for usage to fall. A working transport sends some data within this time. */

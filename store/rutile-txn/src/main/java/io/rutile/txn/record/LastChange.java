@@ -1,10 +1,10 @@
 package io.rutile.txn.record;
 
 /**
- * A hint in a Lock or Rollback record that points to the newest Put or Delete below it, so that
- * readers can skip a run of such records. Encoded as (timestamp, versions): (0, 0) is unknown, (0,
- * above 0) means that there is no value, and otherwise they are its commit_ts and its distance in
- * versions.
+ * A hint in a Lock or Rollback record that points to the key's latest earlier Put or Delete, so
+ * that readers can skip a run of Lock and Rollback records. It is encoded as a pair (timestamp,
+ * versions). (0, 0) means unknown, and (0, n) with n above 0 means that the key has no value.
+ * Otherwise the pair is the commit_ts of the Put or Delete and its distance in versions.
  */
 public sealed interface LastChange {
   LastChange UNKNOWN = new Unknown();
@@ -23,7 +23,7 @@ public sealed interface LastChange {
     }
   }
 
-  /** There is no Put or Delete below. */
+  /** The key has no earlier Put or Delete. */
   record NotExist() implements LastChange {
     @Override
     public long timestampPart() {
@@ -37,10 +37,11 @@ public sealed interface LastChange {
   }
 
   /**
-   * The newest Put or Delete below.
+   * Points to the latest earlier Put or Delete.
    *
    * @param timestamp the commit_ts of that Put or Delete
-   * @param versions number of versions from the record that carries this to that one, at least 1
+   * @param versions the distance in versions from the record with this hint to that Put or Delete;
+   *     at least 1
    */
   record Exist(long timestamp, long versions) implements LastChange {
     @Override

@@ -8,14 +8,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * One transaction's lock on one key, in the lock CF or in memory.
  *
- * @param type what it becomes at commit
+ * @param type the lock type, which determines the type of the commit record
  * @param primary raw (not encoded) primary key of the transaction
  * @param startTs the transaction's start_ts, which identifies it
  * @param ttl the TTL in milliseconds, counted from the physical part of {@code startTs}
- * @param shortValue the value of a Put of at most {@link #MAX_SHORT_VALUE} bytes, which is then not
- *     stored in the default CF
+ * @param shortValue the value of a Put of at most {@link #MAX_SHORT_VALUE_BYTES} bytes, which is
+ *     then not stored in the default CF
  * @param forUpdateTs non-zero if the transaction is pessimistic
- * @param txnSize the client's estimate of the transaction's keys, 0 for unknown
+ * @param txnSize the client's estimate of the number of keys in the transaction, 0 for unknown
  * @param minCommitTs lower bound of the commit_ts, 0 for none
  * @param useAsyncCommit whether the transaction is committed as soon as all its locks are written
  * @param secondaries raw keys of the other locks, on the primary of an async commit only
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param txnSource the write's origin for CDC, 0 for none
  * @param lockedWithConflict whether the pessimistic lock was acquired despite a newer version
  * @param generation flush number of a pipelined transaction, 0 for others
- * @param useOnePc memory only: the lock belongs to a 1PC commit in flight
+ * @param useOnePc whether the lock belongs to a 1PC commit in flight; set only on memory locks
  */
 public record Lock(
     LockType type,

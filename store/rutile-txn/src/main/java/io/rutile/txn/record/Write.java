@@ -8,10 +8,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param startTs the transaction's start_ts, under which a long value is stored in the default CF
  * @param shortValue the value of a Put if it is short; {@code p} marks a protected rollback
- * @param hasOverlappedRollback another transaction whose start_ts is this record's timestamp was
- *     rolled back on this key
- * @param gcFence null for none; 0 if the record was rewritten while it was the newest value, else
- *     the commit_ts of the next newer one. A reader at or above a non-zero fence must not use it
+ * @param hasOverlappedRollback whether another transaction, whose start_ts equals this record's
+ *     commit_ts, was rolled back on this key
+ * @param gcFence null for none; 0 if the record was the key's newest version when it was rewritten;
+ *     otherwise the commit_ts of the next newer version. A reader at or above a non-zero fence must
+ *     not use this record
  * @param lastChange the last-change hint, for types that do not change the value
  * @param txnSource the write's origin for CDC, 0 for none
  */

@@ -84,7 +84,7 @@ public final class WriteRef {
     return !hasGcFence || gcFence == 0 || Long.compareUnsigned(gcFence, readTs) > 0;
   }
 
-  /** Whether this Put or Delete is known not to be the newest one. */
+  /** Whether a GC fence shows that this Put or Delete is not the key's newest version. */
   public boolean isFenced() {
     return !isUsableAt(TimeStamp.MAX);
   }

@@ -9,12 +9,12 @@ import java.util.OptionalLong;
 import java.util.function.ObjLongConsumer;
 
 /**
- * A hash map from keys to timestamps without an object per entry. A large transaction holds
- * millions of locks for seconds, and the garbage collector would copy and trace each of them
- * repeatedly.
+ * A hash map from keys to timestamps that needs no object per entry. A large transaction holds
+ * millions of locks for seconds, and the JVM's garbage collector would copy and trace each of those
+ * objects repeatedly.
  *
  * <p>Entries (timestamp, key length, key) are appended to pages and found by linear probing. The
- * map is rebuilt when most of its bytes are removed entries. Not thread-safe.
+ * map is rebuilt when removed entries take up most of its bytes. Not thread-safe.
  */
 final class KeyTimestamps {
   private static final int HEADER_BYTES = Long.BYTES + Integer.BYTES;

@@ -10,12 +10,14 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
- * The locks of a region, by key and by transaction. Not thread-safe.
+ * The locks of a region, by key and by owner (the start_ts of the lock's transaction). Not
+ * thread-safe.
  *
- * <p>A transaction with too many keys is <i>summarized</i>: of its further locks, only the latest
- * is tracked. While that <i>sentinel</i> lock is held, the transaction is known to be open. A
- * summarized transaction is never removed from the owners, since once its sentinel is released,
- * only a new scan can tell whether other locks remain.
+ * <p>To save memory, a transaction with too many keys is <i>summarized</i>: of the locks that it
+ * acquires from then on, only the latest is tracked. That lock is its <i>sentinel</i>, and while it
+ * is held, the transaction is known to be open. A summarized transaction is never removed from the
+ * owners, because after its sentinel is released, only a new scan of the lock CF can tell whether
+ * other locks remain.
  */
 final class OpenLocks {
   /** The approximate size of an entry of {@link #keyCountByOwner}. */
@@ -46,8 +48,8 @@ final class OpenLocks {
       owners.put(encodedKey, startTs).ifPresent(this::decrementCount);
       return;
     }
-    // The first sentinel was counted above and is never subtracted, which keeps its transaction
-    // among the owners.
+    // The transaction's first sentinel was counted above and is never subtracted, so the
+    // transaction stays among the owners.
     remove(encodedKey);
     if (previous != null) {
       sentinels.remove(previous, owner);
@@ -62,12 +64,15 @@ final class OpenLocks {
     owners.remove(encodedKey).ifPresent(this::decrementCount);
   }
 
-  /** Whether {@link #list} has every lock. */
+  /** Whether {@link #list} includes every lock, which is so unless a transaction is summarized. */
   boolean isComplete() {
     return summarized.isEmpty();
   }
 
-  /** Whether some owner may have no locks left. */
+  /**
+   * Whether the sentinel of any summarized transaction was released, so that it may have no locks
+   * left.
+   */
   boolean anyMayHaveEnded() {
     return sentinels.size() < summarized.size();
   }

@@ -8,14 +8,14 @@ import java.util.Map;
 
 /**
  * The status that clients broadcast for their pipelined transactions. Such a transaction may run
- * for hours. So that its locks do not hold back the resolved ts all that time, its client keeps
+ * for hours. To keep its locks from holding back the resolved ts all that time, its client keeps
  * raising the primary's min_commit_ts and notifying every store. The {@value #MAX_TXNS} most
  * recently updated transactions are kept. Thread-safe.
  */
 public final class PipelinedTxns {
   static final int MAX_TXNS = 4096;
 
-  /** The bound of each transaction by start_ts, least recently updated first. */
+  /** The {@link #floor} of each transaction by start_ts, least recently updated first. */
   private final Map<Long, Long> floors = new LinkedHashMap<>();
 
   public synchronized void update(TxnStatus status) {
@@ -46,7 +46,7 @@ public final class PipelinedTxns {
     return lowest == 0 ? 0 : lowest - 1;
   }
 
-  /** The largest timestamp at which the transaction cannot commit, as far as is known. */
+  /** Returns the largest timestamp that is known to be below the transaction's commit_ts. */
   public synchronized long floor(long startTs) {
     return floors.getOrDefault(startTs, startTs);
   }

@@ -22,7 +22,8 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the locks of one region while this store leads it in one term.
+ * Tracks the locks of one region, to compute its resolved ts, while this store leads it in one
+ * term.
  *
  * <p>A scan loads the locks of a snapshot, then replays the newer changes that were buffered since
  * {@link #beginScan}. From then on, each applied change is tracked at once.
@@ -31,11 +32,11 @@ import org.jspecify.annotations.Nullable;
  * commit, and a commit of type Lock is invisible to readers. A lock bounds the resolved ts by its
  * start_ts, except that a pipelined transaction's bound comes from {@link PipelinedTxns}.
  *
- * <p>Memory is charged to a quota that all regions share. Above a third of the quota, large
- * transactions are {@linkplain OpenLocks summarized}. When one of those may have ended, the region
- * is scanned again, and the old locks keep bounding the resolved ts until that is done. A region
- * that still exceeds the quota drops its locks, and does not advance its resolved ts until a later
- * scan fits.
+ * <p>Memory is charged to a quota that all regions share. When over a third of the quota is in use,
+ * large transactions are summarized: only some of their locks are tracked (see {@link OpenLocks}).
+ * When a summarized transaction may have ended, the region is scanned again, and the old locks keep
+ * bounding the resolved ts until the scan is done. A region that still exceeds the quota drops its
+ * locks, and does not advance its resolved ts until a later scan fits in the quota.
  *
  * <p>Thread-safe.
  */
@@ -82,7 +83,7 @@ public final class RegionResolver {
   private long readIndex;
   private long chargedBytes;
 
-  /** Identifies the latest scan, so that an abandoned one changes nothing. */
+  /** The ID of the latest scan, so that results from an abandoned scan can be ignored. */
   private long latestScanId;
 
   /** Whether the lock CF holds a record that is not a lock, which RawKV on API V1 can write. */
@@ -135,7 +136,7 @@ public final class RegionResolver {
   /**
    * Starts a scan. The caller then takes a snapshot and passes it to {@link #scanLocks}.
    *
-   * @return the number of the scan, or 0 if none is needed
+   * @return the scan's ID, or 0 if no scan is needed
    */
   public synchronized long beginScan() {
     if (!needsScan()) {
@@ -154,7 +155,7 @@ public final class RegionResolver {
     chargedBytes = 0;
   }
 
-  /** Releases its memory, and never resolves again. */
+  /** Releases the resolver's memory. It cannot resolve afterwards. */
   public synchronized void close() {
     closed = true;
     reset();
@@ -236,11 +237,11 @@ public final class RegionResolver {
   }
 
   /**
-   * The resolved ts: the largest timestamp up to {@code timestamp} at which no open lock can
-   * commit; 0 while the locks are not known.
+   * Returns the resolved ts: the largest timestamp up to {@code timestamp} at which no open lock
+   * can commit. Returns 0 while the locks are not known.
    *
-   * @param timestamp must be below every commit that has neither been applied nor had its lock
-   *     applied
+   * @param timestamp an upper bound, which must be below the commit_ts of every transaction whose
+   *     lock and commit have not been applied yet
    */
   public synchronized long resolve(long timestamp) {
     if (locks == null) {
@@ -252,8 +253,9 @@ public final class RegionResolver {
   }
 
   /**
-   * Like {@link #resolve}, for any range of encoded keys, which locks outside it need not hold
-   * back. The function reflects the locks as they are now.
+   * Like {@link #resolve}, but returns a function that gives the resolved ts of any range of
+   * encoded keys, which locks outside that range need not hold back. The function reflects the
+   * locks at the time of this call.
    */
   public synchronized ToLongFunction<KeyRange> resolveRanges(long timestamp) {
     long regionResolvedTs = resolve(timestamp);

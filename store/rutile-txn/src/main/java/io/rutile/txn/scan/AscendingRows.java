@@ -63,12 +63,14 @@ final class AscendingRows extends NewestRows {
 
   /**
    * Reads rows in bulk, up to the next lock, as long as the newest version of each is a visible
-   * plain Put. The write cursor moves to the last of them, whose key then counts as handled.
+   * {@link PlainPut}. The write cursor moves to the last of these rows, whose key then counts as
+   * handled.
    */
   @Override
   void addInBulk(RowBuffer buffered, RowSink sink, int rows) {
     int maxRows = rows - sink.size() - buffered.size();
-    // A long value is most likely followed by another, which ends the look-ahead at once.
+    // A long value is most likely followed by another long value, which would end the bulk read at
+    // once.
     if (!keyHandled || !(keyOnly || plain.isShort()) || maxRows <= 0 || sink.isFull()) {
       return;
     }
@@ -176,8 +178,8 @@ final class AscendingRows extends NewestRows {
     long changeTs = walkToChange();
     keyHandled = isOnHeldKey();
     if (noNewerVersion && (changeTs == 0 || holdsDelete())) {
-      // TiKV also writes the hint "no earlier change" above a Delete, so older readers may see a
-      // value.
+      // TiKV also writes the last-change hint "no earlier change" after a Delete, so readers at
+      // older timestamps may still see a value.
       skipDeadRows(changeTs == 0 ? timestamp : changeTs);
       return false;
     }
@@ -185,7 +187,10 @@ final class AscendingRows extends NewestRows {
     return emitHeld(changeTs);
   }
 
-  /** The held key is deleted; skips any following rows that are known to be deleted too. */
+  /**
+   * Records that the saved key is deleted, and skips any following rows that are known to be
+   * deleted too.
+   */
   private void skipDeadRows(long deletedTs) {
     byte[] skipTo = deadRun.add(heldKeyBytes(), deletedTs);
     if (skipTo != null) {

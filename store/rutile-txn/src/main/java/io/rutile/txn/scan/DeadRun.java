@@ -7,8 +7,9 @@ import io.rutile.engine.api.DeadRanges;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The run of consecutive deleted rows that a scan is passing. It finds ranges that the scan can
- * skip, and reports long runs to {@link DeadRanges}. Owned by the scan's thread.
+ * Tracks the run of consecutive deleted rows that a scan is passing over. It looks up known ranges
+ * of deleted rows in {@link DeadRanges}, so that the scan can skip them, and reports long runs
+ * there for later scans. Owned by the scan's thread.
  */
 final class DeadRun {
   /** The number of rows between two lookups in {@link DeadRanges}. */
@@ -32,7 +33,8 @@ final class DeadRun {
   }
 
   /**
-   * Starts a run at a forward scan's lower bound; returns where to seek, or null for the first row.
+   * Starts a run at a forward scan's lower bound. Returns the key to seek to, or null to start at
+   * the first row.
    */
   byte @Nullable [] begin(byte[] lower) {
     start = lower;
@@ -43,7 +45,7 @@ final class DeadRun {
    * Adds a row that has no Put after its last Delete.
    *
    * @param commitTs the commit_ts of that Delete or of a later record
-   * @return where to seek, or null for the next row
+   * @return the key to seek to, or null to continue with the next row
    */
   byte @Nullable [] add(byte[] row, long commitTs) {
     if (start == null) {
@@ -57,7 +59,7 @@ final class DeadRun {
   /**
    * Like {@link #add}, for a reverse scan.
    *
-   * @return the key before which to continue, or null for the previous row
+   * @return the key before which to continue, or null to continue with the previous row
    */
   byte @Nullable [] addBefore(byte[] row, long commitTs) {
     if (start == null) {
@@ -92,7 +94,10 @@ final class DeadRun {
     return end;
   }
 
-  /** The range around the key that this scan may skip, which then becomes part of the run. */
+  /**
+   * Returns the range around the key that this scan may skip, or null. The range becomes part of
+   * the run.
+   */
   private DeadRanges.@Nullable Range usableAt(byte[] key) {
     DeadRanges.Range range = ranges.rangeContaining(key);
     if (range == null || Long.compareUnsigned(range.deletedTs(), readTs) > 0) {

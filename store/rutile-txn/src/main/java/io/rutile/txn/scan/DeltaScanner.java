@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Memory use does not depend on the data: the scanner reads a bounded number of write records
  * ahead, however many versions a key has, and copies a long value only when {@link #value} is
  * called. {@link #valueLength} lets the caller reserve memory first. The caller may pause after any
- * change, also in the middle of a key, and continue on another thread. Before a long pause it
- * should call {@link #releaseCursors}.
+ * change, even between two versions of a key, and continue on another thread. Before a long pause
+ * it should call {@link #releaseCursors}.
  *
  * <p>Reads bypass the block cache, and skip SST files without new versions. Owned by one thread at
  * a time; close it before its snapshot.
@@ -40,7 +40,10 @@ public final class DeltaScanner implements AutoCloseable {
   private static final int READ_AHEAD_KEYS = Threshold.of(256);
   private static final int READ_AHEAD_BYTES = Threshold.of(64 << 10);
 
-  /** A key with more new records than this is read backwards, this many at a time. */
+  /**
+   * If a key has more new records than this, they are read backwards (oldest first), in batches of
+   * this size.
+   */
   private static final int READ_AHEAD_VERSIONS = Threshold.of(128);
 
   private static final int STEPS_BEFORE_SEEK = Threshold.of(8);
@@ -167,10 +170,11 @@ public final class DeltaScanner implements AutoCloseable {
 
   /**
    * Closes the engine cursors, which pin memtables and SST files. The scanner stays usable: it
-   * opens new ones and resumes where it stopped.
+   * opens new cursors and resumes where it stopped.
    *
-   * <p>Neither the snapshot nor an open cursor keeps the versions that GC drops in a compaction.
-   * Every user of a scanner must therefore hold the GC safe point back, or check it after the scan.
+   * <p>Neither the snapshot nor an open cursor preserves the versions that GC drops in a
+   * compaction. Every user of a scanner must therefore hold the GC safe point back, or check it
+   * after the scan.
    */
   public void releaseCursors() {
     if (locks != null) {

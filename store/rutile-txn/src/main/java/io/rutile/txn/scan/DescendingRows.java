@@ -11,11 +11,11 @@ import io.rutile.txn.mvcc.ReadStatistics;
 
 /**
  * A reverse MVCC scan. It reaches a key's oldest version first, so it steps toward newer versions,
- * keeping a copy of the last change at or below the read timestamp. After {@link #VERSION_BOUND}
- * versions, it seeks to the right one instead.
+ * saving a copy of the last Put or Delete at or below the read timestamp. After {@link
+ * #VERSION_BOUND} versions, it seeks directly to the visible version instead.
  */
 final class DescendingRows extends NewestRows {
-  /** Versions of one key to walk over before seeking. */
+  /** The number of versions of one key to step over before seeking. */
   private static final int VERSION_BOUND = Threshold.of(16);
 
   private final DeadRun deadRun;
@@ -79,7 +79,7 @@ final class DescendingRows extends NewestRows {
     return isOnHeldKey() && readVersions();
   }
 
-  /** Reads the held key, starting at its oldest version, and moves to the previous key. */
+  /** Reads the saved key, starting at its oldest version, and moves to the previous key. */
   private boolean readVersions() {
     long changeTs = 0;
     int changeLength = 0;
@@ -143,8 +143,8 @@ final class DescendingRows extends NewestRows {
     long changeTs = walkToChange();
     seekBefore(key);
     if (noNewerVersion && (changeTs == 0 || holdsDelete())) {
-      // A hint of "no earlier change" may be written above a Delete, below which older readers
-      // still see a value.
+      // The last-change hint "no earlier change" may follow a Delete, so readers at older
+      // timestamps may still see a value.
       skipDeadRows(changeTs == 0 ? newest : changeTs);
       return false;
     }
@@ -157,7 +157,10 @@ final class DescendingRows extends NewestRows {
     onMoved(writes.seek(KeyCodec.appendTimestamp(key, timestamp)));
   }
 
-  /** The held key is deleted; skips any preceding rows that are known to be deleted too. */
+  /**
+   * Records that the saved key is deleted, and skips any preceding rows that are known to be
+   * deleted too.
+   */
   private void skipDeadRows(long deletedTs) {
     byte[] skipTo = deadRun.addBefore(heldKeyBytes(), deletedTs);
     if (skipTo != null && valid) {
@@ -171,7 +174,7 @@ final class DescendingRows extends NewestRows {
     }
   }
 
-  /** Moves the write cursor before the versions of the held key. */
+  /** Moves the write cursor before the versions of the saved key. */
   private void skipVersions() {
     for (int step = 0; isOnHeldKey(); step++) {
       if (step == SEEK_BOUND) {

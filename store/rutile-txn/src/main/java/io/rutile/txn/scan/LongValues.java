@@ -12,8 +12,9 @@ import io.rutile.txn.mvcc.CfStatistics;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads a scan's long values from the default CF. The first is a point lookup. Later ones use a
- * cursor, since the next value is nearly always its next entry. Owned by the scan.
+ * Loads a scan's long values from the default CF. The first value is read by a point lookup. Later
+ * values are read with a cursor, since the next value is nearly always the cursor's next entry.
+ * Owned by the scan.
  */
 final class LongValues implements AutoCloseable {
   private final EngineReader reader;

@@ -36,19 +36,20 @@ import io.rutile.txn.record.WriteType;
  * }
  * }</pre>
  *
- * <p>The engine cannot close between hold and release, so callers hold it for one batch at a time.
- * Within a long batch, the scan briefly releases it every few hundred entries.
+ * <p>{@link #hold} pins the engine, which cannot close until {@link #release}, so callers pin it
+ * for one batch at a time. Within a long batch, the scan briefly unpins it every few hundred
+ * entries.
  *
  * <p>Nearly every write record is a plain Put with a short value, which is read in place. Any other
- * is copied and fully parsed, so the fast path needs little knowledge of the format. Owned by one
- * thread; closed before its snapshot.
+ * record is copied and fully parsed, so the fast path needs little knowledge of the format. Owned
+ * by one thread; closed before its snapshot.
  */
 public abstract sealed class NewestRows implements AutoCloseable
     permits AscendingRows, DescendingRows {
   /** Steps to try before a seek. */
   static final int SEEK_BOUND = Threshold.of(8);
 
-  /** The maximum number of entries to read before briefly releasing the engine. */
+  /** The maximum number of entries to read before briefly unpinning the engine. */
   private static final int ENTRIES_PER_PAUSE = Threshold.of(512);
 
   final ReadSpec spec;
@@ -124,10 +125,11 @@ public abstract sealed class NewestRows implements AutoCloseable
   public abstract boolean next();
 
   /**
-   * Adds following rows that can be read in bulk, as most can, until the sink has {@code rows} rows
-   * or is full. The current row is undefined until the next {@link #next}.
+   * Fast path: adds the next rows to the sink in one batch, stopping at a row that needs the slow
+   * path. The sink ends up with at most {@code rows} rows. The current row is undefined until the
+   * next {@link #next}.
    *
-   * @param buffered rows that the sink must get first
+   * @param buffered earlier rows, which are flushed to the sink first
    */
   void addInBulk(RowBuffer buffered, RowSink sink, int rows) {}
 
@@ -203,7 +205,7 @@ public abstract sealed class NewestRows implements AutoCloseable
   }
 
   /**
-   * Charges the request for these entries, and briefly releases the engine every few hundred
+   * Adds these entries to the request's cost, and briefly unpins the engine every few hundred
    * entries.
    */
   final void pauseAfter(int entries) {
@@ -238,7 +240,7 @@ public abstract sealed class NewestRows implements AutoCloseable
     heldKeyLength = key.length;
   }
 
-  /** Whether the write cursor is on a version of the held key. */
+  /** Whether the write cursor is on a version of the saved key. */
   final boolean isOnHeldKey() {
     return valid
         && cursorKeyLength() == heldKeyLength
@@ -271,10 +273,10 @@ public abstract sealed class NewestRows implements AutoCloseable
   }
 
   /**
-   * Walks from the write cursor's version to the held key's newest Put or Delete. Last-change hints
-   * skip long runs of other records.
+   * Advances the write cursor to the saved key's newest Put or Delete at or after its position, and
+   * saves that record. Last-change hints are used to skip long runs of Lock and Rollback records.
    *
-   * @return the commit_ts of the record that is now held, or 0 if there is none
+   * @return the record's commit_ts, or 0 if there is none
    */
   final long walkToChange() {
     while (isOnHeldKey()) {
@@ -312,7 +314,7 @@ public abstract sealed class NewestRows implements AutoCloseable
     parse(record);
   }
 
-  /** Parses the record that is held. */
+  /** Parses the saved record. */
   final void parse(byte[] record) {
     parsed.parse(record);
   }
@@ -321,7 +323,7 @@ public abstract sealed class NewestRows implements AutoCloseable
     return parsed.type() == WriteType.DELETE;
   }
 
-  /** Makes the held record the current row, if it is a visible Put. */
+  /** Makes the saved record the current row, if it is a visible Put. */
   final boolean emitHeld(long timestamp) {
     if (timestamp == 0 || parsed.type() != WriteType.PUT || !parsed.isUsableAt(spec.readTs())) {
       return false;
@@ -356,7 +358,10 @@ public abstract sealed class NewestRows implements AutoCloseable
     return LockCheck.check(key, LockCodec.decode(lock), spec) == LockCheck.Verdict.READ_THROUGH;
   }
 
-  /** Makes the value in the held key's lock the current row; false for a deletion. */
+  /**
+   * Makes the value in the saved key's lock the current row. Returns false if the lock is for a
+   * deletion.
+   */
   final boolean emitLocked(byte[] record) {
     if (!(LockCodec.decode(record) instanceof Lock lock) || lock.type() != LockType.PUT) {
       return false;

@@ -12,8 +12,8 @@ import io.rutile.txn.mvcc.RowSink;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes the rows of a range to a sink in batches, straight from their blocks where the engine
- * allows it. Owned by one thread.
+ * A {@link BlockScanner} that passes rows to the sink without copying them out of the engine's SST
+ * blocks, where the engine allows it. Owned by one thread.
  */
 public final class RowBlocks implements BlockScanner {
   private final EngineReader reader;
@@ -81,7 +81,8 @@ public final class RowBlocks implements BlockScanner {
   @Override
   public boolean get(byte[] key, RowSink sink) {
     byte[] encodedKey = KeyCodec.encode(key);
-    metNewerData = true; // A point lookup does not detect newer versions.
+    metNewerData =
+        true; // A point lookup does not detect newer versions, so assume that there are some.
     KvRow row = getterFor(encodedKey).get(encodedKey);
     if (row == null) {
       return false;

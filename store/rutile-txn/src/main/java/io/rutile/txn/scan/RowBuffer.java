@@ -8,7 +8,7 @@ import io.rutile.txn.mvcc.RowsInPlace;
 
 /**
  * Buffers the rows of a scan that yields one row at a time, and passes them to a sink in batches.
- * Each call to a sink checks keys, matches the row layout and grows its columns, which costs more
+ * On each call, a sink checks keys, matches the row layout and grows its columns, which costs more
  * than copying a short row. Owned by one thread.
  */
 final class RowBuffer implements AutoCloseable {
@@ -23,7 +23,7 @@ final class RowBuffer implements AutoCloseable {
     return rows.size();
   }
 
-  /** Adds the current row. A long one is not copied, and goes to the sink at once. */
+  /** Adds the scanner's current row. A long row is not copied, but passed to the sink at once. */
   void add(NewestRows row, RowSink sink) {
     if (rows.size() == 0) {
       rows.clear(ROWS);

@@ -8,10 +8,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Limits how many large batches of one transaction are in flight. A client sends over a hundred at
- * once, and small transactions would queue behind all of them in the scheduler, the log and apply.
+ * once, and small transactions would queue behind all of them in the scheduler, the Raft log and
+ * apply.
  *
- * <p>A lane is one more latch, so waiting for it honors deadlines and cannot deadlock. Transactions
- * do not share lanes. Thread-safe.
+ * <p>Each transaction has a fixed number of lanes, and each lane runs one batch at a time. A large
+ * batch is assigned to a lane round-robin. A lane is implemented as an extra latch, so waiting for
+ * it honors deadlines and cannot deadlock. Thread-safe.
  */
 final class BatchLanes {
   /** Half the size at which TiKV's clients split a transaction into batches. */
@@ -25,7 +27,7 @@ final class BatchLanes {
 
   private final AtomicInteger next = new AtomicInteger();
 
-  /** Returns {@code latchKeys}, plus a lane key if the command is a large batch. */
+  /** Returns {@code latchKeys}, plus the latch key of a lane if the command is a large batch. */
   List<byte[]> withLane(Work<?> work, List<byte[]> latchKeys, int schedulerThreads) {
     if (work.writeBytes() < LARGE_BYTES
         || !(work instanceof CommandWork<?> batch)

@@ -36,13 +36,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of one command: latches, snapshot, processing, proposal and reply. Everything up to the
- * proposal runs inline or on the pool, as the {@link Dispatcher} decides, and restarts on the pool
- * if it is abandoned inline.
+ * One execution of a command: it acquires latches, takes a snapshot, processes the command,
+ * proposes the write and responds. Everything up to the proposal runs either inline on the calling
+ * thread or on the pool, as the {@link Dispatcher} decides. If an inline attempt is abandoned, the
+ * command restarts on the pool.
  *
- * <p>Owned by one thread at a time; each step hands it to the next. While it waits for latches, a
- * deadline or a region error may reject it: whichever sets {@code claimed} first decides. A
- * rejected run still gets its latches, and releases them at once.
+ * <p>Owned by one thread at a time; each step hands it to the next. While the command waits for
+ * latches, its deadline or a region error may reject it. Rejection and processing race to set
+ * {@code claimed}, and only the winner proceeds. A rejected command still acquires its latches, and
+ * releases them at once.
  */
 final class CommandRun<R extends Message> {
   /**
@@ -111,7 +113,7 @@ final class CommandRun<R extends Message> {
     if (claimed.get()) {
       timeout.cancel();
     } else if (scheduler.deps().raftKv().rowCacheReader(context) == null) {
-      // The region may have no valid lease, and may not accept writes either.
+      // The region may lack a valid lease, so check whether it can accept writes at all.
       dispatcher.resume(request, this::checkRegion);
     }
   }
@@ -337,7 +339,7 @@ final class CommandRun<R extends Message> {
   /**
    * Handles a failed proposal. RaftKv reports a region error only if the write will not be applied,
    * or this store will not serve the region until its outcome is decided. After any other failure
-   * the outcome is unknown, so the memory locks are kept, and no reader can miss them.
+   * the outcome is unknown, so the memory locks are kept, which ensures that no reader misses them.
    */
   private void onProposalFailed(WriteResult<R> result, Throwable failure) {
     if (failure instanceof RegionErrorException) {

@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Adapts a transactional command to {@link Work}.
  *
- * @param recordOldValues whether to record old values, by region ID
+ * @param needsOldValues whether to record old values, by region ID
  * @param waits handles a request that must wait for a lock; {@link LockWaits#never} for commands
- *     that never do
+ *     that never wait
  */
 public record CommandWork<R extends Message>(
     Command<R> command,

@@ -8,14 +8,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Tracks pipelined writes, which are answered at proposal, until they are applied or lost. Commands
- * wait for them on their latches. Readers that list locks without latches must wait here, or they
- * could miss a lock that its client already holds. Thread-safe.
+ * Tracks pipelined writes, whose response is sent as soon as they are proposed, until they are
+ * applied or lost. Commands are ordered after these writes by their latches. Readers that list
+ * locks without latches must wait here instead, or they could miss a lock that a client has already
+ * been granted. Thread-safe.
  */
 final class PipelinedWriteTracker {
   private final Map<Long, Set<CompletableFuture<Void>>> byRegion = new ConcurrentHashMap<>();
 
-  /** Registers a write before its request is answered. */
+  /** Registers a write before its response is sent. */
   void add(long regionId, CompletableFuture<Void> writeDone) {
     byRegion.compute(
         regionId,
@@ -37,7 +38,10 @@ final class PipelinedWriteTracker {
         });
   }
 
-  /** Completes when the region's writes answered so far are applied or lost. */
+  /**
+   * Completes when all of the region's writes that have been acknowledged so far are applied or
+   * lost.
+   */
   CompletionStage<Void> whenAllDone(long regionId) {
     Set<CompletableFuture<Void>> pending = byRegion.get(regionId);
     return pending == null

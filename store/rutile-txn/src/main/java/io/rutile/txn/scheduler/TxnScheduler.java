@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
  * waiters, releases the latches (which dispatches the next commands) and responds. The proposal
  * carries the snapshot's term, so a leader change in between fails it.
  *
- * <p>A request may need several runs, because it works in batches or waits for a lock, and they
- * share one deadline. A command that is waiting for latches fails at its deadline, or as soon as
- * its region is found not to accept writes.
+ * <p>A request may need several {@linkplain CommandRun executions}, because it works in batches or
+ * waits for a lock. All of them share one deadline. A command that is waiting for latches fails at
+ * its deadline, or as soon as its region is found not to accept writes.
  *
  * <p>Thread-safe and non-blocking.
  */
@@ -84,8 +84,8 @@ public final class TxnScheduler {
   }
 
   /**
-   * Sets whether commands whose writes are {@link WriteResult#amendable} are answered at proposal.
-   * Their latches are still held until the write is applied or lost.
+   * Sets whether commands whose writes are safe to lose ({@link WriteResult#amendable}) respond as
+   * soon as the write is proposed. Their latches are still held until the write is applied or lost.
    */
   public void setPipelined(boolean enabled) {
     pipelined = enabled;
@@ -100,8 +100,8 @@ public final class TxnScheduler {
   }
 
   /**
-   * Completes when the region's writes answered so far are readable. For readers that list locks
-   * without latches.
+   * Completes when all of the region's writes that have been acknowledged so far are readable. Used
+   * by readers that list locks without latches.
    */
   public CompletionStage<Void> awaitPipelinedWrites(long regionId) {
     return pipelinedWrites.whenAllDone(regionId);

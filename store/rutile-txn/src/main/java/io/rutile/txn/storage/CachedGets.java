@@ -15,15 +15,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers point gets from the row cache, on the calling thread and without a snapshot. A miss, or
+ * Serves point gets from the row cache, on the calling thread and without a snapshot. A miss, or
  * any unusual request or region state, takes the general read path, which also reports errors.
  *
- * <p>One instance serves one frame; owned by the thread that submits it.
+ * <p>One instance serves one batch of requests, and is owned by the thread that submits it.
  */
 final class CachedGets<Q, R> {
   /**
    * The maximum number of responses. Their memory is not reserved here, so the read pool serves the
-   * rest of a huge frame.
+   * rest of a huge batch.
    */
   private static final int MAX_RESPONSES = Threshold.of(1024);
 
@@ -36,8 +36,8 @@ final class CachedGets<Q, R> {
   private int missCount;
 
   /**
-   * The index of the first response whose read has not been validated yet. The responses from there
-   * on are all for one region.
+   * The index of the first response that {@link RowCacheReader#validate} has not covered yet. All
+   * responses from this index on are for the same region.
    */
   private int runStart;
 

@@ -18,9 +18,9 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens other regions that a query needs, as in an index lookup. Only regions that can be read
- * immediately are opened, since the query holds a thread and a snapshot, and its client can fetch
- * the rest itself. Thread-safe.
+ * Gives a coprocessor query snapshots of other regions on this store, as an index lookup needs.
+ * Only regions that can be read immediately are opened, since the query holds a thread and a
+ * snapshot while it waits, and its client can fetch the other rows itself. Thread-safe.
  */
 public final class ExtraRegions {
   private final RaftKv raftKv;
@@ -36,8 +36,8 @@ public final class ExtraRegions {
    *
    * @param snapshot the snapshot, which the caller closes; null if this store does not lead the
    *     region, has no valid lease, or a lock or flashback blocks the read
-   * @param keys the key range for which the result is the same, so that its keys need not be tried
-   *     one by one
+   * @param keys the key range to which this result applies, so that its other keys need not be
+   *     tried one by one
    */
   public record OpenResult(@Nullable RegionSnapshot snapshot, KeyRange keys) {}
 

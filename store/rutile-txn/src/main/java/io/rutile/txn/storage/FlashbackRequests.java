@@ -96,8 +96,8 @@ final class FlashbackRequests {
   }
 
   /**
-   * Ends the region's flashback state, unless it has another prepared range, whose request will do
-   * so.
+   * Ends the region's flashback state, unless the region has another prepared range. The request
+   * for that range ends the state instead.
    */
   private CompletionStage<FlashbackToVersionResponse> endFlashbackIfLast(
       FlashbackRewrite command, ScanLockResponse remainingLocks) {
@@ -130,8 +130,8 @@ final class FlashbackRequests {
   }
 
   /**
-   * Returns an error response if the range is invalid or GC has passed the version, otherwise null.
-   * The caller must keep holding GC back.
+   * Returns an error response if the range is invalid or the GC safe point has passed the version,
+   * otherwise null. The client must keep the safe point from advancing afterwards.
    */
   private <R extends Message> @Nullable R validate(
       Command<R> command, ByteString start, ByteString end, long version) {

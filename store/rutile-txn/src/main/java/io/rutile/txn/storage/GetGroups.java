@@ -14,9 +14,9 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Runs point gets that arrived together. Those with the same region and options share one task and
+ * Runs point gets that arrived together. Gets with the same region and options share one task and
  * one snapshot. A replica or stale read may have to wait for its snapshot, so it runs alone and
- * delays no other.
+ * does not delay the others.
  */
 final class GetGroups {
   private static final int INITIAL_READS = Threshold.of(32);
@@ -81,7 +81,7 @@ final class GetGroups {
         groups.add(group);
         continue;
       }
-      // Most frames are for one region, often with the same context in each request.
+      // Most batches are for one region, often with the same context in each request.
       if (last == null || !last.context.equals(context)) {
         last =
             byRoute.computeIfAbsent(

@@ -27,12 +27,16 @@ record QueryRead<R extends Message>(
     QueryMetrics metrics,
     QueryMetrics.Kind kind)
     implements Read<R> {
-  /** An odd multiplier that spreads timestamps, so that task IDs do not make them collide. */
+  /**
+   * An odd multiplier that spreads timestamps apart, so that adding a task ID to one does not
+   * collide with another.
+   */
   private static final long SPREAD = 0x9E3779B97F4A7C15L;
 
   /**
-   * Identifies the statement of a query. TiDB numbers its statements, but each server from 1. A
-   * read of the latest version has no timestamp of its own to tell the servers apart.
+   * Returns an ID for the SQL statement that a query belongs to. TiDB's task IDs are unique only
+   * per server, so the read timestamp is mixed in. A read of the latest version has no timestamp of
+   * its own, and so gets no statement ID.
    */
   static long statementOf(ReadCommand<?> command) {
     long readTs = command.readTs();

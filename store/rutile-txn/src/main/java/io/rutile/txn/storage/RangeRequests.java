@@ -25,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** DeleteRange and UnsafeDestroyRange, which bypass transactions. Thread-safe. */
+/** Serves DeleteRange and UnsafeDestroyRange, which bypass transactions. Thread-safe. */
 final class RangeRequests {
   private static final String UNBOUNDED = "the range needs a start key and an end key";
 

@@ -3,11 +3,14 @@ package io.rutile.txn.storage;
 import io.rutile.base.threshold.Threshold;
 import io.rutile.txn.read.ReadExecutor;
 
-/** The two ways into the read pool: for reads that are known to be small, and for all others. */
+/**
+ * The two executors that share the read pool: {@code lookups} for reads that are known to be small,
+ * and {@code queries} for all others.
+ */
 record ReadExecutors(ReadExecutor lookups, ReadExecutor queries) {
   /**
-   * The maximum limit of a short scan. It is above the page size of TiDB's and client-go's
-   * iterators, which is 256 rows.
+   * The largest row limit for which a scan counts as short. It is above the page size of TiDB's and
+   * client-go's iterators, which is 256 rows.
    */
   private static final int SHORT_SCAN_ROWS = Threshold.of(1024);
 

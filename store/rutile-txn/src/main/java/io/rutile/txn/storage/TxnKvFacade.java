@@ -347,8 +347,8 @@ final class TxnKvFacade implements TxnKv {
   @Override
   public CompletionStage<PessimisticRollbackResponse> pessimisticRollback(
       PessimisticRollbackRequest request) {
-    // Cancel the waits before the rollback, so that no release resumes one of them after it. Cancel
-    // again afterwards, for a request that was still queued for its latch.
+    // Cancel the lock waits before the rollback, so that none of them is resumed by a later lock
+    // release. Cancel again afterwards, to catch a request that was still queued for its latch.
     deps.locks().cancel(request);
     CompletionStage<PessimisticRollbackResponse> done =
         request.getKeysCount() == 0
@@ -389,7 +389,7 @@ final class TxnKvFacade implements TxnKv {
         GetLockWaitInfoResponse.newBuilder().addAllEntries(deps.locks().waits()).build());
   }
 
-  /** Replicates the locks of a closed table. */
+  /** Replicates the in-memory pessimistic locks of a closed lock table. */
   CompletionStage<?> replicate(LockTable table) {
     return CompletableFuture.allOf(
         table.keys(REPLICATED_LOCK_BYTES).stream()

@@ -97,7 +97,7 @@ final class TxnRead<R> implements Read<R> {
       checkRetention(snapshot);
       return response;
     } catch (TxnException e) {
-      checkRetention(snapshot); // GC may be the reason that a value was missing.
+      checkRetention(snapshot); // GC may have caused the error, for example by removing a value.
       throw e;
     } finally {
       tracker.endProcessing(0);

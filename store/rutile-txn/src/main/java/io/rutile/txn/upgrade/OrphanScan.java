@@ -25,20 +25,21 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds values in the default CF that no lock and no write record refers to, one batch at a time.
+ * Finds orphan values, one batch at a time: values in the default CF that no lock and no write
+ * record refers to.
  *
- * <p>Every transaction, pipelined ones included, writes a value in the same batch as its lock or
- * write record, and a commit swaps the lock for the record atomically. So a value that has neither
- * in one engine snapshot cannot be read, and if it is below the safe point, its transaction can no
- * longer commit. The rule needs no region boundaries or leadership, so splits, merges and followers
- * do not matter. Consistency checks ignore unreferenced values below the safe point. Bulk loads do
- * write values on their own; {@link OrphanSweep} handles them.
+ * <p>Every transaction, including a pipelined one, writes a value in the same batch as its lock or
+ * write record, and a commit replaces the lock with the record atomically. So a value that has
+ * neither in one engine snapshot cannot be read, and if it is below the safe point, its transaction
+ * can no longer commit. The rule needs no region boundaries or leadership, so splits, merges and
+ * followers do not matter. Consistency checks ignore unreferenced values below the safe point. Bulk
+ * loads are an exception, since they write values separately; {@link OrphanSweep} handles them.
  *
  * <p>Raw keys share the default CF. API V2 marks them by a prefix, and V1TTL has no transactions.
- * API V1 does not mark them, so an entry counts as a transactional value only if it looks like one
- * in every respect: a memcomparable key, followed by an inverted timestamp that PD can have issued,
- * and a value too long to be inlined. A row whose lock or write records cannot be decoded is left
- * alone.
+ * API V1 does not mark them, so an entry counts as a transactional value only if it matches in
+ * every respect: a memcomparable key, followed by an inverted timestamp that PD can have issued,
+ * and a value too long to be inlined. A key whose lock or write records cannot be decoded is
+ * skipped.
  *
  * <p>Used once, by one thread.
  */

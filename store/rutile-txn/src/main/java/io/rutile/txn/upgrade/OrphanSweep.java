@@ -29,19 +29,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the values that earlier releases orphaned, in one rate-limited pass over the default CF
- * ({@link OrphanScan}). Progress is stored in the engine, so a restart resumes the pass and a
- * finished pass is not repeated. A store that first starts empty, or before the cluster has a safe
- * point, has no orphans and is finished at once.
+ * Deletes the orphan values that earlier releases left in the default CF, which no lock or write
+ * record refers to. It makes one rate-limited pass with {@link OrphanScan}. Progress is stored in
+ * the engine, so a restart resumes the pass and a finished pass is not repeated. A store that first
+ * starts empty, or before the cluster has a safe point, has no orphans and is finished at once.
  *
  * <p>A bulk load writes old values before their write records, which makes them look orphaned for a
  * while. So nothing is deleted while an SST import or a Raft snapshot is incomplete ({@link
- * Host#isLoading}), or while a restore has paused GC ({@link GcRuntime#stopped}). Both are checked
- * after the batch's engine snapshot is taken and while ingestion is locked out: a load that the
- * snapshot shows in part is detected, and one that starts later is not in the batch.
+ * Host#isLoading}), or while a restore has paused GC ({@link GcRuntime#stopped}). Both conditions
+ * are checked after the batch's engine snapshot is taken, and while ingestion is blocked. A load
+ * that is partly visible in the snapshot is therefore detected, and a load that starts later cannot
+ * affect the batch.
  *
- * <p>API V1 does not mark raw keys, and a raw entry can equal an orphan in every byte. There the
- * sweep runs only if the operator states that there is no raw data.
+ * <p>API V1 does not mark raw keys, and a raw entry can be byte-for-byte identical to an orphan.
+ * With API V1, the sweep therefore runs only if the operator declares that there is no raw data.
  *
  * <p>Owned by: the GC worker.
  */
@@ -49,7 +50,10 @@ public final class OrphanSweep {
   private static final Logger LOG = LoggerFactory.getLogger(OrphanSweep.class);
   private static final long READ_BYTES_PER_SECOND = 32 << 20;
 
-  /** How much is read between two checkpoints, each of which may compact that range. */
+  /**
+   * The number of bytes to read between two checkpoints. Each checkpoint may compact the range read
+   * since the previous one.
+   */
   private static final long CHECKPOINT_BYTES = 256 << 20;
 
   /**
@@ -62,19 +66,19 @@ public final class OrphanSweep {
   private static final byte[] DATA_END = {KeyCodec.DATA_END};
 
   /**
-   * The store that is swept.
+   * The store to sweep.
    *
-   * @param progressKey where in the raft CF the progress is kept
+   * @param progressKey the key in the raft CF under which the progress is stored
    * @param isLoading whether an import or a Raft snapshot may be incomplete in an engine snapshot
    *     that was just taken
    */
   public record Host(APIVersion api, byte[] progressKey, Predicate<EngineReader> isLoading) {}
 
   /**
-   * The stored progress: eight bytes of horizon, then the key.
+   * The stored progress, encoded as {@code horizon} in eight bytes, followed by the key.
    *
    * @param horizon the safe point when the pass began; every orphan is older
-   * @param next the first on-disk key that is not done
+   * @param next the first on-disk key that has not been swept yet
    */
   private record Checkpoint(long horizon, byte[] next) {
     static Checkpoint decode(byte[] stored) {
@@ -228,7 +232,9 @@ public final class OrphanSweep {
     return first;
   }
 
-  /** Frees the space deleted since the last checkpoint, if worthwhile, and writes a new one. */
+  /**
+   * Frees the space deleted since the last checkpoint, if worthwhile, and writes a new checkpoint.
+   */
   private void advance(Checkpoint last) {
     GcSettings.CompactionThresholds thresholds = settings.get().compactAt();
     if (thresholds.isReachedByBytes(deletedBytes, readBytes)) {

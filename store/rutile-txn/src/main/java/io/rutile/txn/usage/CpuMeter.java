@@ -6,9 +6,9 @@ import java.util.concurrent.TimeUnit;
 /**
  * Measures the CPU time of one thread's tasks. Reading the thread's CPU clock is a system call, too
  * slow for every point get. So a task shorter than {@link #SHORT_NANOS} is charged its elapsed
- * time. A longer task is charged the CPU time since the last reading that no other task has been
- * charged, capped at its elapsed time. That reading is at most {@link #READING_NANOS} older than
- * the task. Owned by that thread.
+ * time. A longer task is charged the CPU time since the last clock reading, minus the time charged
+ * to other tasks since then, and capped at its elapsed time. That reading is taken at most {@link
+ * #READING_NANOS} before the task starts. Owned by the measured thread.
  */
 final class CpuMeter {
   private static final long SHORT_NANOS = TimeUnit.MICROSECONDS.toNanos(250);
@@ -25,7 +25,7 @@ final class CpuMeter {
     read(clock.monotonicNanos());
   }
 
-  /** Starts a task and returns the mark to pass to {@link #stop}. */
+  /** Starts a task, and returns the thread's CPU time so far, to be passed to {@link #stop}. */
   long start(long nowNanos) {
     if (nowNanos - readAtNanos >= READING_NANOS) {
       read(nowNanos);

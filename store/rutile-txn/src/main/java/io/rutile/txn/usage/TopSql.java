@@ -24,9 +24,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Adds up CPU time and keys by resource group tag, which TiDB derives from a statement and its
- * plan. Each sampling window keeps its most expensive tags and folds the rest into the empty tag.
- * Nothing is recorded without a subscriber.
+ * Collects Top SQL data: CPU time and key counts by resource group tag, which TiDB derives from a
+ * statement and its plan. Each sampling window keeps its most expensive tags and merges the rest
+ * into the empty tag. Nothing is recorded without a subscriber.
  *
  * <p>Thread-safe. Requests touch only the concurrent map of the open window; the monitor guards the
  * rest.
@@ -125,7 +125,7 @@ public final class TopSql {
     Usage usage = new Usage(cpuNanos, readKeys, writtenKeys);
     if (window.computeIfPresent(tag, (_, sum) -> sum.plus(usage)) == null) {
       boolean fits = window.size() < MAX_WINDOW_TAGS && tag.size() <= MAX_TAG_BYTES;
-      // Copied, because the tag may be a view of a whole frame of requests.
+      // Copy the tag, because it may be a view that retains a whole batch of requests.
       window.merge(fits ? ByteString.copyFrom(tag.toByteArray()) : OTHERS, usage, Usage::plus);
     }
   }

@@ -135,7 +135,7 @@ public final class Tracker {
             .setLatchWaitNanos(queuedNanos())
             .setProcessNanos(processingNanos());
     if (timeline != null) {
-      // A store loop reads the clock once per iteration, so its times can be slightly early.
+      // A raftstore thread reads the clock once per iteration, so its times can be slightly early.
       write
           .setStoreBatchWaitNanos(Math.max(0, timeline.proposedNanos() - endedNanos))
           .setPersistLogNanos(timeline.persistNanos())

@@ -7,9 +7,9 @@ import io.rutile.base.error.ErrorCodes;
 import java.util.Arrays;
 
 /**
- * A cursor over stored bytes. Every read checks the bounds and fails with {@link
- * CorruptionException}, never with anything else, so that a decoder built on it cannot be crashed
- * by its input. Not thread-safe. The array is read in place and must not change meanwhile.
+ * A cursor over stored bytes. Every read checks its bounds and throws only {@link
+ * CorruptionException}, so bad input cannot crash a decoder that is built on this class. Not
+ * thread-safe. The array is not copied, and must not change while it is being read.
  */
 public final class ByteReader {
   private final byte[] bytes;
@@ -152,7 +152,7 @@ public final class ByteReader {
     return out;
   }
 
-  /** Skips one memory-comparable byte string. */
+  /** Skips a byte string in memcomparable format. */
   public void skipMemComparable() {
     position = MemComparable.encodedEnd(bytes, position, limit);
   }

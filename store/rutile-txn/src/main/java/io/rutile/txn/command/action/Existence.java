@@ -7,8 +7,8 @@ import io.rutile.txn.record.WriteType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks whether a key currently has a value. Unlike a read at a timestamp, this treats any GC
- * fence as meaning that the value is gone, since a fence implies a newer version.
+ * Checks whether a key currently has a value. Unlike a read at a timestamp, this treats a record
+ * with any GC fence as deleted, since a fence implies that a newer version existed.
  */
 final class Existence {
   private Existence() {}

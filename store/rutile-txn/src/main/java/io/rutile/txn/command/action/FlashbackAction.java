@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
  * The first key of the range stays locked throughout, and is committed last.
  */
 public final class FlashbackAction {
-  /** Keeps a batch far below the size limit of a Raft entry. A larger value is written alone. */
+  /**
+   * The size limit of a batch, far below that of a Raft entry. A larger value is written in a batch
+   * of its own.
+   */
   private static final int BATCH_BYTES = Threshold.of(256 << 10);
 
   private FlashbackAction() {}
@@ -35,8 +38,9 @@ public final class FlashbackAction {
   }
 
   /**
-   * The first key that a flashback has locked, or null. GC may since have removed its last record.
-   * A range that was prepared by several requests has one such key for each.
+   * Returns the first key that the flashback has locked, or null. GC may have removed all of that
+   * key's write records since it was locked. A range that was prepared by several requests has one
+   * locked key per request.
    */
   public static byte @Nullable [] lockedKey(
       RegionSnapshot snapshot, byte[] start, byte[] end, long startTs) {
@@ -51,8 +55,8 @@ public final class FlashbackAction {
   }
 
   /**
-   * The first key with a record above the version, or null. Unlike the first key with any record,
-   * it is the same on every replica, regardless of GC progress.
+   * Returns the first key that has a write record above {@code version}, or null. Unlike {@link
+   * #nextKey}, the result is the same on every replica, regardless of GC progress.
    */
   public static byte @Nullable [] firstChangedKey(
       RegionSnapshot snapshot, byte[] start, byte[] end, long version) {
@@ -72,7 +76,7 @@ public final class FlashbackAction {
     return Bytes.next(KeyCodec.appendTimestamp(encodedKey, 0));
   }
 
-  /** Prewrites the first key with its value at the version. */
+  /** Prewrites the range's first key with the value that it had at {@code version}. */
   public static void lockFirst(
       TxnChanges changes, MvccReader reader, byte[] encodedKey, long startTs, long version) {
     VersionedWrite old = valueAt(reader, encodedKey, version);
@@ -90,9 +94,10 @@ public final class FlashbackAction {
   }
 
   /**
-   * Writes the key's value at the version, or a Delete, if it has changed since.
+   * Restores a key that has changed since {@code version}, by writing its value at that version, or
+   * a Delete if it had none.
    *
-   * @return false, with nothing written, if the key has to wait for the next batch
+   * @return false, with nothing written, if the value does not fit in this batch
    */
   public static boolean rewrite(
       TxnChanges changes,

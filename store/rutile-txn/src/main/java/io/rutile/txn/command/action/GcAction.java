@@ -7,9 +7,10 @@ import io.rutile.txn.record.WriteRef;
 import io.rutile.txn.record.WriteType;
 
 /**
- * Collects the versions of one key that no reader at or above the safe point can see: everything
- * older than the newest Put or Delete at or below it, Lock and Rollback records at or below it, and
- * that Delete itself once nothing older is left for it to hide.
+ * Garbage-collects the versions of one key that no reader at or above the safe point can see. Among
+ * the records at or below the safe point, it removes all Lock and Rollback records, and everything
+ * older than the newest Put or Delete. If that newest record is a Delete, it is removed last, once
+ * no older version is left for it to hide.
  */
 public final class GcAction {
   /**

@@ -8,15 +8,15 @@ import io.rutile.txn.record.WriteType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes last-change hints, which point from a record that changes no value to the latest Put or
- * Delete below it.
+ * Computes last-change hints. A hint points from a Lock or Rollback record, which changes no value,
+ * to the latest older Put or Delete.
  */
 final class LastChanges {
   private LastChanges() {}
 
   /**
-   * Returns the hint for a record written directly above {@code newest}, which is the key's newest
-   * record or null.
+   * Returns the hint for a new record that directly follows {@code newest}, which is the key's
+   * newest record or null.
    */
   static LastChange above(@Nullable VersionedWrite newest) {
     if (newest == null) {
@@ -34,7 +34,7 @@ final class LastChanges {
    * The old value of a key that is about to be prewritten.
    *
    * @param newest the key's newest record; null if there is none or it was not read
-   * @param last the hint for a record directly above it
+   * @param last the key's last-change hint
    */
   static OldValue oldValue(byte[] key, @Nullable VersionedWrite newest, LastChange last) {
     if (newest != null && newest.write().gcFence() == null) {

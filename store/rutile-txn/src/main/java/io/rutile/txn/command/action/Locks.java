@@ -10,8 +10,8 @@ public final class Locks {
   private Locks() {}
 
   /**
-   * Returns the lock of transaction {@code startTs}: the record itself or a member of it. Returns
-   * null if there is none.
+   * Returns the lock of transaction {@code startTs}: either the record itself, or one member of a
+   * shared lock. Returns null if there is none.
    */
   public static @Nullable Lock ownedBy(@Nullable LockRecord record, long startTs) {
     return switch (record) {

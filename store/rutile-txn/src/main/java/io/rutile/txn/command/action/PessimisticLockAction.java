@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Acquires the pessimistic lock on one key. The statement has read at for_update_ts, so a newer
- * version is a write conflict that makes it retry. If it allows locking with conflict, the key is
- * locked instead with the newer version's commit_ts as for_update_ts, and that version's value is
- * returned.
+ * version is a write conflict, and the client retries the statement. If the request allows locking
+ * with conflict, the key is locked instead, with the newer version's commit_ts as for_update_ts,
+ * and that version's value is returned.
  */
 public final class PessimisticLockAction {
   /**
@@ -56,11 +56,13 @@ public final class PessimisticLockAction {
   /**
    * The key is locked, or was skipped by lock_only_if_exists.
    *
-   * @param value the value if it was loaded, empty if only its existence was; null for none
-   * @param conflictTs commit_ts of the newer version that it was locked with, 0 for none
+   * @param value the key's value; empty if only its existence was checked; null if it has no value
+   *     or nothing was read
+   * @param conflictTs the commit_ts of the newer version, if the key was locked with conflict;
+   *     otherwise 0
    * @param changedRecord the new lock CF record, or null if it is unchanged
-   * @param amendable whether the prewrite can amend the lock if it is lost; false if the key is or
-   *     was shared
+   * @param amendable whether the prewrite can amend the lock if it is lost; false if the key has or
+   *     had a shared lock
    */
   public record Acquired(
       byte @Nullable [] value,
@@ -73,7 +75,7 @@ public final class PessimisticLockAction {
   public record Held(LockRecord record) implements Result {}
 
   /**
-   * The key has a shared lock, which must become shrink-only.
+   * The key has a shared lock, which must be marked shrink-only so that it accepts no new holders.
    *
    * @param shrinkOnlyLock the record to write
    */
@@ -120,7 +122,10 @@ public final class PessimisticLockAction {
     return shared.shrinkOnly() ? new Held(shared) : new Shrinking(shared.withShrinkOnly());
   }
 
-  /** Refreshes a lock that the transaction already holds, and responds as for a new one. */
+  /**
+   * Refreshes a lock that the transaction already holds, and returns the same result as for a new
+   * lock.
+   */
   private Result reacquire(Key key, Lock lock, @Nullable SharedLocks container) {
     if (!lock.isPessimistic()) {
       throw new TxnError.LockTypeNotMatch(spec.startTs(), key.rawKey(), false).exception();
@@ -153,7 +158,8 @@ public final class PessimisticLockAction {
   /**
    * Acquires a new lock.
    *
-   * @param container the shared lock to join; null for an exclusive lock or the first shared one
+   * @param container the shared lock to join; null for an exclusive lock or for the first holder of
+   *     a shared lock
    * @param wasShared whether the key currently has a shared lock
    */
   private Result acquireNew(Key key, @Nullable SharedLocks container, boolean wasShared) {

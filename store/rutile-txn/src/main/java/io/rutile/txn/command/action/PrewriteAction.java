@@ -74,7 +74,8 @@ public final class PrewriteAction {
     }
     LastChange lastChange = loaded ? LastChanges.above(newest) : status.lastChange();
     if (lockType == LockType.LOCK && lastChange instanceof LastChange.Unknown) {
-      // A Rollback record has no hint, and every later Lock record would inherit the unknown hint.
+      // A Rollback record has no last-change hint. Compute it now, or every later Lock record would
+      // inherit the unknown hint.
       long seenTs = txn.isPessimistic() ? txn.forUpdateTs() : txn.startTs();
       lastChange = reader.lastChange(mutation.encodedKey(), seenTs);
     }
@@ -224,9 +225,9 @@ public final class PrewriteAction {
   }
 
   /**
-   * Returns KeyIsLocked. A pessimistic transaction holds locks on the rows that it writes, so
-   * another transaction's lock on a key that it did not lock protects nothing. Such a lock is
-   * reported with TTL 0, so that the client resolves it immediately.
+   * Returns KeyIsLocked. A pessimistic transaction already holds locks on the rows that it writes,
+   * so another transaction's lock on one of its unlocked keys, such as an index key, protects
+   * nothing. Such a lock is reported with TTL 0, so that the client resolves it immediately.
    */
   private TxnException lockedError(PrewriteMutation mutation, LockRecord record) {
     LockRecord reported =
@@ -269,7 +270,10 @@ public final class PrewriteAction {
     }
   }
 
-  /** Returns whether the record decides the check; if not, an older one must be read. */
+  /**
+   * Checks one record for a conflict. Returns false if the record is inconclusive, and an older
+   * record must be read.
+   */
   private boolean checkVersion(PrewriteMutation mutation, VersionedWrite version) {
     boolean isRollback = version.write().type() == WriteType.ROLLBACK;
     if (version.commitTs() == txn.startTs()

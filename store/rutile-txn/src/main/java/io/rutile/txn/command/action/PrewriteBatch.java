@@ -12,15 +12,16 @@ import java.util.List;
  * Prewrites the keys of one request in order, and combines their results.
  *
  * <p>Conflicting locks are collected, so that the client can resolve them together. The first
- * failed assertion is reported only if no other error ends the request. An error that a late retry
- * could cause is first checked against the transaction's own commit record: if there is one, the
- * request succeeds. Any other error ends the request.
+ * failed assertion is reported only if no other error ends the request. If an error could be caused
+ * by a retry that arrives after the commit, the transaction's own commit record is looked up first,
+ * and the request succeeds if that record exists. Any other error ends the request.
  */
 public final class PrewriteBatch {
   /**
    * The result of a request that did not fail.
    *
-   * @param locked errors for keys that others have locked; nothing is written if there is one
+   * @param locked errors for keys that other transactions have locked; nothing is written unless
+   *     the list is empty
    * @param minCommitTs the largest min_commit_ts of the locks, or the commit_ts if the transaction
    *     has already committed; 0 for 2PC
    */

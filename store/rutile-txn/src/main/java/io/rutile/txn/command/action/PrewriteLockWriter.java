@@ -16,8 +16,8 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the locks of one prewrite request as its commit kind requires, and falls back to 2PC if
- * that kind is not possible. Owned by the thread that processes the command.
+ * Writes the locks of one prewrite request for 2PC, async commit or 1PC, and falls back to 2PC if
+ * the requested protocol cannot be used. Owned by the thread that processes the command.
  *
  * <p>For async commit and 1PC, reading max_ts and publishing the memory lock are one atomic step,
  * and min_commit_ts is set above max_ts. So the commit is above every earlier read, and every later

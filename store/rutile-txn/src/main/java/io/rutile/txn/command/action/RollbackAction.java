@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
  * Rolls back a transaction on one key, and writes a rollback record so that a late prewrite fails.
  *
  * <p>A rollback record is stored at the transaction's start_ts. It is protected if other
- * transactions rely on it, as they do on the primary's. Unprotected records are collapsed: a newer
- * one removes the older. If another transaction's commit record occupies that timestamp, a
- * protected rollback sets the overlapped rollback flag on that record. It also sets a GC fence, so
- * that readers do not mistake the rewritten record for the newest version after newer versions were
- * collected.
+ * transactions rely on it, as they do for the primary key. Unprotected records are collapsed: a
+ * newer record removes the previous one. If another transaction's commit record occupies that
+ * timestamp, a protected rollback sets the overlapped rollback flag on that record. It also sets a
+ * GC fence, so that readers do not mistake the rewritten record for the newest version after newer
+ * versions were collected.
  */
 public final class RollbackAction {
   /** What to do if the key has neither a lock nor a record of the transaction. */
@@ -60,8 +60,8 @@ public final class RollbackAction {
       if (ownLock.type() == LockType.PUT && ownLock.shortValue() == null) {
         changes.deleteValue(encodedKey, startTs);
       }
-      // An unprotected rollback leaves no trace on an overlapped commit, but CDC has sent the
-      // prewrite and needs a record to send the rollback.
+      // An unprotected rollback writes nothing if it overlaps a commit record. But CDC has already
+      // sent the prewrite, and needs a record in order to send the rollback.
       boolean sentToCdc = ownLock.type() == LockType.PUT || ownLock.type() == LockType.DELETE;
       boolean isProtected =
           ownLock.generation() > 0
@@ -142,8 +142,9 @@ public final class RollbackAction {
   }
 
   /**
-   * A protected rollback must survive another transaction's commit at the same timestamp. So it is
-   * recorded in the lock of an async commit that may still get that commit_ts.
+   * Records a protected rollback in another transaction's async-commit lock, if that transaction
+   * may still commit at the same timestamp. The rollback would otherwise be overwritten by that
+   * commit.
    */
   static void recordInOtherTxnLock(
       TxnChanges changes,
