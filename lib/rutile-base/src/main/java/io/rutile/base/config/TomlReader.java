@@ -115,7 +115,7 @@ final class TomlReader {
   private void readOtherKey(String key, Object toml, @Nullable TomlPosition position) {
     OtherKeys.Entry entry = others.find(key);
     if (entry == null) {
-      unknown(key, toml, position);
+      addUnknownKey(key, toml, position);
     } else if (entry.isRejected()) {
       addProblem(position, key + " is not supported and cannot be ignored: " + entry.note());
     } else if (entry.isRenamed()) {
@@ -154,7 +154,7 @@ final class TomlReader {
   }
 
   /** Records an unknown key and suggests the closest known one, preferring the same section. */
-  private void unknown(String key, Object toml, @Nullable TomlPosition position) {
+  private void addUnknownKey(String key, Object toml, @Nullable TomlPosition position) {
     boolean table = toml instanceof TomlTable;
     Set<String> names = new LinkedHashSet<>(items.keySet());
     if (!table) {
