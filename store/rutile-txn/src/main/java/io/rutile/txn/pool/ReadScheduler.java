@@ -27,13 +27,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Order.</b> Slots are shared by weighted fair queuing, first among <i>flows</i> (the tasks
  * of one resource group and priority), then among a flow's {@linkplain Level levels}. The
- * statements of a level are served round-robin. Every weight is positive, so nothing starves.
+ * statements of a level are served round-robin, with longer turns for the oldest tasks. Every
+ * weight is positive, so nothing starves.
  *
  * <p><b>Permits.</b> A suspended task holds a thread, a snapshot and memory, so a task needs a
- * permit to run on past its first slices. Permits are limited, but every flow can get one. A task
- * that gets none is restarted, and then waits for a permit while holding nothing. Short tasks need
- * no permit, so long ones cannot lock them out; only while restarts waste too much time does every
- * new query wait for one.
+ * permit to run on past its first slices. Permits are limited, but every flow can get one for its
+ * lookups and one for its queries. A task that gets none is restarted, and then waits for a permit
+ * while holding nothing. Short tasks need no permit, so long ones cannot lock them out; only while
+ * restarts waste too much time does every new query wait for one.
  *
  * <p><b>Memory.</b> While the holders of permits have over a quarter of the memory quota, no more
  * are admitted and only the oldest run: one per slot, and one per flow. The others stay suspended,
@@ -121,6 +122,10 @@ final class ReadScheduler {
     private Statement statement() {
       return Objects.requireNonNull(statement);
     }
+
+    private Permits permits() {
+      return statement().flow.permits.get(spec.kind().ordinal());
+    }
   }
 
   private record FlowKey(Share share, Priority priority) {}
@@ -172,15 +177,22 @@ final class ReadScheduler {
     }
   }
 
+  /** The permits of one flow and kind of task. */
+  private static final class Permits {
+    /** Oldest first. */
+    final SequencedSet<Task> holders = new LinkedHashSet<>();
+
+    final Deque<Task> waiting = new ArrayDeque<>();
+  }
+
   private static final class Flow {
     final Priority priority;
     final double weight;
     final List<Lane> lanes = new ArrayList<>();
 
-    /** The holders of permits, oldest first. */
-    final SequencedSet<Task> permits = new LinkedHashSet<>();
+    /** By {@link Kind}, so that a slow lookup never waits for a query to end. */
+    final List<Permits> permits = List.of(new Permits(), new Permits());
 
-    final Deque<Task> awaitingPermit = new ArrayDeque<>();
     int tasks;
     double virtualTime;
 
@@ -263,7 +275,7 @@ final class ReadScheduler {
     Statement statement = statementOf(spec, key, flow);
     task.statement = statement;
     flow.tasks++;
-    if (spec.kind() != Kind.RESTARTED) {
+    if (!spec.isRestart()) {
       statement.waiting.addLast(task);
       updateLane(statement);
       return;
@@ -271,9 +283,9 @@ final class ReadScheduler {
     activate(task);
     awaitingPermit++;
     if (resumed) {
-      flow.awaitingPermit.addFirst(task);
+      task.permits().waiting.addFirst(task);
     } else {
-      flow.awaitingPermit.addLast(task);
+      task.permits().waiting.addLast(task);
     }
   }
 
@@ -371,7 +383,7 @@ final class ReadScheduler {
   private @Nullable Task nextOf(Statement statement) {
     for (Task task : statement.waiting) {
       if (!task.hasPermit) {
-        return statement.isLookup || mayStartTask(statement) ? task : null;
+        return statement.isLookup || mayStart(task) ? task : null;
       }
       if (task.senior || !isMemoryShort()) {
         return task;
@@ -380,12 +392,11 @@ final class ReadScheduler {
     return null;
   }
 
-  /** Whether a statement may start another task, given the risk that it will have to restart. */
-  private boolean mayStartTask(Statement statement) {
-    Flow flow = statement.flow;
-    return statement.active == 0
-        ? wasteCreditNanos >= 0 || hasSparePermit(flow)
-        : flow.permits.size() < 2 * slots && hasSparePermit(flow);
+  /** Whether a query may start, given the risk that it will have to restart. */
+  private boolean mayStart(Task task) {
+    return task.statement().active == 0
+        ? wasteCreditNanos >= 0 || hasSparePermit(task)
+        : task.permits().holders.size() < 2 * slots && hasSparePermit(task);
   }
 
   private Task serve(Task task) {
@@ -462,7 +473,7 @@ final class ReadScheduler {
     charge(task, nanos);
     Statement statement = task.statement();
     if (!task.hasPermit) {
-      if (!hasSparePermit(statement.flow)) {
+      if (!hasSparePermit(task)) {
         return ++task.trialSlices < TRIAL_SLICES ? Verdict.CONTINUE : restart(task);
       }
       grantPermit(task);
@@ -472,7 +483,10 @@ final class ReadScheduler {
     releaseSlot(task);
     statement.waiting.addFirst(task);
     updateLane(statement);
-    if (task.quantumNanos < QUANTUM_NANOS) {
+    // The oldest tasks get about half of the time. With equal shares, a burst of long tasks would
+    // all reach their deadlines unfinished, and again when they are retried.
+    int quanta = task.senior ? Math.ceilDiv(task.permits().holders.size(), slots) : 1;
+    if (task.quantumNanos < quanta * QUANTUM_NANOS) {
       Objects.requireNonNull(statement.lane).statements.addFirst(statement);
     } else {
       Objects.requireNonNull(statement.lane).statements.addLast(statement);
@@ -494,7 +508,7 @@ final class ReadScheduler {
     statement.active--;
     statement.flow.tasks--;
     if (task.hasPermit) {
-      statement.flow.permits.remove(task);
+      task.permits().holders.remove(task);
       permits.remove(task);
       markSeniors();
       heldBytes -= task.heldBytes;
@@ -516,21 +530,21 @@ final class ReadScheduler {
     }
   }
 
-  private boolean mayGrantPermit(Flow flow) {
+  private boolean mayGrantPermit(Permits own) {
     int flowMax = 2 * slots + EXTRA_PERMITS;
-    return flow.permits.isEmpty()
-        || (flow.permits.size() < flowMax
+    return own.holders.isEmpty()
+        || (own.holders.size() < flowMax
             && permits.size() < FULL_FLOWS * flowMax
             && (permits.size() < slots || !isMemoryShort()));
   }
 
-  private boolean hasSparePermit(Flow flow) {
-    return flow.awaitingPermit.isEmpty() && mayGrantPermit(flow);
+  private boolean hasSparePermit(Task task) {
+    return task.permits().waiting.isEmpty() && mayGrantPermit(task.permits());
   }
 
   private void grantPermit(Task task) {
     task.hasPermit = true;
-    task.statement().flow.permits.add(task);
+    task.permits().holders.add(task);
     permits.add(task);
     markSeniors();
   }
@@ -538,8 +552,10 @@ final class ReadScheduler {
   private void markSeniors() {
     permits.stream().limit(slots).forEach(task -> task.senior = true);
     for (Flow flow : flows.values()) {
-      if (!flow.permits.isEmpty()) {
-        flow.permits.getFirst().senior = true;
+      for (Permits own : flow.permits) {
+        if (!own.holders.isEmpty()) {
+          own.holders.getFirst().senior = true;
+        }
       }
     }
   }
@@ -551,18 +567,20 @@ final class ReadScheduler {
   /** Gives free permits to restarted tasks, in the order of their arrival within each flow. */
   private void grantPermits() {
     while (awaitingPermit > 0) {
-      Flow best = null;
+      Permits best = null;
+      double bestTime = Double.POSITIVE_INFINITY;
       for (Flow flow : flows.values()) {
-        if (!flow.awaitingPermit.isEmpty()
-            && mayGrantPermit(flow)
-            && (best == null || flow.virtualTime < best.virtualTime)) {
-          best = flow;
+        for (Permits own : flow.permits) {
+          if (!own.waiting.isEmpty() && mayGrantPermit(own) && flow.virtualTime < bestTime) {
+            best = own;
+            bestTime = flow.virtualTime;
+          }
         }
       }
       if (best == null) {
         return;
       }
-      Task task = best.awaitingPermit.remove();
+      Task task = best.waiting.remove();
       awaitingPermit--;
       grantPermit(task);
       task.statement().waiting.addFirst(task);
@@ -587,9 +605,11 @@ final class ReadScheduler {
   private void expedite(Predicate<Task> filter) {
     Predicate<Task> move = task -> filter.test(task) && expedited.add(task);
     for (Flow flow : flows.values()) {
-      awaitingPermit -= flow.awaitingPermit.size();
-      flow.awaitingPermit.removeIf(move);
-      awaitingPermit += flow.awaitingPermit.size();
+      for (Permits own : flow.permits) {
+        awaitingPermit -= own.waiting.size();
+        own.waiting.removeIf(move);
+        awaitingPermit += own.waiting.size();
+      }
       for (Lane lane : flow.lanes) {
         for (Statement statement : List.copyOf(lane.statements)) {
           statement.waiting.removeIf(move);

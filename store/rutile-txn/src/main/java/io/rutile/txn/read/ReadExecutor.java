@@ -116,7 +116,8 @@ public final class ReadExecutor {
             priority.share(),
             kind,
             group.first().statement(),
-            () -> dispatcher.cancellation(request) != null);
+            () -> dispatcher.cancellation(request) != null,
+            false);
     admit(group, request, spec, group.isShort());
   }
 

@@ -92,7 +92,7 @@ class ReadSchedulerTest {
 
     Client start() {
       long id = kind == Kind.LOOKUP ? TaskSpec.NO_STATEMENT : ++statements;
-      TaskSpec spec = new TaskSpec(priority, share, kind, id, () -> cancelled);
+      TaskSpec spec = new TaskSpec(priority, share, kind, id, () -> cancelled, false);
       beganNanos = time.monotonicNanos();
       unsent = tasks;
       unfinished = tasks;
@@ -202,6 +202,34 @@ class ReadSchedulerTest {
     time.advanceNanos(10 * SECONDS);
     assertThat(client.completed).isGreaterThan(1000);
     assertThat(client.maxLatency).isLessThanOrEqualTo(2 * SLICE_NANOS + client.taskNanos);
+  }
+
+  /** The long queries take all permits, by their number or by their memory. */
+  @ParameterizedTest
+  @CsvSource({"100, 0", "8, 128"})
+  void aSlowLookupDoesNotWaitForLongQueriesToEnd(int sessions, long megabytes) {
+    for (int i = 0; i < sessions; i++) {
+      new Client(1, 20 * SECONDS).holding(megabytes << 20).start();
+    }
+    time.advanceNanos(10 * SECONDS);
+    List<Client> lookups =
+        IntStream.range(0, 3)
+            .mapToObj(_ -> new Client(1, 10 * MILLIS).lookups().pausing(50 * MILLIS).start())
+            .toList();
+    time.advanceNanos(5 * SECONDS);
+    assertThat(lookups).allMatch(client -> client.completed > 40);
+    assertThat(lookups).allMatch(client -> client.maxLatency < 60 * MILLIS);
+  }
+
+  /** With equal shares, all would reach their deadline unfinished, and again on every retry. */
+  @Test
+  void manyOfABurstOfLongQueriesMeetTheirDeadline() {
+    List<Client> burst =
+        IntStream.range(0, FLOW_PERMITS)
+            .mapToObj(_ -> new Client(1, 7 * SECONDS).pausing(100 * SECONDS).start())
+            .toList();
+    time.advanceNanos(60 * SECONDS);
+    assertThat(burst.stream().filter(client -> client.completed > 0)).hasSizeGreaterThan(15);
   }
 
   @Test

@@ -29,8 +29,7 @@ public abstract class RestartingPool implements TaskPool {
 
   private Runnable restartable(TaskSpec spec, Runnable task) {
     return () -> {
-      remaining =
-          spec.kind() == TaskSpec.Kind.RESTARTED ? Long.MAX_VALUE : ++reads % CHECKPOINTS_MAX;
+      remaining = spec.isRestart() ? Long.MAX_VALUE : ++reads % CHECKPOINTS_MAX;
       task.run();
     };
   }
