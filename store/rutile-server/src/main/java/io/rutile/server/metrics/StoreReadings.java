@@ -30,7 +30,8 @@ public final class StoreReadings {
     quota.labels("capacity").setSource(requests::limitBytes);
     metrics.registerReadings(new ProcessMetrics());
     metrics.registerReadings(new MemoryMetrics());
-    metrics.registerReadings(new ThreadMetrics());
+    metrics.registerReadings(
+        new ThreadMetrics(() -> live.current().storageSettings().reads().threads()));
     metrics.registerReadings(new ErrorCounts("tikv_critical_error_total"));
     metrics.registerReadings(new SettingMetrics(live::values));
     metrics.registerReadings(disk);

@@ -8,12 +8,18 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Per-thread CPU time, disk I/O and context switches from {@code /proc}, including RocksDB's and
  * the garbage collector's threads. Threads are named after their TiKV counterparts, since TiKV's
  * dashboards select by name. For a thread that has not used a whole tick, only the CPU time is
  * read, which saves most of the system calls.
+ *
+ * <p>The read pool has extra threads for its suspended reads. They are added to the series of its
+ * first threads, one per slot, because TiKV's alert takes the number of series for the capacity.
  */
 public final class ThreadMetrics implements Readings {
   /** The unit of CPU time in {@code /proc}, regardless of the kernel's tick rate. */
@@ -35,6 +41,7 @@ public final class ThreadMetrics implements Readings {
           Map.entry("log-writer", "store_writer_0"),
           Map.entry("scheduler-", "sched_worker_"),
           Map.entry("read-", "unified_read_po_"),
+          Map.entry("query-", "cop_normal_"),
           Map.entry("snap-install-", "region_worker_"),
           Map.entry("gc-task-", "gc_worker_task_"),
           Map.entry("backup-", "bkwkr_"));
@@ -47,14 +54,21 @@ public final class ThreadMetrics implements Readings {
   private static final Map<String, String> TRAFFIC =
       Map.of("read_bytes", "read", "write_bytes", "write");
 
-  private final Path tasks;
+  private static final Pattern READ_THREAD =
+      Pattern.compile("(unified_read_po_|cop_normal_)(\\d+)");
 
-  public ThreadMetrics() {
-    this(Path.of("/proc/self/task"));
+  private record Series(String metric, Map<String, String> labels) {}
+
+  private final Path tasks;
+  private final IntSupplier readSlots;
+
+  public ThreadMetrics(IntSupplier readSlots) {
+    this(Path.of("/proc/self/task"), readSlots);
   }
 
-  ThreadMetrics(Path tasks) {
+  ThreadMetrics(Path tasks, IntSupplier readSlots) {
     this.tasks = tasks;
+    this.readSlots = readSlots;
   }
 
   @Override
@@ -63,10 +77,17 @@ public final class ThreadMetrics implements Readings {
       return;
     }
     Map<String, Integer> states = new HashMap<>();
+    Map<Series, Double> values = new HashMap<>();
+    Map<String, String> tids = new HashMap<>();
+    Sink collector =
+        (metric, labels, value) -> {
+          values.put(new Series(metric, labels), value);
+          tids.put(labels.get(NAME), labels.get(TID));
+        };
     try (DirectoryStream<Path> threads = Files.newDirectoryStream(tasks)) {
       for (Path thread : threads) {
         try {
-          states.merge(readThread(thread, sink), 1, Integer::sum);
+          states.merge(readThread(thread, collector), 1, Integer::sum);
         } catch (IOException e) {
           // The thread has exited since it was listed.
         }
@@ -75,6 +96,24 @@ public final class ThreadMetrics implements Readings {
       return;
     }
     states.forEach((state, count) -> sink.put("tikv_threads_state", Map.of("state", state), count));
+    Map<Series, Double> sums = new HashMap<>();
+    values.forEach((series, value) -> sums.merge(bySlot(series, tids), value, Double::sum));
+    // A rounding error could make a sum fall, which Prometheus would take for a counter reset.
+    sums.replaceAll((_, sum) -> Math.rint(sum * TICKS_PER_SECOND) / TICKS_PER_SECOND);
+    sums.forEach((series, sum) -> sink.put(series.metric, series.labels, sum));
+  }
+
+  /** Maps a series of a read thread to that of its slot, and any other to itself. */
+  private Series bySlot(Series series, Map<String, String> tids) {
+    Matcher thread = READ_THREAD.matcher(series.labels.getOrDefault(NAME, ""));
+    if (!thread.matches()) {
+      return series;
+    }
+    String name = thread.group(1) + Integer.parseInt(thread.group(2)) % readSlots.getAsInt();
+    Map<String, String> labels = new HashMap<>(series.labels);
+    labels.put(NAME, name);
+    labels.put(TID, tids.getOrDefault(name, ""));
+    return new Series(series.metric, labels);
   }
 
   /** Reports a thread's metrics, and returns its state. */

@@ -19,7 +19,7 @@ class ThreadMetricsTest {
     thread(tasks, 7, "store-loop-1", 250, 50);
     thread(tasks, 8, "odd (name) #3", 0, 0);
     Files.createDirectory(tasks.resolve("9")); // A thread that has just exited.
-    new ThreadMetrics(tasks)
+    new ThreadMetrics(tasks, () -> 2)
         .read((name, labels, value) -> samples.add(name + new TreeMap<>(labels) + " " + value));
     assertThat(samples)
         .containsExactlyInAnyOrder(
@@ -30,6 +30,20 @@ class ThreadMetricsTest {
             "tikv_threads_io_bytes_total{io=write, name=raftstore_1, tid=7} 14.0",
             "tikv_thread_cpu_seconds_total{name=odd_name_3, tid=8} 0.0",
             "tikv_threads_state{state=S} 2.0");
+  }
+
+  @Test
+  void queryThreadsHaveOneSeriesPerSlot(@TempDir Path tasks) throws IOException {
+    for (int i = 0; i < 5; i++) {
+      thread(tasks, 10 + i, "query-" + i, 10, 0);
+    }
+    new ThreadMetrics(tasks, () -> 2)
+        .read((name, labels, value) -> samples.add(name + new TreeMap<>(labels) + " " + value));
+    assertThat(samples)
+        .filteredOn(line -> line.startsWith("tikv_thread_cpu"))
+        .containsExactlyInAnyOrder(
+            "tikv_thread_cpu_seconds_total{name=cop_normal_0, tid=10} 0.3",
+            "tikv_thread_cpu_seconds_total{name=cop_normal_1, tid=11} 0.2");
   }
 
   private static void thread(Path tasks, int id, String name, int user, int system)

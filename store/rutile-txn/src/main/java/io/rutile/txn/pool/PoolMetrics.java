@@ -1,6 +1,7 @@
 package io.rutile.txn.pool;
 
 import io.rutile.base.metric.Readings;
+import io.rutile.txn.pool.TaskSpec.Kind;
 import java.util.List;
 import java.util.Map;
 
@@ -18,14 +19,9 @@ public record PoolMetrics(TaskPool reads, TaskPool writes, List<TaskPool> garbag
         "tikv_unified_read_pool_running_tasks",
         Map.of(NAME, unified, PRIORITY, "unknown"),
         reads.queued());
-    Map.of(unified, reads, "sched-worker-pool", writes)
-        .forEach((name, pool) -> {
-          sink.put(
-              "tikv_futurepool_pending_task_total",
-              Map.of(NAME, name, PRIORITY, "unknown"),
-              pool.queued());
-          sink.put("tikv_futurepool_handled_task_total", Map.of(NAME, name), pool.handled());
-        });
+    putTasks(sink, unified, reads.queued(Kind.LOOKUP), reads.handled(Kind.LOOKUP));
+    putTasks(sink, "cop-normal", reads.queued(Kind.QUERY), reads.handled(Kind.QUERY));
+    putTasks(sink, "sched-worker-pool", writes.queued(), writes.handled());
     Map<String, String> collector = Map.of(NAME, "gc-worker");
     sink.put(
         "tikv_worker_pending_task_total",
@@ -35,5 +31,10 @@ public record PoolMetrics(TaskPool reads, TaskPool writes, List<TaskPool> garbag
         "tikv_worker_handled_task_total",
         collector,
         garbage.stream().mapToLong(TaskPool::handled).sum());
+  }
+
+  private static void putTasks(Sink sink, String pool, int queued, long handled) {
+    sink.put("tikv_futurepool_pending_task_total", Map.of(NAME, pool, PRIORITY, "unknown"), queued);
+    sink.put("tikv_futurepool_handled_task_total", Map.of(NAME, pool), handled);
   }
 }

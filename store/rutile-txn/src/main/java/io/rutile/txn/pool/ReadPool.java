@@ -2,7 +2,6 @@ package io.rutile.txn.pool;
 
 import static java.util.concurrent.TimeUnit.MICROSECONDS;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import static java.util.concurrent.TimeUnit.MINUTES;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.base.memory.MemoryQuota;
@@ -13,9 +12,7 @@ import io.rutile.txn.pool.TaskSpec.Kind;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -26,15 +23,15 @@ import org.slf4j.LoggerFactory;
  * Runs every read that leaves the event loops, as a {@link ReadScheduler} decides.
  *
  * <p>A task keeps its thread from start to end, and is preempted by parking that thread in {@link
- * #checkpoint}. So there are more threads than slots: they are started on demand, and the extra
- * ones exit when idle. A task is charged for the time that it holds a slot, disk waits included.
+ * #checkpoint}. So there can be more threads than slots; the extra ones are started on demand. A
+ * task is charged for the time that it holds a slot, disk waits included.
  *
  * <p>Thread-safe. One lock guards all state, and no task runs under it.
  */
+@SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
 final class ReadPool implements TaskPool {
   private static final Logger LOG = LoggerFactory.getLogger(ReadPool.class);
   private static final long SWEEP_NANOS = MILLISECONDS.toNanos(25);
-  private static final long IDLE_NANOS = MINUTES.toNanos(1);
 
   /**
    * How often a long task offers its core to other threads, such as the event loops, which need
@@ -67,35 +64,42 @@ final class ReadPool implements TaskPool {
       this.body = body;
       this.queuedNanos = queuedNanos;
     }
+  }
 
-    boolean isLookup() {
-      return spec.kind() == Kind.LOOKUP;
+  /** The threads and counters of one kind of task. Metrics report each kind as a pool. */
+  private static final class WorkerGroup {
+    final String name;
+    final TaskTimes times;
+    final List<Worker> workers = new ArrayList<>();
+
+    /** The most recently used comes first. */
+    final Deque<Worker> idle = new ArrayDeque<>();
+
+    /** Written under the lock, like the fields below. */
+    volatile int queued;
+
+    volatile int suspended;
+    volatile long handled;
+
+    WorkerGroup(String name, MetricRegistry metrics) {
+      this.name = name;
+      this.times = new TaskTimes(metrics, name);
     }
   }
 
   private final Clock clock;
-  private final TaskTimes times;
+  private final WorkerGroup lookups;
+  private final WorkerGroup queries;
   private final CompatCounter.Child preemptions;
   private final CompatCounter.Child restarts;
   private final ReentrantLock lock = new ReentrantLock();
   private final ReadScheduler scheduler;
-
-  /** By the number in their names. */
-  private final Map<Integer, Worker> workers = new HashMap<>();
-
-  /** The most recently used comes first. */
-  private final Deque<Worker> idle = new ArrayDeque<>();
-
   private long maxQueued;
   private long nextSweepNanos;
 
   /** Written under the lock, like the fields below. */
   private volatile int slots;
 
-  private volatile int queuedLookups;
-  private volatile int queuedQueries;
-  private volatile int suspended;
-  private volatile long handled;
   private volatile long averageSliceNanos;
   private volatile boolean closed;
 
@@ -106,7 +110,8 @@ final class ReadPool implements TaskPool {
   ReadPool(
       int slots, int maxTasksPerSlot, MemoryQuota memory, Clock clock, MetricRegistry metrics) {
     this.clock = clock;
-    this.times = new TaskTimes(metrics, "read");
+    this.lookups = new WorkerGroup("read", metrics);
+    this.queries = new WorkerGroup("query", metrics);
     this.scheduler = new ReadScheduler(slots, memory::limitBytes);
     this.nextSweepNanos = clock.monotonicNanos();
     CompatCounter preempted =
@@ -125,6 +130,11 @@ final class ReadPool implements TaskPool {
       slots = threads;
       maxQueued = (long) threads * maxTasksPerThread;
       scheduler.setSlots(threads);
+      for (WorkerGroup group : List.of(lookups, queries)) {
+        for (int i = group.workers.size(); i < threads && !closed; i++) {
+          startWorker(group);
+        }
+      }
     });
   }
 
@@ -168,11 +178,12 @@ final class ReadPool implements TaskPool {
   private boolean enqueue(Job job, boolean resumed) {
     lock.lock();
     try {
-      boolean full = (job.isLookup() ? queuedLookups : queuedQueries) >= maxQueued;
+      WorkerGroup group = groupOf(job.spec.kind());
+      boolean full = group.queued >= maxQueued;
       if (closed || (full && !resumed && job.spec.priority() != Priority.HIGH)) {
         return false;
       }
-      countQueued(job, 1);
+      group.queued++;
       scheduler.add(job, resumed);
       dispatch();
       return true;
@@ -181,13 +192,8 @@ final class ReadPool implements TaskPool {
     }
   }
 
-  @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
-  private void countQueued(Job job, int change) {
-    if (job.isLookup()) {
-      queuedLookups += change;
-    } else {
-      queuedQueries += change;
-    }
+  private WorkerGroup groupOf(Kind kind) {
+    return kind == Kind.LOOKUP ? lookups : queries;
   }
 
   /** Fills the free slots. */
@@ -198,34 +204,34 @@ final class ReadPool implements TaskPool {
         job.worker.wakeup.signal();
         continue;
       }
-      Worker worker = idle.isEmpty() ? startWorker() : idle.pop();
+      WorkerGroup group = groupOf(job.spec.kind());
+      if (group.idle.isEmpty()) {
+        startWorker(group);
+      }
+      Worker worker = group.idle.poll();
       if (worker == null) {
         scheduler.finish(job, 0);
         scheduler.add(new Job(job.spec, job.body, job.queuedNanos), true);
         return;
       }
-      countQueued(job, -1);
+      group.queued--;
       job.worker = worker;
       worker.job = job;
       worker.wakeup.signal();
     }
   }
 
-  /** Returns null if the system has no thread to spare. */
-  private @Nullable Worker startWorker() {
-    int index = 0;
-    while (workers.containsKey(index)) {
-      index++;
-    }
-    Worker worker = new Worker(index);
+  /** Adds an idle worker, unless the system has no thread to spare. */
+  private void startWorker(WorkerGroup group) {
+    Worker worker = new Worker(group);
     try {
       worker.start();
     } catch (OutOfMemoryError e) {
       LOG.warn("failed to start a read thread; reads wait for the existing ones", e);
-      return null;
+      return;
     }
-    workers.put(index, worker);
-    return worker;
+    group.workers.add(worker);
+    group.idle.addLast(worker);
   }
 
   private void sweepAndDispatch(long now) {
@@ -250,7 +256,6 @@ final class ReadPool implements TaskPool {
     return !job.mustRestart;
   }
 
-  @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
   private void endSlice(Worker worker, Job job, long now, long heldBytes) {
     lock.lock();
     try {
@@ -263,14 +268,14 @@ final class ReadPool implements TaskPool {
         restarts.increment();
       } else if (job.suspended) {
         preemptions.increment();
-        suspended++;
+        worker.group.suspended++;
         while (job.suspended) {
           // The running tasks may all be blocked, and then nothing else would sweep.
           if (!worker.await(2 * SWEEP_NANOS)) {
             sweepAndDispatch(clock.monotonicNanos());
           }
         }
-        suspended--;
+        worker.group.suspended--;
       }
     } finally {
       lock.unlock();
@@ -297,16 +302,16 @@ final class ReadPool implements TaskPool {
 
   private final class Worker extends Thread {
     final Condition wakeup = lock.newCondition();
-    private final int index;
+    final WorkerGroup group;
 
     /** Set by other threads only while this worker is idle. */
     @Nullable Job job;
 
     private int executed;
 
-    Worker(int index) {
-      super("read-" + index);
-      this.index = index;
+    Worker(WorkerGroup group) {
+      super(group.name + "-" + group.workers.size());
+      this.group = group;
       setDaemon(true);
     }
 
@@ -319,35 +324,27 @@ final class ReadPool implements TaskPool {
         WorkerPool.run(next.body);
         if (executed++ % TaskTimes.TIMED == 0) {
           long lastSlice = clock.monotonicNanos() - next.sliceStartNanos;
-          times.waited(next.spec.priority(), started - next.queuedNanos);
-          times.executed(next.spec.priority(), next.totalNanos + lastSlice);
-          times.ran(next.totalNanos + lastSlice, lastSlice);
+          group.times.waited(next.spec.priority(), started - next.queuedNanos);
+          group.times.executed(next.spec.priority(), next.totalNanos + lastSlice);
+          group.times.ran(next.totalNanos + lastSlice, lastSlice);
         }
       }
     }
 
-    /** Waits for the next job; null if this worker should exit. */
-    @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
+    /** Waits for the next job; null once the pool is closed. */
     private @Nullable Job finishAndTake(@Nullable Job finished) {
       long now = clock.monotonicNanos();
       lock.lock();
       try {
         if (finished != null) {
           job = null;
-          handled++;
-          idle.push(this);
+          group.handled++;
+          group.idle.push(this);
           scheduler.finish(finished, recordSlice(finished, now));
           sweepAndDispatch(now);
         }
-        while (job == null) {
-          if (closed
-              || (!await(IDLE_NANOS)
-                  && job == null
-                  && workers.size() > slots + scheduler.reserveSlots())) {
-            idle.remove(this);
-            workers.remove(index);
-            break;
-          }
+        while (job == null && !closed) {
+          wakeup.awaitUninterruptibly();
         }
         return job;
       } finally {
@@ -378,12 +375,22 @@ final class ReadPool implements TaskPool {
 
   @Override
   public long handled() {
-    return handled;
+    return lookups.handled + queries.handled;
+  }
+
+  @Override
+  public long handled(Kind kind) {
+    return groupOf(kind).handled;
   }
 
   @Override
   public int queued() {
-    return queuedLookups + queuedQueries + suspended;
+    return queued(Kind.LOOKUP) + queued(Kind.QUERY);
+  }
+
+  @Override
+  public int queued(Kind kind) {
+    return groupOf(kind).queued + groupOf(kind).suspended;
   }
 
   @Override
@@ -395,7 +402,7 @@ final class ReadPool implements TaskPool {
   @Override
   public void close() {
     List<Job> unstarted = new ArrayList<>();
-    List<Worker> stopping;
+    List<Worker> stopping = new ArrayList<>();
     lock.lock();
     try {
       closed = true;
@@ -403,11 +410,12 @@ final class ReadPool implements TaskPool {
         Job job = (Job) task;
         job.suspended = false;
         if (job.worker == null) {
-          countQueued(job, -1);
+          groupOf(job.spec.kind()).queued--;
           unstarted.add(job);
         }
       }
-      stopping = List.copyOf(workers.values());
+      stopping.addAll(lookups.workers);
+      stopping.addAll(queries.workers);
       stopping.forEach(worker -> worker.wakeup.signal());
     } finally {
       lock.unlock();

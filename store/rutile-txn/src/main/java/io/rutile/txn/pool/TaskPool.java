@@ -63,6 +63,16 @@ public interface TaskPool extends AutoCloseable {
   /** The number of tasks that are waiting to run. */
   int queued();
 
+  /** The part of {@link #queued()} that is of one kind, if the pool tells them apart. */
+  default int queued(TaskSpec.Kind kind) {
+    return queued();
+  }
+
+  /** The part of {@link #handled()} that is of one kind, if the pool tells them apart. */
+  default long handled(TaskSpec.Kind kind) {
+    return handled();
+  }
+
   /** Whether the pool is closed or closing, in which case long tasks should stop. */
   default boolean closed() {
     return false;

@@ -14,7 +14,7 @@ final class TaskTimes {
 
   private static final double[] SECONDS = Histogram.exponentialBuckets(0.00001, 2.0, 20);
   private static final Map<String, String> NAMES =
-      Map.of("read", "unified-read-pool", "scheduler", "sched-worker-pool");
+      Map.of("read", "unified-read-pool", "query", "cop-normal", "scheduler", "sched-worker-pool");
 
   private final Histogram waits;
   private final Histogram executions;

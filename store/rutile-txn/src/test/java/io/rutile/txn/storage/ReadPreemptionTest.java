@@ -21,6 +21,8 @@ import io.rutile.txn.command.ReadCommand;
 import io.rutile.txn.command.ReadEnv;
 import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.error.TxnException;
+import io.rutile.txn.pool.PoolMetrics;
+import io.rutile.txn.pool.TaskPool;
 import io.rutile.txn.request.RequestScope;
 import io.rutile.txn.testing.TestStorage;
 import java.time.Duration;
@@ -213,6 +215,21 @@ class ReadPreemptionTest {
     scans(256).forEach(scan -> await(scan));
     disk.complete(null);
     queries.forEach(query -> assertThat(await(query).hasRegionError()).isFalse());
+  }
+
+  @Test
+  void queriesAreReportedAsTheCoprocessorPool() {
+    await(query(DAY, _ -> assertThat(Thread.currentThread().getName()).startsWith("query-")));
+    TaskPool pool = store.storage().readPool();
+    Awaitility.await().until(() -> pool.handled() == 1);
+    List<String> lines = new ArrayList<>();
+    new PoolMetrics(pool, pool, List.of())
+        .read((name, labels, value) -> lines.add(name + " " + labels.get("name") + " " + value));
+    assertThat(lines)
+        .contains(
+            "tikv_futurepool_pending_task_total cop-normal 0.0",
+            "tikv_futurepool_handled_task_total cop-normal 1.0",
+            "tikv_futurepool_handled_task_total unified-read-pool 0.0");
   }
 
   @Test

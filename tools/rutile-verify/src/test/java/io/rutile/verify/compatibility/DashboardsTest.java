@@ -51,7 +51,6 @@ class DashboardsTest {
           "TiDB_tikvclient_gc_action_fail", "TiDB has this metric",
           "TiKV_thread_apply_worker_cpu_seconds",
               "uses a pattern as a literal name, and fails on TiKV too",
-          "TiKV_coprocessor_cpu_util", "needs a separate query pool, as on TiKV",
           "TiKV_server_report_failure_msg_total", "appears with the first message that is lost",
           "PD_tidb_handle_requests_duration", "TiDB has this metric",
           "PD_etcd_network_peer_latency", "needs several PD members, as in EtcdClientTest");
