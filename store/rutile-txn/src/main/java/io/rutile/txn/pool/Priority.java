@@ -2,7 +2,7 @@ package io.rutile.txn.pool;
 
 import io.rutile.proto.kvrpcpb.CommandPri;
 
-/** Which of a pool's queues a task waits in. */
+/** A task's priority, which selects the queue that it waits in. */
 public enum Priority {
   HIGH,
   NORMAL,

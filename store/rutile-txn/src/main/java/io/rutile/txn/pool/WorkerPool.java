@@ -22,11 +22,11 @@ import org.slf4j.LoggerFactory;
  * A thread pool with three priority queues, served in order: high, normal, low. One poll in {@link
  * #FAIRNESS_INTERVAL} checks the low queue first, so that it cannot starve.
  *
- * <p>Admission is bounded by the number of queued tasks; admitted work may resume without limit.
- * The semaphore counts queued tasks, and a worker acquires one permit per task.
+ * <p>New tasks are rejected when the queues are full, but continuations of accepted work are always
+ * queued. The semaphore counts queued tasks, and a worker acquires one permit per task.
  *
- * <p>Thread-safe. {@link #close} waits up to {@link #CLOSE_NANOS_MAX} in all for the workers to
- * finish, and then runs any tasks left in the queues.
+ * <p>Thread-safe. {@link #close} waits a total of at most {@link #CLOSE_NANOS_MAX} for the workers
+ * to finish, and then runs any tasks left in the queues.
  */
 public final class WorkerPool implements TaskPool {
   private static final Logger LOG = LoggerFactory.getLogger(WorkerPool.class);
@@ -55,7 +55,7 @@ public final class WorkerPool implements TaskPool {
   private final long closeNanosMax;
   private final TaskTimes times;
 
-  /** Selects the tasks to time. Lost updates are harmless. */
+  /** Counts submitted tasks, to select the ones that are timed. Lost updates are harmless. */
   private int offered;
 
   private volatile int threads;
@@ -99,7 +99,10 @@ public final class WorkerPool implements TaskPool {
     resize(threads, maxTasksPerWorker);
   }
 
-  /** Shrinks by releasing permits without tasks: for each, one worker finds no task and exits. */
+  /**
+   * Changes the number of workers. To shrink the pool, it releases permits without tasks: for each
+   * such permit, one worker finds no task and exits.
+   */
   @Override
   public void resize(int wanted, int maxTasksPerThread) {
     synchronized (workers) {
@@ -216,9 +219,9 @@ public final class WorkerPool implements TaskPool {
   }
 
   /**
-   * The task for an acquired permit, or null if the worker should exit. The queues are polled one
-   * by one, so a pass can miss if another worker takes a later task while a new one enters an
-   * earlier queue. It then retries.
+   * Returns the task for an acquired permit, or null if the worker should exit. The queues are
+   * polled one by one, so a pass can find nothing if another worker takes a task from a later queue
+   * while a new task enters an earlier queue. The pass is then retried.
    */
   private @Nullable Runnable next(boolean lowFirst) {
     Runnable task = take(lowFirst);
@@ -277,7 +280,7 @@ public final class WorkerPool implements TaskPool {
     drain();
   }
 
-  /** Waits for threads to exit, for at most {@code timeoutNanos} in all. */
+  /** Waits for threads to exit, for a total of at most {@code timeoutNanos}. */
   static void join(List<? extends Thread> threads, Clock clock, long timeoutNanos) {
     boolean interrupted = false;
     long deadline = clock.monotonicNanos() + timeoutNanos;

@@ -1,7 +1,7 @@
 /**
- * Pools of platform threads, which run reads and commands because RocksDB calls would pin virtual
- * threads. The read pool preempts its tasks; the others run each task to its end. Invariant: queues
- * are bounded, and an accepted task runs exactly once.
+ * Pools of platform threads that run reads and commands. Virtual threads are unsuitable, because
+ * RocksDB calls would pin them. The read pool preempts its tasks; the other pools run each task to
+ * completion. Invariant: queues are bounded, and an accepted task runs exactly once.
  */
 @NullMarked
 package io.rutile.txn.pool;

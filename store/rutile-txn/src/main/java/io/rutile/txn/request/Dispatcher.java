@@ -19,22 +19,23 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides where the requests of one pool run:
+ * Decides whether a request runs on the calling event loop or on a thread pool. Each dispatcher
+ * serves one pool.
  *
  * <ul>
- *   <li><b>Inline</b>, on the event loop that decoded it, if a request is short and neither
- *       low-priority nor background work. That saves a thread handoff or two. It may read
- *       {@linkplain CacheOnlyReads only caches}. It is abandoned, and restarts on the pool, when it
- *       needs a file, scans a few thousand entries, or outgrows the free part of its {@link
- *       RequestMemory}.
- *   <li><b>On the pool</b> otherwise. Background work first waits for the background quota, and is
- *       charged to it.
+ *   <li><b>Inline</b>, on the event loop that decoded the request, if it is short and is neither
+ *       low-priority nor background work. That saves one or two thread handoffs. An inline attempt
+ *       may read {@linkplain CacheOnlyReads only from caches}. The attempt is abandoned, and the
+ *       request restarts on the pool, if it needs to read a file, scans a few thousand entries, or
+ *       needs more memory than {@link RequestMemory} allows without charging the quota.
+ *   <li><b>On the pool</b> otherwise. Background work first waits for the background CPU quota, and
+ *       is charged to it.
  * </ul>
  *
- * <p>Thread-safe; nothing blocks.
+ * <p>Thread-safe and non-blocking.
  */
 public final class Dispatcher {
-  /** The most keys, rows or ranges that a short request asks for. */
+  /** The maximum number of keys, rows or ranges in a request that counts as short. */
   public static final int SHORT_KEYS_MAX = Threshold.of(128);
 
   /** A step of a request; {@code inline} says whether it runs on an event loop. */
@@ -69,8 +70,8 @@ public final class Dispatcher {
   }
 
   /**
-   * Whether a KV scan with this unsigned limit is short. A longer one gains more from the block
-   * reader, which only the pool may use.
+   * Whether a KV scan with this unsigned limit counts as short. A longer scan gains more from
+   * reading SST blocks in place, which only the pool may do, than from running inline.
    */
   public static boolean isShortScan(int limit) {
     return Integer.compareUnsigned(limit, SHORT_KEYS_MAX) <= 0;
@@ -80,7 +81,10 @@ public final class Dispatcher {
     return groups.priorityOf(proto);
   }
 
-  /** Starts a request's deadline. Call on the thread that submits it. */
+  /**
+   * Creates a request's context, and starts its deadline. Must be called on the thread that submits
+   * the request.
+   */
   public RequestContext accept(Context proto, TaskPriority priority) {
     return new RequestContext(
         RegionContext.withDeadline(proto, clock), priority, RequestScope.current());
@@ -108,8 +112,9 @@ public final class Dispatcher {
   }
 
   /**
-   * Runs a step of an admitted request inline, or queues it. Only the thread that submitted the
-   * request may pass {@code isShort}, unless it is background work.
+   * Runs a step of an admitted request inline, or queues it on the pool. {@code isShort} may be
+   * true only on the thread that submitted the request, or for background work, which never runs
+   * inline.
    *
    * @return false if the pool is full; the step will not run
    */
@@ -124,7 +129,10 @@ public final class Dispatcher {
         || pool.offer(spec, charged(request, () -> step.run(false)));
   }
 
-  /** Continues a request after a wait: on its client's event loop if it is short. Never refused. */
+  /**
+   * Resumes a request after a wait: on its client's event loop if it is short, and otherwise on the
+   * pool. Never rejects it.
+   */
   public void resume(RequestContext request, boolean isShort, Step step) {
     Runnable onEventLoop =
         () -> {
@@ -137,22 +145,22 @@ public final class Dispatcher {
     }
   }
 
-  /** Continues a request on the pool. Never refused. */
+  /** Resumes a request on the pool. Never rejects it. */
   public void resume(RequestContext request, Runnable step) {
     pool.resume(request.priority().queue(), charged(request, step));
   }
 
-  /** Continues a read on the pool. Never refused. */
+  /** Resumes a read on the pool. Never rejects it. */
   public void resume(RequestContext request, TaskSpec spec, Runnable step) {
     pool.resume(spec, charged(request, step));
   }
 
   /**
-   * A point at which a running read may be suspended, restarted or stopped.
+   * A yield point, at which a running read may be suspended, restarted or cancelled.
    *
    * @return the monotonic time on entry
    * @throws IncompleteReadException if the read must restart
-   * @throws RegionErrorException if it is {@linkplain #cancellation cancelled}
+   * @throws RegionErrorException if the read is {@linkplain #cancellation cancelled}
    */
   public long checkpoint(RequestContext request, boolean inline, RequestMemory memory) {
     long now = clock.monotonicNanos();
@@ -188,8 +196,8 @@ public final class Dispatcher {
   }
 
   /**
-   * The error for a read that should stop because of its deadline, its client or a shutdown;
-   * otherwise null.
+   * Returns the error for a read that should stop because its deadline has passed, its client has
+   * cancelled it, or the store is shutting down. Otherwise returns null.
    */
   public @Nullable RegionErrorException cancellation(RequestContext request) {
     if (pool.closed()) {

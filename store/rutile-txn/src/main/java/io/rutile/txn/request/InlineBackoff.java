@@ -3,14 +3,15 @@ package io.rutile.txn.request;
 import io.rutile.base.threshold.Threshold;
 
 /**
- * Keeps requests off the event loops while too many of them miss the cache there. An abandoned
- * attempt costs more than a completed one saves, so once more than a fifth of the attempts are
- * abandoned, each further abandoned attempt sends the next few requests straight to the pool.
+ * Stops running requests inline, on the event loops, while too many of those attempts miss the
+ * cache and have to be abandoned. An abandoned attempt costs more than a completed attempt saves.
+ * So once more than a fifth of the attempts are abandoned, each further abandoned attempt sends the
+ * next few requests straight to the pool.
  *
  * <p>Thread-safe. Lost updates only change the length of a backoff.
  */
 final class InlineBackoff {
-  /** An abandoned attempt adds this to the debt, and a completed one takes one off. */
+  /** An abandoned attempt adds this to the penalty, and a completed attempt subtracts one. */
   private static final int ABANDON_COST = Threshold.of(4);
 
   private static final int DEBT_MAX = Threshold.of(128);
@@ -18,7 +19,7 @@ final class InlineBackoff {
   private volatile int debt;
   private volatile int toSkip;
 
-  /** Whether the next request falls into a backoff. */
+  /** Whether the next request should skip its inline attempt. Each true result uses up one skip. */
   boolean skips() {
     int left = toSkip;
     if (left > 0) {

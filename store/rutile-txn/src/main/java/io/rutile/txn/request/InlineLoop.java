@@ -5,22 +5,25 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * An event loop that runs short requests itself, within a budget for each pass over its sockets.
- * One read from a busy connection brings hundreds of requests. The budget bounds how long they
- * delay the loop's other connections, such as those for Raft and liveness, and sends the rest to
- * the pools.
+ * An event loop that runs short requests inline, within a time budget for each loop iteration. One
+ * socket read from a busy connection can bring hundreds of requests. The budget bounds how long
+ * they delay the loop's other connections, such as those for Raft messages and liveness heartbeats.
+ * Requests beyond the budget go to the pools.
  *
  * <p>Owned by: the event loop, except for {@link #tryExecute}.
  */
 public final class InlineLoop {
   private static final long BUDGET_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-  /** Renewing the budget costs a task, so it is skipped until this much has been spent. */
+  /**
+   * Resetting the budget takes an event loop task, so it is scheduled only once this much has been
+   * spent.
+   */
   private static final long RENEWAL_NANOS = BUDGET_NANOS / 8;
 
   /**
-   * The most that one request is charged. A short request that took longer was probably preempted,
-   * and the pools would not have had CPU either.
+   * The maximum charge for one request. If a short request took longer, its thread was probably
+   * preempted, and the pools would not have had CPU time either.
    */
   private static final long CHARGE_MAX_NANOS = BUDGET_NANOS / 4;
 
@@ -29,6 +32,9 @@ public final class InlineLoop {
   private long spentNanos;
 
   /**
+   * Wraps an event loop.
+   *
+   * @param tasks runs a task on the loop
    * @param afterPass runs a task on the loop just before it polls its sockets again
    */
   public InlineLoop(Executor tasks, Executor afterPass) {
@@ -48,7 +54,7 @@ public final class InlineLoop {
     }
   }
 
-  /** False if the loop has shut down. */
+  /** Runs a task on the loop. Returns false if the loop has shut down. */
   boolean tryExecute(Runnable task) {
     return offer(tasks, task);
   }

@@ -6,11 +6,11 @@ import io.rutile.region.RegionErrors;
 import io.rutile.txn.groups.TaskPriority;
 
 /**
- * A request as the store schedules it. Created by a {@link Dispatcher}, and kept until the
- * response.
+ * The scheduling state of a request. Created by a {@link Dispatcher}, and kept until the response
+ * is sent.
  *
  * @param region the request's region and deadline
- * @param scope the client's call and the inline budget
+ * @param scope the state of the client's call, and the event loop that may run the request
  */
 public record RequestContext(RegionContext region, TaskPriority priority, RequestScope scope) {
   public static RegionErrorException backloggedError() {
@@ -26,7 +26,7 @@ public record RequestContext(RegionContext region, TaskPriority priority, Reques
     return new RequestContext(region.withDeadlineNanos(deadline), priority, scope);
   }
 
-  /** Whether its client has so many unread responses that it should be refused. */
+  /** Whether the client has so many unread responses that the request should be rejected. */
   public boolean isBacklogged() {
     return scope.isBacklogged();
   }

@@ -12,20 +12,22 @@ import io.rutile.txn.error.TxnError;
  *
  * <p>A reservation fails in one of two ways. If other requests hold the memory, the error is
  * ServerIsBusy and the client retries. If the request alone needs more than the quota, no retry can
- * succeed, and the error is {@link TxnError.RequestTooLarge}. A KV response is never shortened
- * instead: clients take a short scan for the end of the region.
+ * succeed, and the error is {@link TxnError.RequestTooLarge}. A KV response is never truncated
+ * instead, because clients would interpret a short scan result as the end of the region.
  *
- * <p>It is closed when the response is handed to the transport, which accounts for it from then on.
- * Owned by one thread at a time.
+ * <p>This account is closed when the response is handed to the transport, which accounts for the
+ * response from then on. Owned by one thread at a time.
  */
 public final class RequestMemory implements MemoryAccount, AutoCloseable {
   /**
-   * The read pool limits the number of started reads, so each may hold this much without a charge.
+   * The increment for reads. The read pool limits the number of started reads, so each may hold
+   * this much without charging the quota.
    */
   private static final long READ_STEP_BYTES = 256 << 10;
 
   /**
-   * Much smaller for commands, since tens of thousands of them may be waiting for their proposals.
+   * The increment for write commands. It is much smaller, since tens of thousands of commands may
+   * be waiting for their proposals.
    */
   private static final long COMMAND_STEP_BYTES = 1 << 10;
 
@@ -34,7 +36,10 @@ public final class RequestMemory implements MemoryAccount, AutoCloseable {
 
   private final MemoryQuota quota;
 
-  /** Taken from the quota at once, so that rows seldom touch it; the first step is free. */
+  /**
+   * The increment in which memory is acquired, so that most rows need not touch the shared quota.
+   * The first increment is not charged.
+   */
   private final long stepBytes;
 
   private long reserved;
@@ -57,7 +62,7 @@ public final class RequestMemory implements MemoryAccount, AutoCloseable {
     return new RequestMemory(MemoryQuota.unlimited());
   }
 
-  /** The most that a request can ever reserve. */
+  /** The maximum that a request can ever reserve. */
   public long limitBytes() {
     return quota.limitBytes();
   }
@@ -66,7 +71,7 @@ public final class RequestMemory implements MemoryAccount, AutoCloseable {
     return reserved;
   }
 
-  /** Whether it has reserved enough to count against the quota. */
+  /** Whether the request has reserved enough memory to count against the quota. */
   public boolean isLarge() {
     return acquired > 0;
   }
@@ -108,7 +113,7 @@ public final class RequestMemory implements MemoryAccount, AutoCloseable {
     }
   }
 
-  /** Releases everything; the next request may then use it. */
+  /** Releases all memory. The account can then be reused for the next request. */
   @Override
   public void close() {
     if (acquired > 0) {

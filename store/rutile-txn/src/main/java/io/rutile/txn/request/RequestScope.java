@@ -5,11 +5,11 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the requests of one client message share: the state of the client's call, and the event loop
- * that may run them. A request that is submitted outside a scope runs on a pool, and is never
- * cancelled.
+ * The state shared by the requests of one client message: whether the client's call is cancelled or
+ * backlogged, and the event loop that may run the requests inline. A request that is submitted
+ * outside a scope runs on a pool, and is never cancelled.
  *
- * <p>Only the event loop may use its budget.
+ * <p>Only the event loop's thread may use the time budget for inline execution.
  */
 public final class RequestScope {
 
@@ -28,13 +28,13 @@ public final class RequestScope {
   }
 
   /**
-   * Submits requests for one client.
+   * Runs {@code requests}, which submits one client's requests, in a new scope.
    *
    * @param cancelled whether the client has stopped waiting; called often, by any thread
-   * @param backlogged whether it has so many unread responses that its requests are refused;
-   *     likewise
-   * @param eventLoop the calling thread, on which short requests may run, and resume after a wait;
-   *     null if all must run on the pools
+   * @param backlogged whether the client has so many unread responses that its requests are
+   *     rejected; called often, by any thread
+   * @param eventLoop the calling event loop, on which short requests may run, and resume after a
+   *     wait; null if all requests must run on the pools
    */
   public static void run(
       BooleanSupplier cancelled,
@@ -48,7 +48,10 @@ public final class RequestScope {
     return CURRENT.orElse(NONE);
   }
 
-  /** Runs a task in this scope on the client's event loop; false if there is none. */
+  /**
+   * Runs a task in this scope on the client's event loop. Returns false if there is no such loop,
+   * or it has shut down.
+   */
   boolean resumeOnEventLoop(Runnable task) {
     return eventLoop != null
         && eventLoop.tryExecute(() -> ScopedValue.where(CURRENT, this).run(task));

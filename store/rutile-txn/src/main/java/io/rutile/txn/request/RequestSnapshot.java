@@ -24,19 +24,22 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A region snapshot as one request reads it. Every few hundred entries, or more often if they are
- * slow to read, it passes a {@link #checkpoint}, where the request may be suspended or ended. Read
- * loops therefore need no checks of their own.
+ * Wraps a region snapshot for one request, and meters the request's reads. Every few hundred
+ * entries, or more often if they are slow to read, it calls {@link #checkpoint}, where the request
+ * may be suspended or aborted. Read loops therefore need no checks of their own.
  *
- * <p>Owned by the thread that runs the request. Closing it leaves the region's snapshot open.
+ * <p>Owned by the thread that runs the request. Closing it leaves the underlying snapshot open.
  */
 public final class RequestSnapshot extends ForwardingReader implements RegionSnapshot {
-  /** The most lookups and cursor moves between two checkpoints. */
+  /** The maximum number of steps (lookups and cursor moves) between two checkpoints. */
   private static final int STEPS_PER_CHECK = Threshold.of(256);
 
   private static final int FIRST_STEPS = Threshold.of(16);
 
-  /** Checkpoints that are further apart than this, as on a cold disk, become more frequent. */
+  /**
+   * If two checkpoints are further apart than this, as when reading from disk, checkpoints become
+   * more frequent.
+   */
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private static final int BUDGET_STEPS = Threshold.of(4096);
@@ -44,7 +47,7 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
   /** The cost of opening a cursor over a range, in steps. */
   private static final int OPEN_STEPS = 8;
 
-  /** What only a write command needs. */
+  /** The state that only a write command needs. */
   private record ForCommand(MemoryAccount memory, NeighborLookup locks) {}
 
   private record Prefetched(Cf cf, byte[] key, byte @Nullable [] value) {}
@@ -75,8 +78,10 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
   }
 
   /**
-   * @param budgeted whether a long read ends with {@link IncompleteReadException}, so that it can
-   *     restart on the pool
+   * Wraps a snapshot for a read.
+   *
+   * @param budgeted whether a read that takes too many steps is aborted with {@link
+   *     IncompleteReadException}, so that it can restart on the pool
    * @param checkpoint see {@link Dispatcher#checkpoint}
    */
   public static RequestSnapshot forRead(
@@ -85,8 +90,9 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
   }
 
   /**
-   * A command reads its locks in one forward pass. It may keep what it looks up, such as the values
-   * that a pessimistic lock returns, so each record is charged to {@code memory}.
+   * Wraps a snapshot for a write command, which reads its locks in one forward pass. The command
+   * may keep what it looks up, such as the values that a pessimistic lock request returns, so each
+   * record is charged to {@code memory}.
    */
   public static RequestSnapshot forCommand(
       RegionSnapshot snapshot, boolean budgeted, MemoryAccount memory) {
@@ -94,25 +100,28 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
         snapshot, budgeted, null, new ForCommand(memory, new NeighborLookup(snapshot, Cf.LOCK)));
   }
 
-  /** Adds the pessimistic locks that the leader keeps in memory. */
+  /** Makes the leader's in-memory pessimistic locks visible through this snapshot. */
   public void showLocks(SortedTree<byte[]> locks) {
     unreplicatedLocks = locks;
   }
 
-  /** Answers gets of this key with a value that was looked up in the same snapshot. */
+  /** Serves gets of this key with a value that was already looked up in the same snapshot. */
   public void setPrefetched(Cf cf, byte[] key, byte @Nullable [] value) {
     prefetched = new Prefetched(cf, key, value);
   }
 
   /**
-   * Whether the request has exceeded its work budget or was told to restart. If so, its outcome is
-   * void, even if it caught the exception.
+   * Whether the request has exceeded its step budget, or the pool has decided to restart it. If so,
+   * its result must be discarded, even if it caught the exception.
    */
   public boolean isAbandoned() {
     return abandoned;
   }
 
-  /** Lets the request be suspended, or ends it by throwing. For work that reads no entries. */
+  /**
+   * A yield point, at which the request may be suspended, or aborted with an exception. Work that
+   * reads no entries must call it explicitly.
+   */
   public void checkpoint() {
     try {
       if (checkpoint != null) {
@@ -124,7 +133,10 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
     }
   }
 
-  /** Wraps the snapshot of another region, so that reading it passes this request's checkpoints. */
+  /**
+   * Wraps the snapshot of another region, so that reading it also calls this request's {@link
+   * #checkpoint}.
+   */
   public RequestSnapshot forOtherRegion(RegionSnapshot other) {
     return forRead(
         other,
@@ -184,7 +196,10 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
     return new Cursor(snapshot.iterator(cf, lower, upper, options));
   }
 
-  /** The scan must {@linkplain InPlaceCursor#charge charge} the entries that it passes. */
+  /**
+   * Opens an in-place cursor. The caller must report the entries that it reads to {@link
+   * InPlaceCursor#charge}.
+   */
   @Override
   public InPlaceCursor inPlaceCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
     step(OPEN_STEPS);
