@@ -22,7 +22,6 @@ public final class DashboardFiles {
   /** The path prefix of the dashboard and its JSON API. */
   public static final String ROOT = "/dashboard";
 
-  /** The content security policy. */
   private static final String CONTENT_SECURITY_POLICY =
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
           + "connect-src 'self'; frame-src 'self'; base-uri 'none'; form-action 'none'; "

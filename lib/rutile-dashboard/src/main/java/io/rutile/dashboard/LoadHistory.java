@@ -41,10 +41,9 @@ public final class LoadHistory {
   }
 
   /**
-   * Records a sample.
+   * Records a sample, and returns the per-minute point that it completes, if any.
    *
-   * @param totals the totals by store ID; a store that did not answer is left out
-   * @return the point of the minute that this sample completes, if any
+   * @param totals the totals by store ID; a store that did not respond is left out
    */
   public synchronized Optional<LoadPoint> record(
       long nowMillis, Map<Long, LoadTotals> totals, Map<String, Long> gauges) {

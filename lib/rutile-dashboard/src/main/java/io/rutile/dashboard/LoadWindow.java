@@ -10,11 +10,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Aggregates rounds of samples from all stores into one {@link LoadPoint}. Owned by a {@link
- * LoadHistory}.
+ * Aggregates one or more sampling rounds, each of which covers all stores, into one {@link
+ * LoadPoint}. Owned by a {@link LoadHistory}.
  */
 final class LoadWindow {
-  /** Rarer request types are summed as {@code other}, which bounds the size of a point. */
+  /** Bounds the size of a point. Less frequent request types are summed as {@code other}. */
   private static final int MAX_REQUEST_TYPES = 8;
 
   private static final MathContext PRECISION = new MathContext(4);

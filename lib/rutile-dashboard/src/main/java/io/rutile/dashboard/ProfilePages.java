@@ -38,7 +38,7 @@ public final class ProfilePages implements AutoCloseable {
   private final Supplier<String> serverName;
 
   /**
-   * @param serverName the process's name in titles
+   * @param serverName supplies the name of this process for the titles of profiles
    */
   public ProfilePages(Supplier<String> serverName) {
     this.serverName = serverName;

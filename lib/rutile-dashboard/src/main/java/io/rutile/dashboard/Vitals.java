@@ -52,7 +52,7 @@ public record Vitals(
 
   public Vitals {
     leaderlessRegions = List.copyOf(leaderlessRegions);
-    // Earlier releases do not send it.
+    // Earlier releases do not send this field.
     corruption = List.copyOf(Objects.requireNonNullElse(corruption, List.of()));
   }
 }

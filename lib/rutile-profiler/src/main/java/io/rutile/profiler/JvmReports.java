@@ -29,7 +29,7 @@ public final class JvmReports {
         // The JVM splits unquoted arguments at spaces.
         command("threadDumpToFile", '"' + file.toAbsolutePath().toString() + '"');
         return Files.readString(file);
-      } catch (JMException e) { // before Java 21
+      } catch (JMException e) { // Before Java 21, only threadPrint exists.
         return command("threadPrint");
       } finally {
         Files.deleteIfExists(file);

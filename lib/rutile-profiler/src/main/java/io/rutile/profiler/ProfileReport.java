@@ -51,9 +51,9 @@ public final class ProfileReport {
   }
 
   /**
-   * Fixes two flaws in the converter's page. On a phone, the title overlaps the buttons. And a
-   * frame name that does not fit is truncated to its package, which most frames share, instead of
-   * to its method.
+   * Fixes two flaws in the converter's page: the title overlaps the buttons on a phone, and a frame
+   * name that does not fit is truncated to its package, which most frames share, instead of to its
+   * method.
    */
   private static String patchPage(String page) {
     return page.replaceFirst(

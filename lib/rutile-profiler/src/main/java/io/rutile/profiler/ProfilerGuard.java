@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * Methods may be called by any thread, by one thread at a time.
  */
 public final class ProfilerGuard implements AutoCloseable {
-  /** TiKV's default: not a divisor of any usual timer, so periodic work is not over-represented. */
+  /** TiKV's default. It does not align with common timers, so periodic work is not oversampled. */
   public static final int DEFAULT_FREQUENCY = 99;
 
   /** Above this, the profiler's own overhead would dominate the profile. */
@@ -45,7 +45,7 @@ public final class ProfilerGuard implements AutoCloseable {
 
   private static final AtomicBoolean RUNNING = new AtomicBoolean();
 
-  /** In order of preference; the first that the system permits is used. */
+  /** The CPU sampling events in order of preference. The first that the system permits is used. */
   private static final List<String> EVENTS = List.of("cpu", "ctimer", "itimer");
 
   private final AsyncProfiler profiler;

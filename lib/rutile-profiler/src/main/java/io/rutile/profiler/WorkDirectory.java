@@ -16,7 +16,7 @@ final class WorkDirectory {
     return Path.of(System.getProperty(PROPERTY, System.getProperty("java.io.tmpdir")));
   }
 
-  /** The hint for a failure that the directory may have caused. */
+  /** Returns a hint for the message of a failure that this directory may have caused. */
   static String hint() {
     return path()
         + " must be writable and not mounted noexec; -D"

@@ -4,7 +4,7 @@ import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.vector.Column;
 
 /**
- * The per-group state of an aggregate function. Groups are numbered from 0 and opened in that
+ * The per-group state of an aggregate function. Groups are numbered from 0 and initialized in that
  * order.
  *
  * <p>Owned by: the thread that runs the request.

@@ -9,7 +9,7 @@ import java.util.Arrays;
 
 /** {@link Variance} of decimals. */
 final class DecimalVariance implements Aggregate {
-  /** Digits that a division adds to the fraction. */
+  /** The number of fractional digits that a division adds. */
   private static final int DIV_PRECISION_INCREMENT = 4;
 
   private final boolean sample;

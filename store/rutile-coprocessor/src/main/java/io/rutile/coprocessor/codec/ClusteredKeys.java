@@ -8,9 +8,9 @@ import io.rutile.coprocessor.eval.FieldType;
 import io.rutile.coprocessor.vector.Column;
 
 /**
- * Reads one column of a clustered primary key from encoded row keys outside the heap. An integer
- * that follows only integers is at a fixed offset and is read in place; for anything else the key
- * is decoded. Immutable.
+ * Reads one column of a clustered primary key from off-heap encoded row keys. An integer column
+ * that is preceded only by integers has a fixed offset and is read in place. For any other column,
+ * the key is decoded first. Immutable.
  */
 public final class ClusteredKeys {
   private static final int INTEGER_DATUM_BYTES = 1 + Long.BYTES;

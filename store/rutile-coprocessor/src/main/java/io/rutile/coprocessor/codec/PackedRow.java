@@ -51,7 +51,7 @@ public final class PackedRow {
     private final int count;
     private final int[] valueIndexes;
 
-    /** The header as 8-byte words. The last overlaps the one before. */
+    /** The header as 8-byte words. The last word overlaps the previous word. */
     private final long[] words;
 
     /** The significant bits of the last word, for a header shorter than 8 bytes. */
@@ -131,7 +131,7 @@ public final class PackedRow {
   }
 
   /**
-   * @param ids the IDs of the columns to locate. Other methods take an index into this array
+   * @param ids the IDs of the columns to locate; other methods take an index into this array
    */
   public PackedRow(long[] ids) {
     this.ids = ids.clone();

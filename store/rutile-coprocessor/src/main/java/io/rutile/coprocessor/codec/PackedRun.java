@@ -27,12 +27,7 @@ public final class PackedRun {
   private long[] starts = {};
   private int[] lengths = {};
 
-  /**
-   * Opens the rows [first, end).
-   *
-   * @param rowLayout the layout that the rows share
-   * @param addresses the addresses of the rows
-   */
+  /** Opens the rows at {@code addresses[first, end)}, which all have the given layout. */
   public void open(PackedRow.Layout rowLayout, long[] addresses, int[] sizes, int first, int end) {
     layout = rowLayout;
     rows = addresses;

@@ -35,7 +35,7 @@ public final class PackedValues {
     return (int) INT.get(bytes, pos);
   }
 
-  /** A signed number of 1, 2, 4 or 8 bytes. */
+  /** Reads a signed integer of 1, 2, 4 or 8 bytes. */
   public static long readSigned(byte[] bytes, int from, int to) {
     return switch (to - from) {
       case 1 -> bytes[from];
@@ -46,7 +46,7 @@ public final class PackedValues {
     };
   }
 
-  /** An unsigned number of 1, 2, 4 or 8 bytes. */
+  /** Reads an unsigned integer of 1, 2, 4 or 8 bytes. */
   public static long readUnsigned(byte[] bytes, int from, int to) {
     return switch (to - from) {
       case 1 -> bytes[from] & 0xff;

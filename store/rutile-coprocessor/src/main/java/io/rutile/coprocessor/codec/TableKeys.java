@@ -13,7 +13,7 @@ import java.util.HexFormat;
  * </pre>
  */
 public final class TableKeys {
-  /** The offset of a row's handle or an index ID. */
+  /** The offset of the handle in a row key, and of the index ID in an index key. */
   public static final int PREFIX_BYTES = 1 + Long.BYTES + 2;
 
   public static final int INDEX_PREFIX_BYTES = PREFIX_BYTES + Long.BYTES;
@@ -64,7 +64,6 @@ public final class TableKeys {
     return readComparableLong(keys, from + PREFIX_BYTES);
   }
 
-  /** The key of a row. */
   public static byte[] recordKey(long tableId, long handle) {
     byte[] key = Arrays.copyOf(recordPrefix(tableId), PREFIX_BYTES + Long.BYTES);
     Numbers.putLong(key, PREFIX_BYTES, handle ^ Long.MIN_VALUE);

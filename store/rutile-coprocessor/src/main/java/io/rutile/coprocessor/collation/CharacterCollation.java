@@ -10,7 +10,7 @@ import java.util.Arrays;
 final class CharacterCollation extends Collation {
   private static final int ASCII = 128;
 
-  /** The weight of a character, in unsigned order. */
+  /** Maps a character to its weight. Weights are compared as unsigned integers. */
   @FunctionalInterface
   interface Weights {
     int of(int character);

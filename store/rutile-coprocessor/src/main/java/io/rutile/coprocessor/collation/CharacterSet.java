@@ -122,10 +122,7 @@ public enum CharacterSet {
     return text.toString().getBytes(UTF_8);
   }
 
-  /**
-   * Decodes {@code bytes[from, to)}. On failure, the error quotes {@code input[inputFrom,
-   * inputTo)}.
-   */
+  /** Decodes {@code bytes[from, to)}. An error quotes {@code input[inputFrom, inputTo)}. */
   private CharBuffer decodeGb18030(
       byte[] bytes, int from, int to, byte[] input, int inputFrom, int inputTo) {
     try {

@@ -100,7 +100,7 @@ public enum LetterCase {
     return index >= 0 || (-index - 1) % 2 == 1;
   }
 
-  /** Letters whose case mappings were added in Unicode 16, which TiDB does not support yet. */
+  /** Whether the letter got its case mapping in Unicode 16, which TiDB does not support yet. */
   private static boolean isAddedInUnicode16(int character) {
     return character == 0x19B
         || character == 0x264

@@ -17,7 +17,7 @@ final class UnicodeCollation extends Collation {
   /** The weight of every supplementary character in {@code utf8mb4_unicode_ci}. */
   private static final int SUPPLEMENTARY_WEIGHT = 0xFFFD;
 
-  /** In LIKE, a character with more extra weights than this matches only itself. */
+  /** In LIKE, a character with more weights than this after its first matches only itself. */
   private static final int MAX_EXTRA_WEIGHTS_IN_LIKE = 3;
 
   private final UnicodeWeights weights;
@@ -114,7 +114,8 @@ final class UnicodeCollation extends Collation {
     Cursor cursor = new Cursor(text, from, end(text, from, to));
     for (int weight = cursor.next(); weight >= 0; weight = cursor.next()) {
       if (length == key.length) {
-        QueryMemory.reserveScratch(4L * length); // Covers the larger array and its final copy.
+        QueryMemory.reserveScratch(
+            4L * length); // The reservation covers the larger array and its final copy.
         key = Arrays.copyOf(key, Math.addExact(length * 2, 16));
       }
       key[length++] = (byte) (weight >> 8);

@@ -8,10 +8,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The primary weights of the Unicode Collation Algorithm. A character has zero or more.
+ * The primary weights of the Unicode Collation Algorithm. A character has zero or more weights;
+ * those after the first are its tail.
  *
- * <p>A paged table holds one int per listed character: its first weight in the low half, and in the
- * high half the offset of its other weights in {@link #tails}, or 0 if there are none. An unlisted
+ * <p>A paged table holds one int per listed character: the first weight in the low half, and in the
+ * high half the offset of the tail in {@link #tails}, or 0 if there is no tail. An unlisted
  * character has two implicit weights, which are computed. Immutable.
  */
 final class UnicodeWeights {
@@ -116,7 +117,7 @@ final class UnicodeWeights {
       return implicitWeights(character);
     }
     int tail = entry >>> 16;
-    // Some characters are listed with the implicit weights of an unlisted one.
+    // Some listed characters have the same weights as an unlisted character's implicit weights.
     return tail != NO_OFFSET && (entry & 0xFFFF) >= MIN_BASE && tails[tail] == 1
         ? entry << 16 | tails[tail + 1]
         : entry;
@@ -131,7 +132,7 @@ final class UnicodeWeights {
     return weights >>> 16 != NO_OFFSET;
   }
 
-  /** How many weights follow the first. */
+  /** The number of weights that follow the first. */
   int extra(int weights) {
     return isImplicit(weights) ? 1 : tails[weights >>> 16];
   }

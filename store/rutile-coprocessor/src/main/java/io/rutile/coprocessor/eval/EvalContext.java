@@ -86,9 +86,7 @@ public final class EvalContext {
     return clock.instant();
   }
 
-  /**
-   * Records that a value depends on the clock or on randomness, so the result must not be cached.
-   */
+  /** Records that the result depends on the clock or on randomness, and must not be cached. */
   public void markNondeterministic() {
     nondeterministic = true;
   }
@@ -97,7 +95,6 @@ public final class EvalContext {
     return nondeterministic;
   }
 
-  /** Replaces the clock. */
   public EvalContext withClock(InstantSource newClock) {
     clock = newClock;
     return this;
@@ -107,7 +104,10 @@ public final class EvalContext {
     this.checkpoint = checkpoint;
   }
 
-  /** Lets the request be suspended, or ends it by throwing. A batch can take long to evaluate. */
+  /**
+   * Gives the scheduler a chance to suspend the request, or to abort it by throwing. Needed because
+   * a batch can take long to evaluate.
+   */
   public void checkpoint() {
     checkpoint.run();
   }

@@ -28,7 +28,7 @@ public final class EvalException extends RutileException {
     return new EvalException(DATA_TRUNCATED, "Data Truncated");
   }
 
-  /** A string that is not entirely a valid value of the type. */
+  /** The error for a string that is not entirely a valid value of the type. */
   public static EvalException truncated(String type, Object value) {
     return new EvalException(
         TRUNCATED_WRONG_VALUE, "Truncated incorrect " + type + " value: '" + value + "'");
@@ -47,7 +47,7 @@ public final class EvalException extends RutileException {
     return new EvalException(DATETIME_FUNCTION_OVERFLOW, "Datetime function field overflow");
   }
 
-  /** An invalid fractional seconds precision. */
+  /** The error for an invalid fractional seconds precision. */
   public static EvalException invalidFsp(int fsp) {
     return new EvalException(UNKNOWN, "Invalid fsp " + fsp);
   }

@@ -1,6 +1,6 @@
 package io.rutile.coprocessor.eval;
 
-/** The in-memory representation of a value during evaluation. Several MySQL types share each. */
+/** The in-memory representation of a value during evaluation. Several MySQL types can share one. */
 public enum EvalType {
   /** A 64-bit integer, signed or unsigned according to the field type. */
   INT,

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A batch of rows passed between executors. Scanned columns are decoded lazily, and only for the
- * remaining rows, so a filter saves decoding the columns that it does not use.
+ * rows still in the batch, so other columns are never decoded for the rows that a filter drops.
  *
  * <p>Valid until the next call to the executor that produced it.
  *
@@ -25,7 +25,7 @@ public final class Batch {
     MORE,
     /** The source is exhausted. */
     LAST,
-    /** The page is complete, but the source has more rows. */
+    /** The page of a paged request is complete, but the source has more rows. */
     PAGE
   }
 
@@ -164,10 +164,7 @@ public final class Batch {
     return values;
   }
 
-  /**
-   * Decodes the required columns, and returns the array of all columns. The other elements may be
-   * null.
-   */
+  /** Decodes the required columns and returns all columns, of which the others may be null. */
   Column[] columns(EvalContext context, int[] required) {
     for (int column : required) {
       column(context, column);
@@ -185,11 +182,7 @@ public final class Batch {
     }
   }
 
-  /**
-   * Filters the batch.
-   *
-   * @param rows the ascending indexes of the rows to keep; only the first {@code count} are used
-   */
+  /** Keeps only the rows whose indexes are in {@code rows[0, count)}, which must be ascending. */
   void retainRows(int[] rows, int count) {
     if (count == size) {
       return;
@@ -218,7 +211,6 @@ public final class Batch {
     return false;
   }
 
-  /** Keeps only the first rows. */
   void truncate(int rows) {
     size = Math.min(size, rows);
   }

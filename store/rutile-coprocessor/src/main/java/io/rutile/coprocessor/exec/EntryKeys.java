@@ -68,7 +68,9 @@ final class EntryKeys {
     return plan.getIndexHandleOffsets(0);
   }
 
-  /** Returns the keys of the rows that can be read locally. The other entries stay in the batch. */
+  /**
+   * Removes the entries whose rows can be read locally from the batch, and returns their row keys.
+   */
   List<RowsByKey.Group> extractLocalKeys(Batch entries) {
     List<Entry> sorted = sortByRowKey(entries);
     List<RowsByKey.Group> groups = new ArrayList<>();

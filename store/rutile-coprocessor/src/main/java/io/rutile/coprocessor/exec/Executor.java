@@ -55,12 +55,11 @@ public abstract class Executor {
     return elapsedNanos;
   }
 
-  /** Rows produced so far. */
   public final long producedRows() {
     return producedRows;
   }
 
-  /** Batches produced so far. */
+  /** The number of batches produced so far. */
   public final long iterations() {
     return iterations;
   }

@@ -3,8 +3,8 @@ package io.rutile.coprocessor.exec;
 import io.rutile.coprocessor.eval.EvalContext;
 
 /**
- * Counts an executor's warnings as TiKV does: those of earlier batches are counted again with every
- * later batch, but not listed again.
+ * Counts an executor's warnings as TiKV does: the warnings of earlier batches are counted again
+ * with every later batch, but not listed again.
  */
 final class ExecutorWarnings {
   private long previousWarnings;

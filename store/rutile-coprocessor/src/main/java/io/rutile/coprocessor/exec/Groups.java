@@ -28,7 +28,7 @@ final class Groups {
   private int[] rowHashes = {};
   private int count;
 
-  /** Replaces hashes and slots in the common case of a single integer key. */
+  /** Used instead of {@link #hashes} and {@link #slots} in the common case of one integer key. */
   private final @Nullable IntGroupTable intTable;
 
   Groups(List<FieldType> types) {
@@ -54,11 +54,7 @@ final class Groups {
     return keys;
   }
 
-  /**
-   * Finds or creates the group of each row.
-   *
-   * @param groups receives the group numbers
-   */
+  /** Finds or creates the group of each row, and stores its number in {@code groups}. */
   void find(Column[] values, int rows, int[] groups) {
     if (intTable != null) {
       findByIntKey(intTable, values[0], rows, groups);

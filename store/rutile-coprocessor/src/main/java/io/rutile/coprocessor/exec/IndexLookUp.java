@@ -39,9 +39,7 @@ final class IndexLookUp extends Executor {
     return source;
   }
 
-  /**
-   * Sets the consumer of the entries that are not looked up. A batch is valid only during the call.
-   */
+  /** Sets the consumer of entries that are not looked up. A batch is valid only during the call. */
   void setUnresolvedConsumer(Consumer<Batch> consumer) {
     if (unresolvedConsumer != null) {
       throw new PlanException(

@@ -37,11 +37,7 @@ final class IntGroupTable {
     }
   }
 
-  /**
-   * Returns the key's group.
-   *
-   * @param newGroup the group to assign to a new key
-   */
+  /** Returns the key's group, assigning {@code newGroup} if the key is new. */
   int find(long key, int newGroup) {
     long[] table = slots;
     int mask = table.length - 1;

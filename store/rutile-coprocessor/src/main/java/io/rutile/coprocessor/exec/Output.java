@@ -13,9 +13,7 @@ import io.rutile.proto.tipb.Chunk;
 import io.rutile.proto.tipb.EncodeType;
 import java.util.List;
 
-/**
- * Encodes the output columns of a response, either row by row as datums or in the chunk encoding.
- */
+/** Encodes a response's output columns, either row by row as datums or in the chunk encoding. */
 final class Output {
   /**
    * The size from which a chunk wraps the buffer instead of copying it. A full buffer is also

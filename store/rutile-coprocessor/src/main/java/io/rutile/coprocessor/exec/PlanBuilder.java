@@ -51,8 +51,9 @@ final class PlanBuilder {
   }
 
   /**
-   * Builds all executors, starting with the scan. An executor's parent is the next one, unless it
-   * names another; the executors in between are further children of that parent.
+   * Builds all executors, starting with the scan. An executor's parent is the next executor in the
+   * plan, unless it has an explicit parent index. In that case, the executors in between are
+   * further children of that parent.
    */
   void build(List<io.rutile.proto.tipb.Executor> plan) {
     if (plan.isEmpty()) {
@@ -88,7 +89,7 @@ final class PlanBuilder {
     return parent;
   }
 
-  /** The executors by plan index; null for those that another executor has absorbed. */
+  /** The executors by plan index; null for an entry that was not built as its own executor. */
   List<@Nullable Executor> executors() {
     return executors;
   }

@@ -15,9 +15,7 @@ final class Projection extends Executor {
 
   private final ExecutorWarnings warnings = new ExecutorWarnings();
 
-  /**
-   * The source's column offsets if the expressions are all distinct column references; else empty.
-   */
+  /** The source column offsets if all expressions are distinct column references; else empty. */
   private final int[] columns;
 
   private Projection(Execution execution, Executor source, Term[] terms, List<FieldType> schema) {

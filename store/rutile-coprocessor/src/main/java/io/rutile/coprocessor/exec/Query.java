@@ -35,7 +35,8 @@ public final class Query {
   private static final int DIV_PRECISION_INCREMENT = 4;
 
   /**
-   * The limits at which a response ends early, for another request to continue. 0 means no limit.
+   * The limits at which a response ends early, leaving the rest to another request. 0 means no
+   * limit.
    *
    * @param rows the limit on rows returned
    * @param bytes the limit on bytes scanned
@@ -131,7 +132,8 @@ public final class Query {
 
   /**
    * Whether another request can resume after any scanned row, as the byte limit requires. Executors
-   * that buffer rows would lose some. They handle the other limits themselves.
+   * that buffer rows would lose the buffered rows. Such executors enforce the row and key limits
+   * themselves.
    */
   private static boolean isResumable(DAGRequest request) {
     for (int i = 1; i < request.getExecutorsCount(); i++) {
@@ -174,7 +176,8 @@ public final class Query {
   }
 
   /**
-   * Runs the query to its end or to the end of the page. Evaluation errors go into the response.
+   * Runs the query to completion or to the end of the page. Evaluation errors are reported in the
+   * response.
    */
   public Result run(Checkpoint checkpoint) {
     context.setCheckpoint(checkpoint::check);

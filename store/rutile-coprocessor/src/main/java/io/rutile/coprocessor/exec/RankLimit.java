@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A LIMIT that also returns the rows that tie with the last one. The input is sorted by the keys.
+ * A LIMIT that also returns the rows that tie with its last row. The input is sorted by the keys.
  */
 final class RankLimit extends Executor {
   private final Executor source;

@@ -65,9 +65,7 @@ final class RetainedRows {
     return size++;
   }
 
-  /**
-   * Initializes the columns from the first batch, which determines the columns that stay undecoded.
-   */
+  /** Initializes the columns from the first batch, which determines which ones stay undecoded. */
   private void initColumns(Batch batch) {
     columns = new Column[schema.size()];
     outputColumns = new Column[schema.size()];

@@ -29,7 +29,6 @@ final class RowsByKey extends Executor {
     this.output = new Batch(reader.schema());
   }
 
-  /** Queues these rows for reading. */
   void enqueue(List<Group> groups) {
     for (Group group : groups) {
       scans.add(

@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The leaf executor, which scans the rows or index entries in the request's ranges.
  *
- * <p>It also ends a page that holds too much memory or reaches the key limit. Every executor above
- * then emits its buffered rows, so the client can continue after the last key that was read.
+ * <p>It also ends the current page of a response when the page holds too much memory or reaches the
+ * key limit. Every executor above then emits its buffered rows, so the client can continue after
+ * the last key that was read.
  */
 public final class Scan extends Executor {
   private final RangeScan source;
@@ -28,8 +29,8 @@ public final class Scan extends Executor {
   }
 
   /**
-   * @param direct decodes the same columns instead of {@code reader}; null if it cannot, or if the
-   *     rows are needed undecoded
+   * @param direct decodes columns during the scan, in place of {@code reader}; null if the columns
+   *     do not support that, or if the rows are needed undecoded
    */
   Scan(Execution execution, RangeScan source, RowReader reader, @Nullable DirectColumns direct) {
     super(execution, reader.schema());
@@ -73,7 +74,7 @@ public final class Scan extends Executor {
     return output;
   }
 
-  /** Returns the error that stopped the scan, if any. */
+  /** Fills the sink, and returns the error that stopped the scan, if any. */
   private @Nullable RuntimeException fill(RowSink rows, int maxRows) {
     end = Batch.End.MORE;
     try {

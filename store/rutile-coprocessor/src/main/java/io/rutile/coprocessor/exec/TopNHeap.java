@@ -10,8 +10,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A max-heap that keeps the first N of the rows offered to it. Evicted rows stay in memory until
- * they match the live rows in number or size.
+ * A max-heap that keeps the first N, in sort order, of the rows offered to it. {@link #finish}
+ * sorts the heap's rows for output, after which they are called finished. Evicted rows stay in
+ * memory until they match the live rows in number or size.
  *
  * <p>Owned by: the thread that runs the request.
  */
@@ -28,10 +29,7 @@ final class TopNHeap {
   private final Column[] batchKeys;
   private final Column[] sortKeys;
 
-  /**
-   * Indexes of the kept rows. The first {@code finishedCount} are finished and no longer in the
-   * heap.
-   */
+  /** Indexes of the kept rows: first the {@code finishedCount} finished rows, then the heap. */
   private int[] rowIndexes = new int[32];
 
   private int finishedCount;
@@ -57,7 +55,6 @@ final class TopNHeap {
             .toArray(Column[]::new);
   }
 
-  /** Evaluates the sort keys of the batch. */
   void evaluateKeys(EvalContext context, Batch batch) {
     for (int i = 0; i < terms.length; i++) {
       batchKeys[i] = terms[i].evaluate(context, batch);
@@ -114,7 +111,6 @@ final class TopNHeap {
     return rows.valueBytes() + RetainedRows.valueBytes(sortKeys);
   }
 
-  /** How many rows are finished. */
   int finishedCount() {
     return finishedCount;
   }

@@ -67,8 +67,8 @@ final class Truth {
   }
 
   /**
-   * Casts each string to its numeric prefix. An empty string becomes NULL, which is false, without
-   * a warning.
+   * Casts each string to its numeric prefix. An empty string becomes NULL, which counts as false
+   * and raises no warning.
    */
   private static Column castToReal(EvalContext context, FieldType type, Column text, int rows) {
     Expression cast =

@@ -29,7 +29,7 @@ final class CastChoice {
     return CASTS.getOrDefault("Cast" + from + "As" + to, signature);
   }
 
-  /** The type's name in cast signatures. Empty for ENUM and SET, which the stated cast handles. */
+  /** The type's name in cast signatures. Empty for ENUM and SET, which use the requested cast. */
   private static String typeName(EvalType type) {
     return switch (type) {
       case INT -> "Int";

@@ -14,7 +14,7 @@ import io.rutile.coprocessor.type.Times;
 import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.Expr;
 
-/** Decodes the constants of a request: {@code Expr.val}. */
+/** Decodes the constants in a request's expressions, which are encoded in {@code Expr.val}. */
 final class Constants {
   private Constants() {}
 

@@ -32,7 +32,7 @@ public abstract sealed class Expression {
    */
   public abstract Column evaluate(EvalContext context, Column[] input, int rows);
 
-  /** Adds the offsets of the columns that it reads. */
+  /** Adds the offsets of the columns that this expression reads. */
   public abstract void collectReferences(BitSet columns);
 
   /** A constant. */

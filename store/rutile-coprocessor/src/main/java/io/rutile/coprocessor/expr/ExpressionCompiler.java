@@ -16,10 +16,7 @@ import org.jspecify.annotations.Nullable;
  * constants. Throws {@link PlanException} for an invalid expression.
  */
 public final class ExpressionCompiler {
-  /**
-   * The approximate memory of one expression node, including the initial arrays of its result
-   * column.
-   */
+  /** The approximate memory of an expression node, including its result column's initial arrays. */
   private static final int NODE_BYTES = 384;
 
   private final FunctionTable functions;

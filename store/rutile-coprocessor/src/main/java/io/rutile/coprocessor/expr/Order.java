@@ -22,7 +22,7 @@ public interface Order {
     return 0;
   }
 
-  /** A signed integer on the left, an unsigned one on the right. */
+  /** Compares a signed integer on the left with an unsigned integer on the right. */
   Order SIGNED_AND_UNSIGNED =
       (left, leftRow, right, rightRow) ->
           left.longAt(leftRow) < 0

@@ -18,7 +18,7 @@ import java.util.List;
  */
 public record Signature(
     EvalType result, List<EvalType> arguments, int repeated, int minimum, Factory factory) {
-  /** The argument bytes that a row function processes between checkpoints, on average. */
+  /** The average number of argument bytes that a row function processes between checkpoints. */
   private static final long CHECKPOINT_BYTES = 32 << 10;
 
   /** Prepares a call. Throws {@link PlanException} if it is invalid. */
@@ -49,7 +49,7 @@ public record Signature(
     return new Signature(result, List.of(), -1, minimum, factory);
   }
 
-  /** A function that returns NULL if any argument is NULL. {@code row} evaluates the other rows. */
+  /** A function that returns NULL if any argument is NULL, and otherwise calls {@code row}. */
   public static Signature strict(EvalType result, List<EvalType> arguments, RowFunction row) {
     return of(result, arguments, site -> strict(row));
   }

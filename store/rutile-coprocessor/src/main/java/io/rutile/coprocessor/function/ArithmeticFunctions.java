@@ -154,7 +154,7 @@ public final class ArithmeticFunctions {
             operation.apply(arguments[0].longAt(row), arguments[1].longAt(row), result));
   }
 
-  /** A division by zero gives NULL, without a warning for integers. */
+  /** A division by zero yields NULL. For integers, it raises no warning. */
   private static Signature.Factory division(java.util.function.LongBinaryOperator operation) {
     return perRow((a, b, result) -> {
       if (b == 0) {
@@ -261,7 +261,7 @@ public final class ArithmeticFunctions {
     }
   }
 
-  /** An operation on two decimals. Returns null for NULL. */
+  /** An operation on two decimals. Returns null if the result is SQL NULL. */
   @FunctionalInterface
   private interface DecimalOperation {
     @Nullable Decimal apply(EvalContext context, Decimal left, Decimal right);
@@ -305,7 +305,7 @@ public final class ArithmeticFunctions {
     };
   }
 
-  /** DIV. The result is unsigned if either argument is. */
+  /** DIV. The result is unsigned if either argument is unsigned. */
   private static Function intDivideDecimal(CallSite site) {
     boolean unsigned = site.arguments().get(0).isUnsigned() || site.arguments().get(1).isUnsigned();
     return Signature.strict((context, arguments, row, result) -> {

@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The hottest arithmetic operations, as loops over the columns' arrays with no call or branch per
- * row. Each computes all results, even for NULL rows, and only records whether any overflowed. If
- * so, a second pass finds the row, and ignores the overflow if the row is NULL.
+ * row. Each loop computes all results, even for NULL rows, and only records whether any result
+ * overflowed. In that case, a second pass finds the row, and ignores the overflow if the row is
+ * NULL.
  */
 final class ArithmeticLoops {
   private ArithmeticLoops() {}
@@ -211,7 +212,7 @@ final class ArithmeticLoops {
     }
   }
 
-  /** Expands constant arguments, sizes the result, and sets it to NULL where either argument is. */
+  /** Expands constant arguments, sizes the result, and marks rows with a NULL argument as NULL. */
   static void prepareResult(Column[] arguments, int rows, Column result) {
     arguments[0].broadcast(rows);
     arguments[1].broadcast(rows);

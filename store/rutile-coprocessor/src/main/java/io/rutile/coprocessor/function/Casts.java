@@ -48,7 +48,7 @@ final class Casts {
             || type.collate() == ASCII_BINARY_COLLATION);
   }
 
-  /** An unsigned integer as a double. */
+  /** Converts an unsigned long to a double. */
   static double toDouble(long unsigned) {
     if (unsigned >= 0) {
       return unsigned;

@@ -115,7 +115,7 @@ public final class CompareFunctions {
     }
   }
 
-  /** {@code <=>}: never NULL. */
+  /** The null-safe equality operator {@code <=>}, whose result is never NULL. */
   private static Function equalOrBothNull(Order order) {
     return (EvalContext context, Column[] arguments, int rows, Column result) -> {
       for (int row = 0; row < rows; row++) {

@@ -119,7 +119,7 @@ public final class DateConstructorFunctions {
     return toFourDigitYear(sum / 12) * 100 + sum % 12 + 1;
   }
 
-  /** Months since year 0. */
+  /** Converts a period to months since year 0. */
   private static long toMonths(long period) {
     if (period == 0) {
       return 0;

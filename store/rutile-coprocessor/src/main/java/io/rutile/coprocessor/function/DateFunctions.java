@@ -133,7 +133,7 @@ public final class DateFunctions {
     table.define(name, Signature.strict(INT, List.of(DATETIME), dateFunction(function)));
   }
 
-  /** Returns NULL with a warning if the month or day is 0. */
+  /** Wraps a function of a date to return NULL, with a warning, if the month or day is 0. */
   private static Signature.RowFunction dateFunction(LongUnaryOperator function) {
     return (context, arguments, row, result) -> {
       long time = arguments[0].longAt(row);
@@ -162,7 +162,7 @@ public final class DateFunctions {
             })));
   }
 
-  /** Reports an invalid time and returns true if the month or day is 0. */
+  /** If the month or day is 0, reports an invalid time and returns true. */
   static boolean reportIfZeroInDate(EvalContext context, long time) {
     boolean zeroInDate = Times.hasZeroInDate(time);
     if (zeroInDate) {

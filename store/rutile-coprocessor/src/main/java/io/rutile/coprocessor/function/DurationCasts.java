@@ -58,7 +58,7 @@ public final class DurationCasts {
     define(table, ScalarFuncSig.CastJsonAsDuration, JSON, DurationCasts::ofJson);
   }
 
-  /** Returns INVALID if the result is NULL, after reporting the reason to the context. */
+  /** Returns {@link Durations#INVALID} for a NULL result, after reporting why to the context. */
   private interface Cast {
     long apply(EvalContext context, Column values, int row, int fsp);
   }

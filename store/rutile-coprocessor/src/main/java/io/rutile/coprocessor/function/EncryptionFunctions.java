@@ -183,8 +183,8 @@ public final class EncryptionFunctions {
   }
 
   /**
-   * Inflates the data, keeping at most {@code max} bytes. Returns its length, or 0 if it is
-   * corrupt.
+   * Inflates the data, keeping at most {@code max} bytes. Returns the full inflated length, or 0 if
+   * the data is corrupt.
    */
   private static long inflate(byte[] text, int from, int to, long max, ByteWriter out) {
     try (Inflater inflater = new Inflater()) {

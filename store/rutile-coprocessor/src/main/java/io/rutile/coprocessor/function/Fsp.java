@@ -16,7 +16,7 @@ final class Fsp {
     return Math.max(type.decimal(), 0);
   }
 
-  /** Returns 6 if unspecified or larger. */
+  /** Returns the maximum, 6, if the fsp is unspecified or exceeds it. */
   static int ofOrMax(FieldType type) {
     boolean valid = type.decimal() >= 0 && type.decimal() <= Times.MAX_FSP;
     return valid ? type.decimal() : Times.MAX_FSP;

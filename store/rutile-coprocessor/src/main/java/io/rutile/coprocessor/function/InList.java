@@ -10,11 +10,12 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * IN: returns 1 if the first argument equals another, else NULL if any is NULL, else 0.
+ * The IN operator. Returns 1 if the first argument equals another argument, else NULL if any
+ * argument is NULL, else 0.
  *
- * <p>Constants of any type go into a hash table once. Integers with equal bits are equal if they
- * are below 2^63, or else if both are signed or both unsigned. If two constants have equal bits,
- * the first one's signedness applies.
+ * <p>Constants of any type are put into a hash table once. Integers with equal bits are equal if
+ * they are below 2^63, or else if both are signed or both unsigned. If two constants have equal
+ * bits, the signedness of the first applies.
  */
 final class InList implements Function {
   private static final int EMPTY = -1;
@@ -30,13 +31,12 @@ final class InList implements Function {
 
   private final int[] argumentIndexes;
 
-  /** Open addressing: indexes into {@link #constants}. */
+  /** An open-addressing hash table of indexes into {@link #constants}. */
   private final int[] table;
 
   /** Each slot's key, for types stored as longs; otherwise empty. */
   private final long[] keys;
 
-  /** The indexes of the non-constant arguments. */
   private final int[] nonConstantIndexes;
 
   private final boolean hasNull;

@@ -32,7 +32,7 @@ public final class IntCasts {
 
   private IntCasts() {}
 
-  /** Converts a row's value to an integer, unsigned if the result type is. */
+  /** Converts a row's value to an integer, which is unsigned if the result type is unsigned. */
   @FunctionalInterface
   private interface ToLong {
     long convert(EvalContext context, Column column, int row);

@@ -15,8 +15,8 @@ import java.util.regex.Pattern;
 /**
  * The value in {@code INTERVAL value unit}, parsed again for each row.
  *
- * <p>A non-numeric value is reported and counts as 0, and one that is too large makes the result
- * NULL. In arithmetic on a TIME, both make it NULL.
+ * <p>A non-numeric value is reported and counts as 0. A value that is too large makes the result
+ * NULL. In arithmetic on a TIME, a non-numeric value also makes the result NULL.
  *
  * <p>Owned by: the thread that evaluates the call.
  */
@@ -56,7 +56,7 @@ final class Interval {
         : setValue(context, value, value, 0, 0);
   }
 
-  /** Returns false if the result is NULL. */
+  /** Reads a string. Returns false if the result is NULL. */
   boolean read(EvalContext context, String text) {
     return unit.isCompound() ? readCompound(context, text) : readSimple(context, text);
   }
@@ -127,7 +127,10 @@ final class Interval {
     return unit == IntervalUnit.MONTH ? 1 : -1;
   }
 
-  /** Reads digit groups with any separators for a compound unit, aligned to its last field. */
+  /**
+   * Reads the digit groups of a compound unit, with any separators. The last group is the unit's
+   * last field.
+   */
   private boolean readCompound(EvalContext context, String text) {
     List<String> groups = new ArrayList<>();
     for (Matcher matcher = DIGITS.matcher(text);
@@ -206,7 +209,7 @@ final class Interval {
     }
   }
 
-  /** Pads a fraction to six digits. A longer one is read as a larger number. */
+  /** Parses a fraction as microseconds, padded to six digits. More digits give a larger number. */
   private static long microseconds(String digits) {
     return parse(digits + "0".repeat(Math.max(0, Times.MAX_FSP - digits.length())));
   }

@@ -79,9 +79,7 @@ public final class IntervalFunctions {
     private final EvalType valueType;
     private final IntervalText intervalText;
 
-    /**
-     * The result's fsp. It can exceed the maximum for a string result type, and is then ignored.
-     */
+    /** The result's fsp. It is ignored if above the maximum, as it can be for a string result. */
     private final int fsp;
 
     private final Interval interval;
@@ -183,7 +181,7 @@ public final class IntervalFunctions {
     }
   }
 
-  /** The integer part is the time. The fraction gives its microseconds, unless it is a DATE. */
+  /** Converts a real to a time. The fraction gives the microseconds, unless the time is a DATE. */
   private static long ofReal(EvalContext context, double number) {
     long time = Times.fromNumber(context, (long) number);
     if (time == Times.INVALID || Times.isDate(time)) {

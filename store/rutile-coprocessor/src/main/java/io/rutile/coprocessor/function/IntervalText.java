@@ -60,7 +60,8 @@ record IntervalText(IntervalUnit unit, FieldType type) {
   }
 
   /**
-   * For a simple unit, returns the string's numeric prefix and reports any remainder as truncated.
+   * Converts a string value. For a simple unit, returns its numeric prefix and reports any
+   * remainder as truncated.
    */
   String fromString(EvalContext context, Column texts, int row) {
     String text = TimeColumns.textAt(texts, row);

@@ -39,7 +39,7 @@ enum IntervalUnit {
     MICROSECOND
   }
 
-  /** Seconds in one unit; 0 for months and for microseconds. */
+  /** Seconds in one unit; 0 for MICROSECOND, month-based units and compound units. */
   final long seconds;
 
   final long months;

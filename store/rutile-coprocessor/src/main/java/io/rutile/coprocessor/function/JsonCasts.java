@@ -26,10 +26,7 @@ import java.util.List;
 
 /** Casts from all types to JSON. */
 public final class JsonCasts {
-  /**
-   * The maximum padded length of a BINARY(n) value, which is MySQL's usual limit on the size of a
-   * value.
-   */
+  /** The maximum padded length of a BINARY(n) value: MySQL's usual limit on a value's size. */
   private static final int MAX_BINARY_BYTES = 64 << 20;
 
   private JsonCasts() {}

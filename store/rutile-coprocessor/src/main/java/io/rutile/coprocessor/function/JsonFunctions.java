@@ -31,9 +31,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * MySQL's JSON functions, following TiKV where the two differ: JSON_ARRAY_APPEND adds an array's
- * elements instead of the array, JSON_SET treats an SQL NULL document as JSON null, and an invalid
- * path after a NULL one goes unreported.
+ * MySQL's JSON functions. Where TiKV differs from MySQL, they follow TiKV: JSON_ARRAY_APPEND
+ * appends an array's elements instead of the array, JSON_SET treats an SQL NULL document as JSON
+ * null, and an invalid path is not reported if an earlier path is NULL.
  */
 public final class JsonFunctions {
   private JsonFunctions() {}

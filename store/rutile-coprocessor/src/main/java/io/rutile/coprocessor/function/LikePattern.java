@@ -13,9 +13,10 @@ import java.util.List;
  * A compiled LIKE pattern. It is split at each {@code %}: the first part must be a prefix of the
  * text, the last a suffix, and each part in between is matched at its first occurrence.
  *
- * <p>A pattern without {@code _} whose characters equal only themselves is compared as bytes.
- * Otherwise each character of the text and the pattern is folded to an int. Matching is linear in
- * the text, except for parts with a {@code _}, which are tried at every position.
+ * <p>A pattern is compared as bytes if it has no {@code _} and each of its characters matches only
+ * itself. Otherwise each character of the text and the pattern is mapped to an int by {@link
+ * Collation#fold}. Matching is linear in the text, except for parts with a {@code _}, which are
+ * tried at every position.
  *
  * <p>Owned by: the thread that runs the request.
  */
@@ -43,9 +44,7 @@ final class LikePattern {
   private final int minCharacters;
   private final int[] shortText = new int[64];
 
-  /**
-   * The folded characters of the text being matched. A long text uses the request's scratch array.
-   */
+  /** The folded characters of the current text. A long text uses the request's scratch array. */
   private int[] characters = shortText;
 
   LikePattern(Collation collation, byte[] pattern, int from, int to, int escape) {
@@ -248,7 +247,7 @@ final class LikePattern {
     return borders;
   }
 
-  /** Fills {@link #characters} and returns their count. */
+  /** Folds the text into {@link #characters}, and returns the number of characters. */
   private int read(byte[] text, int from, int to) {
     if (characters.length < to - from) {
       characters = QueryMemory.scratchInts(to - from);

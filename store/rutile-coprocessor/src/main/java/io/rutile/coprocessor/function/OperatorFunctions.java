@@ -145,8 +145,10 @@ public final class OperatorFunctions {
   }
 
   /**
-   * @param expected whether the result is 1 for true values or for false ones
-   * @param keepsNull whether the result for NULL is NULL or 0
+   * Defines NOT, IS TRUE or IS FALSE.
+   *
+   * @param expected the truth value for which the result is 1
+   * @param keepsNull whether a NULL argument yields NULL rather than 0
    */
   private static Signature truthTest(
       EvalType type, Truth truth, boolean expected, boolean keepsNull) {

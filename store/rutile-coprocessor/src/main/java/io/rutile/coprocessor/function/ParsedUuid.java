@@ -25,7 +25,7 @@ record ParsedUuid(long high, long low) {
   private static final long MULTICAST = 1L << 40;
   private static final long VARIANT = 1L << 63;
 
-  /** The braced and URN forms wrap the hyphenated one. */
+  /** Also used for the braced and URN forms, which wrap the hyphenated form. */
   private static final Pattern HYPHENATED =
       Pattern.compile("[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}");
 

@@ -109,7 +109,7 @@ public final class RegexpFunctions {
     };
   }
 
-  /** Caches a call's compiled pattern: the constant one, or else the most recent. */
+  /** Caches a call's compiled pattern. If the pattern is not constant, the last one is cached. */
   private static final class PatternCache {
     private final boolean caseInsensitiveCollation;
     private final int matchTypeIndex;
@@ -292,9 +292,7 @@ public final class RegexpFunctions {
     result.appendBytes(out.array(), 0, out.size());
   }
 
-  /**
-   * A backslash followed by a digit references a group. Any other escaped character is a literal.
-   */
+  /** A backslash followed by a digit references a group. Any other escaped character is literal. */
   private static void appendReplacement(
       Column pattern, int row, byte[] text, int[] offsets, ByteWriter out) {
     byte[] bytes = pattern.bytes();

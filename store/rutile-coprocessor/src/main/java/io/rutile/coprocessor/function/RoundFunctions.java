@@ -126,7 +126,8 @@ public final class RoundFunctions {
   }
 
   /**
-   * Appends a row's value with this many fractional digits. A negative count zeroes integer digits.
+   * Rounds or truncates a row's value to this many fractional digits, and appends it. A negative
+   * count zeroes integer digits.
    */
   @FunctionalInterface
   private interface WithDigits {
@@ -203,7 +204,7 @@ public final class RoundFunctions {
             function.append(arguments[0], row, arguments[1].longAt(row), result));
   }
 
-  /** Unlike ROUND, TRUNCATE respects an unsigned digit count. */
+  /** Unlike ROUND, TRUNCATE reads the digit count as unsigned if its type is unsigned. */
   private static Signature truncate(EvalType type, WithDigits function) {
     return Signature.of(
         type,

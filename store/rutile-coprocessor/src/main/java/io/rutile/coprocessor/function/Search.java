@@ -9,10 +9,7 @@ import io.rutile.base.threshold.Threshold;
 final class Search {
   static final int NONE = -1;
 
-  /**
-   * The average number of comparisons per position above which the search switches to
-   * Knuth-Morris-Pratt.
-   */
+  /** Above this average of comparisons per position, the search switches to Knuth-Morris-Pratt. */
   private static final int MAX_COMPARISONS_PER_POSITION = Threshold.of(4);
 
   private static final int COMPARISON_ALLOWANCE = Threshold.of(64);

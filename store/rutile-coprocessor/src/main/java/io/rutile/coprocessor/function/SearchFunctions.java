@@ -306,7 +306,7 @@ public final class SearchFunctions {
       return;
     }
     if (count == Long.MIN_VALUE && length <= to - from) {
-      // In TiKV, the absolute value overflows and the search ends at once.
+      // In TiKV, the count's absolute value overflows and the search ends at once.
       result.appendBytes(text.bytes(), from + length, to);
       return;
     }

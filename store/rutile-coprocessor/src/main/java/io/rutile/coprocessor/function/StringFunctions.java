@@ -62,7 +62,7 @@ public final class StringFunctions {
     table.define(ScalarFuncSig.Ord, Signature.of(INT, List.of(BYTES), StringFunctions::ord));
   }
 
-  /** The bytes of the first character as one number. */
+  /** ORD: the bytes of the first character, as one number. */
   private static Function ord(CallSite site) {
     Collation collation = Collation.of(site.type().collate());
     return (context, arguments, rows, result) -> {
@@ -249,7 +249,10 @@ public final class StringFunctions {
     }
   }
 
-  /** Joins the non-NULL arguments after the first whose bit is set. Only 64 of them have a bit. */
+  /**
+   * Joins the non-NULL arguments, from the second on, that {@code bits} selects. A mask of -1
+   * selects them all; any other can select only among the first 64.
+   */
   private static byte[] join(Column[] arguments, int row, long bits, Column separator) {
     int separatorLength = separator.endAt(row) - separator.startAt(row);
     long length = 0;
@@ -295,7 +298,7 @@ public final class StringFunctions {
     insert(text.endAt(row) - text.startAt(row), arguments, row, result);
   }
 
-  /** As in TiKV, characters are counted but bytes are replaced. */
+  /** As in TiKV, the bounds are checked against the character count, but applied to bytes. */
   private static void insertUtf8(EvalContext context, Column[] arguments, int row, Column result) {
     Column text = arguments[0];
     Column inserted = arguments[3];

@@ -12,10 +12,12 @@ import java.util.List;
 
 /** Helpers shared by the string functions. */
 final class Texts {
-  /** The maximum result of padding and SPACE, in bytes. */
+  /**
+   * The maximum length in bytes of the result of LPAD, RPAD and SPACE, and of TO_BASE64's input.
+   */
   static final int MAX_BLOB_WIDTH = 16_777_216;
 
-  /** The maximum size of results that TiKV does not limit, so that no call can exhaust memory. */
+  /** Caps the results that TiKV does not limit, so that no call can exhaust memory. */
   private static final long MAX_RESULT_BYTES = 1L << 28;
 
   private Texts() {}

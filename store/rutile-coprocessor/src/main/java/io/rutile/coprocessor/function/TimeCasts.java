@@ -41,7 +41,7 @@ public final class TimeCasts {
     define(table, ScalarFuncSig.CastJsonAsTime, JSON, Target::ofJson);
   }
 
-  /** Returns INVALID if the result is NULL, after reporting the reason to the context. */
+  /** Returns {@link Times#INVALID} for a NULL result, after reporting why to the context. */
   private interface Cast {
     long apply(Target target, EvalContext context, Column values, int row);
   }

@@ -11,7 +11,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** Helpers with which the time functions read arguments and append results. */
+/** Helpers for the time functions, to read arguments and append results. */
 final class TimeColumns {
   private TimeColumns() {}
 
@@ -26,7 +26,7 @@ final class TimeColumns {
     return (context, arguments, row, result) -> append(result, value.of(context, arguments, row));
   }
 
-  /** Returns a string, or null for NULL. */
+  /** Returns a string, or null if the result is SQL NULL. */
   interface Text {
     @Nullable String of(EvalContext context, Column[] arguments, int row);
   }

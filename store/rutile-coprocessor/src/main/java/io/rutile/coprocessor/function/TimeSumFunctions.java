@@ -19,8 +19,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code ADDTIME}, {@code SUBTIME} and {@code TIMEDIFF}. A duration may be given as a string; an
- * invalid one makes the result NULL.
+ * {@code ADDTIME}, {@code SUBTIME} and {@code TIMEDIFF}. A duration may be given as a string. An
+ * invalid string makes the result NULL.
  */
 public final class TimeSumFunctions {
   private TimeSumFunctions() {}
@@ -82,7 +82,7 @@ public final class TimeSumFunctions {
     return add ? Durations.add(left, right) : Durations.subtract(left, right);
   }
 
-  /** Defines a function from a time and a duration to a time of this type. */
+  /** Defines the sum or difference of a time and a duration, with a result of this type. */
   private static void defineTimeSum(
       FunctionTable table, ScalarFuncSig name, EvalType duration, int type) {
     boolean add = isAddition(name);
@@ -132,7 +132,10 @@ public final class TimeSumFunctions {
             })));
   }
 
-  /** Defines a function of a string, parsed as a duration or else a time, and a duration. */
+  /**
+   * Defines the sum or difference of a string and a duration. The string is parsed as a duration,
+   * or failing that as a time.
+   */
   private static void defineStringSum(FunctionTable table, ScalarFuncSig name) {
     boolean add = isAddition(name);
     table.define(

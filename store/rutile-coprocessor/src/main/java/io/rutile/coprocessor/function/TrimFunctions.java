@@ -157,10 +157,7 @@ public final class TrimFunctions {
         : text.endAt(row) - text.startAt(row);
   }
 
-  /**
-   * Adds {@code missing} characters or bytes by repeating {@code pad}, whose length is {@code
-   * padLength}.
-   */
+  /** Pads the text by {@code missing} characters or bytes, repeating {@code pad}. */
   private static byte[] padded(
       Column text, Column pad, int row, int missing, int padLength, boolean left) {
     int padStart = pad.startAt(row);

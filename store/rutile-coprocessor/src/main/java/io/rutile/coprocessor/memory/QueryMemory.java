@@ -101,10 +101,7 @@ public final class QueryMemory {
     return retained;
   }
 
-  /**
-   * Returns the account for memory that neither smaller batches nor shorter pages would reduce,
-   * such as the plan.
-   */
+  /** The account for memory that smaller batches or pages would not reduce, such as the plan. */
   public MemoryAccount fixed() {
     return fixed;
   }
@@ -121,8 +118,8 @@ public final class QueryMemory {
   }
 
   /**
-   * Begins a batch that is computed from many scanned batches. It never causes a restart, which
-   * would not shrink it.
+   * Begins an output batch that is computed from many scanned batches. Such a batch never restarts
+   * the request, because smaller scan batches would not shrink it.
    */
   public void beginAggregatedBatch() {
     batchRows = 0;

@@ -55,7 +55,9 @@ final class Automaton {
   private int[] table;
 
   /**
-   * @param steps the instructions that consume a character
+   * A DFA state.
+   *
+   * @param steps the NFA instructions that consume a character
    * @param atEnd whether the pattern matches if the text ends here
    */
   private record State(BitSet steps, boolean atEnd) {}

@@ -96,7 +96,7 @@ final class CharacterClass {
     return ranges.length == 0 || ranges[ranges.length - 1] < 0x80;
   }
 
-  /** The only character, or -1 when there is none or more than one. */
+  /** Returns the class's only character, or -1 if it does not have exactly one. */
   int single() {
     return ranges.length == 2 && ranges[0] == ranges[1] ? ranges[0] : -1;
   }

@@ -152,8 +152,8 @@ class ClassParser extends EscapeParser {
   }
 
   /**
-   * Parses {@code [:name:]} or {@code [:^name:]}. Returns null otherwise, in which case the bracket
-   * opens a nested class.
+   * Parses {@code [:name:]} or {@code [:^name:]}. Returns null for any other text, in which case
+   * the bracket opens a nested class.
    */
   private @Nullable CharacterClass parsePosixClass() {
     int start = pos;

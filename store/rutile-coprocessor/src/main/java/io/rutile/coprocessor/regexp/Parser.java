@@ -35,10 +35,7 @@ final class Parser extends ClassParser {
     return classBytes;
   }
 
-  /**
-   * Reserves memory for a character class. A two-character escape can expand to kilobytes of
-   * Unicode ranges.
-   */
+  /** Reserves memory for a class. A two-character escape can expand to kilobytes of ranges. */
   private Node reserveClassMemory(Node node) {
     if (node instanceof CharClass(CharacterClass set)) {
       classBytes += (long) Integer.BYTES * set.ranges().length;
@@ -53,10 +50,7 @@ final class Parser extends ClassParser {
     return root;
   }
 
-  /**
-   * Parses to the end of the group that starts at {@code groupStart}, or of the pattern if it is
-   * -1.
-   */
+  /** Parses to the end of the group at {@code groupStart}, or of the pattern if that is -1. */
   private Node parseAlternation(int groupStart) throws RegexpException {
     List<Node> branches = new ArrayList<>();
     List<Node> parts = new ArrayList<>();
@@ -288,9 +282,7 @@ final class Parser extends ClassParser {
         || type == Character.OTHER_NUMBER;
   }
 
-  /**
-   * Parses flags up to {@code :} or {@code )}. Returns true for the latter, which opens no group.
-   */
+  /** Parses flags up to {@code :} or {@code )}. Returns true at {@code )}, where no group opens. */
   private boolean parseFlags(int questionMarkPos) throws RegexpException {
     int start = pos;
     int negation = -1;

@@ -27,7 +27,10 @@ final class Program {
 
   private static final Assertion[] ASSERTIONS = Assertion.values();
 
-  /** TiKV's size limit for a compiled pattern, applied to an estimate of its size in TiKV. */
+  /**
+   * TiKV's size limit for a compiled pattern. It is compared with an estimate of the size that the
+   * pattern would have in TiKV.
+   */
   private static final int MAX_MEMORY = 10 << 20;
 
   private static final int STEP_MEMORY = 32;
@@ -74,7 +77,8 @@ final class Program {
   }
 
   /**
-   * The characters that the epsilon closure of the start can consume; all if it reaches a match.
+   * The characters that the first step's epsilon closure can consume; all characters if the closure
+   * reaches a match.
    */
   private CharacterClass reachableCharacters(boolean atTextStart) {
     BitSet seen = new BitSet();

@@ -16,7 +16,7 @@ public final class Regexp {
   private static final int NONE = -1;
   private static final int[] NO_POSITIONS = {};
 
-  /** The number of texts after which an automaton is worth building. */
+  /** The number of searches after which an automaton is worth building. */
   private static final long AUTOMATON_AFTER_SEARCHES = 32;
 
   private final Program program;
@@ -43,8 +43,10 @@ public final class Regexp {
   }
 
   /**
+   * Compiles a pattern.
+   *
    * @param positions the number of offsets that {@link #find} reports: the start and end of the
-   *     match, then of each group; 0 if only {@link #regexpLike} is used
+   *     match, then of each group; 0 if only {@link #matches} is used
    */
   public static Regexp compile(String pattern, int positions) throws RegexpException {
     return new Regexp(Program.of(pattern), positions);
@@ -59,7 +61,7 @@ public final class Regexp {
     final int[] saved = new int[Math.multiplyExact(program.length(), positions)];
     int size;
 
-    /** The last round in which each step was visited. */
+    /** The last generation in which each step was visited. {@link #clear} starts a new one. */
     private final long[] visitedInRound = new long[program.length()];
 
     private long round;

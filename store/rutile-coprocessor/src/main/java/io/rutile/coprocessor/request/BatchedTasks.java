@@ -14,13 +14,15 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
 /**
- * A request with tasks for other regions of this store, which all share one response.
+ * Serves a request that carries batched tasks for other regions of this store. All results go into
+ * one response.
  *
- * <p>Results count against the memory quota while they wait for the others. A task whose result
- * does not fit gets a region error, and TiDB then sends it as a request of its own. Thread-safe.
+ * <p>A result counts against the memory quota while it waits for the other tasks. A task whose
+ * result does not fit gets a region error, and TiDB then resends it as a separate request.
+ * Thread-safe.
  */
 final class BatchedTasks {
-  /** The results of one request's tasks may hold at most the quota divided by this. */
+  /** The results of one request's tasks may use at most this fraction of the quota. */
   private static final int QUOTA_SHARE = 4;
 
   private final MemoryQuota memory;
@@ -31,12 +33,13 @@ final class BatchedTasks {
   }
 
   /**
-   * @param region serves the request of one region
+   * @param region serves a request for a single region
    */
   CompletionStage<Response> serve(
       Request request, Function<Request, CompletionStage<Response>> region) {
-    // Nothing here may end early. A task's response has no range to continue from, and to continue
-    // the request's own region TiDB would send all tasks again. A cached page could end early too.
+    // Disable paging, because no result may be partial: a task's response has no range to resume
+    // from, and to resume the request's own region TiDB would resend all tasks. Disable the cache
+    // too, because a cached page could be partial.
     Request whole =
         request.toBuilder()
             .clearTasks()

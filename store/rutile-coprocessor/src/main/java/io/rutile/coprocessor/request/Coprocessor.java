@@ -34,8 +34,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Serves what TiDB pushes down: queries over the rows of one region, statistics and checksums. Any
- * thread may call; all but {@linkplain Plan short queries} run on the read pool.
+ * Serves the requests that TiDB pushes down: queries over the rows of one region, ANALYZE and
+ * checksums. Thread-safe. Requests run on the read pool, except that {@linkplain Plan short
+ * queries} may run on the calling thread.
  */
 public final class Coprocessor {
   private static final int DAG = 103;
@@ -76,14 +77,14 @@ public final class Coprocessor {
     this.settings = settings;
   }
 
-  /** Loads the functions ahead of the first query, which would otherwise wait half a second. */
+  /** Preloads the scalar functions, for which the first query would wait half a second. */
   public void loadFunctions() {
     storage.readPool().offer(Priority.LOW, Execution::loadFunctions);
   }
 
   /**
-   * Serves a request and the tasks that it carries for other regions of this store. The stage fails
-   * only if this store is broken.
+   * Serves a request and its batched tasks for other regions of this store. The returned stage
+   * fails only on an internal error in this store.
    */
   public CompletionStage<Response> serve(Request request) {
     Function<Request, CompletionStage<Response>> region = regionServer(request);
@@ -92,7 +93,7 @@ public final class Coprocessor {
         : new BatchedTasks(storage.memory()).serve(request, region);
   }
 
-  /** Parses the plan, once for all regions of the request. */
+  /** Parses the plan once, and returns a handler that runs it on any of the request's regions. */
   private Function<Request, CompletionStage<Response>> regionServer(Request request) {
     try {
       if (request.getTp() == DAG) {
@@ -167,7 +168,7 @@ public final class Coprocessor {
                         checkpoint)));
   }
 
-  /** Also runs during a flashback, when backups compare checksums. */
+  /** Checksums are also served during a flashback, because backups compare them then. */
   private static Work checksum(ChecksumRequest request, List<KeyRange> ranges) {
     return new Work(
         "coprocessor_checksum",

@@ -16,9 +16,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A decoded query plan, and a prediction of whether its next run is short enough for an event loop.
- * That takes a plan whose cost per row is small whatever the data, and whose last run read few
- * rows. So the first run, which may load functions and time zones, is always on the pool.
+ * A decoded query plan, with a prediction of whether its next run is short enough to run on an
+ * event loop. A run is predicted to be short if the plan's cost per row is small for any data, and
+ * its last run read few rows. So the first run, which may load functions and time zones, always
+ * goes to the read pool.
  *
  * <p>Thread-safe.
  */
@@ -27,7 +28,7 @@ final class Plan {
   private static final int SHORT_BYTES = Threshold.of(64 << 10);
   private static final int FUNCTIONS_MAX = Threshold.of(16);
 
-  /** Comparisons, logic and arithmetic: none takes more than linear time in its arguments. */
+  /** Comparison, logic and arithmetic functions, which take at most linear time. */
   private static final Pattern CHEAP_NAMES =
       Pattern.compile(
           "(LT|LE|GT|GE|EQ|NE|NullEQ|In|Plus|Minus|Multiply|UnaryNot|Cast(Int|Real|Decimal)As)"
@@ -42,7 +43,10 @@ final class Plan {
   private final DAGRequest query;
   private volatile boolean ranShort;
 
-  /** Null until a second request uses the plan: most plans with constants are used once. */
+  /**
+   * Whether the cost per row is small. Null until a second request uses the plan, since most plans
+   * with constants are used only once.
+   */
   private volatile @Nullable Boolean cheap;
 
   Plan(DAGRequest query) {
@@ -109,7 +113,7 @@ final class Plan {
     return functions <= FUNCTIONS_MAX;
   }
 
-  /** The number of function calls, where an expensive one alone exceeds the limit. */
+  /** Counts function calls. A single expensive function counts as more than the limit. */
   private static long weight(List<Expr> expressions) {
     long weight = 0;
     for (Expr expression : expressions) {

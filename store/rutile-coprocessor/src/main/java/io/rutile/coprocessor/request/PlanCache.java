@@ -8,8 +8,8 @@ import io.rutile.proto.tipb.DAGRequest;
 import java.util.function.Function;
 
 /**
- * Decoded plans by their encoding. Key ranges and timestamps travel outside the plan, so all
- * executions of a statement that differ only in those share one entry. Thread-safe.
+ * Caches decoded plans by their encoded bytes. Key ranges and timestamps are not part of the plan,
+ * so executions of a statement that differ only in those share one entry. Thread-safe.
  */
 final class PlanCache {
   /** Both limits count encoded bytes; a decoded plan is about ten times larger. */
@@ -36,7 +36,7 @@ final class PlanCache {
     }
     Plan plan = plans.getIfPresent(encoded);
     if (plan == null) {
-      // A copy, because the request's bytes may be a view of a whole frame.
+      // Copy the bytes, because they may be a view of a whole network frame.
       ByteString key = ByteString.copyFrom(encoded.asReadOnlyByteBuffer());
       plan = new Plan(decoder.apply(key));
       plans.put(key, plan);

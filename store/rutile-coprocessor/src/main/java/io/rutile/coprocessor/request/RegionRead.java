@@ -29,9 +29,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one region for a coprocessor request, by the rules of all transactional reads: max_ts is
- * advanced and memory locks are checked before the snapshot is taken, and a conflicting lock is
- * returned to the client.
+ * Reads one region for a coprocessor request. As in every transactional read, max_ts is advanced
+ * and memory locks are checked before the snapshot is taken, and a conflicting lock is returned to
+ * the client.
  *
  * <p>Owned by: one thread at a time.
  */
@@ -111,7 +111,7 @@ final class RegionRead implements ReadCommand<Response> {
     } catch (PlanException | CorruptionException e) {
       response = Response.newBuilder().setOtherError(String.valueOf(e.getMessage()));
     }
-    // A query that has timed its scan overrides the default, which is all of the processing time.
+    // A query's own scan time, if it has one, overrides the default: the whole processing time.
     ExecDetailsV2 details =
         env.execDetails().toBuilder().mergeFrom(response.getExecDetailsV2()).build();
     return response
@@ -124,7 +124,7 @@ final class RegionRead implements ReadCommand<Response> {
         .build();
   }
 
-  /** When paging by bytes alone, TiDB mistakes a cached page for the last one. */
+  /** The cache is off when paging only by bytes: TiDB would take a cached page for the last. */
   private boolean usesCache() {
     return request.getIsCacheEnabled()
         && (request.getPagingSizeBytes() == 0 || request.getPagingSize() != 0);
@@ -137,7 +137,8 @@ final class RegionRead implements ReadCommand<Response> {
   }
 
   /**
-   * Returns the buckets version. A client that split its scan by older buckets gets the new ones.
+   * Returns the region's buckets version. If the client split its scan by older buckets, throws a
+   * region error that carries the current buckets.
    */
   private long checkedBuckets(@Nullable Buckets buckets) {
     if (buckets == null) {

@@ -17,8 +17,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows visible to a request: those of its region, and of other regions that an index lookup
- * reaches. Closing it closes their scanners and snapshots.
+ * The rows visible to a request: those of its region, and those of other regions that an index
+ * lookup reads. {@link #close} closes the scanners and the other regions' snapshots.
  *
  * <p>Owned by: the thread that runs the request.
  */
@@ -34,8 +34,8 @@ final class SnapshotRows implements RowStore, AutoCloseable {
   private final List<RegionPlace> places = new ArrayList<>();
 
   /**
-   * The last range that could not be read. Keys are looked up in order, so this avoids nearly all
-   * repeated attempts.
+   * The last range that could not be read locally. Keys are looked up in order, so remembering one
+   * range avoids nearly all repeated attempts.
    */
   private @Nullable KeyRange refused;
 

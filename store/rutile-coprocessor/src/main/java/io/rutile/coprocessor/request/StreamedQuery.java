@@ -70,7 +70,8 @@ public final class StreamedQuery {
   }
 
   /**
-   * Converts the response to {@link #next()} into a stream response, and prepares the next request.
+   * Converts the response to the request from {@link #next()} into a stream response, and prepares
+   * the following request.
    */
   public Response take(Response page) {
     Request request = next;

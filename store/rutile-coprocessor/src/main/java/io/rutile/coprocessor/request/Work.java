@@ -12,7 +12,7 @@ import io.rutile.proto.coprocessor.Response;
  * @param isShort whether it may try to run on the calling thread
  */
 record Work(String tag, boolean runsInFlashback, boolean isShort, Reading reading) {
-  /** Reads the rows and starts building the response. */
+  /** Reads the rows and returns a partly built response. */
   @FunctionalInterface
   interface Reading {
     /**

@@ -96,7 +96,6 @@ public final class DirectColumns implements RowSink {
     }
   }
 
-  /** The values of a column, one for each row. */
   public Column column(int column) {
     return columns[column];
   }
@@ -135,10 +134,7 @@ public final class DirectColumns implements RowSink {
     decode(singleRow);
   }
 
-  /**
-   * Decodes the rows. If one is corrupt, the preceding rows are kept, because they may satisfy a
-   * limit.
-   */
+  /** Decodes the rows. If one is corrupt, the rows before it are kept: they may satisfy a LIMIT. */
   @Override
   public void add(RowsInPlace rows) {
     int sizeBefore = size;

@@ -59,7 +59,7 @@ final class HandleKeys {
     }
   }
 
-  /** The last of the keys that were checked, as a user key. */
+  /** The last key that was checked, decoded to a user key. */
   byte[] last() {
     return last;
   }

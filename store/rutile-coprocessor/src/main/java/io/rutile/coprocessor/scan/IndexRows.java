@@ -63,7 +63,7 @@ public final class IndexRows implements RowReader {
   private final int partitionColumn;
   private final int tableIdColumn;
 
-  /** The bounds of each row's common handle, see {@link #commonHandle}. */
+  /** The bounds of each row's common handle; see {@link #commonHandle}. */
   private int[] handleStarts = {};
 
   private int[] handleEnds = {};

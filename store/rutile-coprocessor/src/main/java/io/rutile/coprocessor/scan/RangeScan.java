@@ -31,7 +31,6 @@ public final class RangeScan {
 
   /**
    * @param ranges the ranges to scan, in key order
-   * @param backward whether to scan in reverse
    * @param fixedLengthKeys whether every key that has a range's start as its prefix is as long as
    *     that start
    */
@@ -118,12 +117,12 @@ public final class RangeScan {
     return scanned;
   }
 
-  /** Rows read so far. */
+  /** The number of rows read so far. */
   public long rows() {
     return rows;
   }
 
-  /** Bytes of the encoded keys and of the values read so far. */
+  /** The total size of the encoded keys and values read so far. */
   public long bytes() {
     return bytes;
   }

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface RowStore {
   /**
-   * @param backward whether to scan in reverse
+   * Opens a scanner.
+   *
    * @param keyOnly whether values may be omitted
    * @param commitTs whether each row's commit timestamp is needed
    */

@@ -51,8 +51,8 @@ final class ScanColumns {
   }
 
   /**
-   * Whether keys hold only the string's sort key, so that the string or its trailing spaces must be
-   * restored from the value.
+   * Whether keys hold only the sort key of this string type, so that the string or its trailing
+   * spaces must be restored from the value.
    */
   static boolean needsRestoring(FieldType type) {
     boolean varchar = type.tp() == MysqlType.VAR_STRING || type.tp() == MysqlType.VARCHAR;

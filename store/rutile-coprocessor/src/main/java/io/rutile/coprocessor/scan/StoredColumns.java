@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The locations of the values in a block of rows, by column. A column is decoded only when it is
- * needed, and only for the rows that remain.
+ * needed, and only for the rows that have not been filtered out.
  *
  * <p>Owned by: the thread that runs the request.
  */
@@ -27,7 +27,7 @@ public final class StoredColumns {
   private static final byte UNSET = 0;
   private static final byte NULL = 1;
 
-  /** A packed value in the row's value. */
+  /** A column value in row format v2, stored in the row's value. */
   private static final byte PACKED = 2;
 
   /** A datum in the row's value, or in its key. */
@@ -46,7 +46,7 @@ public final class StoredColumns {
 
   private static final byte KEY_PADDED = 8;
 
-  /** The memory per value: its form, its bounds, and its index in the row's layout. */
+  /** The memory per value: its storage form, its bounds, and its index in the row's layout. */
   private static final int CELL_BYTES = 1 + 3 * Integer.BYTES;
 
   private final List<FieldType> types;
@@ -104,7 +104,6 @@ public final class StoredColumns {
     }
   }
 
-  /** The current block. */
   public RowBlock block() {
     return block;
   }
@@ -158,11 +157,7 @@ public final class StoredColumns {
     ends[cell] = end;
   }
 
-  /**
-   * Appends the column's values for these rows.
-   *
-   * @param rows the row indexes; only the first {@code count} are used
-   */
+  /** Appends the column's values for the rows whose indexes are in {@code rows[0, count)}. */
   public void read(EvalContext context, int column, int[] rows, int count, Column target) {
     ensureLocated(column);
     FieldType type = types.get(column);

@@ -7,7 +7,10 @@ import io.rutile.coprocessor.eval.PlanException;
 import java.util.Arrays;
 import java.util.HexFormat;
 
-/** Converts, validates and classifies a request's key ranges, which are bounded user keys. */
+/**
+ * Converts, validates and classifies a request's key ranges. Their bounds are user keys, and the
+ * end is never unbounded.
+ */
 public final class TableRanges {
   private static final int TABLE_BYTES = 1 + Long.BYTES;
 

@@ -22,8 +22,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes table rows in format v1 or v2. A column is taken from the row's value, then from its key
- * if it belongs to the primary key, and is otherwise its default or NULL.
+ * Decodes table rows in format v1 or v2. A column is read from the row's value if present, else
+ * from the row's key if it is part of the primary key, and else is its default or NULL.
  */
 public final class TableRows implements RowReader {
   private static final int VAR_INT = 8;
@@ -31,9 +31,7 @@ public final class TableRows implements RowReader {
   /** The maximum number of columns for which decoding them all is cheaper than keeping the rows. */
   private static final int MAX_DIRECT_COLUMNS = Threshold.of(8);
 
-  /**
-   * The maximum number of decimal columns to decode directly, since each value allocates an object.
-   */
+  /** The maximum number of decimal columns to decode directly. Each value allocates an object. */
   private static final int MAX_DIRECT_DECIMALS = Threshold.of(2);
 
   private final TableScan scan;
@@ -121,8 +119,8 @@ public final class TableRows implements RowReader {
   }
 
   /**
-   * Returns a decoder that does not copy rows and takes ownership of this reader, or null if there
-   * are too many columns or any has an unsupported type.
+   * Returns a decoder that reads the engine's memory without copying rows, and takes ownership of
+   * this reader. Returns null if there are too many columns, or a column has an unsupported type.
    */
   public @Nullable DirectColumns direct(EvalContext context) {
     if (schema.isEmpty()
@@ -216,7 +214,7 @@ public final class TableRows implements RowReader {
     }
   }
 
-  /** Returns false if any row is not in format v2. */
+  /** Finds each row's layout. Returns false if any row is not in format v2. */
   private boolean findLayouts(RowBlock block) {
     if (stored.length == 0) {
       return true;

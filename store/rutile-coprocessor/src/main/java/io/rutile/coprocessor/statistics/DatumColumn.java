@@ -41,7 +41,7 @@ final class DatumColumn {
     return end(row) - start(row);
   }
 
-  /** The total size of the first rows, without their flag bytes. */
+  /** The total size of the first {@code rows} datums, without their flag bytes. */
   int payloadBytes(int rows) {
     return ends[rows] - rows;
   }

@@ -61,7 +61,6 @@ final class DistinctSketch {
     }
   }
 
-  /** Replaces this sketch's content with a copy of the other's. */
   void copyFrom(DistinctSketch other) {
     reserve(other.hashes.size());
     hashes = new LongHashSet();

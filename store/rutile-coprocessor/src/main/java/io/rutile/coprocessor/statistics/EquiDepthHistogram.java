@@ -80,7 +80,8 @@ final class EquiDepthHistogram {
   }
 
   /**
-   * Reserves memory for one more bucket, assuming that every bound and copy has the maximum length.
+   * Reserves memory for one more bucket, assuming that all bounds and their copies are as long as
+   * the longest value.
    */
   private void reserve(byte[] value) {
     longestValue = Math.max(longestValue, value.length);

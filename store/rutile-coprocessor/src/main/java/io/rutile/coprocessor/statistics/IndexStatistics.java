@@ -37,7 +37,7 @@ final class IndexStatistics {
 
   /** A value and its frequency. */
   private record TopNEntry(byte[] value, int count) {
-    /** Its size, including object overhead and its copy in the response. */
+    /** The entry's memory, including object overhead and its copy in the response. */
     long bytes() {
       return 128 + 2L * value.length;
     }
@@ -67,7 +67,7 @@ final class IndexStatistics {
     this.topNSize = request.getTopNSize();
   }
 
-  /** Creates the statistics of a clustered primary key, with the same sizes as the columns'. */
+  /** Creates the statistics of a clustered primary key, with the request's size limits. */
   static IndexStatistics ofPrimaryKey(AnalyzeColumnsReq request) {
     return new IndexStatistics(
         AnalyzeIndexReq.newBuilder()
@@ -118,7 +118,7 @@ final class IndexStatistics {
     return new ByteReader(block.keys(), start + TableKeys.INDEX_PREFIX_BYTES, end);
   }
 
-  /** Adds the first columns of an entry. */
+  /** Adds the first {@code columns} columns of an entry. */
   void add(ByteReader in, int columns) {
     int start = in.position();
     for (int column = 0; column < columns; column++) {

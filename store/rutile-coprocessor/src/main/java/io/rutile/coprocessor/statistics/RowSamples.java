@@ -29,8 +29,8 @@ final class RowSamples {
   private static final int SAMPLE_BYTES = 112;
 
   /**
-   * A sampled row. It is kept encoded, as a collector with this one sample, because an object for
-   * each column would take several times the memory.
+   * A sampled row, kept as an encoded {@link RowSampleCollector} with just this sample, because an
+   * object for each column would take several times the memory.
    */
   private record Sample(long weight, ByteString encoded) {}
 
@@ -41,7 +41,7 @@ final class RowSamples {
   private final double rate;
   private final RandomGenerator random;
 
-  /** A min-heap by weight: the lightest row is evicted next. */
+  /** A min-heap by random weight. The row with the lowest weight is evicted next. */
   private final PriorityQueue<Sample> reservoir =
       new PriorityQueue<>(Comparator.comparingLong(Sample::weight));
 

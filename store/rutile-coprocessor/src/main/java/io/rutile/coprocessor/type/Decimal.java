@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
  *
  * Equality, order and hash depend only on the value.
  *
- * <p>Nearly all values have at most 18 digits. Such a short value is one {@code long}, with fast
- * paths for addition, subtraction, multiplication and rounding. Longer values keep their words and
- * use {@link DecimalWords}, which the fast paths must agree with.
+ * <p>Nearly all values have at most 18 digits. Such a value is called short, and is stored in one
+ * {@code long}, with fast paths for addition, subtraction, multiplication and rounding. Longer
+ * values are stored as words and use {@link DecimalWords}, with which the fast paths must agree.
  *
- * <p>A result also records whether it was truncated or overflowed, see {@link Outcome}. Callers
- * check that at once, and the request's flags decide between a warning and an error.
+ * <p>A result also records whether it was truncated or overflowed; see {@link Outcome}. Callers
+ * check the outcome immediately, and the request's flags decide between a warning and an error.
  */
 public final class Decimal implements Comparable<Decimal> {
   /** The maximum number of nine-digit words. */
@@ -115,15 +115,15 @@ public final class Decimal implements Comparable<Decimal> {
     return Double.isFinite(value) ? parse(ShortestDecimal.of(value).toPlainString()) : null;
   }
 
-  /** A short value: fewer than 19 digits, at most 18 of them in the fraction. */
+  /** Creates a short value, which has at most 18 digits, and at most 18 fractional digits. */
   static Decimal ofShort(long unscaled, int integerDigits, int fractionDigits, int resultFraction) {
     return new Decimal(
         unscaled, null, integerDigits, fractionDigits, resultFraction, Outcome.EXACT);
   }
 
   /**
-   * Creates a decimal from its integer words followed by its fraction words. A long value may keep
-   * the array. Any further words in it are ignored.
+   * Creates a decimal from its integer words followed by its fraction words. A value that is not
+   * short may keep the array. Any further words in the array are ignored.
    */
   static Decimal ofWords(
       boolean negative,
@@ -143,7 +143,7 @@ public final class Decimal implements Comparable<Decimal> {
     return new Decimal(sign, exact, integerDigits, fractionDigits, resultFraction, outcome);
   }
 
-  /** How many words this many digits take. */
+  /** The number of words needed for this many digits. */
   static int wordsOf(int digits) {
     return (digits + WORD_DIGITS - 1) / WORD_DIGITS;
   }
@@ -177,7 +177,6 @@ public final class Decimal implements Comparable<Decimal> {
     return DecimalText.parse(text, from, to);
   }
 
-  /** Returns this value with another outcome. */
   Decimal withOutcome(Outcome other) {
     return outcome == other
         ? this
@@ -210,7 +209,7 @@ public final class Decimal implements Comparable<Decimal> {
     return resultFraction;
   }
 
-  /** Digits that a column needs for this value: without leading zeros, at least one. */
+  /** The digits that a column needs for this value, without leading zeros; at least 1. */
   public int precision() {
     int integer;
     if (words == null) {
@@ -242,7 +241,7 @@ public final class Decimal implements Comparable<Decimal> {
     };
   }
 
-  /** Decimal digits of a short magnitude; 0 has none. */
+  /** The number of decimal digits in a short magnitude; 0 for zero. */
   static int digitsOf(long magnitude) {
     // A bit is about 1233 / 4096 of a digit; the guess is at most one too low.
     int guess = (Long.SIZE - Long.numberOfLeadingZeros(magnitude)) * 1233 >>> 12;
@@ -261,7 +260,7 @@ public final class Decimal implements Comparable<Decimal> {
     return Long.signum(unscaled);
   }
 
-  /** Whether the value is one {@code long}, {@link #shortValue()}. */
+  /** Whether the value is stored in one {@code long}, which {@link #shortValue()} returns. */
   boolean isShort() {
     return words == null;
   }
@@ -350,7 +349,7 @@ public final class Decimal implements Comparable<Decimal> {
     return Math.abs(value) < POWERS[SHORT_DIGITS - power];
   }
 
-  /** Words before the point that a short magnitude needs. */
+  /** The number of integer words that a short magnitude needs. */
   private static int integerWords(long magnitude, int fraction) {
     if (magnitude < POWERS[fraction]) {
       return 0;
@@ -396,7 +395,7 @@ public final class Decimal implements Comparable<Decimal> {
   /**
    * Returns the quotient, or null for a division by zero.
    *
-   * @param increment the displayed fractional digits to add to the dividend's
+   * @param increment how many more fractional digits the quotient displays than the dividend
    */
   public @Nullable Decimal dividedBy(Decimal other, int increment) {
     return other.isZero() ? null : DecimalWords.divide(this, other, increment);

@@ -19,14 +19,15 @@ import java.nio.ByteOrder;
  * The two binary encodings of decimals.
  *
  * <p>Rows, index keys and datums use the packed encoding: a precision byte, a scale byte, and the
- * digits, with four bytes per nine digits and fewer for a partial group. The first bit is inverted,
- * and for negative values all the others too, so that the values of one column sort as bytes.
+ * digits, with four bytes per nine digits and fewer for a partial group. The digits' first bit is
+ * inverted, and for a negative value all their bits are inverted again, so that the values of one
+ * column sort as bytes.
  *
  * <p>Chunks use MySQL's 40-byte struct: integer digits, fraction digits, result fraction, a
  * negative flag, and nine little-endian words.
  */
 public final class DecimalCodec {
-  /** Bytes of a decimal in a chunk. */
+  /** The size in bytes of a decimal in a chunk. */
   public static final int CHUNK_SIZE = 4 + MAX_WORDS * Integer.BYTES;
 
   /** The size of a group, by its number of digits. */

@@ -14,9 +14,9 @@ import java.math.BigInteger;
 import java.util.Arrays;
 
 /**
- * Arithmetic on decimals of any length, under MySQL's rule that a result has nine words: first its
- * integer words, then as many fraction words as fit. That rule determines which digits a long
- * result loses, and how many later results reserve.
+ * Arithmetic on decimals of any length, stored as nine-digit words. It follows MySQL's rule that a
+ * result has at most nine words: first its integer words, then as many fraction words as fit. That
+ * rule determines which digits a long result loses, and how many digits later results reserve.
  */
 final class DecimalWords {
   private static final BigInteger BASE = BigInteger.valueOf(WORD_BASE);
@@ -82,7 +82,7 @@ final class DecimalWords {
     return Decimal.ofWords(negative, words, integerDigits, fractionDigits, fractionDigits, outcome);
   }
 
-  /** The unscaled value, or -1 if it is not short. */
+  /** The unscaled value, or -1 if it has too many digits for {@link Decimal#ofShort}. */
   static long toShort(int[] words, int integerDigits, int fractionDigits) {
     if (fractionDigits > Decimal.SHORT_DIGITS) {
       return -1;
@@ -127,7 +127,7 @@ final class DecimalWords {
     return value;
   }
 
-  /** Index of the first word that is not zero; the length if all are. */
+  /** The index of the first nonzero word, or the length if all words are zero. */
   private static int firstNonZeroIndex(int[] words) {
     int i = 0;
     while (i < words.length && words[i] == 0) {
@@ -136,7 +136,7 @@ final class DecimalWords {
     return i;
   }
 
-  /** Digits from the first that is not zero to the end of word {@code end - 1}. */
+  /** The number of digits from the first nonzero digit to the end of word {@code end - 1}. */
   static int significantDigits(int[] words, int end) {
     int first = firstNonZeroIndex(words);
     return first >= end ? 0 : (end - first - 1) * WORD_DIGITS + Decimal.digitsOf(words[first]);
@@ -164,7 +164,7 @@ final class DecimalWords {
     return 0;
   }
 
-  /** The sum of the magnitudes with the left side's sign. */
+  /** The sum of the magnitudes, with the sign of the left operand. */
   static Decimal add(Decimal left, Decimal right) {
     int[] l = left.words();
     int[] r = right.words();
@@ -193,7 +193,7 @@ final class DecimalWords {
         left.isNegative(), sum, layout.integer * WORD_DIGITS, fraction, fraction, layout.outcome);
   }
 
-  /** The difference of the magnitudes, negated when the left side is negative. */
+  /** The difference of the magnitudes, negated if the left operand is negative. */
   static Decimal subtract(Decimal left, Decimal right) {
     int order = compareMagnitudes(left, right);
     if (order == 0) {
@@ -276,7 +276,7 @@ final class DecimalWords {
         .withResultFraction(resultFraction);
   }
 
-  /** A magnitude, with its leading word and that word's position. */
+  /** The magnitude of a division's operand. {@code first} is its first nonzero word. */
   private record Operand(int[] words, int first, int integerDigits, int fractionWords) {
     static Operand of(Decimal decimal) {
       int[] words = decimal.words();
@@ -292,7 +292,7 @@ final class DecimalWords {
       return toBig(words);
     }
 
-    /** Spare digits in the last word of the fraction. */
+    /** The number of unused digits in the last word of the fraction. */
     int unusedFractionDigits(Decimal decimal) {
       return fractionWords * WORD_DIGITS - decimal.fractionDigits();
     }
@@ -304,7 +304,7 @@ final class DecimalWords {
 
     /**
      * The integer digits that a remainder reserves. Long division consumes the dividend's words one
-     * by one, but the last of them still counts if it is nonzero at the end.
+     * by one, but the last consumed word still counts if it is nonzero at the end.
      */
     int remainderDigits(Operand divisor, BigInteger remainder, int remainderWords) {
       int used = wordsOf(Math.max(0, quotientDigits(divisor))) + (first < divisor.first ? 1 : 0);

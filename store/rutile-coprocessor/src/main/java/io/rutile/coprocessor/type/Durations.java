@@ -36,7 +36,7 @@ public final class Durations {
     return nanos << FSP_BITS | fsp;
   }
 
-  /** Rounded to {@code fsp} digits, half away from zero; INVALID if it is out of range. */
+  /** Creates a duration, rounded half away from zero to {@code fsp}; INVALID if out of range. */
   public static long ofNanos(long nanos, int fsp) {
     int digits = Math.max(fsp, 0);
     if (digits > Times.MAX_FSP) {
@@ -136,7 +136,7 @@ public final class Durations {
     return withFsp(duration, micro(duration) == 0 ? 0 : Times.MAX_FSP);
   }
 
-  /** Rounds to this many fractional digits. INVALID if that exceeds the maximum. */
+  /** Rounds to this many fractional digits; INVALID if the result is out of range. */
   public static long round(long duration, int fsp) {
     int digits = Math.max(fsp, 0);
     // TiDB rounds ties toward positive infinity, so a negative tie goes toward zero.

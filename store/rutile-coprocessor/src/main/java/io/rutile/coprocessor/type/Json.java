@@ -251,7 +251,7 @@ public final class Json implements Comparable<Json> {
     System.arraycopy(data, start, target, pos, end - start);
   }
 
-  /** The value's offset in its array, which is unique within a document. */
+  /** The value's offset in the backing byte array, which is unique within a document. */
   int position() {
     return start;
   }
@@ -271,7 +271,7 @@ public final class Json implements Comparable<Json> {
     return data[start] == TRUE_LITERAL;
   }
 
-  /** The eight bytes of INTEGER, UNSIGNED, and of DATE, DATETIME and TIMESTAMP. */
+  /** The raw value of an INTEGER, UNSIGNED, DATE, DATETIME or TIMESTAMP. */
   public long longValue() {
     return (long) LONG.get(data, start);
   }
@@ -354,7 +354,7 @@ public final class Json implements Comparable<Json> {
     return start + HEADER_BYTES + index * KEY_ENTRY_BYTES;
   }
 
-  /** Resolves an offset, which must point after the tables. */
+  /** Resolves an offset, which must point past the key and value entry tables. */
   private int resolveOffset(int offset) {
     if (offset < tablesLength(type, count()) || offset > end - start) {
       throw corrupt("an offset points outside of the values");
@@ -455,8 +455,9 @@ public final class Json implements Comparable<Json> {
   }
 
   /**
-   * {@link #text()} without the quotes of strings, dates, times and opaque values. Escape sequences
-   * that are left in a string, such as the two characters {@code \\n}, are resolved once more.
+   * Like {@link #text()}, but without the quotes around strings, dates, times and opaque values.
+   * Escape sequences that remain in a string, such as the two characters {@code \\n}, are
+   * unescaped.
    */
   public byte[] unquoted() {
     return switch (type) {

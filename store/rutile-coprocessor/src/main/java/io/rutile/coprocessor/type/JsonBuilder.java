@@ -16,7 +16,7 @@ public final class JsonBuilder {
   private static final VarHandle INT =
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
 
-  /** Begins with the type byte, which offsets do not count. */
+  /** The document being built. It starts with the type byte, which offsets do not count. */
   private final byte[] document;
 
   private int entryPos;
@@ -46,11 +46,7 @@ public final class JsonBuilder {
     return Json.wrap(builder.document);
   }
 
-  /**
-   * Builds an object.
-   *
-   * @param members the members, keyed by UTF-8, in unsigned byte order
-   */
+  /** Builds an object from members whose keys are UTF-8, in unsigned byte order. */
   public static Json object(SortedMap<byte[], Json> members) {
     int entry = Json.KEY_ENTRY_BYTES + Json.VALUE_ENTRY_BYTES;
     long tables = Json.HEADER_BYTES + (long) members.size() * entry;

@@ -42,7 +42,10 @@ public final class JsonEdits {
     checkSingle(path);
   }
 
-  /** Returns the document with the value written at the path, which must be single. */
+  /**
+   * Returns the document with the value written at the path, which must be {@linkplain
+   * JsonPath#isSingle single-valued}.
+   */
   public static Json write(Json document, JsonPath path, Json value, Mode mode) {
     List<Json> found = path.select(document);
     if (!found.isEmpty()) {
@@ -75,7 +78,9 @@ public final class JsonEdits {
     return replace(document, parent, JsonBuilder.array(elements));
   }
 
-  /** Returns the document without the value at the path, which must be single and not {@code $}. */
+  /**
+   * Returns the document without the value at the path, which must pass {@link #checkRemovable}.
+   */
   public static Json remove(Json document, JsonPath path) {
     List<Json> found = path.select(document);
     if (found.isEmpty()) {
@@ -135,8 +140,8 @@ public final class JsonEdits {
   }
 
   /**
-   * JSON_MERGE_PRESERVE. Adjacent objects become one, with their common members merged recursively.
-   * If there is any other value, the result is an array of them all.
+   * JSON_MERGE_PRESERVE. Adjacent objects are merged into one, and their common members are merged
+   * recursively. If any value is not an object, the result is an array of all values.
    */
   public static Json merge(List<Json> values) {
     List<Json> merged = new ArrayList<>();

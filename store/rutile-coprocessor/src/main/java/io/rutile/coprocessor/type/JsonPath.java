@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A compiled JSON path, such as {@code $.a[0]**."k k"[1 to last]}. Immutable.
  *
- * <p>Each leg is applied to all values that the previous one selected. Duplicates are dropped, so
- * the work per leg is bounded by the document's size.
+ * <p>A path is a sequence of steps, called legs. Each leg is applied to all values that the
+ * previous leg selected. Duplicates are dropped, so the work per leg is bounded by the document's
+ * size.
  */
 public final class JsonPath {
   /** One step of a path. */
@@ -37,7 +38,9 @@ public final class JsonPath {
 
   /** An array index, counted from the first element or back from the last. */
   record Index(long number, boolean fromLast) {
-    /** Resolves it for an array of {@code count} elements. The result may be out of bounds. */
+    /**
+     * Resolves the index in an array of {@code count} elements. The result may be out of bounds.
+     */
     long resolve(int count) {
       return fromLast ? count - 1 - number : number;
     }
@@ -114,9 +117,7 @@ public final class JsonPath {
     private final List<Json> found = new ArrayList<>();
     private final int origin;
 
-    /**
-     * The selected values' offsets in the document, for deduplication; null if that is unnecessary.
-     */
+    /** The offsets of the selected values, for deduplication; null if that is unnecessary. */
     private final @Nullable BitSet positions;
 
     Step(int origin, boolean deduplicate) {

@@ -109,7 +109,7 @@ final class JsonPrinter {
     out.writeByte('"');
   }
 
-  /** Year 14 bits, month 4, day 5, hour 5, minute 6, second 6, microsecond 20, type 4. */
+  /** Writes a chunk-encoded time. See {@link Times} for the bit layout. */
   private void writeTime(long chunk) {
     out.writeByte('"');
     writePadded(chunk >>> 50, 4);

@@ -6,7 +6,7 @@ import io.rutile.coprocessor.eval.MysqlType;
 import io.rutile.coprocessor.eval.Zone;
 
 /**
- * Date and time arithmetic. A failed operation returns {@link Times#INVALID}. The methods for
+ * Date and time arithmetic. A failed operation returns {@link Times#INVALID}. The methods that add
  * intervals also report the error to the context, because they can fail for several reasons.
  */
 public final class TimeMath {
@@ -175,7 +175,7 @@ public final class TimeMath {
         Calendar.yearWeek(Times.year(time), Times.month(time), Times.day(time), mode), 100);
   }
 
-  /** {@code YEARWEEK}; a very large number for weeks before the first of year 0. */
+  /** {@code YEARWEEK}; {@link #INVALID_YEAR_WEEK} for days before the first week of year 0. */
   public static long yearWeek(long time, long mode) {
     long yearWeek =
         Calendar.yearWeek(
@@ -197,9 +197,9 @@ public final class TimeMath {
   }
 
   /**
-   * The earliest Unix time, in microseconds, of this local time in the request's time zone. For a
-   * skipped time it is the transition, and for an invalid date 0. (TiKV fails for skipped times in
-   * zones more than 12 hours from UTC.)
+   * The earliest Unix time, in microseconds, of this local time in the request's time zone. Returns
+   * the time of the transition for a local time in a gap, and 0 for an invalid date. (TiKV fails
+   * for times in a gap in zones more than 12 hours from UTC.)
    */
   public static long unixMicros(EvalContext context, long time) {
     if (!Times.isValidDatetime(time)) {
@@ -218,7 +218,7 @@ public final class TimeMath {
         && context.zone().toEpochSecond(Times.localSecond(time)) == Zone.IN_GAP;
   }
 
-  /** Whole months from one time to the other, negative if that is earlier. */
+  /** The number of whole months between the times; negative if {@code to} is earlier. */
   public static long monthsBetween(long from, long to) {
     if (Times.compare(from, to) > 0) {
       return -monthsBetween(to, from);

@@ -91,9 +91,7 @@ final class TimeParser {
     return Times.check(context, Times.packFields(fields), type, fsp);
   }
 
-  /**
-   * Splits the text into groups and separators. Returns false on an invalid or misplaced character.
-   */
+  /** Splits the text into groups and separators. Returns false on an unexpected character. */
   private boolean split() {
     int pos = 0;
     while (pos < text.length()) {

@@ -202,7 +202,7 @@ public final class Times {
     return check(context, time, type(time), fsp(time)) != INVALID;
   }
 
-  /** Zero as this type, if the SQL mode allows it. */
+  /** The zero value of this type, if the SQL mode allows it. */
   public static long zero(EvalContext context, int type, int fsp) {
     return check(context, 0, type, fsp);
   }
@@ -335,7 +335,7 @@ public final class Times {
     return check(context, fields, MysqlType.DATETIME, fsp);
   }
 
-  // Packed form of rows, keys and datums
+  // The packed form used in rows, keys and datums
 
   /**
    * Decodes TiDB's packed form, in which a TIMESTAMP is in UTC. Returns INVALID if the request's

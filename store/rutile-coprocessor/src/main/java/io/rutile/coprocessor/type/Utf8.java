@@ -47,7 +47,7 @@ public final class Utf8 {
     return value < 0x10000 || value > 0x10FFFF ? INVALID : value;
   }
 
-  /** How many bytes a character takes. */
+  /** The number of bytes that the code point takes. */
   public static int width(int codePoint) {
     if (codePoint < 0x80) {
       return 1;

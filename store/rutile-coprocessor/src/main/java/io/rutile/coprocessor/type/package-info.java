@@ -1,7 +1,4 @@
-/**
- * MySQL's types as values: decimals, times, durations, JSON and vectors, with their text and binary
- * forms.
- */
+/** MySQL's decimals, times, durations, JSON and vectors, with their text and binary forms. */
 @NullMarked
 package io.rutile.coprocessor.type;
 

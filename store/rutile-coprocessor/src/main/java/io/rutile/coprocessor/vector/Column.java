@@ -28,7 +28,7 @@ public final class Column {
   private final EvalType type;
   private final MemoryAccount memory;
 
-  /** All ones for a regular column and 0 for a constant, so {@code row & rowMask} indexes both. */
+  /** -1 for a regular column and 0 for a constant, so that {@code row & rowMask} indexes both. */
   private final int rowMask;
 
   private int size;
@@ -89,7 +89,7 @@ public final class Column {
     return rowMask == 0;
   }
 
-  /** Number of values that were appended; 1 for a constant. */
+  /** The number of appended values; 1 for a constant. */
   public int size() {
     return size;
   }
@@ -129,12 +129,12 @@ public final class Column {
     reservedBytes = 0;
   }
 
-  /** The total length of its values, for types that have bytes; else 0. */
+  /** The total length of the values, or 0 if the type is not stored as bytes. */
   public int valueBytes() {
     return ends.length == 0 ? 0 : ends[size];
   }
 
-  /** The length of its longest value, for types that have bytes; else 0. */
+  /** The length of the longest value, or 0 if the type is not stored as bytes. */
   public int maxValueLength() {
     int longest = 0;
     for (int row = 0; ends.length > 0 && row < size; row++) {
@@ -202,8 +202,8 @@ public final class Column {
   }
 
   /**
-   * Makes the column {@code rows} values long, which the caller then writes into {@link #nulls} and
-   * {@link #longs}, {@link #doubles} or {@link #decimals}. Not for constants.
+   * Sets the size to {@code rows}. The caller then writes the values into {@link #nulls} and {@link
+   * #longs}, {@link #doubles} or {@link #decimals}. Not for constants.
    */
   public void resize(int rows) {
     if (rows > nulls.length) {
@@ -301,9 +301,7 @@ public final class Column {
   }
 
   /**
-   * Filters the column in place. A constant is unchanged.
-   *
-   * @param rows the ascending indexes of the rows to keep; only the first {@code count} are used
+   * Keeps only the rows at the ascending indexes {@code rows[0, count)}. A no-op for a constant.
    */
   public void retainRows(int[] rows, int count) {
     if (isConstant()) {
