@@ -71,7 +71,7 @@ final class CdcErrors {
 
   /**
    * Returns the error for changes that the stream missed. Like {@link #checkpointBelowSafePoint},
-   * it is not retried. The Java client matches on its first two words.
+   * it is not retried. The Java client matches on the prefix "missed changes".
    */
   static Error missedChanges(String cause) {
     return incompatible("missed changes: rows were changed by " + cause);

@@ -42,9 +42,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The CDC endpoint of a store: accepts subscriptions and routes region events to them. The observer
- * methods only queue work. Incremental scans run on the {@code cdc-scan} threads, and applied
- * entries are decoded on the {@code cdc} threads. Nothing here blocks a thread.
+ * The CDC endpoint of a store: accepts subscriptions and routes region events to them. A
+ * subscription belongs to a TiCDC changefeed, or to a watch, which is the Java client's low-latency
+ * subscription to a key range. The observer methods only queue work. Incremental scans run on the
+ * {@code cdc-scan} threads, and applied entries are decoded on the {@code cdc} threads. Nothing
+ * here blocks a thread.
  *
  * <p>The resolved ts arrives through {@link #onResolved}. Its source must observe each applied
  * entry after this object does, so that a commit is always queued before a resolved ts that covers
@@ -77,7 +79,8 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
    * @param rawResolver lowers a timestamp until no future raw write can get a timestamp at or below
    *     it; used only with API V2
    * @param safePoints reads the GC safe points from PD
-   * @param gaps reads from PD the gaps that end after a timestamp
+   * @param gaps reads from PD the {@link LogGap}s (changes that bypass CDC) that end after a
+   *     timestamp
    * @param collected GC's progress on this store
    * @param scans runs incremental scans
    * @param workers decodes applied entries
@@ -129,7 +132,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
    * Starts accepting subscriptions.
    *
    * @param onInitialized called when a subscription is ready for its first resolved ts
-   * @param resolver advances watches between the calls of {@link #onResolved}
+   * @param resolver advances the resolved ts of watches between the calls of {@link #onResolved}
    */
   public void start(Dependencies deps, Runnable onInitialized, OnDemandResolver resolver) {
     running = new RunningState(deps, onInitialized, resolver);
@@ -346,7 +349,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     return region == null ? 0 : region.rawResolvedTs(encodedKey);
   }
 
-  /** Ends the watches on the keys of a gap, which must be in PD already. */
+  /** Ends the watches whose keys overlap a gap. The gap must already be recorded in PD. */
   public void onGap(LogGap gap) {
     RunningState state = running;
     if (state == null || byRegion.isEmpty()) {
@@ -368,9 +371,9 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   }
 
   /**
-   * Called before an old commit of these keys is written again. Clients would treat the rewrite as
-   * a late commit, so this makes them resubscribe from their resolved ts. They then ignore the
-   * commit, because it is at or below their checkpoint.
+   * Called before an old commit of these keys is written again. Clients would mistake the rewrite
+   * for a commit below their resolved ts, so this makes them resubscribe from that resolved ts.
+   * They then ignore the commit, because it is at or below their checkpoint.
    */
   public void onRepeatedCommit(long regionId, KeyRange range) {
     Error error = CdcErrors.serverIsBusy("a commit was repeated; subscribe again");
@@ -398,7 +401,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     subscriptions(regionId).forEach(subscription -> subscription.end(error));
   }
 
-  /** A split or merge ends the region's subscriptions; a change of its peers does not. */
+  /** Ends the region's subscriptions after a split or merge. A membership change keeps them. */
   @Override
   public void onRegionChange(Region region) {
     Map<Long, List<Subscription>> stoppedByVersion = new HashMap<>();
@@ -517,7 +520,10 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
       highestResolvedTs.accumulateAndGet(timestamp, Math::max);
     }
 
-    /** Sheds the connection with the largest backlog, not the one whose region was written last. */
+    /**
+     * Frees memory by deregistering the lagging subscriptions of the connection with the largest
+     * backlog, regardless of which region's write hit the limit.
+     */
     @Override
     public void onBacklogFull() {
       connections.stream()

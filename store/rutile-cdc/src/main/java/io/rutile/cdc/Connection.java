@@ -24,7 +24,10 @@ public final class Connection {
     SINGLE,
     /** {@code EventFeedV2}: a region can be subscribed to under several request ids. */
     MULTIPLEXED,
-    /** Multiplexed, with the resolved ts advanced on demand, and old values only on request. */
+    /**
+     * A stream of the Java client's watches. It is multiplexed, its resolved ts is advanced on
+     * demand, and it has old values only on request.
+     */
     WATCH
   }
 
@@ -56,8 +59,8 @@ public final class Connection {
               .forEach(subscription ->
                   subscription.end(CdcErrors.regionNotFound(subscription.id().regionId())));
       case NOTIFY_TXN_STATUS -> {
-        // A watch holds back a commit from one region until the resolved ts of its other regions
-        // has reached that commit too.
+        // The client delivers a commit from one region only when the resolved ts of the watch's
+        // other regions has reached that commit too.
         long commitTs =
             request.getNotifyTxnStatus().getTxnStatusList().stream()
                 .mapToLong(TxnStatus::getCommitTs)
@@ -166,8 +169,8 @@ public final class Connection {
   }
 
   /**
-   * Frees this connection's memory by ending the subscriptions that hold any. The client gets a
-   * Congested error and resubscribes from its checkpoint.
+   * Frees this connection's memory by ending the subscriptions that use any of it. The client gets
+   * a Congested error and resubscribes from its checkpoint.
    */
   void shed(String reason) {
     Set<Subscription> withUnreadRows = sink.owners();

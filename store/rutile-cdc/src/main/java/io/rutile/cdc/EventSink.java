@@ -20,7 +20,7 @@ final class EventSink {
   private static final int MAX_MESSAGE_REGIONS = 1024;
   private static final int MAX_MESSAGE_EVENTS = 64;
 
-  /** Small, because the transport buffers one message per connection outside the quota. */
+  /** This is small because the transport buffers one message per connection outside the quota. */
   private static final long MAX_MESSAGE_BYTES = 1 << 20;
 
   private static final int MAX_ERRORS = 256;
@@ -127,7 +127,10 @@ final class EventSink {
     return errors >= MAX_ERRORS;
   }
 
-  /** Counts a tick, and returns for how many ticks rows have waited without the client reading. */
+  /**
+   * Counts a tick, and returns for how many ticks rows have been waiting without the client reading
+   * any.
+   */
   synchronized int tick() {
     unreadTicks = bytes == 0 ? 0 : unreadTicks + 1;
     return unreadTicks;

@@ -22,13 +22,16 @@ import java.util.concurrent.Executor;
  * <p>Thread-safe. It calls out only to its executor, so callers may hold any lock.
  */
 final class FeedMemory {
-  /** The source of rows. A scan stops at half of a connection's share to leave room for changes. */
+  /**
+   * The source of rows. An incremental scan may use only half of a connection's share, to leave
+   * room for live changes.
+   */
   enum Producer {
     SCAN,
     CHANGES
   }
 
-  /** One connection may hold 1/N of the memory for rows. */
+  /** One connection may use at most one of this many equal shares of the memory for rows. */
   private static final int CONNECTION_SHARES = 4;
 
   private final Executor wakeUpExecutor;
@@ -174,7 +177,10 @@ final class FeedMemory {
       return half() / CONNECTION_SHARES;
     }
 
-    /** Waits for more room than one row needs, to avoid a wake-up for every message. */
+    /**
+     * Returns whether paused producers may resume. This requires more room than one row needs, to
+     * avoid a wake-up for every message.
+     */
     private boolean canResume() {
       return closed || (!isOutOfRowMemory() && ownRowBytes <= share() / 4);
     }

@@ -22,14 +22,15 @@ import org.slf4j.LoggerFactory;
  *
  * <p>No store runs GC beyond the safe point in PD, so a scan is complete if that safe point is
  * still at or below the scan's checkpoint after the scan has finished. The store's own copy of the
- * safe point is not sufficient, because a previous leader may have seen a newer one. Scans that
- * finish together share a request to PD.
+ * safe point is not sufficient, because a previous leader may have seen a newer safe point. Scans
+ * that finish together share a request to PD.
  *
  * <p>Checkpoint 0 asks for whatever history GC has left, and needs no safe point check.
  *
- * <p>A watch is also refused if its range has a {@link LogGap} after its checkpoint. If a gap is
- * recorded too late for this check, the watch is already registered by then, and {@link
- * ChangeFeeds#onGap} ends it. Changefeeds ignore gaps, as they do on TiKV. Thread-safe.
+ * <p>A watch (a subscription of the Java client) is also refused if its range has a {@link LogGap},
+ * which is a change that bypassed CDC, after its checkpoint. If a gap is recorded too late for this
+ * check, the watch is already registered by then, and {@link ChangeFeeds#onGap} ends it. TiCDC's
+ * changefeeds ignore gaps, as they do on TiKV. Thread-safe.
  */
 final class HistoryCheck {
   private static final Logger LOG = LoggerFactory.getLogger(HistoryCheck.class);

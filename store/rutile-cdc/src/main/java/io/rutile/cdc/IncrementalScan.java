@@ -19,15 +19,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a new subscription what it has missed: the open prewrites of its region and the versions
+ * Sends a new subscription its initial data: the pending prewrites of its region and the versions
  * committed after its checkpoint.
  *
  * <p>The scan runs as a chain of short tasks, one batch of rows each, and never blocks a thread.
  * Between tasks it may wait for the rate limiter or for its client. While waiting, it keeps its
- * snapshot but closes its cursors, which would pin flushed memtables. GC in compactions could then
- * remove versions that the scan needs, so {@link HistoryCheck} verifies at the end that this has
- * not happened. Checkpoint 0 needs no check: it asks for the history that is left, and a compaction
- * drops only versions that a newer version hides. Owned by whichever thread runs the current task.
+ * snapshot but closes its cursors, which would pin flushed memtables. The GC compaction filter
+ * could then remove versions that the scan needs, so {@link HistoryCheck} verifies at the end that
+ * this has not happened. Checkpoint 0 needs no check: it asks for the history that is left, and a
+ * compaction drops only versions that a newer version hides. Owned by whichever thread runs the
+ * current task.
  */
 final class IncrementalScan {
   private static final Logger LOG = LoggerFactory.getLogger(IncrementalScan.class);

@@ -101,8 +101,8 @@ final class OldValueReader implements AutoCloseable {
   }
 
   /**
-   * A GC fence at or below the timestamp means that a newer version existed and was
-   * garbage-collected.
+   * Returns the value of a write record. A GC fence at or below the timestamp means that a newer
+   * version existed and was garbage-collected.
    */
   private LazyValue valueOf(byte[] encodedKey, long timestamp, Write write) {
     Long fence = write.gcFence();

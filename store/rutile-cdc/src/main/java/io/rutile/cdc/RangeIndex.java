@@ -9,7 +9,8 @@ import java.util.function.Function;
 
 /**
  * Finds the items whose key range contains a key. It is an interval tree laid out in a sorted list:
- * the middle of each slice is that slice's root, and stores the largest end in it. Immutable.
+ * the middle item of each sublist is the root of that subtree, and stores the subtree's largest end
+ * key. Immutable.
  */
 final class RangeIndex<T> {
   private final List<T> items;

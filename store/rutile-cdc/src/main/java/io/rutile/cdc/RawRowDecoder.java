@@ -98,7 +98,10 @@ final class RawRowDecoder implements RowDecoder {
         .build();
   }
 
-  /** Stays on a version until the next one is requested, so that its value can be read lazily. */
+  /**
+   * An incremental scan. It stays on a version until the next row is requested, so that the value
+   * can be read lazily.
+   */
   private final class Scan implements RowCursor {
     private final RegionSnapshot snapshot;
     private @Nullable InPlaceCursor cursor;

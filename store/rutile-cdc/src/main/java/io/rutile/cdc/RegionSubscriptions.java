@@ -13,11 +13,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The subscriptions of one region. A region has a few changefeeds, which get every applied entry,
- * but it can have thousands of narrow watches, which get only the entries that touch their keys.
+ * The subscriptions of one region. A region has a few TiCDC changefeeds, which get every applied
+ * entry. It can also have thousands of watches (the Java client's subscriptions to narrow key
+ * ranges), which get only the entries that touch their keys.
  *
- * <p>Every split adds and removes watches by the thousand. So a change only drops the index, and
- * the next reader rebuilds it. Thread-safe; the monitor is never held while calling out.
+ * <p>A split can add and remove thousands of watches. So adding or removing a subscription only
+ * invalidates the index, and the next reader rebuilds it. Thread-safe; the monitor is never held
+ * while calling other objects.
  */
 final class RegionSubscriptions {
   private record Index(List<Subscription> changefeeds, RangeIndex<Subscription> watches) {}

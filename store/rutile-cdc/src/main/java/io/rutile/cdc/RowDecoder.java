@@ -18,8 +18,8 @@ interface RowDecoder {
   default void releaseCursors() {}
 
   /**
-   * Returns the resolved ts of these rows, given the resolved ts of the region's transactions. May
-   * be called by any thread.
+   * Returns the resolved ts for this decoder's kind of data, given the resolved ts of the region's
+   * transactions. May be called by any thread.
    */
   default long resolvedTs(long txnResolvedTs) {
     return txnResolvedTs;

@@ -18,14 +18,15 @@ import org.slf4j.LoggerFactory;
 /**
  * One client's subscription to one region, from the request to the error that ends it.
  *
- * <p>No change is missed or sent twice: applied entries are buffered from before the incremental
- * scan takes its snapshot, and those that the snapshot contains are then dropped. The rest are sent
- * in log order as soon as the scan has sent its prewrites, so every COMMIT follows its PREWRITE and
- * a long scan does not build up a backlog. A resolved ts is queued behind the entries it covers,
- * and only after INITIALIZED.
+ * <p>No change is missed or sent twice. Applied entries are buffered in a backlog from before the
+ * incremental scan takes its snapshot, and the entries that the snapshot contains are then dropped.
+ * The rest are sent in log order as soon as the scan has sent its prewrites, so every COMMIT
+ * follows its PREWRITE and a long scan does not build up a backlog. A resolved ts is queued behind
+ * the entries it covers, and only after INITIALIZED.
  *
  * <p>Threads: apply workers add to the backlog, and one CDC worker at a time decodes it. The
- * monitor guards the backlog and the phase, and is taken before that of the sink.
+ * monitor guards the backlog and the phase, and is taken before the monitor of the {@link
+ * EventSink}.
  */
 final class Subscription {
   private static final Logger LOG = LoggerFactory.getLogger(Subscription.class);
@@ -45,8 +46,8 @@ final class Subscription {
     void onInitialized();
 
     /**
-     * Advances the resolved ts while the watch {@link #isWaiting}, for at most {@code attempts}
-     * rounds.
+     * Advances the resolved ts of a watch (see {@link #isWatch}) on demand while it {@link
+     * #isWaiting}, at most {@code attempts} times.
      */
     void requestRounds(Subscription watch, int attempts);
 
@@ -156,8 +157,8 @@ final class Subscription {
   }
 
   /**
-   * Returns whether this is a watch. An application waits for each commit of a watch, whereas a
-   * changefeed can lag.
+   * Returns whether this is a watch of the Java client. An application is waiting for each commit
+   * of a watch, whereas a TiCDC changefeed can tolerate lag.
    */
   boolean isWatch() {
     return connection.kind() == Connection.Kind.WATCH && decoder instanceof TxnRowDecoder;
@@ -264,7 +265,7 @@ final class Subscription {
     awaitResolved(Math.max(timestamp, resolvedTs + 1), WatchRounds.ATTEMPTS);
   }
 
-  /** If this is a watch, requests on-demand rounds until the resolved ts reaches the timestamp. */
+  /** If this is a watch, has the resolved ts advanced on demand until it reaches the timestamp. */
   synchronized void awaitResolved(long timestamp, int attempts) {
     if (isWatch()) {
       awaitedTs = Math.max(awaitedTs, timestamp);

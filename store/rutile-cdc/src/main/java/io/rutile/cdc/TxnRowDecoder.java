@@ -33,11 +33,11 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>A put or delete lock is a PREWRITE with the value and the old value. Other locks change
  *       nothing and are skipped.
- *   <li>A commit record is a COMMIT, which TiCDC matches with the PREWRITE and treats as fatal if
- *       there was none. A version that never had a lock (1PC, flashback) or that the incremental
- *       scan found is a self-contained COMMITTED row instead.
- *   <li>A rollback record is a ROLLBACK, and so is a commit record that was rewritten to note a
- *       rollback at its own timestamp.
+ *   <li>A commit record is a COMMIT, which TiCDC matches with its PREWRITE; a COMMIT without a
+ *       PREWRITE is a fatal error in TiCDC. A version that never had a lock (1PC, flashback) or
+ *       that the incremental scan found is a self-contained COMMITTED row instead.
+ *   <li>A rollback record is a ROLLBACK. A commit record that was rewritten to mark an overlapped
+ *       rollback is also a ROLLBACK.
  * </ul>
  */
 final class TxnRowDecoder implements RowDecoder {

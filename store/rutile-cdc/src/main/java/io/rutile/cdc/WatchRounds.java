@@ -10,24 +10,28 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Advances the resolved ts for the watches that are waiting for it. A watch delivers a commit only
- * once the resolved ts has passed it, so without these rounds its latency would be {@code
- * cdc.min-ts-interval}. Rounds run only while a watch is waiting, and only waiting watches receive
- * the result, so idle watches and changefeeds incur no cost.
+ * Advances the resolved ts on demand for watches, which are the Java client's low-latency
+ * subscriptions. A watch delivers a commit only once the resolved ts has passed it, so its latency
+ * would otherwise be {@code cdc.min-ts-interval}. A round is one attempt to advance the resolved ts
+ * of all regions that have a waiting watch. Rounds run only while a watch is waiting, and only
+ * waiting watches receive the result, so idle watches and TiCDC's changefeeds incur no cost.
  *
- * <p>Thread-safe. The monitor is never held while calling out.
+ * <p>Thread-safe. The monitor is never held while calling other objects.
  */
 final class WatchRounds {
   /** The pause between rounds. Under load, all commits during a pause share the next round. */
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
-   * A watch that is still blocked after about a second is waiting for a lock. It requests rounds
-   * again when that lock is released.
+   * The usual number of rounds per request, which takes about a second. A watch that is still
+   * blocked by then is waiting for a lock, and requests rounds again when that lock is released.
    */
   static final int ATTEMPTS = 50;
 
-  /** A region that has lost its majority must not hold up the next round for the others. */
+  /**
+   * The timeout of a round, so that a region that has lost its quorum does not delay the next round
+   * for other regions.
+   */
   private static final long MAX_ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final OnDemandResolver resolver;

@@ -41,7 +41,7 @@ public final class Admission {
     settings = newSettings;
   }
 
-  /** Import mode expires after a timeout, unless the client renews it. */
+  /** Switches the mode. Import mode expires after a timeout, unless the client renews it. */
   public synchronized void switchMode(SwitchMode mode) {
     importing = mode == SwitchMode.Import;
     importUntilNanos = clock.monotonicNanos() + settings.modeTimeout().toNanos();
@@ -100,7 +100,10 @@ public final class Admission {
     files.forEach(file -> inFlight.remove(key(file)));
   }
 
-  /** Files of different CFs share a UUID. */
+  /**
+   * Returns a unique key for a file. It includes the CF, because files of different CFs share a
+   * UUID.
+   */
   private static ByteString key(SSTMeta file) {
     return file.getUuid().concat(file.getCfNameBytes());
   }

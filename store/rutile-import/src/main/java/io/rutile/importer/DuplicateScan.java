@@ -24,12 +24,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the keys that an import has written although they already had a value. For each key with a
- * version above the import's lower bound, it returns the values from the newest down to the first
- * at or below the bound. A key with a single value is not a duplicate.
+ * version above the request's {@code min_commit_ts}, it returns the values from the newest down to
+ * the first at or below that timestamp. A key with a single value is not a duplicate.
  *
  * <p>A batch is limited in bytes, and its memory is reserved before its values are read, so the
  * versions of one key may span batches. The cursors stay open throughout, because a snapshot alone
- * does not keep a compaction from collecting the older versions. Owned by one thread.
+ * does not keep the GC compaction filter from removing the older versions. Owned by one thread.
  */
 public final class DuplicateScan implements AutoCloseable {
   private static final int BATCH_PAIRS = 4096;
@@ -148,7 +148,10 @@ public final class DuplicateScan implements AutoCloseable {
     pending.add(older);
   }
 
-  /** Returns whether the GC fence shows that the value was already replaced at the lower bound. */
+  /**
+   * Returns whether the GC fence shows that the value was already replaced at {@code
+   * min_commit_ts}.
+   */
   private boolean isFenced(Write write) {
     Long fence = write.gcFence();
     return fence != null && fence != 0 && Long.compareUnsigned(fence, minCommitTs) <= 0;

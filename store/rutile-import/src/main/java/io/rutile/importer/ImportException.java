@@ -43,7 +43,7 @@ public final class ImportException extends RutileException {
         "InvalidChunk", ErrorCategory.CALLER, "the first chunk must contain the SST meta");
   }
 
-  /** A caller that only needs the file to exist treats this as success. */
+  /** The file already exists. A caller that only needs the file to exist treats this as success. */
   static ImportException fileExists(String file) {
     return new ImportException("FileExists", ErrorCategory.CALLER, file);
   }
@@ -69,7 +69,7 @@ public final class ImportException extends RutileException {
     return new ImportException("Engine", ErrorCategory.CALLER, text);
   }
 
-  /** BR matches on this text, and then retries without a decryption key. */
+  /** The SST is corrupt. BR matches on this text, and then retries without a decryption key. */
   static ImportException corrupt(Throwable cause) {
     return new ImportException("Engine", "Engine Engine: Corruption: " + cause.getMessage(), cause);
   }

@@ -54,26 +54,27 @@ import org.slf4j.LoggerFactory;
 /**
  * Builds SST files from clients' data, and ingests them into regions.
  *
- * <p>An ingest entry must find its files on every replica, since a replica without them can only be
- * repaired by a snapshot. So before the leader proposes one, it checks that every other replica's
+ * <p>When a replica applies an ingest command, it must have the files, or it can only be repaired
+ * by a snapshot. So before the leader proposes the command, it checks that every other replica's
  * store has the files, and sends any that are missing. It does not wait for unreachable stores if a
- * majority has the files: their replicas will need a snapshot anyway. A replica that joins in the
- * meantime changes the epoch, which must match that of the files.
+ * majority has the files: their replicas will need a snapshot anyway. If a replica is added in the
+ * meantime, the epoch changes and no longer matches the epoch of the files.
  *
- * <p>Thread-safe; blocks on the disk. Downloads, applies and duplicate scans wait for a slot.
+ * <p>Thread-safe; blocks on the disk. Downloads, log applies and duplicate scans each have a
+ * concurrency limit, and wait until they can run.
  */
 public final class Importer {
   private static final Logger LOG = LoggerFactory.getLogger(Importer.class);
 
-  /** A download holds one value at a time, and a value fits into a Raft entry. */
+  /** The memory of a download. It holds one value at a time, and a value fits into a Raft entry. */
   private static final long DOWNLOAD_BYTES = 8 << 20;
 
   /** The maximum memory that a {@link LogApply} holds. */
   private static final long APPLY_BYTES = 24 << 20;
 
   /**
-   * A duplicate scan pins flushed memtables, which no quota covers. This value allows one scan per
-   * 2 GB of memory.
+   * The nominal memory of a duplicate scan, which pins flushed memtables that no quota covers. This
+   * value allows one scan per 2 GB of memory.
    */
   private static final long SCAN_BYTES = 64 << 20;
 
@@ -197,14 +198,15 @@ public final class Importer {
     try (MemoryReservation memory = newReservation()) {
       memory.replace(applyBytes(request));
       KeyRange keys;
-      // The snapshot rejects a stale route, so that no gap is recorded for keys that are not
-      // written.
+      // Taking the snapshot rejects a request with a stale region epoch or leader, so that no
+      // {@code LogGap} is recorded for keys that are not written.
       try (RegionSnapshot region = snapshot(request.getContext())) {
         keys = keysOf(request).intersection(new KeyRange(region.startKey(), region.endKey()));
       }
       LogApply apply = new LogApply(deps.store(), deps.storages(), logKeys, deps.clock(), request);
       if (keys.isEmpty()) {
-        apply.run(); // The region rejects any key that the files do contain.
+        apply.run(); // No key is in the region's range, so the region rejects any write from these
+        // files.
       } else {
         deps.unlogged().runBlocking(LogGap.Kind.LOG_RESTORE, keys, apply::run);
       }
@@ -316,7 +318,7 @@ public final class Importer {
    * would reach only some replicas of the region that they belong to. A missing file or a stale
    * epoch is rejected later.
    *
-   * @return the range of the file's keys, or all keys if that is unknown
+   * @return the range of the file's keys, or all keys if the range is unknown
    */
   private KeyRange checkKeys(SSTMeta file) {
     return region(file.getRegionId())
@@ -358,7 +360,10 @@ public final class Importer {
         .thenApply(applied -> null);
   }
 
-  /** Completes when every reachable replica has the files; fails if those are not a majority. */
+  /**
+   * Completes when every reachable replica has the files. Fails if the voters that have them are
+   * not a majority.
+   */
   private CompletableFuture<Void> replicate(Region region, List<SSTMeta> files) {
     Map<Peer, CompletableFuture<Boolean>> ready = new LinkedHashMap<>();
     for (Peer peer : region.getPeersList()) {

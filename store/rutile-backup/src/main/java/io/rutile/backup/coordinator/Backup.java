@@ -83,7 +83,7 @@ record Backup(StorageBackend backend, BackupMeta meta, List<KeyspaceMeta> keyspa
     }
   }
 
-  /** Returns whether a gap overlaps a span of transactional keys. */
+  /** Returns whether the keys of a {@link LogGap} overlap a span of transactional keys. */
   static boolean touches(LogGap gap, KeyRange span) {
     return gap.overlaps(KeyFormat.TXN.encode(span.start()), KeyFormat.TXN.encode(span.end()));
   }

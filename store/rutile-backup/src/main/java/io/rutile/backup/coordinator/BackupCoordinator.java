@@ -74,8 +74,9 @@ public final class BackupCoordinator {
   }
 
   /**
-   * Returns the gaps that erased history after the backup ts. They do not fail the backup, because
-   * a cluster that deletes ranges constantly could then never be backed up.
+   * Returns the range deletions and unsafe recoveries that erased history after the backup ts. They
+   * do not fail the backup, because a cluster that deletes ranges constantly could then never be
+   * backed up.
    */
   private List<LogGap> erasures(BackupMeta meta) {
     return cluster.gapsSince(meta.getEndVersion()).stream()

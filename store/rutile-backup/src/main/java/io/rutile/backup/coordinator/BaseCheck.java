@@ -6,7 +6,8 @@ import java.util.List;
 
 /**
  * Checks that a backup's keys have changed only through commits since it was taken, so that an
- * incremental backup can build on it. Immutable.
+ * incremental backup can build on it. Other changes, such as SST ingests and range deletions, are
+ * recorded as {@link LogGap}s. Immutable.
  */
 record BaseCheck(ClusterClient cluster, CoordinatorContext context, Backup base) {
   /**
@@ -38,7 +39,9 @@ record BaseCheck(ClusterClient cluster, CoordinatorContext context, Backup base)
     }
     List<RangeInspector.Difference> differences =
         new RangeInspector(cluster, context).differences(base);
-    List<LogGap> gaps = cluster.gapsSince(base.backupTs()); // a table may just have been destroyed
+    List<LogGap> gaps =
+        cluster.gapsSince(
+            base.backupTs()); // Reload the gaps: a table may just have been destroyed.
     for (RangeInspector.Difference difference : differences) {
       if (!difference.lacksKeys()
           || ingests.stream()
@@ -61,14 +64,20 @@ record BaseCheck(ClusterClient cluster, CoordinatorContext context, Backup base)
     }
   }
 
-  /** Stores of older releases destroy dropped tables without recording a gap. */
+  /**
+   * Returns whether the span may have held a dropped table. Any table key counts, because stores of
+   * older releases destroy dropped tables without recording a gap.
+   */
   private static boolean mayHoldDroppedTable(KeyRange span, List<LogGap> gaps) {
     return LogGap.isTableKey(span.start())
         || gaps.stream()
             .anyMatch(gap -> gap.kind() == LogGap.Kind.DROPPED_TABLE && Backup.touches(gap, span));
   }
 
-  /** A deletion during the export may have erased versions that the export had not read yet. */
+  /**
+   * Checks the gaps again, because a deletion during the export may have erased versions that the
+   * export had not read yet.
+   */
   void afterExport() {
     requireOnlyIngests();
   }

@@ -43,7 +43,10 @@ public interface ClusterClient {
    */
   List<RegionInfo> scanRegions(byte[] start, byte[] end, int limit);
 
-  /** Returns the gaps that ended after the timestamp. A gap is a change that no stream delivers. */
+  /**
+   * Returns the gaps that ended after the timestamp. A gap is a change that bypasses CDC and log
+   * backup, such as an SST ingest or a range deletion.
+   */
   List<LogGap> gapsSince(long timestamp);
 
   /** Returns all keyspaces, ordered by ID. */

@@ -6,10 +6,13 @@ import io.rutile.proto.kvrpcpb.APIVersion;
 
 /** Converts between user keys and the encoded keys that bound regions. */
 record KeyFormat(boolean raw, APIVersion version) {
-  /** Transactional keys look the same in every API version. */
+  /** The format of transactional keys, which is the same in every API version. */
   static final KeyFormat TXN = new KeyFormat(false, APIVersion.V1);
 
-  /** Raw keys before API V2 are stored unencoded and without a timestamp. */
+  /**
+   * Returns whether keys are stored unencoded and without a timestamp, as raw keys are before API
+   * V2.
+   */
   private boolean isUnencoded() {
     return raw && version != APIVersion.V2;
   }

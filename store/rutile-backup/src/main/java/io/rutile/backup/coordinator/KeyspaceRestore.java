@@ -36,7 +36,10 @@ final class KeyspaceRestore {
   private final RestorePlan plan;
   private final boolean raw;
 
-  /** The recorded keyspaces that overlap the restored keys. */
+  /**
+   * The keyspaces that the backups or the log record, limited to those that overlap the restored
+   * keys.
+   */
   private final SortedMap<Integer, KeyspaceMeta> recorded = new TreeMap<>();
 
   KeyspaceRestore(ClusterClient cluster, RangeInspector inspector, RestorePlan plan) {
@@ -61,8 +64,8 @@ final class KeyspaceRestore {
   }
 
   /**
-   * Returns the keyspaces that the cluster lacks. Throws if one's name or ID is taken by another
-   * keyspace.
+   * Returns the keyspaces that the cluster lacks. Throws if the name or ID of a recorded keyspace
+   * is taken by another keyspace.
    */
   List<KeyspaceMeta> findMissing() {
     if (recorded.isEmpty()) {
@@ -96,8 +99,8 @@ final class KeyspaceRestore {
   }
 
   /**
-   * Creates the keyspace with the highest ID first, so that PD cannot allocate any of the other IDs
-   * in the meantime.
+   * Creates the missing keyspaces, highest ID first, so that PD cannot allocate any of the other
+   * IDs in the meantime.
    */
   void create(List<KeyspaceMeta> missing) {
     for (KeyspaceMeta keyspace : missing.reversed()) {
@@ -117,7 +120,7 @@ final class KeyspaceRestore {
    * Finds the restored keyspaces whose names were not recorded, and keeps PD from allocating their
    * IDs.
    *
-   * @return a warning for each
+   * @return a warning for each such keyspace
    */
   List<String> reserveUnrecorded() {
     SortedSet<Integer> ids =

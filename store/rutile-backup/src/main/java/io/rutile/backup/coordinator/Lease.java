@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps renewing a grant that lasts for {@link #TTL}, such as a service safe point, so that it
- * expires if the coordinator dies. Closed by the thread that acquired it.
+ * Keeps renewing a setting that expires after {@link #TTL}, such as a service safe point. If the
+ * coordinator dies, the setting expires by itself. Closed by the thread that acquired it.
  */
 final class Lease implements AutoCloseable {
   static final Duration TTL = Duration.ofMinutes(5);

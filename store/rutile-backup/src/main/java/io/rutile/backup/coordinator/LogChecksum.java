@@ -25,12 +25,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Computes, from a log, the checksum that an incremental backup from the base backup to the restore
  * point would have. This is the checksum of each key's newest commit in that interval. It also
- * detects commits whose long value is missing from the log or appears in two versions. Two versions
- * are an error, because the restore could pick the same wrong one as the checksum.
+ * detects commits whose long value (the value in the default CF) is missing from the log, or was
+ * logged twice with different contents. The latter is an error, because the restore and the
+ * checksum could both pick the wrong value.
  *
  * <p>The files overlap and may contain duplicates, so the newest commits are collected in memory.
- * When they exceed the budget, the highest keys are deferred to another pass, which reads only the
- * files that contain such keys. Used once, by one thread.
+ * When they exceed the memory budget, the highest keys are deferred to another pass, which reads
+ * only the files that contain such keys. Used once, by one thread.
  */
 final class LogChecksum {
   static final long MEMORY_BYTES = 48 << 20;

@@ -29,7 +29,10 @@ record LogPlan(
     LogArchive.Window files,
     List<KeyspaceMeta> keyspaces) {
 
-  /** Checks that the log continues the backup, without a gap, up to the restore point. */
+  /**
+   * Plans the replay, after checking that the log holds every change from the backup ts to the
+   * restore point.
+   */
   static LogPlan of(RestoreSpec.Log source, Backup base, StorageOpener storages) {
     try (ObjectStorage storage = storages.open(source.storage())) {
       LogArchive log = LogArchive.open(storage);

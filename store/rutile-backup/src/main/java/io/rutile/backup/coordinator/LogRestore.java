@@ -11,8 +11,9 @@ import io.rutile.proto.importsstpb.RewriteRule;
 import java.util.Optional;
 
 /**
- * Applies a log to the key range of a restored backup. Long values are applied first, so that a
- * commit record never exists without its value. Applying a file is idempotent. Immutable.
+ * Applies a log backup to the key range of a restored backup. The default CF's values are applied
+ * first, so that a commit record never exists without its value. Applying a file is idempotent.
+ * Immutable.
  */
 final class LogRestore {
   private final ClusterClient cluster;

@@ -16,7 +16,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Inspects a backup's key range in the cluster, with the scan modes that write no files. Immutable.
+ * Inspects a backup's key range in the cluster, using the {@link ScanMode}s that write no files.
+ * Immutable.
  */
 final class RangeInspector {
   private final ClusterClient cluster;
@@ -56,8 +57,8 @@ final class RangeInspector {
   }
 
   /**
-   * Returns the file groups whose checksums differ from those that the same backup of this cluster
-   * would have.
+   * Returns the backup's file groups whose checksums differ from those of the same keys and
+   * timestamps in the cluster.
    */
   List<Difference> differences(Backup backup) {
     List<FileGroup> groups = backup.groups();

@@ -17,7 +17,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
  * Sends a backup request to every store, in rounds, until responses cover each key of the given
- * ranges exactly once. Regions that move, split or hold locks leave holes for the next round.
+ * ranges exactly once. The ranges of regions that move, split or have locks are retried in the next
+ * round.
  *
  * <p>Used once. Responses arrive on one thread per store; the monitor guards the state and is never
  * held across a wait.

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Pre-splits the target at the boundaries of a backup's files and scatters the new regions, so that
  * the stores share the load and no region has to split right after the restore. This is only an
- * optimization: a restore is correct with any regions. Used once, by one thread.
+ * optimization: a restore is correct with any region layout. Used once, by one thread.
  */
 final class RegionSplitter {
   private static final Logger LOG = LoggerFactory.getLogger(RegionSplitter.class);

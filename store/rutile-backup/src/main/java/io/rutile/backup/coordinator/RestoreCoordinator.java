@@ -16,15 +16,15 @@ import org.slf4j.LoggerFactory;
  * Restores backups, and optionally a log, into a cluster that has no data in their key range.
  *
  * <ol>
- *   <li>Check: the inputs against each other, the target, and every file. A refusal leaves the
- *       cluster's data untouched.
- *   <li>Write: create the keyspaces, ingest the backups' files, then apply the log. Meanwhile the
- *       stores are in import mode and PD does not schedule the range; both expire if the
+ *   <li>Check that the inputs match each other, that the target is usable, and that every file is
+ *       present. A failure here leaves the cluster's data untouched.
+ *   <li>Create the keyspaces, ingest the backups' files, then apply the log. Meanwhile the stores
+ *       are in import mode and PD does not schedule the range; both settings expire if the
  *       coordinator dies.
- *   <li>Verify: compare the checksum of each backup, and of the log, with the cluster's.
+ *   <li>Compare the checksum of each backup, and of the log, with the cluster's.
  * </ol>
  *
- * <p>Running the same restore again resumes an interrupted one.
+ * <p>If a restore is interrupted, running it again resumes it.
  */
 public final class RestoreCoordinator {
   private static final Logger LOG = LoggerFactory.getLogger(RestoreCoordinator.class);
@@ -190,7 +190,10 @@ public final class RestoreCoordinator {
         last.isRaw() ? 0 : plan.restoreTs(), keys - expired, logChecksum.keys(), expired, warnings);
   }
 
-  /** Returns the number of keys that a compaction has dropped because their TTL expired. */
+  /**
+   * Compares a backup's checksums with the cluster's, and returns the number of keys that a
+   * compaction has dropped because their TTL expired.
+   */
   private long verify(Backup backup) {
     boolean mayExpire = backup.isRaw() && backup.meta().getApiVersion() != APIVersion.V1;
     long expired = 0;

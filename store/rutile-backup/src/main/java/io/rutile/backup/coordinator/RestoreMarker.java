@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An object next to a full backup that records an unfinished restore into some cluster. It only
- * permits a second attempt to find data in the target. It is not trusted beyond that: the target's
- * checksums determine what is already restored.
+ * A marker object, stored next to a full backup, that records an unfinished restore into a given
+ * cluster. Its only effect is that a second attempt accepts a target that is not empty. What is
+ * already restored is determined from the target's checksums.
  */
 final class RestoreMarker {
   private static final Logger LOG = LoggerFactory.getLogger(RestoreMarker.class);

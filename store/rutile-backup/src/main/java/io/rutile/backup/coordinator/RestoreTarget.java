@@ -13,7 +13,10 @@ import java.util.Optional;
 
 /** Checks that a cluster is a valid restore target, without changing it. Immutable. */
 final class RestoreTarget {
-  /** The maximum lag of PD's clock behind the source cluster's that a restore waits out. */
+  /**
+   * How far PD's clock may lag behind the source cluster's for a restore to wait instead of
+   * failing.
+   */
   private static final Duration MAX_CLOCK_SKEW = Duration.ofSeconds(30);
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);

@@ -81,7 +81,10 @@ final class SstRestore {
     }
   }
 
-  /** Returns a transient failure in the response, and throws a permanent one. */
+  /**
+   * Downloads a file to a peer. A transient failure is returned in the response, and a permanent
+   * failure is thrown.
+   */
   private DownloadResponse download(Peer peer, DownloadRequest request) {
     DownloadResponse response;
     try {

@@ -78,8 +78,8 @@ public final class BackupEndpoint {
     this.workers = new ConcurrencyLimit(settings.threads(), deps.clock());
     try {
       Files.createDirectories(deps.tempDir());
-      // Delete only temporary files, because an operator may keep backups in a directory of this
-      // name.
+      // Delete only temporary files, because an administrator may keep backups in a directory of
+      // this name.
       Directories.deleteFiles(deps.tempDir(), name -> name.matches("\\d+\\.sst"));
     } catch (IOException e) {
       throw new UncheckedIOException("failed to create backup directory " + deps.tempDir(), e);

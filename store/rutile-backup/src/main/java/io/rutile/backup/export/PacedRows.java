@@ -5,9 +5,12 @@ import io.rutile.txn.groups.BackgroundQuota;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Pauses an export between batches while the store paces background work. Owned by its thread. */
+/**
+ * Throttles an export with the store's {@link BackgroundQuota}, by pausing between batches of rows.
+ * Owned by the export's thread.
+ */
 final class PacedRows implements Rows {
-  /** A step reads about a megabyte. */
+  /** The quota is charged once per step of this many batches, which is about a megabyte. */
   private static final int BATCHES_PER_STEP = 16;
 
   /**

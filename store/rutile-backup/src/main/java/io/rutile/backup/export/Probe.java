@@ -12,7 +12,10 @@ import io.rutile.txn.record.WriteCodec;
 import io.rutile.txn.record.WriteType;
 import java.util.Optional;
 
-/** {@link ScanMode#PROBE} for one region. Stateless. */
+/**
+ * Implements {@link ScanMode#PROBE} for one region: finds the first entry that could conflict with
+ * restored data. Stateless.
+ */
 final class Probe {
   private static final ReadOptions NO_CACHE = ReadOptions.DEFAULT.withFillCache(false);
 

@@ -12,15 +12,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * RawKV entries with their expiry times, skipping deleted and expired ones. When converting to API
- * V2, each key gets the raw key prefix and the oldest possible version.
+ * The rows of a raw backup: RawKV entries with their expiry times, except deleted and expired
+ * entries. When converting to API V2, each key gets the raw key prefix and the oldest possible
+ * version.
  */
 final class RawRows implements Rows {
   private static final byte[] V2_PREFIX = {'r', 0, 0, 0};
   private static final long FIRST_VERSION = 1;
 
   /**
-   * Each value is held up to three times: as stored, as the user sees it, and converted for API V2.
+   * Each value is in memory up to three times: as stored, as the user sees it, and converted for
+   * API V2.
    */
   private static final long COPIES = 3;
 
@@ -77,8 +79,8 @@ final class RawRows implements Rows {
   }
 
   /**
-   * Reads a batch. It stops before a large value, so that the caller can wait for memory without
-   * holding the cursor.
+   * Reads a batch. It stops before a large value, so that the caller can wait for memory while the
+   * cursor does not pin the engine.
    */
   private List<Row> read() {
     boolean reserved = largeValueBytes > 0;

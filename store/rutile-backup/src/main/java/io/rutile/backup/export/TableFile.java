@@ -90,7 +90,10 @@ final class TableFile implements AutoCloseable {
     }
   }
 
-  /** Computes the SHA-256 of the bytes to upload, under the request's rate limit. */
+  /**
+   * Computes the SHA-256 of the bytes to upload, under the request's rate limit, and writes them to
+   * {@code copy} unless it is null.
+   */
   private byte[] digest(@Nullable Cipher cipher, @Nullable Path copy) throws IOException {
     MessageDigest digest = Sha256.digest();
     try (InputStream in = files.read(path);

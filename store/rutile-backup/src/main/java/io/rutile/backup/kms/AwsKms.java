@@ -38,7 +38,10 @@ record AwsKms(MasterKeySettings settings, AwsCredentialsProvider machineCredenti
   private static final Set<String> WRONG_KEY =
       Set.of("IncorrectKeyException", "AccessDeniedException");
 
-  /** The backoff between these lookups totals at most 13 s, well within the deadline of a call. */
+  /**
+   * How often to try finding credentials. The backoff between attempts totals at most 13 s, well
+   * within the deadline of a call.
+   */
   private static final int CREDENTIAL_LOOKUPS = 7;
 
   AwsKms(MasterKeySettings settings) {

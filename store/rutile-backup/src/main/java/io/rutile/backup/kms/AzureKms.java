@@ -98,8 +98,8 @@ final class AzureKms implements Kms {
   }
 
   /**
-   * A configured key version takes precedence over the stored one, so that changing the setting
-   * works like any other rotation.
+   * Decrypts a key. A configured key version takes precedence over the stored version, so that
+   * changing the setting works like any other key rotation.
    */
   @Override
   public byte[] unwrap(WrappedKey key) {

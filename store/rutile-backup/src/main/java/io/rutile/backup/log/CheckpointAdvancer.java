@@ -8,13 +8,14 @@ import io.rutile.proto.kvrpcpb.APIVersion;
 import java.util.List;
 
 /**
- * Advances the global checkpoint, which is the lowest checkpoint of any key. It runs on the store
- * that leads the task's first key. Several advancers, including TiDB's, may run at once, because
- * each publishes only valid checkpoints and never lowers the published one.
+ * Advances log backup's global checkpoint, which is the lowest checkpoint of any key. It runs on
+ * the store that leads the region with the task's first key. Several advancers, including TiDB's,
+ * may run at once, because each publishes only valid checkpoints and never lowers the published
+ * checkpoint.
  *
- * <p>A restore relies on the order of publication: first the gaps and keyspaces known so far, then
- * the checkpoint in external storage, and last the checkpoint in PD, which lets GC advance. Owned
- * by: its thread.
+ * <p>A restore relies on the order of publication: first the {@code LogGap}s (changes that the log
+ * misses) and keyspaces known so far, then the checkpoint in external storage, and last the
+ * checkpoint in PD, which lets GC advance. Owned by: its thread.
  */
 final class CheckpointAdvancer {
   private static final int ROUNDS_PER_FLUSH = 10;

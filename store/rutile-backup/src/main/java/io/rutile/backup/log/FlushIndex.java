@@ -12,8 +12,9 @@ import java.util.SortedMap;
 import java.util.TreeSet;
 
 /**
- * A point-in-time listing of a log's flushes, checked against their receipts. Flushes written by
- * TiKV or by earlier releases have no receipts. Used by one thread.
+ * A point-in-time listing of a log backup's flushes, checked against the {@link FlushReceipt}s that
+ * prove each flush was written. Flushes written by TiKV or by earlier releases have no receipts.
+ * Used by one thread.
  */
 final class FlushIndex {
   private final ObjectStorage storage;

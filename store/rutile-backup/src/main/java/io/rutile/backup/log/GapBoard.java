@@ -22,10 +22,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 
 /**
- * Stores gap records in PD, so that they survive a store's crash and ingests do not depend on
- * external storage. The history holds all gaps, for watches and incremental backups. Gaps that
- * affect a log backup are also kept as pending until they have been copied to its log. Blocks.
- * Stateless.
+ * Stores records of {@link LogGap}s (changes that bypass CDC and log backup) in PD, so that they
+ * survive a store's crash and ingests do not depend on external storage. The history list has all
+ * gaps, for watches and incremental backups. Gaps that affect a log backup are also kept in a
+ * pending list until they have been copied to its log. Methods block. Stateless.
  */
 public record GapBoard(TaskBoard board) {
   static final int HISTORY_RECORDS_MAX = 256;
@@ -62,8 +62,8 @@ public record GapBoard(TaskBoard board) {
   }
 
   /**
-   * A corrupt record counts as the widest gap that it may have been, so that it blocks nothing
-   * later.
+   * Decodes a record. A corrupt record is treated as the widest gap that it could have described,
+   * instead of failing later operations.
    */
   private static GapRecord decode(long id, ByteString value) {
     try {
@@ -120,7 +120,7 @@ public record GapBoard(TaskBoard board) {
       LogGap merged =
           oldest.stream().map(one -> one.record().gap()).reduce(GapBoard::merge).orElseThrow();
       if (!replace(oldest, List.of(edit(GapRecord.HISTORY, new GapRecord(now, merged, true))))) {
-        return; // another store is compacting
+        return; // Another store is compacting.
       }
     }
   }
@@ -167,7 +167,10 @@ public record GapBoard(TaskBoard board) {
     storage.write(LogLayout.gapFile(now), GapRecord.encode(records));
   }
 
-  /** Returns false, and changes nothing, if any of the records has changed. */
+  /**
+   * Atomically replaces the records. Returns false, and changes nothing, if any of them has
+   * changed.
+   */
   private boolean replace(List<Stored> records, List<Edit> replacement) {
     List<Edit> edits = new ArrayList<>(replacement);
     records.forEach(one -> edits.add(new Delete(one.key())));

@@ -24,14 +24,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records a {@link LogGap} before each write that no stream delivers.
+ * Records a {@link LogGap} in PD before each write that bypasses CDC and log backup, such as an SST
+ * ingest or a range deletion.
  *
- * <p>The record is in PD before the write starts, and the advancer copies PD's records to the log
- * before it publishes a checkpoint. So even after a crash or leader change, a checkpoint cannot
- * pass a write whose gap is not in the log. Tasks are read from PD each time, because the store's
- * own view may be seconds old. They are read after the record is in PD's history, so a task that
- * starts later finds it there. {@link GapRecord#forCheckpoint} says where a gap begins.
- * Thread-safe.
+ * <p>The record is in PD before the write starts, and the {@link CheckpointAdvancer} copies PD's
+ * records to the log before it publishes a checkpoint. So even after a crash or leader change, a
+ * checkpoint cannot pass a write whose gap is not in the log. Log backup tasks are read from PD
+ * each time, because the store's cached copy may be seconds old. They are read after the record is
+ * in PD's gap history, so a task that starts later finds the record there. {@link
+ * GapRecord#forCheckpoint} determines where a gap begins. Thread-safe.
  */
 public final class GapRecorder implements UnloggedWrites {
   private static final Logger LOG = LoggerFactory.getLogger(GapRecorder.class);
@@ -50,8 +51,8 @@ public final class GapRecorder implements UnloggedWrites {
   private final AtomicInteger writes = new AtomicInteger();
 
   /**
-   * The late commits that are not yet recorded in PD; null unless a background job is recording
-   * them.
+   * The late commits (commits at or below a published resolved ts) that are not yet recorded in PD;
+   * null unless a background job is recording them.
    */
   private final AtomicReference<@Nullable LateCommits> lateCommits = new AtomicReference<>();
 
@@ -99,7 +100,10 @@ public final class GapRecorder implements UnloggedWrites {
     }
   }
 
-  /** If this fails after PD has the record, the gap ends with its lease. */
+  /**
+   * Records the start of a gap. If this fails after PD has the record, the gap ends when the
+   * record's lease expires.
+   */
   private OpenGap begin(LogGap.Kind kind, KeyRange range) {
     try {
       long now = cluster.timestamp();
@@ -120,8 +124,8 @@ public final class GapRecorder implements UnloggedWrites {
   }
 
   /**
-   * Returns the lowest checkpoint of the tasks that the gap affects, if any. A corrupt task counts
-   * as one that has logged nothing, so that it blocks no write.
+   * Returns the lowest checkpoint of the tasks that the gap affects, if any. A corrupt task is
+   * treated as having logged nothing, so that it does not block writes.
    *
    * @param advance whether to bring the checkpoints up to date first
    */
@@ -179,7 +183,7 @@ public final class GapRecorder implements UnloggedWrites {
     if (!tryFinish(record)) {
       retry(() -> {
         boolean recorded = tryFinish(record);
-        onRecorded.accept(record.gap()); // until now, PD may have admitted watches
+        onRecorded.accept(record.gap()); // PD may have allowed new watches until now.
         return recorded;
       });
     }

@@ -18,8 +18,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Catches up on a region's changes between its checkpoint and the start of its observation, and
- * runs its {@linkplain Rescan rescans}.
+ * Runs log backup's initial scans, which find the changes between a region's checkpoint and the
+ * time when the store began to observe it. Also runs {@linkplain Rescan rescans}, which read the
+ * final values of pipelined transactions.
  *
  * <p>When memory is full, a scan closes its cursors and waits for a flush. A scan is accepted only
  * once the GC safe point is known not to have passed its start timestamp. Otherwise the scan may
@@ -34,8 +35,8 @@ final class InitialScanner {
   private static final Duration MEMORY_POLL = Duration.ofMillis(20);
 
   /**
-   * A failing scan logs the same changes each time, so it backs off for this multiple of its
-   * duration.
+   * A failing scan writes the same changes to the log on each attempt, so it backs off for this
+   * multiple of its duration.
    */
   private static final int FAILURE_BACKOFF = 10;
 
@@ -107,7 +108,7 @@ final class InitialScanner {
     log.deferScan(context.clock.monotonicNanos() + RETRY_DELAY.toNanos());
   }
 
-  /** Returns whether the observation received everything. */
+  /** Scans a region into the observation, and returns whether the scan completed. */
   private boolean scan(Observation observation, long since) {
     RegionLog log = observation.log();
     long startNanos = context.clock.monotonicNanos();
@@ -132,7 +133,8 @@ final class InitialScanner {
       }
       return true;
     } catch (RegionErrorException e) {
-      return false; // A split, merge or election, which the observer is about to report.
+      return false; // The region split, merged or changed its leader, which the observer is about
+      // to report.
     } catch (RuntimeException e) {
       long now = context.clock.monotonicNanos();
       log.deferScan(now + FAILURE_BACKOFF * (now - startNanos));
@@ -169,8 +171,8 @@ final class InitialScanner {
   }
 
   /**
-   * Buffers a change, waiting for memory if necessary. Returns false, so that the snapshot is
-   * released, if no flush is going to free any.
+   * Buffers a change, waiting for memory if necessary. Returns false if no flush is going to free
+   * memory, so that the caller releases its snapshot.
    */
   private boolean buffer(Observation observation, DeltaScanner changes, LogChange change) {
     while (context.memory.isFull() || !observation.tryAdd(List.of(change))) {

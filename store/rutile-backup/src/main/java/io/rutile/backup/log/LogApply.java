@@ -87,7 +87,8 @@ public final class LogApply {
         awaitOldestProposal();
       }
     } finally {
-      // Even after a failure, nothing may be applied after this method returns.
+      // Wait for all proposals even after a failure, so that none is applied after this method
+      // returns.
       inFlight.forEach(entry -> clock.join(entry.handle((_, _) -> true)));
     }
   }

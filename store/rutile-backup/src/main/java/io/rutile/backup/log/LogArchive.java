@@ -62,7 +62,7 @@ public final class LogArchive {
   }
 
   /**
-   * The files that bring a cluster from one timestamp to another.
+   * The files that restore the changes between two timestamps.
    *
    * @param valuesFromTs the oldest start ts of the commits; values are needed from this timestamp
    *     on
@@ -127,8 +127,8 @@ public final class LogArchive {
   }
 
   /**
-   * Returns the writes that bypassed the log, oldest first, if they may be missing from a backup at
-   * {@code fromTs} but present in the cluster at {@code toTs}.
+   * Returns the gaps (writes that bypassed the log) whose data may be missing from a backup at
+   * {@code fromTs} but present in the cluster at {@code toTs}, oldest first.
    */
   public List<LogGap> gaps(long fromTs, long toTs) {
     Map<Long, GapRecord> records = new TreeMap<>();
@@ -148,9 +148,9 @@ public final class LogArchive {
    * Returns the first gap in a range of encoded keys that a restore from {@code fromTs} to {@code
    * toTs} would cross.
    *
-   * <p>Imported versions are older than their gap, and the log has those of the regions that were
-   * scanned afterwards. So an import begins at the oldest such version, or a restore to just before
-   * its gap would return part of it.
+   * <p>Imported versions are older than the import's gap, and the log does contain them for regions
+   * that were scanned after the import. So the gap of an import is extended back to the oldest such
+   * version. Otherwise a restore to just before the gap would return part of the import.
    *
    * @param key the encryption key of the log, if the log is encrypted
    */
@@ -200,15 +200,19 @@ public final class LogArchive {
         : Optional.of(new LogGap(gap.kind(), oldest.get(), gap.endTs(), gap.range()));
   }
 
-  /** An import uses one timestamp for both start and commit, which no transaction does. */
+  /**
+   * Returns whether a record comes from an import or a log restore. An import uses the same
+   * timestamp for start and commit, which no transaction does.
+   */
   private static boolean isImported(Write write, long commitTs) {
     return write.type().changesValue()
         && (write.startTs() == commitTs || (write.txnSource() & LogApply.RESTORE_TXN_SOURCE) != 0);
   }
 
   /**
-   * Returns the keyspaces as of {@code toTs}, given those of a backup at {@code fromTs}. A keyspace
-   * reaches the log some time after its creation, so the result may include slightly newer ones.
+   * Returns the keyspaces as of {@code toTs}, given the keyspaces of a backup at {@code fromTs}. A
+   * keyspace reaches the log some time after its creation, so the result may include keyspaces
+   * created slightly after {@code toTs}.
    */
   public List<KeyspaceMeta> keyspaces(List<KeyspaceMeta> backupKeyspaces, long fromTs, long toTs) {
     NavigableSet<String> files = new TreeSet<>(storage.list(LogLayout.KEYSPACES));

@@ -77,7 +77,9 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
     deps.executor().execute(newWatcher::run);
   }
 
-  /** Ends the current session, and gives the next one the regions that the store leads. */
+  /**
+   * Ends the current session, and registers the regions that the store leads with the next session.
+   */
   private synchronized void switchTo(@Nullable TaskContext next) {
     TaskContext previous = current;
     if (previous != null) {

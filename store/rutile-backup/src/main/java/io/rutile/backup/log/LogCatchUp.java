@@ -10,12 +10,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings a task's global checkpoint up to date before a range deletion, whose gap begins there.
- * Otherwise, a restore could not get within a flush interval of an accidental deletion.
+ * Brings a log backup task's global checkpoint up to date before a range deletion. A restore cannot
+ * cross the deletion's {@code LogGap}, which begins at that checkpoint. Without this step, the
+ * latest restore point before an accidental deletion could be a whole flush interval earlier.
  *
- * <p>It makes every store flush, and then does what any advancer does. This is best effort: a
- * failure only widens the gap. A deletion arrives region by region, so the deletions within {@link
- * #INTERVAL} share one attempt. Blocks. Thread-safe.
+ * <p>It makes every store flush, and then collects the checkpoints as {@link CheckpointAdvancer}
+ * does. This is best effort: a failure only widens the gap. A deletion arrives region by region, so
+ * the deletions within {@link #INTERVAL} share one attempt. Blocks. Thread-safe.
  */
 final class LogCatchUp {
   private static final Logger LOG = LoggerFactory.getLogger(LogCatchUp.class);
@@ -39,7 +40,10 @@ final class LogCatchUp {
     this.executor = executor;
   }
 
-  /** Returns when the attempt has ended or timed out. */
+  /**
+   * Starts or joins an attempt to advance the checkpoint, and returns when it has ended or timed
+   * out.
+   */
   void run(LogTask task) {
     Attempt attempt = startOrJoin(task);
     boolean waiting = true;

@@ -8,9 +8,9 @@ import io.rutile.txn.record.WriteCodec;
 import io.rutile.txn.record.WriteType;
 
 /**
- * A commit record, or the long value that a commit record refers to.
+ * A change to be logged: a commit record, or the default CF value that a commit record refers to.
  *
- * @param cf write or default
+ * @param cf the write CF or the default CF
  * @param key the encoded key, with its timestamp
  */
 record LogChange(Cf cf, byte[] key, byte[] value) {
@@ -20,7 +20,10 @@ record LogChange(Cf cf, byte[] key, byte[] value) {
     return OVERHEAD_BYTES + key.length + value.length;
   }
 
-  /** Whether this commits a long value of a transaction that started at or before the timestamp. */
+  /**
+   * Returns whether this is the commit of a put whose value is in the default CF, by a transaction
+   * that started at or before {@code startTs}.
+   */
   boolean hasLongValueUpTo(long startTs) {
     if (cf != Cf.WRITE || key.length <= KeyCodec.TIMESTAMP_LENGTH) {
       return false;
@@ -31,7 +34,7 @@ record LogChange(Cf cf, byte[] key, byte[] value) {
           && write.shortValue() == null
           && write.startTs() <= startTs;
     } catch (CorruptionException e) {
-      return false; // RawKV data of API V1 may be written to any column family
+      return false; // RawKV data of API V1 may be written to any column family.
     }
   }
 }

@@ -30,7 +30,7 @@ public interface LogCluster {
   List<KeyspaceMeta> keyspaces();
 
   /**
-   * Returns pD's regions in [start, end), in key order. The list may be stale and may have holes.
+   * Returns PD's regions in [start, end), in key order. The list may be stale and may have holes.
    */
   List<RegionInfo> scanRegions(byte[] start, byte[] end, int limit);
 
@@ -43,7 +43,8 @@ public interface LogCluster {
   void flush(long storeId);
 
   /**
-   * Resolves the transaction's locks in the region of this lock, if it has ended or expired.
+   * Resolves the locks of this lock's transaction in the lock's region, if the transaction has
+   * ended or expired.
    *
    * @return false when the transaction is still alive
    */

@@ -21,10 +21,11 @@ import java.security.DigestInputStream;
 import java.util.function.Consumer;
 
 /**
- * Reads one data file: a byte range of an object, compressed, and encrypted if the task has a key.
+ * Reads one data file of a log backup. The file is a byte range of an object, and is compressed
+ * and, if the task has a key, encrypted.
  *
- * <p>No event is delivered before the whole file has passed its checksums. A small file is held in
- * memory for that; a large one is fetched twice. Used once, by one thread.
+ * <p>No event is delivered before the whole file has passed its checksums. To that end, a small
+ * file is buffered in memory and a large file is fetched twice. Used once, by one thread.
  */
 final class LogFileReader {
   private static final String CODE = "KV:BackupStream:Corrupted";

@@ -28,9 +28,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one flush: the data, then its metadata, then the receipt, so that nothing ever refers to a
- * missing object. Files and objects are split by size, which bounds the memory needed on top of the
- * changes themselves. Used once, by one thread.
+ * Writes one flush of a log backup: the data, then its metadata, then the {@link FlushReceipt}, so
+ * that nothing ever refers to a missing object. Files and objects are split by size, which bounds
+ * the memory needed on top of the changes themselves. Used once, by one thread.
  */
 final class LogFlush {
   private static final int TABLE_PREFIX_LENGTH = 9;
@@ -62,7 +62,7 @@ final class LogFlush {
   private long checkpoint;
 
   /**
-   * @param flushTs a timestamp fetched after the changes were taken
+   * @param flushTs a timestamp fetched after the changes were taken from their buffers
    */
   LogFlush(ObjectStorage storage, long storeId, long flushTs, LogCipher cipher) {
     this.cipher = cipher;

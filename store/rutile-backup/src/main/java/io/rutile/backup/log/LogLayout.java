@@ -86,9 +86,10 @@ final class LogLayout {
   }
 
   /**
-   * Each advancer writes its own file, so a slow advancer cannot lower the highest checkpoint. The
-   * shared file is the one that TiDB writes and earlier releases read. If objects cannot be
-   * overwritten, as under a retention policy, each checkpoint gets a new file.
+   * Raises the checkpoint in external storage. Each advancer writes its own file, so a slow
+   * advancer cannot lower the highest checkpoint. It also updates the shared file, which TiDB
+   * writes and earlier releases read. If objects cannot be overwritten, as under a retention
+   * policy, each checkpoint gets a new file.
    */
   static void raiseCheckpoint(ObjectStorage storage, long storeId, long checkpoint) {
     byte[] content =
@@ -138,8 +139,8 @@ final class LogLayout {
   /**
    * Returns the timestamp up to which the log is complete, or 0 if it has no checkpoint yet. The
    * shared file is used only for logs of earlier releases, because TiDB raises it without regard to
-   * gaps. Files named after a store are ignored, because earlier releases wrote that store's own
-   * checkpoint there.
+   * {@code LogGap}s. Files named after a store are ignored, because earlier releases wrote that
+   * store's own checkpoint there.
    */
   static long checkpoint(ObjectStorage storage) {
     List<String> names = storage.list(ADVANCER_CHECKPOINTS);

@@ -24,7 +24,10 @@ final class LogMemory {
     return QUOTA_FACTOR * limitBytes;
   }
 
-  /** Reserves memory if it fits the quota. A single oversized change fits when nothing is held. */
+  /**
+   * Reserves memory if it fits the quota. A single oversized change is accepted when no memory is
+   * in use.
+   */
   boolean tryReserve(long bytes, boolean isSingleChange) {
     long quota = quotaBytes(limitBytes.getAsLong());
     for (long before = held.get(); ; before = held.get()) {

@@ -7,9 +7,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of one task on this store, from its start or resumption until it is paused or stopped.
- * Nothing carries over to the next session. Each job has a thread of its own, so a slow upload
- * delays neither scans nor the checkpoint of other stores. Owned by: the task watcher.
+ * One run of a log backup task on this store, from its start or resumption until it is paused or
+ * stopped. No state carries over to the next session. Each background job has its own thread, so a
+ * slow upload delays neither scans nor advancing the global checkpoint. Owned by: the task watcher.
  */
 final class LogSession {
   private static final Duration FLUSH_TICK = Duration.ofMillis(100);

@@ -12,8 +12,8 @@ import java.util.List;
 /**
  * A log backup task as stored in PD at one revision.
  *
- * @param encodedInfo the stored form of {@code info}. It identifies the task: one that is stopped
- *     and started again under the same name is a different task
+ * @param encodedInfo the stored form of {@code info}, which identifies the task. A task that is
+ *     stopped and started again under the same name is a different task
  * @param ranges the ranges of encoded keys, in key order
  * @param globalCheckpoint the timestamp up to which every change is durably in the log; 0 if there
  *     is none yet
@@ -34,7 +34,7 @@ public record LogTask(
 
   public enum State {
     RUNNING,
-    /** Paused by an operator. */
+    /** Paused by an administrator. */
     PAUSED,
     /** Paused because of an error. */
     FAILED

@@ -74,7 +74,8 @@ record LogTasks(TaskBoard metaStore) {
         List.copyOf(ranges),
         state(entries.get(keys.pause()), errors),
         globalCheckpoint,
-        // Stores of earlier releases put their own checkpoints there, which may be ahead.
+        // Cap the value, because stores of earlier releases wrote their own checkpoints under this
+        // prefix, and those may be ahead.
         Math.min(storageCheckpoint, globalCheckpoint),
         errors);
   }
@@ -145,7 +146,10 @@ record LogTasks(TaskBoard metaStore) {
     return tryRaise(task, checkpoint, stored);
   }
 
-  /** Raises only the global checkpoint, as TiDB's advancer does. May lose to other advancers. */
+  /**
+   * Raises only the global checkpoint, as TiDB's advancer does. Gives up after repeated conflicts
+   * with other advancers.
+   */
   void raiseGlobalCheckpoint(LogTask task, long checkpoint) {
     for (int attempt = 0; attempt < RAISE_ATTEMPTS; attempt++) {
       LogTask current = reload(task).orElse(null);

@@ -13,10 +13,11 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Deletes the part of a log that only backups older than a timestamp need.
+ * Deletes the part of a log backup that is needed only by restores from backups older than a given
+ * timestamp.
  *
  * <p>The truncation point is written first, so that restores from older backups are refused before
- * any file is missing. A run that is interrupted is completed by the next. The task may keep
+ * any file is missing. If a run is interrupted, the next run completes it. The task may keep
  * running. Used once, by one thread.
  */
 public final class LogTruncation {
@@ -107,8 +108,8 @@ public final class LogTruncation {
   /**
    * Returns whether a file must be kept. Values are also needed while their transactions may still
    * commit. The checkpoint cannot pass an ordinary lock, so ordinary transactions have ended once
-   * the checkpoint has passed the flush. It can pass the lock of a pipelined transaction, whose
-   * values earlier releases logged before the commit.
+   * the checkpoint has passed the flush. However, the checkpoint can pass the lock of a pipelined
+   * transaction, and earlier releases logged such a transaction's values before its commit.
    */
   private boolean isNeeded(String path, LogFile file, long keepFromTs) {
     if (file.info().getMaxTs() >= keepFromTs) {

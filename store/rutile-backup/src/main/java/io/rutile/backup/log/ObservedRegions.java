@@ -37,7 +37,7 @@ final class ObservedRegions {
 
   private final Map<Long, RegionLog> logs = new ConcurrentHashMap<>();
 
-  /** The regions that may need a scan, so that idle ones cost nothing. */
+  /** The regions that may need a scan, so that the scanner does not have to visit idle regions. */
   private final Set<Long> unscanned = ConcurrentHashMap.newKeySet();
 
   private final LogTask task;
@@ -69,7 +69,10 @@ final class ObservedRegions {
     }
   }
 
-  /** A split or merge restarts the region's observation; a change of peers does not. */
+  /**
+   * Handles a region change. A split or merge restarts the region's observation, while a membership
+   * change keeps it.
+   */
   void update(Region region, long checkpoint) {
     RegionLog log = logs.get(region.getId());
     if (log != null && log.hasRangeOf(region)) {
@@ -113,7 +116,7 @@ final class ObservedRegions {
     return found;
   }
 
-  /** Returns whether this store leads the task's first key. */
+  /** Returns whether this store leads the region that contains the task's first key. */
   boolean leadsFirstKey() {
     RegionLog log = logs.get(firstRegionId);
     return log != null && hasFirstKey(log.region());
@@ -156,8 +159,9 @@ final class ObservedRegions {
   }
 
   /**
-   * Whether the task logs this key. Raw keys of API V2 are excluded: they look like long values,
-   * but no scan could recover them, so the log would hold an arbitrary subset.
+   * Returns whether the task logs this key. Raw keys of API V2 are excluded: they look like
+   * transactional values in the default CF, but no scan could recover them, so the log would hold
+   * an arbitrary subset.
    */
   boolean isLogged(byte[] key) {
     boolean raw = deps.api() == APIVersion.V2 && key.length > 0 && key[0] == RAW_KEY_PREFIX;
@@ -169,7 +173,8 @@ final class ObservedRegions {
   }
 
   /**
-   * Returns the start timestamps of the pipelined transactions in an entry, which may hold several.
+   * Returns the start timestamps of the pipelined transactions in a Raft entry, which may hold
+   * several transactions.
    */
   private static Set<Long> pipelinedTransactions(AppliedBatch batch) {
     Set<Long> found = new HashSet<>();

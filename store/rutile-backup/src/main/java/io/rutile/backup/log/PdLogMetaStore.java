@@ -66,7 +66,7 @@ public record PdLogMetaStore(PdClient pd) implements TaskBoard {
       if (e.kind() != PdException.Kind.UNIMPLEMENTED) {
         throw e;
       }
-      return false; // A PD without the meta storage service has no tasks and keeps no gaps.
+      return false; // A PD without the meta storage service stores neither tasks nor gap records.
     }
   }
 

@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A task's view of one region, for one period of leadership on this store and one key range.
+ * The log backup state of one region, for one period of leadership on this store and one key range.
  *
  * <p>An {@link Observation} collects the changes: everything applied since it began, plus the
  * earlier changes that an initial scan finds. An observation can advance the checkpoint only if it
@@ -19,10 +19,11 @@ import org.jspecify.annotations.Nullable;
  * <p>A change is observed before the resolved ts passes it. So the resolved ts that {@link #take}
  * reads covers only changes returned by that call or by earlier calls.
  *
- * <p>A long value is logged when it is prewritten, except in a pipelined transaction. Such a
- * transaction may overwrite the value under the same key and start ts, and a restore applies files
- * in any order. So its commits schedule a {@link Rescan}, which reads the final values and holds
- * back the checkpoint until it is done. The log thus has one value for each key and start ts.
+ * <p>A long value (a value in the default CF) is logged when it is prewritten, except in a
+ * pipelined transaction. Such a transaction may overwrite the value under the same key and start
+ * ts, and a restore applies files in any order. So its commits schedule a {@link Rescan}, which
+ * reads the final values and holds back the checkpoint until it is done. The log thus has one value
+ * for each key and start ts.
  *
  * <p>Thread-safe.
  */
@@ -164,8 +165,8 @@ final class RegionLog {
   }
 
   /**
-   * Returns the resolved ts, or the checkpoint if that is higher, as it is until the first resolved
-   * ts arrives.
+   * Returns the higher of the resolved ts and the checkpoint. The checkpoint is higher until the
+   * first resolved ts arrives.
    */
   synchronized long resolvedTs() {
     return Math.max(resolvedTs, checkpoint);
@@ -240,8 +241,8 @@ final class RegionLog {
     }
 
     /**
-     * This also rescans ordinary transactions that started before the pipelined one, which is
-     * harmless.
+     * Schedules a rescan if the change may commit a pipelined value. This also rescans ordinary
+     * transactions that started before the pipelined transaction, which is harmless.
      */
     private void rescanIfPipelined(LogChange change) {
       if (change.hasLongValueUpTo(pipelinedTs)) {

@@ -6,8 +6,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds GC at a task's global checkpoint, since any region may have to be scanned again from that
- * timestamp.
+ * Keeps a service GC safe point at a log backup task's global checkpoint, since any region may have
+ * to be scanned again from that timestamp.
  *
  * <p>Every store renews the same service safe point for as long as the task runs, whether or not
  * its flushes succeed. If the task is paused or all stores are down, the safe point stays in effect

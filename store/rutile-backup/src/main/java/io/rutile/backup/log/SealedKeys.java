@@ -23,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Seals a log's data key with a master key, in the envelope that TiKV and BR use. It caches the
- * keys that a KMS has provided, so that a running task survives an outage and a restore does not
- * call the KMS for every file. Thread-safe.
+ * Seals (encrypts) a log backup's data key with a master key, in the envelope format that TiKV and
+ * BR use. It caches the keys that a KMS has provided, so that a running task survives an outage and
+ * a restore does not call the KMS for every file. Thread-safe.
  */
 public final class SealedKeys {
   private static final Logger LOG = LoggerFactory.getLogger(SealedKeys.class);
@@ -44,8 +44,8 @@ public final class SealedKeys {
   private final Kms.Connector connector;
 
   /**
-   * Oldest first. The settings include the credentials, so a caller cannot get another caller's
-   * keys.
+   * The cached KMS keys, oldest first. The settings include the credentials, so a caller cannot get
+   * another caller's keys.
    */
   private final SequencedMap<MasterKeySettings, Optional<MasterKeySource>> kmsSources =
       new LinkedHashMap<>();

@@ -6,8 +6,8 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of PD's key-value store in which log backup keeps its metadata. A key has one character
- * per byte. Reads and commits are linearizable. Blocks. Thread-safe.
+ * The part of PD's key-value store in which log backup keeps its metadata. Keys are strings with
+ * one character per byte. Reads and commits are linearizable, and block. Thread-safe.
  */
 public interface TaskBoard {
   /** Returns all entries under a prefix, as of one revision. */

@@ -21,7 +21,9 @@ final class TaskHealth {
   private static final Logger LOG = LoggerFactory.getLogger(TaskHealth.class);
   private static final long REPEAT_MILLIS = 30_000;
 
-  /** The jobs of a session, most fundamental first. */
+  /**
+   * The background jobs of a {@link LogSession}, in the order in which their errors are reported.
+   */
   enum Job {
     FLUSH("flush", "KV:BackupStream:Flush"),
     SCAN("initial scan", "KV:LogBackup:RaftStore"),

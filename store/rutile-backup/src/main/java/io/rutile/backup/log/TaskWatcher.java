@@ -12,8 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls PD for tasks, starts and ends sessions accordingly, and keeps the task's safe point and
- * this store's last error up to date. It never touches external storage. Owned by: its thread.
+ * Polls PD for log backup tasks, starts and ends {@link LogSession}s accordingly, and keeps the
+ * task's service safe point and this store's last error up to date. It never touches external
+ * storage. Owned by: its thread.
  */
 final class TaskWatcher {
   private static final Logger LOG = LoggerFactory.getLogger(TaskWatcher.class);

@@ -8,9 +8,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Runs writes that no stream can deliver. A write starts only once PD has its {@link LogGap}, so
- * that every log backup, incremental backup and watch sees the gap. If that cannot be ensured, it
- * fails with a retryable region error instead. Thread-safe.
+ * Runs writes that bypass CDC and log backup, such as SST ingests and range deletions. A write
+ * starts only once PD has recorded its {@link LogGap}, so that every log backup, incremental backup
+ * and watch sees the gap. If the gap cannot be recorded, the write fails with a retryable region
+ * error. Thread-safe.
  */
 public interface UnloggedWrites {
   /** An implementation that records no gaps, for a store outside a cluster with log backup. */
@@ -52,8 +53,8 @@ public interface UnloggedWrites {
   CompletionStage<List<LogGap>> since(long timestamp);
 
   /**
-   * A commit in a range of encoded keys was applied at or below a published resolved ts. Its gap is
-   * recorded in the background. Does not block or throw.
+   * Called when a commit in a range of encoded keys was applied at or below a published resolved
+   * ts. Its gap is recorded in the background. Does not block or throw.
    */
   void onLateCommit(KeyRange range, long commitTs);
 }

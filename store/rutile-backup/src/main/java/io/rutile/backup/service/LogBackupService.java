@@ -20,7 +20,8 @@ import java.util.List;
 import java.util.concurrent.Executor;
 
 /**
- * Serves region checkpoints to advancers. With log backup disabled, every call is UNIMPLEMENTED.
+ * Serves region checkpoints to log backup's checkpoint advancers. With log backup disabled, every
+ * call is UNIMPLEMENTED.
  */
 public final class LogBackupService extends LogBackupGrpc.LogBackupImplBase {
   private static final int MAX_EVENTS = 1024;

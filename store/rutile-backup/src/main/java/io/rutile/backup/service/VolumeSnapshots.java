@@ -24,9 +24,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prepares a store for a volume snapshot. The store's regions do not change while the client holds
- * a lease, during which the client waits for leaders to apply in-flight commands. A broken stream
- * does not end its lease, so that the snapshot stays valid. Thread-safe.
+ * Prepares a store for a volume snapshot backup. While the client holds a lease, changes to the
+ * store's regions are suspended, and the client waits for leaders to apply in-flight commands. A
+ * broken stream does not end its lease, so that the snapshot stays valid. Thread-safe.
  */
 public final class VolumeSnapshots {
   private static final Duration MAX_LEASE = Duration.ofHours(6);

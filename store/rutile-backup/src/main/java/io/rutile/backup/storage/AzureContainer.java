@@ -179,9 +179,7 @@ final class AzureContainer implements ObjectStorage {
         .openInputStream(new BlobInputStreamOptions().setRange(range).setBlockSize(BLOCK_BYTES));
   }
 
-  /**
-   * Opens a stream that also translates the failures of the further requests that reading sends.
-   */
+  /** Opens a stream. Reading it sends further requests, whose failures are also translated. */
   private InputStream stream(String name, BlobRange range) {
     String errorPrefix = "failed to get object " + name;
     return new FilterInputStream(

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * The options of an Azure Blob Storage URL. As in BR, an account key from the environment goes to
- * the stores, and the secret of a service principal does not.
+ * The options of an Azure Blob Storage URL. As in BR, an account key from the environment is sent
+ * to the stores, but the secret of a service principal is never sent.
  */
 final class AzureOptions {
   private static final List<String> NAMES =

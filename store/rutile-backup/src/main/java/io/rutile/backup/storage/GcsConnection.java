@@ -69,7 +69,8 @@ final class GcsConnection {
   }
 
   /**
-   * A token can be revoked, or expire early by the server's clock, so a rejected one is renewed.
+   * Sends a request, and retries once with a new token if the token is rejected. A token can be
+   * revoked, or expire early by the server's clock.
    */
   private <T extends @Nullable Object> T sendAuthorized(Request<T> request) throws IOException {
     try {

@@ -42,7 +42,10 @@ final class S3Connection implements AutoCloseable {
   private final @Nullable URI endpoint;
   private final S3Credentials credentials;
 
-  /** The last client is the current one. Earlier ones may still have requests in flight. */
+  /**
+   * The last client is the current one. Earlier clients are kept because they may still have
+   * requests in flight.
+   */
   private final List<S3Client> clients = new CopyOnWriteArrayList<>();
 
   S3Connection(S3 s3, Retries retries) {
@@ -195,7 +198,7 @@ final class S3Connection implements AutoCloseable {
 
   @Override
   public void close() {
-    clients.forEach(S3Client::close); // closes the credentials too
+    clients.forEach(S3Client::close); // This also closes the credentials.
     http.close();
   }
 }

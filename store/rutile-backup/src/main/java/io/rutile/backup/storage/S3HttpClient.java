@@ -9,7 +9,8 @@ import software.amazon.awssdk.http.HttpExecuteResponse;
 import software.amazon.awssdk.http.SdkHttpClient;
 
 /**
- * Monitors each upload attempt with an {@link UploadWatchdog}, so the SDK can retry a stalled one.
+ * Monitors each upload attempt with an {@link UploadWatchdog}, so that the SDK can retry an upload
+ * that stalls.
  */
 record S3HttpClient(SdkHttpClient delegate, Duration stallTimeout) implements SdkHttpClient {
   @Override

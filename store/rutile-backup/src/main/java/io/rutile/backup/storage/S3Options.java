@@ -71,7 +71,10 @@ final class S3Options {
     return s3;
   }
 
-  /** Only Amazon's STS is supported, which cannot assume the roles of other clouds. */
+  /**
+   * Rejects {@code role-arn} for other clouds, because only Amazon's STS is supported and it cannot
+   * assume their roles.
+   */
   static void validateRole(S3OrBuilder s3) {
     if (!s3.getRoleArn().isEmpty()
         && Set.of(OSS_PROVIDER, KS3_PROVIDER).contains(s3.getProvider())) {

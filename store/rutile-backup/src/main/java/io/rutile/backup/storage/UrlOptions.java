@@ -7,13 +7,16 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * The query of a storage URL, read by BR's rules: names ignore case and may use underscores, the
- * first value of a name counts, and unknown names are ignored. The exception is a name that is a
- * typo of a known one, which is rejected: ignoring {@code endpont} would send the backup to the
+ * The query of a storage URL, parsed by BR's rules: names ignore case and may use underscores, the
+ * first value of a repeated name wins, and unknown names are ignored. However, a name that looks
+ * like a typo of a known option is rejected: ignoring {@code endpont} would send the backup to the
  * public cloud. Immutable.
  */
 final class UrlOptions {
-  /** Any shorter word is within two edits of {@code acl} or {@code sse}. */
+  /**
+   * Shorter names are not checked for typos, because too many are within two edits of {@code acl}
+   * or {@code sse}.
+   */
   private static final int MIN_TYPO_LENGTH = 5;
 
   private final Map<String, String> values = new HashMap<>();

@@ -34,16 +34,19 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
       Context.keyWithDefault("cdc-headers", new Metadata());
 
   /**
-   * Marks the stream of a watch. This is a separate header because TiKV rejects unknown features.
-   * The response echoes the header, which tells the client that it may send {@code
-   * NotifyTxnStatus}.
+   * Marks a stream of the Java client's watches. This is a separate header because TiKV rejects
+   * unknown features. The response echoes the header, which tells the client that it may send
+   * {@code NotifyTxnStatus}.
    */
   private static final Metadata.Key<String> WATCH =
       Metadata.Key.of("rutile-watch", Metadata.ASCII_STRING_MARSHALLER);
 
   private static final String MULTIPLEXING = "stream-multiplexing";
 
-  /** Below gRPC's default, because each unsent message takes heap, and a resolved ts is tiny. */
+  /**
+   * The amount of unsent data at which writing pauses. It is below gRPC's default, because each
+   * unsent message takes heap and a resolved ts message is tiny.
+   */
   private static final int PAUSE_BYTES = 2 << 10;
 
   private final ChangeFeeds feeds;
@@ -59,7 +62,7 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
     this.streams = streams;
   }
 
-  /** The service with an interceptor that reads the request headers. */
+  /** Returns the service with an interceptor that reads the request headers. */
   public BindableService withFeatures() {
     ServerInterceptor reader =
         new ServerInterceptor() {

@@ -175,8 +175,8 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
   }
 
   /**
-   * An SST writer holds about three times its largest block: twice in its grown buffer, and once
-   * compressed.
+   * Estimates the memory of an SST writer as three times its largest block: twice for its grown
+   * buffer, and once for the compressed copy.
    */
   private static long writerBytes(List<Pair> pairs) {
     long largest = 0;
@@ -234,7 +234,10 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
   private final class UploadSink implements ChunkStream.Sink<UploadRequest, UploadResponse> {
     private @Nullable Upload upload;
 
-    /** Before an ingest, a leader probes each replica; see {@link GrpcReplicaFiles}. */
+    /**
+     * Exempts single-chunk uploads from the stream limit, because a leader sends one to probe each
+     * replica before an ingest; see {@link GrpcReplicaFiles}.
+     */
     @Override
     public boolean isSingleChunkExempt() {
       return true;

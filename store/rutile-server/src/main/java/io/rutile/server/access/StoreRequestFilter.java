@@ -167,7 +167,10 @@ public final class StoreRequestFilter implements RequestFilter {
     }
   }
 
-  /** client-go splits a region before it commits a very large transaction. */
+  /**
+   * Checks a split request. Tenants may split regions, because client-go does so before it commits
+   * a very large transaction.
+   */
   @SuppressWarnings("deprecation") // Old clients use the deprecated split_key field.
   private static void checkSplit(Caller tenant, SplitRegionRequest split) {
     writable(tenant)
@@ -177,7 +180,7 @@ public final class StoreRequestFilter implements RequestFilter {
                 : List.of(split.getSplitKey()));
   }
 
-  /** A subscription's bounds are encoded keys. */
+  /** Checks a CDC request, whose bounds are encoded keys. */
   private static void checkFeed(Caller tenant, ChangeDataRequest feed) {
     if (feed.hasDeregister() || feed.hasNotifyTxnStatus()) {
       return;

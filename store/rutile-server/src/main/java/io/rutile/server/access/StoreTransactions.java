@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** {@link Transactions} of a running store, which resolves locks as a client of its cluster. */
+/**
+ * The {@link Transactions} of a running store. It resolves locks by sending requests to the cluster
+ * like any client.
+ */
 public final class StoreTransactions implements Transactions {
   private static final Logger LOG = LoggerFactory.getLogger(StoreTransactions.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(10);

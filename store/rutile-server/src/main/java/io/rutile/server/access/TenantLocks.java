@@ -33,7 +33,10 @@ final class TenantLocks {
     this.transactions = transactions;
   }
 
-  /** A tenant without write access can roll back a transaction only if it has really expired. */
+  /**
+   * Restricts a status check, so that a tenant without write access can roll back a transaction
+   * only if it has really expired.
+   */
   CheckTxnStatusRequest confine(Caller tenant, CheckTxnStatusRequest check) {
     if (TenantKeys.writable(tenant).contains(check.getPrimaryKey())) {
       return check;
@@ -58,8 +61,8 @@ final class TenantLocks {
   }
 
   /**
-   * This request rolls back a transaction that has not yet locked one of the keys. Clients send it
-   * only after the transaction's TTL has expired.
+   * Checks a CheckSecondaryLocks request, which rolls back a transaction that has not yet locked
+   * one of the keys. Clients send it only after the transaction's TTL has expired.
    */
   CheckSecondaryLocksRequest confine(Caller tenant, CheckSecondaryLocksRequest check) {
     TenantKeys.related(tenant).require(check.getKeysList());

@@ -19,10 +19,10 @@ import java.util.function.LongFunction;
 /**
  * Narrows a tenant's scans to its readable keys.
  *
- * <p>Rejecting every scan that extends beyond them would break ordinary programs, which scan from a
- * prefix with no upper bound. The client of such a program continues through the remaining regions,
- * starting each request at a region boundary. Those requests return nothing. Any other scan that
- * has no readable key is rejected.
+ * <p>Rejecting every scan that extends beyond those keys would break ordinary programs, which scan
+ * from a prefix with no upper bound. The client of such a program continues through the remaining
+ * regions, starting each request at a region boundary. Those requests return nothing. Any other
+ * scan that has no readable key is rejected.
  */
 final class TenantScans {
 

@@ -26,7 +26,7 @@ final class Addresses {
   /**
    * Rejects a wildcard address, which cannot be advertised.
    *
-   * @param settingToChange the setting that the error message tells the operator to change
+   * @param settingToChange the setting that the error message tells the administrator to change
    */
   static void requireReachable(String item, String address, String settingToChange) {
     if (WildcardHost.isWildcard(address.substring(0, address.lastIndexOf(':')))) {

@@ -24,10 +24,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The configuration of a running store. Only settings that are declared as online can change; a
- * change to any other is rejected, since it would have no effect. To support a new one, a module
- * declares it as online in its section and registers with {@link #onChange}.
+ * change to any other setting is rejected, since it would have no effect. To make a setting
+ * changeable, a module declares it as online in its section and registers a listener with {@link
+ * #onChange}.
  *
- * <p>Changes are serialized, and readers never see a partial one.
+ * <p>Changes are serialized, and readers never see a partial change.
  */
 public final class LiveConfig implements OnlineConfig {
   private static final Logger LOG = LoggerFactory.getLogger(LiveConfig.class);
@@ -86,7 +87,8 @@ public final class LiveConfig implements OnlineConfig {
   }
 
   /**
-   * The listener receives the whole configuration after each change, on the thread that made it.
+   * Adds a listener, which receives the whole configuration after each change, on the thread that
+   * made the change.
    */
   public void onChange(Consumer<TikvConfig> listener) {
     listeners.add(listener);
@@ -186,7 +188,10 @@ public final class LiveConfig implements OnlineConfig {
     log(before, current, true);
   }
 
-  /** Notifies all listeners. If one rejects the change, all are rolled back. */
+  /**
+   * Notifies all listeners. If a listener rejects the change, all listeners are given the previous
+   * configuration again.
+   */
   private void publish(TikvConfig changed) {
     RegionLimits.checkSplitWithinMax(changed.raftstore().split());
     TikvConfig before = current;

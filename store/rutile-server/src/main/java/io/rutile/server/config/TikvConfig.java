@@ -38,9 +38,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A store's configuration, as written in {@code tikv.toml}. Every setting declared here has an
- * effect. TiKV settings that have none in Rutile are accepted too, so that existing files work; the
- * resource {@code keys-without-effect.txt} lists them with the reason. Any other key is reported
- * with its file, its line and what is allowed.
+ * effect. TiKV settings that have no effect in Rutile are accepted too, so that existing files
+ * work; the resource {@code keys-without-effect.txt} lists them with the reason. Any other key is
+ * reported with its file, its line and the allowed alternatives.
  *
  * <p>{@link #load} reads the file, applies the command line's overrides, and derives the remaining
  * defaults from the machine. The methods that build a module's settings require such a complete
@@ -145,7 +145,7 @@ public record TikvConfig(
    *
    * @param file the configuration file, or null for none
    * @param items command-line overrides, by key
-   * @throws io.rutile.base.config.ConfigException listing all errors in either
+   * @throws io.rutile.base.config.ConfigException listing all errors in the file and the overrides
    */
   public static TikvConfig load(@Nullable Path file, Map<String, String> items, Machine machine) {
     ConfigMapper<TikvConfig> mapper = mapper();
@@ -200,7 +200,8 @@ public record TikvConfig(
         "raftstore.apply-pool-size",
         String.valueOf(Math.clamp(cores / 4, 2, WriteBatch.MAX_LANES)));
     items.put("server.grpc-raft-conn-num", String.valueOf(Math.clamp(storeLoops / 2, 1, 4)));
-    // A low limit forces early memtable flushes; a high one slows restarts, which replay the WAL.
+    // A low WAL limit forces early memtable flushes, while a high limit slows restarts, which
+    // replay the WAL.
     items.put(
         "rocksdb.max-total-wal-size",
         String.valueOf(Math.clamp(machine.memoryBytes() / 64, 256L << 20, 2L << 30)));

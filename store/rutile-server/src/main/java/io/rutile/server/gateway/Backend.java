@@ -47,7 +47,7 @@ final class Backend {
 
   final ServerTarget target;
 
-  /** The quota that requests for this store hold. Owned by the event loop. */
+  /** The bytes of the memory quota that requests for this store use. Owned by the event loop. */
   long heldBytes;
 
   private final ChannelPool channels;

@@ -17,9 +17,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request of a {@code BatchCommands} frame. Also splits and joins frames.
+ * One request of a {@code BatchCommands} frame (a gRPC message with a batch of requests). Also
+ * splits and joins frames.
  *
- * @param command the request's field number, which is also that of its response
+ * @param command the request's field number, which is also the field number of its response
  * @param storeId the target store, or 0 if the request names none
  * @param stub the placeholder for an oversized request, otherwise null
  */

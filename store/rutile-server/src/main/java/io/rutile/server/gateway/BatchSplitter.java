@@ -26,12 +26,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Splits a client's {@code BatchCommands} stream into one stream for each store. client-go shares
- * streams by address, so even one frame can name several stores.
+ * streams by address, so behind the gateway even one frame (gRPC message) can have requests for
+ * several stores.
  *
- * <p>One store must not hold up the requests for the others. So a slow store gets a queue, up to
- * its share of the quota, instead of pausing the client. And when a store's stream breaks, only its
- * own requests fail: those in flight with an empty item, which is how stores report an unknown
- * outcome, and those still queued, or on a stream that the store refused, with a region error.
+ * <p>One store must not delay the requests for the others. So requests for a slow store are queued,
+ * up to that store's share of the memory quota, instead of pausing the client. And when a store's
+ * stream breaks, only that store's requests fail. Requests in flight get an empty response, which
+ * is how stores report an unknown outcome. Requests that are still queued, or whose stream the
+ * store refused, get a region error.
  *
  * <p>Owned by the event loop.
  */
@@ -152,7 +154,7 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
     }
   }
 
-  /** Requests are read only while the client reads its responses. */
+  /** Requests the next frame, but only while the client is reading its responses. */
   private void resume() {
     if (paused && call.isReady()) {
       paused = false;
@@ -163,8 +165,8 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
   @Override
   public void onReady() {
     resume();
-    // Run these as separate tasks, since a branch may deliver its last response immediately and end
-    // the stream.
+    // Run these as separate tasks, since an upstream may deliver its last response immediately and
+    // end the stream.
     upstreams.values().forEach(upstream -> loop.execute(upstream.proxy::onReady));
   }
 

@@ -7,10 +7,10 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Gives each client connection its own onward connection while it has calls open. Servers limit
+ * Gives each client connection its own upstream connection while it has calls open. Servers limit
  * streams and unread responses per connection, so clients that shared a connection could be
- * rejected because of each other's load. The lowest free number is reused, which keeps the pool
- * small and warm. Thread-safe.
+ * rejected because of each other's load. Upstream connections are numbered, and the lowest free
+ * number is reused, which keeps the pool small and warm. Thread-safe.
  */
 final class ConnectionLeases {
   private record Lease(int number, int calls) {}
@@ -18,7 +18,7 @@ final class ConnectionLeases {
   private final Map<SocketAddress, Lease> leases = new HashMap<>();
   private final BitSet inUse = new BitSet();
 
-  /** Returns the number of the onward connection for a new call. */
+  /** Returns the number of the upstream connection for a new call. */
   synchronized int acquire(SocketAddress client) {
     Lease existing = leases.get(client);
     Lease lease =

@@ -28,8 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running gateway. One event loop serves the clients' connections and the servers', so a request
- * never changes threads, and only one message at a time is on the heap outside the quota.
+ * A running gateway, which proxies PD and all stores behind a single address. One event loop serves
+ * the connections to both clients and servers, so a request never changes threads, and only one
+ * message at a time is on the heap without being charged to the memory quota.
  *
  * <p>Owned by the thread that starts it.
  */
@@ -135,8 +136,8 @@ public final class Gateway implements AutoCloseable {
 
   /**
    * Limits network buffers to half of the direct memory, which by default equals the heap size.
-   * Messages arrive in pooled buffers and leave in unpooled ones, and the pool keeps its memory
-   * meanwhile.
+   * Messages are received into pooled buffers and sent from unpooled buffers, and the pool does not
+   * release its memory in between.
    */
   private static NetworkBuffers networkBuffers() {
     return new NetworkBuffers(Runtime.getRuntime().maxMemory() / 2, Clock.system());

@@ -105,9 +105,9 @@ final class Messages {
   }
 
   /**
-   * NotLeader makes every client try another peer or ask PD, after a short backoff. {@code
-   * StoreNotMatch} is not used, because client-go would close the connections that all its stores
-   * share.
+   * Builds a NotLeader error, which makes every client try another peer or ask PD after a short
+   * backoff. {@code StoreNotMatch} is not used, because client-go would close the connections that
+   * all its stores share.
    */
   static Error notLeader(String reason) {
     return Error.newBuilder()

@@ -22,8 +22,9 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 
 /**
- * Forwards the calls that name a store: requests by the peer in their context, and change feeds by
- * the header that Rutile's client sends. Runs on the event loop.
+ * Forwards the calls that are addressed to a store. Requests are routed by the peer in their
+ * context, and CDC streams by the store ID header that Rutile's client sends. Runs on the event
+ * loop.
  */
 record StoreCalls(Topology topology, MemoryQuota quota, Executor loop) {
   static final String NO_STORE = "the gateway cannot route a request that names no store";
@@ -76,7 +77,7 @@ record StoreCalls(Topology topology, MemoryQuota quota, Executor loop) {
         : store.forward(call, headers);
   }
 
-  /** Starts the onward call when the request has arrived. */
+  /** Starts the upstream call when the request has arrived. */
   private final class SingleRequest extends ForwardingServerCallListener<byte[]> {
     private final ServerCall<byte[], byte[]> call;
     private final Metadata headers;

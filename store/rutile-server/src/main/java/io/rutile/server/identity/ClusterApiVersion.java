@@ -20,6 +20,8 @@ public final class ClusterApiVersion {
   private ClusterApiVersion() {}
 
   /**
+   * Checks this store's API version against the cluster's, which is recorded first if PD has none.
+   *
    * @param isMember whether the store has joined before. A member is never refused, since its
    *     regions may need it for a quorum.
    * @param existingVersion supplies the version of the existing stores, for clusters whose release

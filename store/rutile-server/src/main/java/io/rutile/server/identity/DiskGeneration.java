@@ -12,14 +12,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects a data directory that is an old image or a clone of the store's own. Such a copy lacks
- * entries that the store acknowledged and votes that it cast, so it must not take part in Raft.
+ * Detects a data directory that is an old disk snapshot or a clone of the store's directory. Such a
+ * copy lacks entries that the store acknowledged and votes that it cast, so it must not take part
+ * in Raft.
  *
- * <p>A running store increments its generation every {@link #INTERVAL}, first on disk and then in
- * PD, so the disk is never behind PD unless it was replaced by a copy. This is checked before any
- * peer starts. A very recent copy may not be behind yet, so a store that starts at a new location
- * waits to see whether the original is still incrementing. If two processes run nonetheless, the
- * one that finds the other's generation in PD stops.
+ * <p>A running store increments a counter, its generation, every {@link #INTERVAL}, first on disk
+ * and then in PD. So the disk is never behind PD unless it was replaced by a copy. This is checked
+ * before any peer starts. A very recent copy may not be behind yet, so a store that starts at a new
+ * location waits to see whether the original is still incrementing the generation. If two processes
+ * run nonetheless, the process that finds the other's generation in PD stops.
  *
  * <p>PD's record may be lost or stale, and the disk may have no generation. Either case only
  * weakens the check.
@@ -37,7 +38,7 @@ public final class DiskGeneration {
   public interface Disk {
     OptionalLong read() throws IOException;
 
-    /** Durable when it returns. */
+    /** Writes the generation durably. */
     void write(long generation) throws IOException;
   }
 

@@ -6,9 +6,9 @@ import java.nio.file.Path;
 import java.util.OptionalLong;
 
 /**
- * A store's generation on its disk: the store ID, the generation and a CRC32C. It fits a sector and
- * is overwritten in place, so a write needs neither free space nor a commit of the file system's
- * journal. Thread-safe.
+ * The file that stores a store's {@link DiskGeneration}: the store ID, the generation and a CRC32C.
+ * It fits in a sector and is overwritten in place, so a write needs neither free space nor a commit
+ * of the file system's journal. Thread-safe.
  */
 public final class GenerationFile implements DiskGeneration.Disk {
   public static final String NAME = "generation";
@@ -38,8 +38,8 @@ public final class GenerationFile implements DiskGeneration.Disk {
   }
 
   /**
-   * Marks the directory as an old copy that passed the startup check, so that no later start
-   * accepts it.
+   * Marks the directory as an old copy, so that no later start accepts it. This is for a copy that
+   * the startup check failed to detect.
    */
   public synchronized void markOutdated() throws IOException {
     outdated = true;

@@ -10,13 +10,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Checks that a store's directories belong together, since each may be a mount point that hides an
- * older copy. Every successful start writes a higher number to all directories, and to the data
- * directory last. A directory whose number is behind the data directory's is therefore not the one
- * that the store last ran with.
+ * Checks that a store's directories belong together, since each may be a mount point with an older
+ * copy of the directory. Every successful start writes a stamp, which is a file with the store ID
+ * and an increasing start number, to all directories, and to the data directory last. If a
+ * directory's number is lower than the data directory's, the store did not last run with that
+ * directory.
  *
- * <p>{@link DiskGeneration} covers the data directory itself. The stamps are separate from it so
- * that they stay valid across a downgrade. Used by the thread that starts the store.
+ * <p>{@link DiskGeneration} covers the data directory itself. The stamps are separate from the
+ * generation so that they stay valid across a downgrade. Used by the thread that starts the store.
  */
 public final class StartStamps {
   public static final String NAME = "last-start";
@@ -50,7 +51,7 @@ public final class StartStamps {
     for (Path directory : otherDirectories) {
       Optional<Stamp> found = read(directory);
       if (found.isEmpty() && Files.exists(directory.resolve(NAME))) {
-        verified = false; // the stamp is corrupt
+        verified = false; // The stamp is corrupt.
       } else if (found.filter(stamp -> isOwn(stamp) && stamp.start >= last.start).isEmpty()) {
         throw new StoreIdentityException(
             Texts.format(

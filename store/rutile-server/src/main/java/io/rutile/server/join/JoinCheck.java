@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks that a new store is compatible with a cluster's existing stores. It runs before the store
- * registers, because PD then moves regions to it, and a peer that cannot work there would hold up
- * its region. Used by one thread.
+ * registers, because PD then moves regions to it, and a peer that cannot work there would stall its
+ * region. Used by one thread.
  */
 public final class JoinCheck {
   private static final Logger LOG = LoggerFactory.getLogger(JoinCheck.class);
@@ -65,7 +65,7 @@ public final class JoinCheck {
     return stores.stream().filter(store -> describe(store).program() == StoreProgram.TIKV).toList();
   }
 
-  /** The API version of the first store that answers, whichever program it runs. */
+  /** Returns the API version of the first store that responds, whether it runs Rutile or TiKV. */
   public Optional<APIVersion> apiVersion() {
     for (Store store : stores) {
       try {
@@ -152,8 +152,8 @@ public final class JoinCheck {
   }
 
   /**
-   * Returns all incompatibilities that prevent joining, as messages for the operator. Queries each
-   * TiKV store.
+   * Returns all incompatibilities that prevent joining, as messages for the administrator. Queries
+   * each TiKV store.
    */
   public List<String> incompatibilities(SharedSettings localSettings) {
     ClusterStore joining =
@@ -179,8 +179,8 @@ public final class JoinCheck {
    * Returns the version that this store should report to PD. PD rejects stores below the cluster
    * version, and raises the cluster version to that of the oldest store. TiKV stores must be able
    * to restart, so in a mixed cluster this store reports the oldest version. It also never raises
-   * the cluster version above PD's own version, which would make PD ask for an upgrade. So it keeps
-   * a version that the operator has set in Rutile's PD.
+   * the cluster version above PD's own version, which would make PD ask for an upgrade. This also
+   * preserves a version that the administrator has configured in Rutile's PD.
    *
    * @param pd the version of the oldest PD member; null if none reports one
    */

@@ -20,18 +20,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A store's {@link MetadataCopy}, in memory and in its data directory. Its access policy and safe
- * points never regress, even if PD's do. Thread-safe; no lock is held during I/O.
+ * A store's local copy of PD's metadata (a {@link MetadataCopy}), from which PD can be rebuilt. It
+ * is kept in memory and in the data directory. Its access policy and safe points never regress,
+ * even if they regress in PD. Thread-safe; no lock is held during I/O.
  */
 public final class LocalPdMetadata {
   public static final String FILE = "pd-metadata";
 
   private static final Logger LOG = LoggerFactory.getLogger(LocalPdMetadata.class);
 
-  /** Allows for the age of a timestamp on arrival, and for a later change of PD leader. */
+  /**
+   * A margin for the upper bound on PD's timestamps. It allows for the age of a timestamp on
+   * arrival, and for a later change of PD leader.
+   */
   private static final long SLACK_MILLIS = 4_000;
 
-  /** Allows for the time that a store may have run after it last wrote the file. */
+  /**
+   * Added to the upper bound on PD's timestamps after a restart, for the time that the store may
+   * have run after it last wrote the file.
+   */
   private static final long UNSAVED_MILLIS = 15_000;
 
   private final Path file;
@@ -111,7 +118,9 @@ public final class LocalPdMetadata {
     this.highestReadMillis = highestReadMillis;
   }
 
-  /** Returns the policy to enforce: PD's, unless the store has seen a newer one. */
+  /**
+   * Returns the policy to enforce, which is PD's policy unless the store has seen a newer version.
+   */
   public synchronized Policy onPolicy(Policy fromPd) {
     if (fromPd.getVersion() >= policy.getVersion()) {
       policy = fromPd;

@@ -29,9 +29,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps a store's {@link LocalPdMetadata} and {@link ClusterClock} up to date.
  *
- * <p>A PD that has lost history must not overwrite the only record of that history. So the store
- * hands its copy to such a PD, and follows PD again only after PD has merged the copy. TiKV's PD
- * and earlier releases publish no history, so with them only the clock is updated.
+ * <p>If PD has lost recent history, as after a restore, the store's copy of PD's metadata may be
+ * the only record of that history and must not be overwritten. So the store uploads its copy to
+ * such a PD, and resumes copying from PD only after PD has merged it. TiKV's PD and earlier
+ * releases publish no {@link LeaderHistory}, so with them only the clock is updated.
  *
  * <p>Used by one thread at a time; methods block.
  */
@@ -45,7 +46,8 @@ public final class MetadataSync {
   private static final long READ_BYTES_PER_SECOND = 50_000;
 
   /**
-   * PD's own keys outside its root. Clients' keys are left out, because they may hold credentials.
+   * The prefixes of PD's own keys outside its root path. Clients' keys are left out, because they
+   * may hold credentials.
    */
   private static final List<String> OTHER_PREFIXES =
       List.of("/rutile/gc/", "resource_group/", ClusterApiVersion.KEY);
@@ -89,7 +91,7 @@ public final class MetadataSync {
    * @throws PdException if PD returns an error or does not respond
    */
   public boolean sync() {
-    // Fetch the timestamp first, so that it cannot come from a later leader than the one in the
+    // Fetch the timestamp first, so that it cannot come from a PD leader that is newer than the
     // history.
     long millis = TimeStamp.physicalMillis(await(pd.tso()));
     Map<String, ByteString> leaderKeys = readLeaderKeys();
@@ -144,7 +146,7 @@ public final class MetadataSync {
   /** Reads PD's metadata. Returns false if the PD leader changed meanwhile. */
   private boolean readMetadata(LeaderHistory history) {
     String root = "/pd/" + Long.toUnsignedString(pd.clusterId());
-    // The region map is left out, since stores report it.
+    // Skip the region metadata, since stores report it in heartbeats.
     Map<String, ByteString> entries = readRange(root + "/", root + "/raft/r/");
     entries.putAll(readRange(root + "/raft/r0", root + "0"));
     OTHER_PREFIXES.forEach(prefix -> entries.putAll(readPrefix(prefix)));
@@ -159,7 +161,8 @@ public final class MetadataSync {
         entries.entrySet().stream().mapToLong(e -> e.getKey().length() + e.getValue().size()).sum();
     long seconds = Math.max(SAVE_INTERVAL.toSeconds(), bytes / READ_BYTES_PER_SECOND);
     nextSaveNanos = clock.monotonicNanos();
-    // Until the cluster is bootstrapped, there is nothing to rebuild it from.
+    // Until the cluster is bootstrapped, this copy is not enough to rebuild PD, so read it again at
+    // the next sync.
     boolean bootstrapped = entries.containsKey(root + "/raft");
     nextReadNanos = nextSaveNanos + (bootstrapped ? TimeUnit.SECONDS.toNanos(seconds) : 0);
     return true;

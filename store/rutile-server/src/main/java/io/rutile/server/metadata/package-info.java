@@ -1,4 +1,7 @@
-/** A store's view of PD: a copy of its metadata, from which PD can be rebuilt, and its clock. */
+/**
+ * A store's local copy of PD's metadata, from which PD can be rebuilt, and its estimate of PD's
+ * clock.
+ */
 @NullMarked
 package io.rutile.server.metadata;
 

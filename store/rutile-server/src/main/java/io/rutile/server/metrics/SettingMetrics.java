@@ -39,7 +39,7 @@ public record SettingMetrics(Supplier<Map<String, @Nullable Object>> values) imp
             case "rocksdb.defaultcf", "rocksdb.writecf", "rocksdb.lockcf", "rocksdb.raftcf" -> {
               labels.put("cf", section.substring("rocksdb.".length(), section.length() - 2));
               sink.put("tikv_config_rocksdb_cf", labels, number);
-              sink.put("tikv_config_rocksdb", labels, number); // for TiKV 5 dashboards
+              sink.put("tikv_config_rocksdb", labels, number); // For TiKV 5 dashboards.
             }
             default -> {}
           }

@@ -13,8 +13,9 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 
 /**
- * Throttles compactions, GC, backups and long reads to a {@link BackgroundBudget}, and outgoing
- * snapshots to a {@link MoveBudget}. Owned by its thread.
+ * Throttles compactions, GC, backups and long reads according to a {@link BackgroundBudget}, and
+ * outgoing snapshots according to a {@link MoveBudget}. Both rate limits adapt to the latency of
+ * foreground requests. Owned by its thread.
  */
 final class BackgroundPacing {
   /** Requests whose latency reflects the store's health: they are short, and wait for no lock. */

@@ -23,8 +23,9 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Polls a {@link CatchUpCheck} on its own thread until it is done, and starts a new one whenever
- * corruption invalidates it.
+ * Polls a {@link CatchUpCheck}, which determines whether the store's replicas have caught up, on
+ * its own thread until the check is done. Starts a new check whenever corruption invalidates the
+ * previous result.
  */
 final class CatchUpPoller implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CatchUpPoller.class);

@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>While there is no connection, the latest heartbeat of each region is buffered, to be sent on
  * reconnection: a region reports only once a minute, and clients cannot find its leader until PD
- * has the heartbeat. When the connection comes back, perhaps to another member, all regions report
- * at once.
+ * has the heartbeat. When the connection is restored, perhaps to another PD member, all regions
+ * send a heartbeat immediately.
  *
  * <p>Thread-safe, except that {@link #setOperatorListener} is called once, before the first
  * heartbeat. Closing it ends the heartbeat stream; the client belongs to the caller.
@@ -134,7 +134,7 @@ final class ClientPdGateway implements PdGateway, AutoCloseable {
       pendingHeartbeats.put(request.getRegion().getId(), request);
       if (connections.get() != connectionCount) {
         sendPendingHeartbeats(); // The stream has connected meanwhile, and its flush may have
-                                 // missed this
+        // missed this
         // heartbeat.
       }
     }

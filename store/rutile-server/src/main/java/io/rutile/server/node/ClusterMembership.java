@@ -48,7 +48,10 @@ final class ClusterMembership {
   /** The store ID found in the data at startup; 0 for a new store. */
   private final long storedId;
 
-  /** Rejects a store that is incompatible with the cluster, or whose data is a copy. */
+  /**
+   * Runs the checks before joining. Rejects a store that is incompatible with the cluster, or whose
+   * data directory is an old copy or a clone.
+   */
   ClusterMembership(
       NodeContext context,
       StoreNetwork network,
@@ -77,7 +80,7 @@ final class ClusterMembership {
     this.meta =
         io.rutile.proto.metapb.Store.newBuilder()
             .setAddress(ports.address())
-            .setPeerAddress(ports.address()) // TiKV sends CheckLeader here, with no fallback
+            .setPeerAddress(ports.address()) // TiKV sends CheckLeader to this address only.
             .setStatusAddress(ports.statusAddress())
             .setVersion(joinCheck.versionToReport(oldestPd))
             .setGitHash(Build.GIT_HASH)

@@ -10,9 +10,9 @@ import java.time.Duration;
 import java.util.function.LongPredicate;
 
 /**
- * The regions whose resolved ts CDC and log backup follow. Rounds run at the shorter of the two
- * intervals, but regions that only log backup follows are included only at log backup's interval.
- * Thread-safe.
+ * The regions whose resolved ts CDC and log backup need. The resolved ts is advanced in rounds, at
+ * the shorter of their two intervals. Regions that only log backup needs are included only at log
+ * backup's interval. Thread-safe.
  */
 final class FeedSubscribers implements ResolvedTsSubscribers {
   private final ChangeFeeds feeds;
@@ -52,6 +52,7 @@ final class FeedSubscribers implements ResolvedTsSubscribers {
   public LongPredicate beginRound() {
     long now = clock.monotonicNanos();
     Duration untilNextRound = interval().plusNanos(now - logRoundNanos);
+    // Skip the regions that only log backup needs if they can wait for the next round.
     if (untilNextRound.compareTo(live.current().logBackup().resolveInterval()) < 0) {
       return feeds::hasSubscriptions;
     }

@@ -33,7 +33,8 @@ final class FileDiskSpace implements DiskSpace {
   private record Reading(long capacity, long available, long used, Usage usage) {}
 
   /**
-   * Not a {@code FileStore}, which would have to find the mount point, whose name a chroot hides.
+   * This is not a {@code FileStore}, because that has to find the mount point, which a chroot
+   * hides.
    */
   private final File directory;
 

@@ -35,7 +35,7 @@ import java.util.Map;
  * configuration. Stateless.
  */
 final class GcWiring {
-  /** The state from which GC detects a bulk load in progress. */
+  /** The import state that GC uses to detect a bulk load in progress. */
   record Imports(StoredFiles files, Admission admission) {}
 
   private GcWiring() {}
@@ -143,10 +143,10 @@ final class GcWiring {
   }
 
   /**
-   * Returns the store's effective safe points, which are one timestamp below PD's. The store
-   * collects up to them and rejects requests below them.
+   * Returns the store's effective safe points, which are one timestamp below PD's. The store runs
+   * GC up to them and rejects requests below them.
    *
-   * <p>A starting TiCDC sets its GC barrier at S + 1, then reads and subscribes at S. Collecting up
+   * <p>A starting TiCDC sets its GC barrier at S + 1, then reads and subscribes at S. Running GC up
    * to the barrier would remove a delete committed at S + 1, and the values that were visible at S.
    */
   static SafePoints.Source safePoints(PdClient pd, APIVersion api) {

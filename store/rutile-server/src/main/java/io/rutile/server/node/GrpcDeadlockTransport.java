@@ -26,10 +26,10 @@ import org.slf4j.LoggerFactory;
  * The gRPC transport to the deadlock detector leader: the store that leads the first region,
  * according to PD.
  *
- * <p>The first request opens a stream. While it connects or applies backpressure, requests are
- * buffered up to a limit, keeping only the latest for each wait. When the stream ends, because the
- * other store has lost leadership or is down, requests in flight are lost, and the next request
- * looks up the leader again.
+ * <p>The first request opens a stream. While the stream connects or applies backpressure, requests
+ * are buffered up to a limit, keeping only the latest request for each wait-for edge. When the
+ * stream ends, because the other store has lost leadership or is down, requests in flight are lost,
+ * and the next request looks up the leader again.
  */
 final class GrpcDeadlockTransport implements DeadlockTransport {
   private static final Logger LOG = LoggerFactory.getLogger(GrpcDeadlockTransport.class);

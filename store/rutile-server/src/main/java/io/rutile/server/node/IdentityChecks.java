@@ -23,9 +23,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the checks of {@code io.rutile.server.identity} at startup, and then keeps incrementing the
- * store's generation. Startup waits while PD is unavailable, but skips any check that PD does not
- * support. Used by the thread that starts and stops the store.
+ * Checks a store's API version and data directory at startup, and then keeps incrementing its
+ * {@link DiskGeneration}, the counter that reveals old copies of the directory. Startup waits while
+ * PD is unavailable, but skips any check that PD does not support. Used by the thread that starts
+ * and stops the store.
  */
 final class IdentityChecks implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(IdentityChecks.class);
@@ -64,8 +65,8 @@ final class IdentityChecks implements AutoCloseable {
   }
 
   /**
-   * The fatal error handler for the store's threads. If they find the data outdated, it records
-   * that on disk for later starts.
+   * Returns the fatal error handler for the store's threads. If the error shows that the data is
+   * outdated, the handler records that on disk for later starts.
    */
   Fatal fatal() {
     return (reason, cause) -> {

@@ -10,16 +10,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 
 /**
- * Looks up stores in PD, and falls back on the last answer when PD fails or is slow, so that stores
- * can reconnect to each other without it. A late answer is still cached, so the next lookup finds a
- * store that has moved. Thread-safe.
+ * Looks up stores in PD, and falls back on the last response when PD fails or is slow, so that
+ * stores can reconnect to each other without PD. A late response is still cached, so the next
+ * lookup finds a store that has moved. Thread-safe.
  */
 final class LastKnownStores {
   private final LongFunction<CompletableFuture<Store>> pd;
   private final Duration timeout;
   private final Map<Long, Store> cache = new ConcurrentHashMap<>();
 
-  /** At most one request for each store, however often a broken link retries. */
+  /** There is at most one request for each store, however often a broken connection is retried. */
   private final Map<Long, CompletableFuture<Store>> inFlight = new ConcurrentHashMap<>();
 
   /**

@@ -8,14 +8,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports leadership changes to the transaction layer: the leader of the first region runs the
- * cluster's deadlock detector, and requests that wait in a region are answered when its leadership
- * is lost.
+ * Reports leadership changes to the transaction layer. The leader of the first region runs the
+ * cluster's deadlock detector, and requests that wait for a lock in a region are failed when its
+ * leadership is lost.
  *
  * <p>Splits and merges can change which region is the first.
  *
  * <p>The transaction layer is built on the store, so it is attached later by {@link #bind}, which
- * passes on the current state. Called on store loops; never blocks.
+ * passes on the current state. Called on raftstore threads; never blocks.
  */
 public final class LeadershipObserver implements RegionObserver {
   private final Set<Long> leaderRegions = new HashSet<>();

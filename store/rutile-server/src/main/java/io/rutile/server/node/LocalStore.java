@@ -51,7 +51,10 @@ public final class LocalStore {
     return TikvConfig.load(null, items, Machine.current());
   }
 
-  /** Stops stores from changing how this process exits, unless one is still open at shutdown. */
+  /**
+   * Keeps stores from interfering with how this process exits, unless a store is still open at
+   * shutdown.
+   */
   public static void leaveExitToHost() {
     ExitHandler.markEmbedded();
   }

@@ -16,8 +16,9 @@ import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 
 /**
- * Provides log backup with its threads and its access to the cluster. Gaps are recorded even with
- * {@code log-backup.enable = false}, because the region may move to a store that does log it.
+ * Provides log backup with its threads and its access to the cluster. {@link LogGap}s (writes that
+ * bypass the log) are recorded even with {@code log-backup.enable = false}, because the region may
+ * move to a store that has log backup enabled.
  */
 final class LogBackupWiring implements AutoCloseable {
   /** Platform threads, because scans call into RocksDB. */

@@ -7,12 +7,13 @@ import java.util.Deque;
  * The rate limit for building and sending the snapshots of replica moves, adjusted once a second
  * from the p99 latency of foreground requests.
  *
+ * <p>The reference is the quiet p99, which is measured about once a minute during a pause in which
+ * moves almost stop. The pauses follow the wall clock, so that all stores pause together and no
+ * store measures while others are moving replicas.
+ *
  * <p>The budget starts at its minimum. It grows while it is in use and p99 is well below twice the
  * quiet p99, and halves when p99 exceeds twice the quiet p99. Unlike the work under a {@link
- * BackgroundBudget}, moves can wait, so the latency that they cause never becomes the baseline. The
- * quiet p99 is measured about once a minute, during a pause in which moves almost stop. The pauses
- * follow the wall clock, so that all stores pause together and no store measures while others are
- * moving replicas.
+ * BackgroundBudget}, moves can wait, so the latency that they cause never becomes the baseline.
  *
  * <p>Owned by one thread.
  */
@@ -35,11 +36,15 @@ final class MoveBudget {
   private static final int MIN_REQUESTS = 20;
 
   /**
-   * How long requests must be absent before the store counts as idle. A shorter gap may be a stall.
+   * How long requests must be absent before the store counts as idle. A shorter absence may mean
+   * that clients are stalled.
    */
   private static final int IDLE_SECONDS = 5;
 
-  /** Not 60, so that the pauses do not stay aligned with jobs that run every minute. */
+  /**
+   * The interval between pauses. It is not 60, so that the pauses do not stay aligned with jobs
+   * that run every minute.
+   */
   private static final int PERIOD_SECONDS = 61;
 
   private static final int PAUSE_SECONDS = 5;
@@ -50,7 +55,7 @@ final class MoveBudget {
    */
   private static final int FIRST_QUIET_SECOND = 2;
 
-  /** The samples of three pauses. */
+  /** The number of quiet p99 samples to keep, which covers three pauses. */
   private static final int QUIET_SAMPLES = 12;
 
   /** The rate during a pause, which keeps the snapshot streams alive. */
@@ -70,7 +75,8 @@ final class MoveBudget {
     idleSeconds = requests < MIN_REQUESTS ? idleSeconds + 1 : 0;
     long second = epochSecond % PERIOD_SECONDS;
     if (idleSeconds == 0) {
-      // Snapshots for repairs do not pause, and a paused stream may still be a chunk ahead.
+      // Check the moved bytes too: snapshots that repair replicas do not pause, and a paused stream
+      // may still send one more chunk.
       if (second >= FIRST_QUIET_SECOND
           && second <= PAUSE_SECONDS
           && movedBytes <= 2 * PAUSE_BYTES_PER_SECOND) {

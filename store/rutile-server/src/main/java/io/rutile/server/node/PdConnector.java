@@ -16,7 +16,10 @@ final class PdConnector {
   private PdConnector() {}
 
   /**
-   * @param attemptTimeout the length of each attempt; {@code log} gets a line after each failed one
+   * Blocks until PD responds.
+   *
+   * @param attemptTimeout the length of each attempt; {@code log} gets a line after each failed
+   *     attempt
    * @throws PdException if PD rejects the connection
    */
   static PdClient connect(

@@ -19,13 +19,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Wires {@code io.rutile.server.metadata} into a store. Used by the thread that starts and stops
- * the store.
+ * Starts and stops the syncing of this store's local copy of PD's metadata. Used by the thread that
+ * starts and stops the store.
  */
 final class PdMetadataWiring implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PdMetadataWiring.class);
 
-  /** How long startup waits for PD to merge this store's copy. */
+  /** How long startup waits for PD to merge this store's copy of the metadata into its own. */
   private static final Duration MERGE_TIMEOUT = Duration.ofSeconds(10);
 
   private static final Duration MERGE_POLL = Duration.ofMillis(200);
@@ -54,7 +54,10 @@ final class PdMetadataWiring implements AutoCloseable {
     new MetadataRoute(metadata, clock).addTo(router);
   }
 
-  /** Call it once the data is known to belong to PD's cluster, and before the store registers. */
+  /**
+   * Starts syncing. Call it once the store's data is known to belong to PD's cluster, and before
+   * the store registers.
+   */
   void start(PdClient pd) {
     metadata.join(pd.clusterId());
     MetadataSync newSync = new MetadataSync(pd, metadata, clusterClock, clock);

@@ -134,7 +134,7 @@ public final class ReplicaRetirement {
   /**
    * Returns once the store ID is retired. This waits for as long as any region lacks a quorum.
    *
-   * @return false if an operator is scaling the store in, in which case it must not rejoin
+   * @return false if an administrator is scaling the store in, in which case it must not rejoin
    */
   public boolean retire(long storeId) {
     for (long poll = 0; ; poll++) {

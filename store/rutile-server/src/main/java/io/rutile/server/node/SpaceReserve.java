@@ -14,8 +14,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A placeholder file that reserves disk space, so that a store that filled its disk can restart:
- * each start deletes the file first, since replaying the log needs space. An operator may delete it
- * in an emergency. Its name and its share of {@code storage.reserve-space} are as in TiKV.
+ * each start deletes the file first, since replaying the log needs space. An administrator may
+ * delete it in an emergency. Its name and its share of {@code storage.reserve-space} are as in
+ * TiKV.
  */
 final class SpaceReserve {
   private static final Logger LOG = LoggerFactory.getLogger(SpaceReserve.class);
@@ -35,8 +36,9 @@ final class SpaceReserve {
   }
 
   /**
-   * Reserves the space, unless less than the whole reserve is free: the store then needs what is
-   * left. Does nothing on systems without {@code posix_fallocate}, such as macOS.
+   * Reserves the space, unless less than {@code reservedBytes} is free, in which case the store
+   * needs the remaining space. Does nothing on systems without {@code posix_fallocate}, such as
+   * macOS.
    *
    * @param reservedBytes {@code storage.reserve-space}; 0 reserves nothing
    */

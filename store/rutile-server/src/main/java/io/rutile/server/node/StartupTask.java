@@ -41,7 +41,7 @@ final class StartupTask<T> implements AutoCloseable {
     }
   }
 
-  /** Waits for the step, and throws what it threw. */
+  /** Waits for the step, and rethrows its exception if it failed. */
   T await() throws IOException {
     try {
       return result.join();

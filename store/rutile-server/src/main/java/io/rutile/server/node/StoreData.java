@@ -45,7 +45,8 @@ record StoreData(
   /**
    * Opens the engine and the Raft log, which recover in parallel.
    *
-   * @param owner receives each as soon as it is open, and closes it, even if a later step fails
+   * @param owner receives each resource as soon as it is open, and must close it, even if a later
+   *     step fails
    */
   static StoreData open(
       Path directory,

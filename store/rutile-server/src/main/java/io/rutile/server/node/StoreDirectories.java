@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks that all of a store's directories are present before anything is written to them. They may
- * be on different disks, and one that was moved or is not mounted looks empty. Initializing it
- * would make a replica lose its data or its votes.
+ * be on different disks, and a directory that was moved or is not mounted looks empty. Initializing
+ * it would make a replica lose its data or its votes.
  */
 final class StoreDirectories {
   private static final Logger LOG = LoggerFactory.getLogger(StoreDirectories.class);
@@ -66,9 +66,10 @@ final class StoreDirectories {
   }
 
   /**
-   * A Raft log is created only for a store that has not joined a cluster yet.
+   * Checks that the store has not joined a cluster yet, since only a new store may create a Raft
+   * log.
    *
-   * @throws StoreIdentityException if this store has joined one
+   * @throws StoreIdentityException if this store has joined a cluster
    */
   static void requireNewStore(TikvConfig config, KvEngine engine) {
     if (Store.isMember(engine)) {

@@ -17,8 +17,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Replication, transactions, and the components above them. Each layer is built on the one before;
- * the hooks and observers through which replication calls upward are bound once their layer exists.
+ * The layers of a running store: replication, transactions, and the components above them. Each
+ * layer is built on the previous layer. The hooks and observers through which replication calls the
+ * higher layers are bound once those layers exist.
  */
 record StoreLayers(
     ClusterMembership membership,

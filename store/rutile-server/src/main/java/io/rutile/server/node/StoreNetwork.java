@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * A store's networking resources: event loops, timers, TLS identity and connections.
  *
  * @param tls null without TLS
- * @param directFrames whether small messages bypass gRPC, in both directions
+ * @param directFrames whether small messages bypass gRPC's HTTP/2 framing, in both directions
  */
 record StoreNetwork(
     EventLoops loops,

@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
  * <p>Startup opens the {@linkplain StorePorts ports}, connects to PD while the engine and the Raft
  * log recover, {@linkplain ClusterMembership joins the cluster}, builds the {@linkplain StoreLayers
  * layers}, and starts serving. Shutdown is the reverse: it transfers leaders to other stores,
- * rejects new calls, answers the calls in flight, and then closes the layers. So nothing is
- * acknowledged that is not durable, and no thread is left.
+ * rejects new calls, completes the calls in flight, and then closes the layers. So every
+ * acknowledged write is durable, and no thread is left running.
  *
  * <p>{@link #start} and {@link #close} are called by one thread.
  */
@@ -139,7 +139,10 @@ public final class StoreNode implements AutoCloseable {
     return ports.statusAddress();
   }
 
-  /** Completes when a repair can only finish by closing this store and starting another. */
+  /**
+   * Completes when a repair of corrupt data can only finish by closing this store and starting it
+   * again.
+   */
   public CompletionStage<Void> restartNeeded() {
     return store.quarantine().reopenNeeded();
   }

@@ -44,8 +44,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A store's gRPC and status ports. They open first, so that the addresses to register are known and
- * probes get an answer. Until {@link #serve}, calls are UNIMPLEMENTED and health is NOT_SERVING.
- * Used by the thread that starts the store; requests read the running store from one reference.
+ * health probes get a response. Until {@link #serve}, calls are UNIMPLEMENTED and health is
+ * NOT_SERVING. Used by the thread that starts the store; request handlers reach the running store
+ * through one volatile reference.
  */
 final class StorePorts {
   private static final int FORWARD_CONNECTIONS = 4;

@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Starts a store, and rebuilds it from the other stores if its own files are corrupt. The files
  * stay untouched until PD has {@linkplain ReplicaRetirement removed the store's peers and its ID}.
- * They are then {@linkplain CorruptFiles set aside}, and the store starts with a new ID. Under its
- * old ID it would vote as peers that have been removed, since it has lost their tombstones. A start
+ * They are then {@linkplain CorruptFiles moved aside}, and the store starts with a new ID. Under
+ * its old ID it could vote on behalf of removed peers, since it has lost their tombstones. A start
  * after a crash resumes the rebuild. See {@code specs/Rebuild.tla}. Used by the thread that starts
  * the store.
  */

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 
 /**
  * Thrown when a store cannot start from its data directory. The message is written for the
- * operator.
+ * administrator.
  */
 public final class StoreStartException extends RutileException {
   static final String REPLACE_STORE_HINT =

@@ -22,12 +22,13 @@ import org.jspecify.annotations.Nullable;
  * One attempt to advance the resolved ts of this store's leader regions to a TSO timestamp.
  *
  * <p>First, CheckLeader requests ask the other stores whether their peers still follow this store's
- * leaders. A region is resolved once a quorum confirms it: its open locks bound the resolved ts,
- * and replicas must reach its applied index to use that resolved ts. Once every region has a
- * quorum, or every store has responded or failed, the results are sent to the followers and the
- * round ends. So a frozen store delays a round only if a region needs its response. TiKV sends the
- * results with the next round's requests instead, which leaves followers one interval behind. A
- * round for watches sends no results.
+ * leaders. A region is resolved once a quorum confirms its leader. Its pending locks then bound the
+ * resolved ts, and replicas must reach the leader's applied index to use that resolved ts. Once
+ * every region has a quorum, or every store has responded or failed, the results are sent to the
+ * followers and the round ends. So an unresponsive store delays a round only if a region needs its
+ * response. TiKV sends the results with the next round's requests instead, which leaves followers
+ * one interval behind. An on-demand round for CDC watches ({@link #startForWatches}) does not send
+ * the results to followers.
  *
  * <p>Thread-safe: responses arrive on any thread.
  */
@@ -143,7 +144,7 @@ final class AdvanceRound {
     }
     pendingRegions.remove(regionId);
     long safeTs = region.resolver().resolve(timestamp);
-    // A scan may have seen a commit that CDC has not observed yet. This is checked before the
+    // A lock scan may have seen a commit that CDC has not observed yet. This is checked before the
     // applied index is read, so that the index covers that commit too.
     boolean observed = progress.isObserved(regionId, region.resolver().readIndex());
     ReadProgress.State state = progress.state(regionId);

@@ -26,16 +26,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the guarantee that CDC, watches, log backup and stale reads rely on: no commit arrives at
- * or below a published resolved ts.
+ * Checks the guarantee that CDC, log backup and stale reads rely on: no commit arrives at or below
+ * a published resolved ts. A commit that violates it is called a late commit.
  *
- * <p>It does not use locks, {@code max_ts} or the commit protocol, so it is independent of {@link
- * ResolvedTs}. Just before a leader writes a version, it compares the version's timestamp with
- * those published for that key: the region's safe ts, and the resolved ts of watches and RawKV
- * subscriptions. Only a version at or below those is decoded and looked up.
+ * <p>The check does not use locks, {@code max_ts} or the commit protocol, so it is independent of
+ * {@link ResolvedTs}. Just before a leader writes a version, it compares the version's timestamp
+ * with the timestamps published for that key: the region's safe ts, and the resolved ts of RawKV
+ * subscriptions and of the Java client's watches. Only a version at or below one of these is
+ * decoded and looked up.
  *
  * <p>A late commit is still written, because the other replicas write it too. It ends the
- * subscriptions to its keys, becomes a gap for log backup and later watches, and is reported.
+ * subscriptions to its keys, is recorded as a {@code LogGap} (a missed change) for log backup and
+ * later watches, and is reported.
  *
  * <p>Threads: apply workers run the check; any thread may read the results.
  */
@@ -44,7 +46,10 @@ public final class LateCommitCheck implements RegionObserver {
   private static final long REPORTED_NANOS = Duration.ofDays(1).toNanos();
   private static final long UNKNOWN = -1;
 
-  /** The txn source of a log restore's records, which are old by design and have their own gap. */
+  /**
+   * The txn source of a log restore's records. They are old by design, and the restore records its
+   * own gap.
+   */
   private static final long WRITTEN_BY_RESTORE = 1L << 16;
 
   /** The key prefix of TiDB's databases, tables and auto IDs. */
@@ -181,8 +186,8 @@ public final class LateCommitCheck implements RegionObserver {
   }
 
   /**
-   * Whether the put is a new value that stream consumers need. RawKV on API V1 may put anything in
-   * the write CF.
+   * Returns whether the put is a new value that CDC and log backup need. The put may be malformed,
+   * because RawKV on API V1 may write anything to the write CF.
    */
   private static boolean isNewValue(Modify.Put put, long commitTs) {
     if (put.cf() != Cf.WRITE) {
@@ -202,9 +207,10 @@ public final class LateCommitCheck implements RegionObserver {
   }
 
   /**
-   * Whether the put was written by {@code br restore point}, which writes TiDB's schema with RawKV,
-   * at a timestamp from the start of the restore, and does not set the txn source of auto IDs.
-   * Unlike a real commit, such a write is not 1PC and does not release a lock.
+   * Returns whether the put was written by {@code br restore point}. That command writes TiDB's
+   * schema through RawKV, at a timestamp from the start of the restore, and does not set the txn
+   * source on auto ID records. Unlike a real commit, such a write is not 1PC and does not release a
+   * lock.
    */
   private static boolean isRestoredByBr(AppliedBatch batch, Modify.Put put) {
     if (batch.onePc() || !Bytes.startsWith(put.key(), SCHEMA_PREFIX)) {

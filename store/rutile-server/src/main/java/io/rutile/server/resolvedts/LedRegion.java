@@ -70,7 +70,10 @@ record LedRegion(Region region, long term, RegionResolver resolver) {
         .setRegionEpoch(region.getRegionEpoch());
   }
 
-  /** Whether the voters on these stores form a quorum, of both configurations in a joint state. */
+  /**
+   * Returns whether the voters on these stores form a quorum. In a joint state, they must form a
+   * quorum of both configurations.
+   */
   boolean isQuorum(Set<Long> stores) {
     int incoming = 0;
     int incomingYes = 0;

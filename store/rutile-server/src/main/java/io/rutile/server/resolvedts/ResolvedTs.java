@@ -49,18 +49,18 @@ import org.slf4j.LoggerFactory;
 /**
  * Advances the resolved ts of the regions that this store leads.
  *
- * <p>It observes every applied change, and so tracks the open locks of each led region. Every
- * interval it fetches a timestamp and runs an {@link AdvanceRound} with it. Correctness depends on
- * this order:
+ * <p>It observes every applied change, and so tracks the pending locks of each of these regions.
+ * Every interval it fetches a timestamp and runs an {@link AdvanceRound} with it. Correctness
+ * depends on this order:
  *
  * <ol>
  *   <li>Fetch a TSO timestamp: any commit ts fetched later is larger.
  *   <li>Raise max_ts to it: any commit ts computed from max_ts from now on is larger.
- *   <li>Take the oldest memory lock: it covers a commit ts computed earlier whose lock is not
+ *   <li>Read the oldest memory lock: it covers a commit ts computed earlier whose lock is not
  *       applied yet.
  *   <li>Confirm leadership with a quorum: the next leader starts with a newer timestamp.
- *   <li>Take the region's open locks: a transaction that fetched its commit ts earlier has its lock
- *       applied, since its prewrite was acknowledged before that.
+ *   <li>Read the region's pending locks: a transaction that fetched its commit ts earlier has its
+ *       lock applied, since its prewrite was acknowledged before that.
  * </ol>
  *
  * So no commit can arrive at or below the resulting timestamp.
@@ -68,8 +68,8 @@ import org.slf4j.LoggerFactory;
  * <p>A region with a new leader or a new range does not wait for the interval: its locks are
  * scanned at once, and it gets a round of its own.
  *
- * <p>Threads: {@link RegionObserver} methods run on store loops and apply workers and only change
- * the map and the resolvers; periodic rounds run on {@code resolved-ts-0}.
+ * <p>Threads: {@link RegionObserver} methods run on raftstore and apply threads, and only update
+ * {@link #leaderRegions} and the regions' resolvers; periodic rounds run on {@code resolved-ts-0}.
  */
 public final class ResolvedTs implements RegionObserver, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ResolvedTs.class);
@@ -81,8 +81,8 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
    * The dependencies of {@link #start}.
    *
    * @param tso fetches one TSO timestamp
-   * @param reportMin receives the minimum safe ts of the led regions after each round
-   * @param subscribers get extra rounds for the regions that they follow
+   * @param reportMin receives the minimum safe ts of this store's leader regions after each round
+   * @param subscribers the consumers that get extra rounds for the regions that they subscribe to
    * @param worker a single-threaded pool, closed with this object
    */
   public record Dependencies(
@@ -117,7 +117,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     this.memory = new MemoryQuota(settings.memoryQuotaBytes());
   }
 
-  /** Starts the rounds, including for regions that were already led. */
+  /** Starts the rounds, including for regions that this store already leads. */
   public void start(Dependencies deps) {
     minTs =
         deps.metrics()
@@ -183,7 +183,8 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   }
 
   /**
-   * Called when one of the {@link ResolvedTsSubscribers} starts following a region that had none.
+   * Called when one of the {@link ResolvedTsSubscribers} subscribes to a region that had no
+   * subscriber.
    */
   public void onSubscribed() {
     RoundScheduler rounds = scheduler;
@@ -328,7 +329,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     return ready;
   }
 
-  /** Runs an extra round for all led regions. */
+  /** Runs an extra round for all regions that this store leads. */
   public CompletionStage<Void> advanceNow() {
     Dependencies deps = dependencies;
     if (deps == null) {
@@ -347,7 +348,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   }
 
   /**
-   * Runs an extra round for watches, independent of the periodic rounds; see {@link
+   * Runs an extra round for CDC watches, independent of the periodic rounds; see {@link
    * OnDemandResolver}.
    */
   public CompletionStage<Void> resolveNow(

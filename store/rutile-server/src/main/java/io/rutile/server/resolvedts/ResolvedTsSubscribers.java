@@ -5,11 +5,12 @@ import java.time.Duration;
 import java.util.function.LongPredicate;
 
 /**
- * Consumers that need the resolved ts of some regions more often than replicas do. Called by any
- * thread; must not block.
+ * Consumers, such as CDC and log backup, that need the resolved ts of some regions more often than
+ * replicas do. A round is one attempt to advance the resolved ts. Called by any thread; must not
+ * block.
  */
 public interface ResolvedTsSubscribers {
-  /** Whether no region is followed. */
+  /** Returns whether no region is subscribed to. */
   boolean isEmpty();
 
   boolean isSubscribed(long regionId);
@@ -17,7 +18,10 @@ public interface ResolvedTsSubscribers {
   /** The time between two rounds. */
   Duration interval();
 
-  /** Called when a periodic round begins; selects the followed regions that are due in it. */
+  /**
+   * Called when a periodic round begins. Returns a predicate for the IDs of the subscribed regions
+   * that are due in this round.
+   */
   default LongPredicate beginRound() {
     return this::isSubscribed;
   }

@@ -5,9 +5,10 @@ import io.rutile.base.clock.Timers;
 import java.util.function.Supplier;
 
 /**
- * Schedules resolved ts rounds. A round for all regions starts an interval after the previous one
- * ended, or sooner if a read is waiting. In between, followed regions get rounds of their own.
- * Thread-safe; every round that starts must call {@link #onRoundEnded}.
+ * Schedules the rounds that advance the resolved ts. A full round, which covers all regions, starts
+ * one interval after the previous full round ended, or sooner if a read is waiting. In between, the
+ * regions that have {@link ResolvedTsSubscribers} get extra rounds. Thread-safe; every round that
+ * starts must call {@link #onRoundEnded}.
  */
 final class RoundScheduler implements AutoCloseable {
   /** The interval between rounds for all regions when a read is waiting. */
@@ -75,7 +76,10 @@ final class RoundScheduler implements AutoCloseable {
         : wait;
   }
 
-  /** Starts a round, and returns whether it is for all regions or only for the followed ones. */
+  /**
+   * Starts a round, and returns true if it is for all regions, or false if it is only for
+   * subscribed regions.
+   */
   synchronized boolean beginRound() {
     isFullRound = settings.get().enabled() && clock.monotonicNanos() - dueNanos >= 0;
     return isFullRound;
@@ -94,7 +98,7 @@ final class RoundScheduler implements AutoCloseable {
   }
 
   /**
-   * Called when a region is newly followed. The next round then starts within {@link
+   * Called when a region gets a new subscriber. The next round then starts within {@link
    * ResolvedTsSubscribers#interval}.
    */
   synchronized void onSubscribed() {

@@ -42,19 +42,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The read side of one BatchCommands stream, which multiplexes independent requests. Each is
- * answered under its ID, in any order.
+ * The read side of one BatchCommands stream, which multiplexes independent requests. Each gRPC
+ * message, called a frame here, carries a batch of requests, called items. Each response carries
+ * its request's ID, and responses may be sent in any order.
  *
- * <p>A frame's point gets are submitted together, so that those of one region share a snapshot and
- * a task. So are its raw puts, which share a write. Other requests are served individually. A
- * stream with {@value #MAX_IN_FLIGHT} requests in flight is not read until half of them are
- * answered. Nor is it read while its connection has too many bytes of unsent responses.
+ * <p>A frame's point gets are submitted together, so that the gets for one region share a snapshot
+ * and a task. Its raw puts are also submitted together, and share a write. Other requests are
+ * served individually. A stream with {@value #MAX_IN_FLIGHT} requests in flight is not read until
+ * half of them have completed. Reading also pauses while the connection has too many bytes of
+ * unsent responses.
  *
- * <p>A frame counts against the {@link MemoryQuota} until all its items are answered. If it does
- * not fit, its items are rejected as busy, but the stream stays open for the unrelated requests
- * that share it.
+ * <p>A frame counts against the {@link MemoryQuota} until all its items have a response. If the
+ * frame does not fit, its items are rejected with ServerIsBusy, but the stream stays open for the
+ * unrelated requests that share it.
  *
- * <p>A tenant's items pass the same filter as the corresponding RPCs, and are denied individually.
+ * <p>A tenant's items pass the same access control filter as the corresponding RPCs, and are denied
+ * individually.
  *
  * <p>Threads: the transport calls {@link #onNext} from one thread at a time and is never blocked;
  * responses come from any thread and leave through the {@link BatchWriter}.
@@ -63,7 +66,7 @@ import org.slf4j.LoggerFactory;
  * from the frame to the socket once, instead of once for each loop in it, and a new server warms up
  * sooner.
  *
- * <p>Invariant: each request ID of a frame is answered exactly once, unless the stream ends.
+ * <p>Invariant: each request ID of a frame gets exactly one response, unless the stream ends.
  */
 final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   private static final Logger LOG = LoggerFactory.getLogger(BatchCommandsStream.class);
@@ -255,7 +258,9 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     }
   }
 
-  /** A frame being served. Used by the thread that read it; its sinks are used by any thread. */
+  /**
+   * A frame being served. Used by the thread that read it, but responses may arrive on any thread.
+   */
   private final class Frame {
     private final BatchFrame frame;
     private final Thread eventLoop = Thread.currentThread();
@@ -514,7 +519,8 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
             responses.stream().map(r -> command.item(r, fromJavaClient)).toList();
         writer.addAll(idsOf(indexes), BatchResponse.ITEMS, items, false);
       } else {
-        // The event loop writes once, after it has served all that it read in this iteration.
+        // The event loop does not write inline: it writes once, after serving all the requests that
+        // it read in this iteration.
         boolean writeInline = !command.writes() && Thread.currentThread() != frame.eventLoop;
         writer.addAll(idsOf(indexes), field, responses, writeInline);
       }

@@ -23,7 +23,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A BatchCommandsRequest, decoded for serving.
+ * A BatchCommandsRequest (a frame), decoded for serving. Its requests are called items.
  *
  * <p>Serving a raw get or put costs less than allocating its protobuf objects: request, context,
  * epoch and peer. So raw gets and puts are decoded straight from the wire. A client's requests to

@@ -20,16 +20,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The write side of one BatchCommands stream. It collects responses from any thread and writes them
- * in frames of up to {@value #MAX_FRAME_ITEMS}.
+ * in frames (gRPC messages) of up to {@value #MAX_FRAME_ITEMS} responses.
  *
- * <p>Responses are sent in order of completion, so a slow item delays no others. Batching needs no
- * timer: adding the first response schedules a flush, which also takes all that complete before it
- * runs. Nothing is written while the transport is not ready; its ready callback schedules the next
- * flush.
+ * <p>Responses are sent in order of completion, so a slow request delays no others. Batching needs
+ * no timer: adding the first response schedules a flush, which also sends all the responses that
+ * are added before it runs. Nothing is written while the transport is not ready; its ready callback
+ * schedules the next flush.
  *
- * <p>A flush encodes the responses. Pool threads that have served gets do that themselves ({@link
- * #addAll}). Others leave it to the connection's event loop ({@link #add}), which has to wake up
- * for the socket anyway.
+ * <p>A flush encodes the responses. Read pool threads that have served gets run the flush
+ * themselves ({@link #addAll}). Other threads leave it to the connection's event loop ({@link
+ * #add}), which has to wake up for the socket anyway.
  *
  * <p>Responses count as {@link UnsentResponses} from when they are added until the transport has
  * sent them, so that clients that do not read them cannot fill the heap.
@@ -119,7 +119,8 @@ final class BatchWriter {
   }
 
   /**
-   * Whether to stop reading requests. If so, {@code writeListener} is certain to be called again.
+   * Returns whether to stop reading requests. If it returns true, {@code writeListener} is
+   * guaranteed to be called again.
    */
   boolean isBacklogged() {
     return !pending.isEmpty() && memory.isOverShare();

@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One type of data request. It is a unary RPC, and also a BatchCommands item if that message has a
- * field for it. Both are served alike. Immutable.
+ * field for it. Both forms are served by the same code. Immutable.
  *
  * <p>The region error {@code undetermined_result} is sent only to {@link JavaClients}. Other
  * clients treat it as a definite failure, so they would report a committed transaction as failed.
- * They consider a write undetermined only after a transport error, which for a unary call is a
- * status. A batch item has no status, but client-go turns an item without a response into a
- * transport error of that request alone, so the rest of the stream is unaffected.
+ * They consider a write undetermined only after a transport error, so for a unary call they get an
+ * error status instead. A batch item has no status, so they get an empty item. client-go turns that
+ * into a transport error for that request alone, and the rest of the stream is unaffected.
  */
 final class Command<Q extends Message, R> {
 

@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Turns the replicas' answers in a consistency check into a report for the operator. */
+/** Turns the replicas' responses in a consistency check into a report for the administrator. */
 final class ConsistencyVerdict {
   private ConsistencyVerdict() {}
 
   /**
-   * Blocks until all replicas have answered or the timeout has passed, and returns what was
-   * compared.
+   * Blocks until all replicas have responded or the timeout has passed, and returns a description
+   * of what was compared.
    *
    * @throws io.grpc.StatusRuntimeException if a replica differs, or none was compared
    */

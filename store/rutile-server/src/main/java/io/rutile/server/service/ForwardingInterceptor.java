@@ -16,12 +16,12 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Proxies calls for another store: a client that cannot reach a store asks one that it can reach,
- * naming the target in the metadata key {@code tikv-forwarded-host}.
+ * Proxies calls for another store. A client that cannot reach a store sends the call to a store
+ * that it can reach, and names the target in the metadata key {@code tikv-forwarded-host}.
  *
- * <p>The onward call carries this store's certificate, so only client calls of {@code tikvpb.Tikv}
- * are forwarded, and only to {@link KnownStores}. All other calls ignore the key, as in TiKV. The
- * key is removed from the onward call, so a call takes at most one hop.
+ * <p>The forwarded call carries this store's certificate, so only client calls of {@code
+ * tikvpb.Tikv} are forwarded, and only to {@link KnownStores}. All other calls ignore the key, as
+ * in TiKV. The key is removed from the forwarded call, so a call takes at most one hop.
  *
  * <p>Thread-safe and non-blocking; calls to one target share a bounded number of connections.
  */
@@ -62,7 +62,7 @@ final class ForwardingInterceptor implements ServerInterceptor {
     }
     headers.removeAll(FORWARDED_HOST);
     DeferredListener<Q> listener = new DeferredListener<>();
-    Context context = Context.current(); // carries the deadline to the onward call
+    Context context = Context.current(); // The context carries the deadline to the forwarded call.
     Async.whenComplete(
         stores.find(target),
         (store, failure) -> {

@@ -9,7 +9,7 @@ import java.util.function.IntSupplier;
  * out. Thread-safe.
  *
  * <p>Invariant: sequence numbers strictly increase, since a client ignores feedback that is not
- * newer than its last.
+ * newer than the last feedback it received.
  */
 final class HealthReporter {
   private final long storeId;

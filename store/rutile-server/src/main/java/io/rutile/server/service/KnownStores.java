@@ -19,12 +19,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps addresses to the stores of this cluster, according to PD.
+ * Maps addresses to the stores of this cluster, according to PD, for request forwarding.
  *
- * <p>A known address is answered from the cache, even when PD is unreachable, since forwarding
- * exists for network partitions; a stale cache is refreshed in the background. An unknown address
- * waits for a lookup that starts after the call, so a store that just joined is found. All waiting
- * callers share that lookup, and lookups run one at a time with a pause between them.
+ * <p>A known address is resolved from the cache, even when PD is unreachable, since the purpose of
+ * forwarding is to survive network partitions. A stale cache is refreshed in the background. An
+ * unknown address waits for a lookup that starts after the call, so a store that just joined is
+ * found. All waiting callers share that lookup, and lookups run one at a time with a pause between
+ * them.
  *
  * <p>Thread-safe; never blocks.
  */

@@ -18,13 +18,14 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Runs range deletions and records them as gaps. They leave no commit record, so backups and
- * watches have to be notified; otherwise a restore would bring the deleted keys back. Thread-safe.
+ * Runs range deletions and records each as a {@link LogGap}, a change that bypasses CDC and log
+ * backup. Range deletions leave no commit record, so backups and watches have to be notified;
+ * otherwise a restore would bring the deleted keys back. Thread-safe.
  */
 public record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
   public CompletionStage<DeleteRangeResponse> deleteRange(DeleteRangeRequest request) {
-    // A notify-only request passes the same checks and deletes nothing. Sending one first keeps a
-    // stale route or an invalid request from leaving a gap.
+    // A notify-only request passes the same checks and deletes nothing. Sending it first ensures
+    // that no gap is recorded for a request that is invalid or has a stale region epoch or leader.
     return txn.deleteRange(request.toBuilder().setNotifyOnly(true).build())
         .thenCompose(checked ->
             request.getNotifyOnly() || checked.hasRegionError() || !checked.getError().isEmpty()
@@ -43,13 +44,14 @@ public record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
   }
 
   /**
-   * TiDB's GC destroys only tables and indexes that no schema refers to any more. A restore that
-   * brings them back wastes space but is correct, so such a gap must not block the restore.
+   * Destroys a range. TiDB's GC destroys only tables and indexes that no schema refers to any more.
+   * A restore that brings them back wastes space but is correct, so the gap of such a range must
+   * not block the restore.
    */
   public CompletionStage<UnsafeDestroyRangeResponse> unsafeDestroyRange(
       UnsafeDestroyRangeRequest request) {
     if (request.getStartKey().isEmpty()) {
-      return txn.unsafeDestroyRange(request); // which refuses it
+      return txn.unsafeDestroyRange(request); // The transaction layer rejects this request.
     }
     boolean isTableRange =
         LogGap.isTableKey(request.getStartKey().toByteArray())
@@ -76,7 +78,7 @@ public record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
     KeyRange range =
         new KeyRange(KeyCodec.encode(start.toByteArray()), KeyCodec.encode(end.toByteArray()));
     if (Bytes.compare(range.start(), range.end()) >= 0) {
-      return deletion.get(); // empty or invalid, so nothing is deleted
+      return deletion.get(); // The range is empty or invalid, so nothing is deleted.
     }
     return unlogged
         .run(kind, range, deletion)

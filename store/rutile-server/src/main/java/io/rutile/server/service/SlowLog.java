@@ -13,9 +13,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Logs requests that took longer than {@code slow-log-threshold}, or {@code
- * server.end-point-slow-log-threshold} for queries, and keeps the latest for the dashboard. A store
- * in trouble has thousands of them, so a few per second are recorded and the rest are counted.
- * Thread-safe.
+ * server.end-point-slow-log-threshold} for coprocessor queries, and keeps the most recent entries
+ * for the dashboard. An overloaded store has thousands of slow requests, so only a few per second
+ * are recorded and the rest are counted. Thread-safe.
  */
 public final class SlowLog {
   /** A separate logger, so that its lines can go to a separate file. */
@@ -44,7 +44,8 @@ public final class SlowLog {
   }
 
   /**
-   * Sets the thresholds for requests and for coprocessor queries, in nanoseconds; 0 disables one.
+   * Sets the thresholds for requests and for coprocessor queries, in nanoseconds. A threshold of 0
+   * disables that log.
    */
   public void setThresholds(long requests, long queries) {
     requestThresholdNanos = requests;

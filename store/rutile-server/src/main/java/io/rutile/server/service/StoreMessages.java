@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The receiving end of a stream on which another store sends messages and expects no response.
- * Messages arrive through gRPC or, for a direct method, straight from the socket. Runs on the event
- * loop.
+ * Messages arrive through gRPC or, if the method uses a {@link DirectStream}, straight from the
+ * socket. Runs on the event loop.
  */
 abstract class StoreMessages<M, R> implements StreamObserver<M> {
   private static final Logger LOG = LoggerFactory.getLogger(StoreMessages.class);

@@ -34,12 +34,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The {@code tikvpb.Tikv} service: the data requests in {@link Commands}, and the methods of this
- * class. The generated interface answers all others with UNIMPLEMENTED. {@link BatchFrame} and
- * {@link BatchResponse} decode and encode BatchCommands.
+ * class. All other methods return UNIMPLEMENTED. {@link BatchFrame} and {@link BatchResponse}
+ * decode and encode BatchCommands.
  *
- * <p>Threads: methods are called on the transport's event loops and never block. A read's response
- * is written by the thread that finished it; a write's by the event loop, so that apply threads
- * only apply.
+ * <p>Threads: methods are called on the transport's event loops and never block. The response to a
+ * read is written by the thread that finished the read. The response to a write is written by the
+ * event loop, so that apply threads spend no time on it.
  */
 public final class TikvService implements TikvGrpc.AsyncService, BindableService {
   private final Storage storage;

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The running configuration as operators see and change it. Thread-safe. */
+/** The running configuration, as administrators view and change it. Thread-safe. */
 public interface OnlineConfig {
   /** The configuration as a tree of maps, lists and scalars, with TiKV's keys. */
   Object tree();

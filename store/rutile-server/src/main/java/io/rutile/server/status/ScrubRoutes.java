@@ -9,7 +9,10 @@ import io.rutile.store.heal.Scrubber;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** {@code POST /scrub} starts a scrub, and {@code GET /scrub} shows its progress. Thread-safe. */
+/**
+ * {@code POST /scrub} starts a scrub (a background check of the store's data for corruption), and
+ * {@code GET /scrub} shows its progress. Thread-safe.
+ */
 public final class ScrubRoutes {
   private final Supplier<@Nullable Store> store;
 
