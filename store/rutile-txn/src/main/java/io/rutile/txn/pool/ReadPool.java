@@ -20,22 +20,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs every read that leaves the event loops, as a {@link ReadScheduler} decides.
+ * The preemptive thread pool that runs all reads that do not run inline on an event loop. A {@link
+ * ReadScheduler} decides which tasks run, and limits them to a fixed number of slots.
  *
  * <p>A task keeps its thread from start to end, and is preempted by parking that thread in {@link
- * #checkpoint}. So there can be more threads than slots; the extra ones are started on demand. A
- * task is charged for the time that it holds a slot, disk waits included.
+ * #checkpoint}. So there can be more threads than slots; the extra threads are started on demand. A
+ * task is charged for the time that it occupies a slot, including disk waits.
  *
  * <p>Thread-safe. One lock guards all state, and no task runs under it.
  */
-@SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
+@SuppressWarnings("NonAtomicVolatileUpdate") // Volatile fields are updated only under the lock.
 final class ReadPool implements TaskPool {
   private static final Logger LOG = LoggerFactory.getLogger(ReadPool.class);
   private static final long SWEEP_NANOS = MILLISECONDS.toNanos(25);
 
   /**
-   * How often a long task offers its core to other threads, such as the event loops, which need
-   * only microseconds at a time. Well below Linux's time slice.
+   * How often a long task yields the CPU to other threads, such as the event loops, which need only
+   * microseconds at a time. This is well below Linux's time slice.
    */
   private static final long YIELD_NANOS = MICROSECONDS.toNanos(500);
 
@@ -46,12 +47,12 @@ final class ReadPool implements TaskPool {
     final Runnable body;
     final long queuedNanos;
 
-    /** Null until it starts. */
+    /** The worker that runs the job; null until the job starts. */
     @Nullable Worker worker;
 
     boolean suspended;
 
-    /** Owned by its worker, like the fields below. */
+    /** Owned by the job's worker, like the fields below. */
     boolean mustRestart;
 
     long sliceStartNanos;
@@ -72,7 +73,7 @@ final class ReadPool implements TaskPool {
     final TaskTimes times;
     final List<Worker> workers = new ArrayList<>();
 
-    /** The most recently used comes first. */
+    /** The idle workers, most recently used first. */
     final Deque<Worker> idle = new ArrayDeque<>();
 
     /** Written under the lock, like the fields below. */
@@ -104,8 +105,11 @@ final class ReadPool implements TaskPool {
   private volatile boolean closed;
 
   /**
-   * @param maxTasksPerSlot the queue limit per slot. Lookups and queries each have their own, so
-   *     that a flood of queries does not get lookups rejected.
+   * Creates the pool.
+   *
+   * @param slots the number of tasks that may run concurrently
+   * @param maxTasksPerSlot the queue limit per slot. It applies to lookups and queries separately,
+   *     so that a flood of queries does not cause lookups to be rejected
    */
   ReadPool(
       int slots, int maxTasksPerSlot, MemoryQuota memory, Clock clock, MetricRegistry metrics) {
@@ -196,7 +200,7 @@ final class ReadPool implements TaskPool {
     return kind == Kind.LOOKUP ? lookups : queries;
   }
 
-  /** Fills the free slots. */
+  /** Starts or resumes tasks until no slot is free or no task can run. */
   private void dispatch() {
     while (!closed && scheduler.next() instanceof Job job) {
       if (job.worker != null) {
@@ -221,7 +225,7 @@ final class ReadPool implements TaskPool {
     }
   }
 
-  /** Adds an idle worker, unless the system has no thread to spare. */
+  /** Adds an idle worker, unless the OS cannot create another thread. */
   private void startWorker(WorkerGroup group) {
     Worker worker = new Worker(group);
     try {
@@ -270,7 +274,7 @@ final class ReadPool implements TaskPool {
         preemptions.increment();
         worker.group.suspended++;
         while (job.suspended) {
-          // The running tasks may all be blocked, and then nothing else would sweep.
+          // Sweep for cancelled tasks here too, because all running tasks may be blocked.
           if (!worker.await(2 * SWEEP_NANOS)) {
             sweepAndDispatch(clock.monotonicNanos());
           }
@@ -284,7 +288,7 @@ final class ReadPool implements TaskPool {
     job.suspendedNanos += job.sliceStartNanos - now;
   }
 
-  /** Returns the length of the slice that ends now. */
+  /** Records the time slice that ends now, and returns its length. */
   private long recordSlice(Job job, long now) {
     long nanos = now - job.sliceStartNanos;
     job.totalNanos += nanos;
@@ -331,7 +335,10 @@ final class ReadPool implements TaskPool {
       }
     }
 
-    /** Waits for the next job; null once the pool is closed. */
+    /**
+     * Finishes the previous job, if any, and waits for the next. Returns null once the pool is
+     * closed.
+     */
     private @Nullable Job finishAndTake(@Nullable Job finished) {
       long now = clock.monotonicNanos();
       lock.lock();
@@ -352,8 +359,8 @@ final class ReadPool implements TaskPool {
       }
     }
 
-    /** Waits for a wakeup; false on a timeout. */
-    @SuppressWarnings("WaitNotInLoop") // The callers loop.
+    /** Waits for a wakeup. Returns false on a timeout. */
+    @SuppressWarnings("WaitNotInLoop") // The caller waits in a loop.
     boolean await(long nanos) {
       try {
         return wakeup.awaitNanos(nanos) > 0;
@@ -398,7 +405,10 @@ final class ReadPool implements TaskPool {
     return closed;
   }
 
-  /** Wakes the suspended tasks and runs the queued ones, which all see that the pool is closed. */
+  /**
+   * Closes the pool. Wakes the suspended tasks and runs the queued tasks, so that they all see that
+   * the pool is closed.
+   */
   @Override
   public void close() {
     List<Job> unstarted = new ArrayList<>();

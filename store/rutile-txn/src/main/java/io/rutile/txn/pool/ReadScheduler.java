@@ -19,49 +19,69 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The policy of the {@link ReadPool}: which tasks run, which are suspended, and which restart. It
- * has no clock and no threads; its driver reports how long each task has run.
+ * The scheduling policy of the {@link ReadPool}: decides which tasks run, which are suspended, and
+ * which restart. It has no clock and no threads; the caller reports how long each task has run. A
+ * task is either a <i>lookup</i> (a get or small scan) or a <i>query</i>, and the tasks of one SQL
+ * statement are scheduled together.
  *
  * <p><b>Slots.</b> A task runs in one of a fixed number of slots, for one time slice at a time. A
- * few reserve slots take only lookups, which so make progress even while every query is blocked.
+ * few extra slots are reserved for lookups, which therefore make progress even while every query is
+ * blocked.
  *
  * <p><b>Order.</b> Slots are shared by weighted fair queuing, first among <i>flows</i> (the tasks
- * of one resource group and priority), then among a flow's {@linkplain Level levels}. The
- * statements of a level are served round-robin, with longer turns for the oldest tasks. Every
- * weight is positive, so nothing starves.
+ * of one resource group and priority), and then among a flow's {@linkplain Level levels}, which
+ * classify statements by their running time so far. The statements of a level are served
+ * round-robin, with a longer quantum for the oldest tasks. Every weight is positive, so no task
+ * starves.
  *
  * <p><b>Permits.</b> A suspended task holds a thread, a snapshot and memory, so a task needs a
- * permit to run on past its first slices. Permits are limited, but every flow can get one for its
- * lookups and one for its queries. A task that gets none is restarted, and then waits for a permit
- * while holding nothing. Short tasks need no permit, so long ones cannot lock them out; only while
- * restarts waste too much time does every new query wait for one.
+ * permit to keep running after its first few slices. Permits are limited, but every flow can get
+ * one for its lookups and one for its queries. A task that gets no permit is restarted, and then
+ * waits for a permit without holding any resources. Short tasks need no permit, so long tasks
+ * cannot lock them out. The exception is while restarts waste too much time: every new query then
+ * waits for a permit before it starts.
  *
- * <p><b>Memory.</b> While the holders of permits have over a quarter of the memory quota, no more
- * are admitted and only the oldest run: one per slot, and one per flow. The others stay suspended,
- * so they do not grow, until those have finished.
+ * <p><b>Memory.</b> While the permit holders use over a quarter of the memory quota, no more tasks
+ * are admitted and only the oldest holders run: one per slot, and one per flow. The other holders
+ * stay suspended until these have finished, so their memory does not grow.
  *
  * <p>Not thread-safe.
  */
 final class ReadScheduler {
   static final long SLICE_NANOS = MILLISECONDS.toNanos(2);
 
-  /** The slices that a task may run without a permit. A pause, however long, costs only one. */
+  /**
+   * The number of slices that a task may run without a permit. A JVM pause, however long, uses up
+   * only one of them.
+   */
   static final int TRIAL_SLICES = 3;
 
-  /** How long a task keeps its slot against its own level. This saves most thread switches. */
+  /**
+   * How long a task runs before it yields to other statements of the same level. This avoids most
+   * thread switches.
+   */
   private static final long QUANTUM_NANOS = 5 * SLICE_NANOS;
 
   private static final long CHARGE_MIN_NANOS = MICROSECONDS.toNanos(1);
 
-  /** A longer slice met a pause or a stalled disk, which must not leave its flow in debt. */
+  /**
+   * The maximum charge for one slice. A longer slice was caused by a JVM pause or a stalled disk,
+   * for which the task's flow must not be penalized.
+   */
   private static final long CHARGE_MAX_NANOS = 10 * SLICE_NANOS;
 
-  /** Trials are held back while restarts have wasted more than one part in this many. */
+  /**
+   * While restarts have wasted more than 1/n of the running time, new queries may not start without
+   * a permit.
+   */
   private static final int WASTE_DIVISOR = 32;
 
   private static final long WASTE_BURST_NANOS = MILLISECONDS.toNanos(200);
 
-  /** A flow's permits beyond two per slot. A statement gets only one of these. */
+  /**
+   * The number of permits that a flow may have beyond two per slot. A statement can get only one of
+   * these extra permits.
+   */
   static final int EXTRA_PERMITS = 32;
 
   /** The pool has enough permits for this many flows to reach their limit. */
@@ -69,7 +89,10 @@ final class ReadScheduler {
 
   private static final int STATEMENTS_MAX = 4096;
 
-  /** A class of statements, by how long their tasks have run in total. */
+  /**
+   * The levels of a multilevel feedback queue. A statement's level depends on the total running
+   * time of its tasks.
+   */
   private enum Level {
     LOOKUP(16),
     SHORT(16),
@@ -88,11 +111,14 @@ final class ReadScheduler {
 
   /** What a task does at the end of a slice. */
   enum Verdict {
-    /** It keeps its slot. */
+    /** The task keeps its slot. */
     CONTINUE,
-    /** It has given up its slot, and waits until {@link #next} returns it, possibly at once. */
+    /**
+     * The task has given up its slot, and waits until {@link #next} returns it, which may be
+     * immediately.
+     */
     SUSPEND,
-    /** It must release what it holds and {@link #finish}. */
+    /** The task must release its resources and {@link #finish}. */
     RESTART
   }
 
@@ -101,13 +127,16 @@ final class ReadScheduler {
     final TaskSpec spec;
     private @Nullable Statement statement;
 
-    /** The lane that is charged for the current slice; null in a reserve slot. */
+    /**
+     * The queue that is charged for the current slice; null if the task is not running or is in a
+     * reserved slot.
+     */
     private @Nullable Lane lane;
 
     private boolean active;
     private boolean hasPermit;
 
-    /** Whether it is among the oldest holders of permits, which run even if memory is short. */
+    /** Whether the task is among the oldest permit holders, which run even if memory is short. */
     private boolean senior;
 
     private int trialSlices;
@@ -133,20 +162,22 @@ final class ReadScheduler {
   private record StatementKey(FlowKey flow, long id) {}
 
   private static final class Statement {
-    /** Its tasks that wait for a slot. Those with a permit come first. */
+    /** The statement's tasks that are waiting for a slot. Tasks with a permit come first. */
     @SuppressWarnings("JdkObsolete") // Most statements have one task, which needs no array.
     final Deque<Task> waiting = new LinkedList<>();
 
     final boolean isLookup;
     Flow flow;
 
-    /** Null if it has only one task. */
+    /** Null if the statement has no ID, and so consists of a single task. */
     @Nullable StatementKey key;
 
-    /** Null unless a task is waiting. */
+    /** The queue that the statement is in; null unless one of its tasks is waiting. */
     @Nullable Lane lane;
 
-    /** Its tasks that run, hold a permit or wait for one. */
+    /**
+     * The number of the statement's tasks that are running, hold a permit or are waiting for one.
+     */
     int active;
 
     long ranNanos;
@@ -164,12 +195,12 @@ final class ReadScheduler {
     }
   }
 
-  /** The waiting statements of one flow and level. */
+  /** The queue of waiting statements for one flow and level. */
   private static final class Lane {
     final Level level;
     final SequencedSet<Statement> statements = new LinkedHashSet<>();
 
-    /** Running time divided by weight. The lane with the least goes next. */
+    /** Running time divided by weight. The queue with the lowest virtual time is served next. */
     double virtualTime;
 
     Lane(Level level) {
@@ -179,7 +210,7 @@ final class ReadScheduler {
 
   /** The permits of one flow and kind of task. */
   private static final class Permits {
-    /** Oldest first. */
+    /** The tasks that hold a permit, oldest first. */
     final SequencedSet<Task> holders = new LinkedHashSet<>();
 
     final Deque<Task> waiting = new ArrayDeque<>();
@@ -190,13 +221,19 @@ final class ReadScheduler {
     final double weight;
     final List<Lane> lanes = new ArrayList<>();
 
-    /** By {@link Kind}, so that a slow lookup never waits for a query to end. */
+    /**
+     * Indexed by {@link Kind}. Each kind has its own permits, so that a slow lookup never waits for
+     * a query to end.
+     */
     final List<Permits> permits = List.of(new Permits(), new Permits());
 
     int tasks;
     double virtualTime;
 
-    /** The virtual time of the lane served last. An idle lane saves no credit beyond it. */
+    /**
+     * The virtual time of the queue that was served last. An idle queue is advanced to this time,
+     * so it cannot accumulate credit.
+     */
     double laneClock;
 
     Flow(FlowKey key) {
@@ -221,7 +258,10 @@ final class ReadScheduler {
   private final LongSupplier memoryQuota;
   private final SequencedMap<FlowKey, Flow> flows = new LinkedHashMap<>();
 
-  /** Recent statements, in access order, so that a later page or region inherits their level. */
+  /**
+   * Recent statements, in access order, so that a statement's request for its next page or region
+   * inherits its level.
+   */
   private final SequencedMap<StatementKey, Statement> statements =
       new LinkedHashMap<>(16, 0.75f, true);
 
@@ -238,7 +278,10 @@ final class ReadScheduler {
   private long heldBytes;
   private long wasteCreditNanos = WASTE_BURST_NANOS;
 
-  /** The virtual time of the flow served last. An idle flow saves no credit beyond it. */
+  /**
+   * The virtual time of the flow that was served last. An idle flow is advanced to this time, so it
+   * cannot accumulate credit.
+   */
   private double flowClock;
 
   /**
@@ -254,7 +297,10 @@ final class ReadScheduler {
     markSeniors();
   }
 
-  /** Limits the slots of long statements, except those of high priority. */
+  /**
+   * Limits the number of slots that long statements may occupy, except for statements of high
+   * priority.
+   */
   void setPacedSlots(int pacedSlots) {
     this.pacedSlots = pacedSlots;
   }
@@ -266,7 +312,8 @@ final class ReadScheduler {
   /**
    * Queues a task.
    *
-   * @param resumed whether it continues an earlier task, and so has already waited for a permit
+   * @param resumed whether the task continues an earlier task, and so has already waited for a
+   *     permit
    */
   void add(Task task, boolean resumed) {
     TaskSpec spec = task.spec;
@@ -300,7 +347,7 @@ final class ReadScheduler {
       statement.key = id;
       remember(statement);
     }
-    statement.flow = flow; // An idle flow may have been dropped since its last task.
+    statement.flow = flow; // The statement's previous flow may have been dropped while it was idle.
     return statement;
   }
 
@@ -313,7 +360,10 @@ final class ReadScheduler {
     }
   }
 
-  /** Gives a free slot to a task, or returns null. Call until then after every other method. */
+  /**
+   * Assigns a free slot to a task and returns the task, or returns null if none can run. After
+   * calling any other method, call this repeatedly until it returns null.
+   */
   @Nullable Task next() {
     grantPermits();
     if (runningInReserve < reserveSlots()) {
@@ -414,7 +464,7 @@ final class ReadScheduler {
     return occupySlot(task, lane);
   }
 
-  /** Dequeues a task, and moves its statement to the back of its lane. */
+  /** Dequeues a task, and moves its statement to the back of its queue. */
   private static Task take(Task task) {
     Statement statement = task.statement();
     statement.waiting.remove(task);
@@ -424,7 +474,7 @@ final class ReadScheduler {
     return task;
   }
 
-  /** Keeps a statement in the lane of its level for as long as it has a waiting task. */
+  /** Keeps a statement in the queue of its level for as long as it has a waiting task. */
   private static void updateLane(Statement statement) {
     Lane lane = statement.waiting.isEmpty() ? null : statement.flow.lane(statement.level());
     if (lane != statement.lane) {
@@ -484,7 +534,7 @@ final class ReadScheduler {
     statement.waiting.addFirst(task);
     updateLane(statement);
     // The oldest tasks get about half of the time. With equal shares, a burst of long tasks would
-    // all reach their deadlines unfinished, and again when they are retried.
+    // all time out before any finished, and the same would happen when they were retried.
     int quanta = task.senior ? Math.ceilDiv(task.permits().holders.size(), slots) : 1;
     if (task.quantumNanos < quanta * QUANTUM_NANOS) {
       Objects.requireNonNull(statement.lane).statements.addFirst(statement);
@@ -512,7 +562,7 @@ final class ReadScheduler {
       permits.remove(task);
       markSeniors();
       heldBytes -= task.heldBytes;
-      remember(statement); // Many short statements may have displaced it meanwhile.
+      remember(statement); // Many short statements may have evicted this one while the task ran.
     }
   }
 
@@ -588,7 +638,10 @@ final class ReadScheduler {
     }
   }
 
-  /** Moves cancelled tasks ahead of all others, so that they end, and forgets idle flows. */
+  /**
+   * Moves cancelled tasks ahead of all others, so that they finish promptly, and removes idle
+   * flows.
+   */
   void sweep() {
     expedite(task -> task.spec.cancelled().getAsBoolean());
     flows.values().removeIf(flow -> flow.tasks == 0 && flow.virtualTime <= flowClock);

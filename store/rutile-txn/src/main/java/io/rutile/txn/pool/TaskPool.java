@@ -1,6 +1,9 @@
 package io.rutile.txn.pool;
 
-/** Runs tasks: on threads in production, and in any order that it chooses in a simulation. */
+/**
+ * A pool that runs prioritized tasks. In production they run on threads; a simulation runs them in
+ * an order of its own choosing.
+ */
 public interface TaskPool extends AutoCloseable {
   /**
    * Submits new work.
@@ -10,12 +13,12 @@ public interface TaskPool extends AutoCloseable {
   boolean offer(Priority priority, Runnable task);
 
   /**
-   * Submits the continuation of accepted work, which is never rejected. After close it runs on the
-   * calling thread, so that its request is still answered.
+   * Submits the continuation of accepted work, which is never rejected. Once the pool is closed,
+   * the task runs on the calling thread, so that its request still gets a response.
    */
   void resume(Priority priority, Runnable task);
 
-  /** Submits a read. Only the read pool uses more of {@code spec} than its priority. */
+  /** Submits a read. Pools other than the read pool use only the priority in {@code spec}. */
   default boolean offer(TaskSpec spec, Runnable task) {
     return offer(spec.priority(), task);
   }
@@ -29,7 +32,7 @@ public interface TaskPool extends AutoCloseable {
    * Lets the pool suspend the calling task in favor of others. The task must hold no lock.
    *
    * @param heldBytes the memory that the task holds
-   * @return false if the task must release what it holds, end, and be submitted again as {@link
+   * @return false if the task must release its resources, end, and be submitted again as {@link
    *     TaskSpec#restarted}
    */
   default boolean checkpoint(long nowNanos, long heldBytes) {
@@ -44,7 +47,7 @@ public interface TaskPool extends AutoCloseable {
   /** Limits long tasks to about this many cores, if the pool can suspend them; 0 for no limit. */
   default void pace(double cores) {}
 
-  /** Estimates from recent tasks how long a new one would wait. */
+  /** Estimates how long a new task would wait, based on recent tasks. */
   long estimatedWaitNanos();
 
   /** Changes the number of threads, and the queue limit per thread. A simulation ignores this. */
@@ -63,12 +66,17 @@ public interface TaskPool extends AutoCloseable {
   /** The number of tasks that are waiting to run. */
   int queued();
 
-  /** The part of {@link #queued()} that is of one kind, if the pool tells them apart. */
+  /**
+   * The number of waiting tasks of one kind, or of all kinds if the pool does not distinguish them.
+   */
   default int queued(TaskSpec.Kind kind) {
     return queued();
   }
 
-  /** The part of {@link #handled()} that is of one kind, if the pool tells them apart. */
+  /**
+   * The number of tasks of one kind run so far, or of all kinds if the pool does not distinguish
+   * them.
+   */
   default long handled(TaskSpec.Kind kind) {
     return handled();
   }

@@ -3,11 +3,13 @@ package io.rutile.txn.pool;
 import java.util.function.BooleanSupplier;
 
 /**
- * What the read pool knows about a task before it runs.
+ * The properties by which the read pool schedules a task.
  *
- * @param statement identifies the tasks whose running time is added up, or {@link #NO_STATEMENT}
- * @param cancelled whether the task would end at once if it ran; must not block
- * @param isRestart whether an earlier attempt ran long and could not be suspended
+ * @param statement the ID of the task's SQL statement, whose tasks are scheduled by their combined
+ *     running time; or {@link #NO_STATEMENT}
+ * @param cancelled whether the task's request is cancelled, so that the task would end as soon as
+ *     it ran; must not block
+ * @param isRestart whether an earlier attempt ran too long and could not be suspended
  */
 public record TaskSpec(
     Priority priority,
@@ -22,11 +24,14 @@ public record TaskSpec(
   public enum Kind {
     /** A get or a small scan, which rarely needs a whole time slice. */
     LOOKUP,
-    /** A query or a large scan, which may take any time. */
+    /** A query or a large scan, which may run arbitrarily long. */
     QUERY
   }
 
-  /** A lookup of the default group that belongs to no request. */
+  /**
+   * Returns the spec for an internal task, which is scheduled as a lookup in the default resource
+   * group.
+   */
   public static TaskSpec of(Priority priority) {
     return new TaskSpec(priority, Share.DEFAULT, Kind.LOOKUP, NO_STATEMENT, () -> false, false);
   }

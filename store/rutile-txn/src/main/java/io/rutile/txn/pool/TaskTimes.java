@@ -6,10 +6,10 @@ import java.util.Map;
 
 /**
  * Histograms of task wait and run times, with TiKV's metric names. Tasks are short and frequent, so
- * one in {@value #TIMED} is sampled, with that weight.
+ * only one in {@value #TIMED} is sampled, and each sample is counted that many times.
  */
 final class TaskTimes {
-  /** A power of two. */
+  /** The sampling interval, in tasks. Must be a power of two. */
   static final int TIMED = 32;
 
   private static final double[] SECONDS = Histogram.exponentialBuckets(0.00001, 2.0, 20);
