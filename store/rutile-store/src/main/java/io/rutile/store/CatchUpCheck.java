@@ -22,21 +22,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects when a store has caught up after its start, so that the next store may be stopped. It
- * only observes the store. Owned by: the thread that calls {@link #poll}.
+ * Detects when a restarted store has caught up, so that a rolling restart may stop the next store.
+ * It only observes the store. Owned by: the thread that calls {@link #poll}.
  *
- * <p>The store must accept leaders. Each replica must either have served a follower read, or be
- * hibernating (which requires the whole log) under a leader whose store has answered such a read. A
- * replica's own indexes would prove nothing: a replica that its leader cannot reach, or that needs
- * a snapshot, cannot tell how far behind it is. Only PD knows which replicas a new or rebuilt store
- * still lacks.
+ * <p>To count as caught up, the store must be healthy enough to accept leaders. Each follower must
+ * also have served a follower read, or be hibernating (which requires the whole log) under a leader
+ * whose store has responded to such a read for some region. A replica's own indexes would prove
+ * nothing: a replica that its leader cannot reach, or that needs a snapshot, cannot tell how far
+ * behind it is. Only PD knows which replicas a new or rebuilt store still lacks, so the caller
+ * passes their number to {@link #poll}.
  *
  * <p>A region is ignored while most of its stores are down, so that stores can be started one after
- * another. Store liveness is not used for this, because it also reports a store as down if that
- * store still dials this store's old IP address.
+ * another. Those stores are probed directly, because the store liveness service also reports a
+ * store as down if that store still dials this store's old IP address.
  *
- * <p>A store with corrupt data has not caught up, since PD may remove its replicas at any time. The
- * repair also invalidates what this check has confirmed, so the caller must then start a new check.
+ * <p>A store with corrupt data has not caught up, since PD may remove its replicas at any time.
+ * Repairing the corruption also invalidates what this check has confirmed, so the caller must then
+ * start a new check.
  */
 public final class CatchUpCheck {
   private static final Logger LOG = LoggerFactory.getLogger(CatchUpCheck.class);
@@ -50,7 +52,10 @@ public final class CatchUpCheck {
    */
   private static final long STALLED_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-  /** How many regions lack a voter that PD may place on this store. */
+  /**
+   * The number of regions that lack a voter which PD may place on this store, split by whether they
+   * still have a quorum.
+   */
   public record Missing(int repairable, int withoutQuorum) {
     public static final Missing NONE = new Missing(0, 0);
   }
@@ -86,7 +91,10 @@ public final class CatchUpCheck {
     return caughtUp && store.quarantine().isEmpty() && !isOutdated();
   }
 
-  /** Whether corruption has been found or released since this check began. Thread-safe. */
+  /**
+   * Whether corruption has been added to or released from the quarantine since this check began.
+   * Thread-safe.
+   */
   public boolean isOutdated() {
     return store.quarantine().version() != quarantineVersion;
   }

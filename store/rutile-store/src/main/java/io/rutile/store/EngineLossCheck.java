@@ -39,13 +39,15 @@ final class EngineLossCheck {
     RaftApplyState applied = LocalRecords.applyState(engine, regionId);
     if (applied != null) {
       long expected = applied.getTruncatedState().getIndex() + 1;
-      // If the log ends before the engine's state, the log is at fault, and its peer reports that.
+      // If the log ends before the engine's state, it is the log that has lost data, and the peer
+      // reports that when it loads.
       if (firstIndex > expected && log.lastIndex(regionId) >= ApplyStates.durableIndex(applied)) {
         throw dataLoss(start + ", but the engine expects entry " + expected);
       }
     } else if (firstIndex > InitialStates.LOG_INDEX + 1
         && LocalRecords.regionState(engine, regionId) == null) {
-      // A log at the initial index is fine: a replayed split creates its region.
+      // A log that is still at the initial index is fine, because replaying the split will create
+      // the region.
       throw dataLoss(start + ", but the engine does not have the region");
     }
   }

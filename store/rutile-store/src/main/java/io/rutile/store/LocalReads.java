@@ -16,7 +16,8 @@ import io.rutile.store.region.RegionHandle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads under a leader's lease or a replica's safe ts, which bypass the store loop. Thread-safe.
+ * Serves lease reads on leaders and stale reads on any replica, without going through the store
+ * loop. Thread-safe.
  */
 final class LocalReads {
   private final StoreContext store;
@@ -58,8 +59,8 @@ final class LocalReads {
   /**
    * Returns a snapshot if the read can be served locally, otherwise null. Checks the lease after
    * taking the snapshot. Otherwise the thread could pause in between and return data that another
-   * leader has since overwritten. The view is rechecked too, since a Raft snapshot or a flashback
-   * may have replaced the data.
+   * leader has since overwritten. The {@link ReadView} is rechecked too, since a Raft snapshot or a
+   * flashback may have replaced the data.
    */
   @Nullable RegionSnapshot snapshot(
       RegionHandle handle, RegionContext context, ReadGuard guard, long startNanos) {

@@ -58,19 +58,20 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The implementation of {@link Store}. Turns calls into commands for the loop that owns the region,
- * and serves lease reads on the caller's thread. Thread-safe.
+ * The implementation of {@link Store}. Turns calls into commands for the store loop (the raftstore
+ * thread) that owns the region, and serves lease reads on the caller's thread. Thread-safe.
  */
 final class MultiRaftStore implements Store {
   /**
-   * The mailbox allowance per region, for a burst in which all regions wake up or hold elections.
+   * The extra mailbox capacity per region, for a burst in which all regions wake up or hold
+   * elections.
    */
   private static final long QUEUED_MESSAGES_PER_REGION = 4;
 
   private final StoreContext store;
   private final StoreAgents agents;
 
-  /** One per store loop's mailbox. */
+  /** The admission control for incoming appends, one for each store loop. */
   private final List<AppendAdmission> admissions;
 
   private final long clusterId;

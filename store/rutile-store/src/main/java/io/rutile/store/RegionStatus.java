@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A recent view of one of this store's peers.
+ * The recent status of one of this store's peers.
  *
  * @param peer this store's peer
  * @param leader the known leader, or null

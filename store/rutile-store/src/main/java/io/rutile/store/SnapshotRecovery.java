@@ -19,8 +19,8 @@ import io.rutile.store.snapshot.SnapshotInstaller;
 /**
  * Finishes snapshot installations that a crash interrupted. Partly installed data is installed
  * again from its files, and a log that does not continue from the region's truncated index is
- * reset. So is the log of a leader that had applied entries before persisting them. Runs before any
- * peer is loaded.
+ * reset. The log is also reset if the peer, as leader, had applied entries that it had not yet
+ * persisted. Runs before any peer is loaded.
  */
 final class SnapshotRecovery {
   private final StoreOptions options;

@@ -31,8 +31,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Wires a store together without starting threads. A simulator drives the agents itself, while
- * {@link Store#open} starts their threads.
+ * Wires a store together without starting threads. The store's actors ({@link StoreAgents}) are
+ * then either driven by a simulator, or given threads by {@link Store#open}.
  */
 public record StoreAssembly(
     Store store, StoreAgents agents, RegionDirectory directory, StoreHealth health) {

@@ -19,8 +19,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * The dependencies and settings of a store. The engine, the log and the gateway belong to the
- * caller, which closes them after the store; the store closes the transport.
+ * The dependencies and settings of a store. The engine, the Raft log and the PD gateway belong to
+ * the caller, which closes them after the store; the store closes the transport.
  *
  * @param meta the metadata to register with PD: addresses, labels and version. The store fills in
  *     the ID
@@ -28,11 +28,11 @@ import java.util.function.Supplier;
  * @param seed the seed for all randomness in the store (election jitter). It also identifies this
  *     incarnation of the store, so it must differ after every restart
  * @param disk the source of disk usage
- * @param fatal the handler that ends the process when an owner thread dies; if it returns, the
- *     store closes
+ * @param fatal the handler that ends the process when one of the store's threads fails; if it
+ *     returns, the store closes
  * @param imports the uploaded SSTs that regions ingest
- * @param rebuildBlocker supplies the reason, if any, why the caller cannot rebuild the store; may
- *     block on disk
+ * @param rebuildBlocker supplies the reason, if any, why the caller cannot rebuild the store after
+ *     its metadata becomes corrupt; may block on disk
  */
 public record StoreOptions(
     RaftstoreConfig config,

@@ -12,9 +12,9 @@ import java.util.TreeSet;
 /**
  * Computes the configuration that results from a conf change.
  *
- * <p>A single change takes one step, because majorities of configurations that differ by one voter
- * always overlap. Several changes, or an explicit transition, enter a joint configuration, and an
- * empty change leaves it.
+ * <p>A change of a single member is applied directly, because majorities of configurations that
+ * differ by one voter always overlap. Several changes, or an explicit transition, enter a joint
+ * configuration, and an empty change leaves it.
  */
 public final class ConfChanger {
   private final TreeSet<Long> incoming;

@@ -1,6 +1,6 @@
 package io.rutile.raft.core;
 
-/** Lets the driver control when a {@link RaftNode} delivers committed entries for apply. */
+/** Lets the application control when a {@link RaftNode} delivers committed entries for apply. */
 public final class ApplyControl {
   private final PeerState peer;
 
@@ -14,9 +14,10 @@ public final class ApplyControl {
   }
 
   /**
-   * Lets a leader apply up to this many committed entries that its own log does not hold durably
-   * yet; 0 at the start of each term. After a crash the state machine may then be ahead of the log,
-   * and the driver has to restart the log after the applied index, as it does after a snapshot.
+   * Lets a leader apply up to this many committed entries that are not yet durable in its own log.
+   * The limit is reset to 0 at the start of each term. After a crash the state machine may then be
+   * ahead of the log, and the application has to restart the log after the applied index, as it
+   * does after a snapshot.
    */
   public void setApplyAheadLimit(long entries) {
     if (peer.role instanceof Leader leader) {

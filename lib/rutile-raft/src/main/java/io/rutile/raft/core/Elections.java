@@ -15,23 +15,23 @@ import java.util.List;
 import java.util.function.LongPredicate;
 
 /**
- * Leader election: timeouts, campaigns and votes (paper 5.2, 5.4.1; thesis 4.2.3, 9.6). The public
- * methods let a driver steer elections.
+ * Leader election: timeouts, campaigns and votes (Raft paper 5.2, 5.4.1; thesis 4.2.3, 9.6). The
+ * public methods let the driver (the code that runs the {@link RaftNode}) influence elections.
  *
  * <p>{@code MsgRequestVote} is sent, and a candidate's own vote counted, only once its term, vote
  * and log are durable. So a peer that crashes cannot collect votes for a request that it has
  * forgotten, or lead a term that it may enter again.
  *
- * <p>A peer that has heard from a leader grants no vote for an election timeout. Leases rely on
- * this <em>vote embargo</em>.
+ * <p>A peer that has heard from a leader grants no vote for an election timeout. This period is
+ * called the <em>vote embargo</em>, and leader leases rely on it.
  */
 public final class Elections {
   /** The context of a campaign for a leader transfer. TiKV uses the same bytes. */
   static final ByteString CAMPAIGN_TRANSFER = ByteString.copyFromUtf8("CampaignTransfer");
 
   /**
-   * The gap between two voters' campaigns after they lose the leader. It is longer than an election
-   * takes.
+   * The delay between successive voters' campaigns after they lose the leader. It is longer than an
+   * election takes.
    */
   private static final int STAGGER_TICKS = 2;
 
@@ -98,12 +98,13 @@ public final class Elections {
   }
 
   /**
-   * Excludes voters from the quorum, until it is called again with none. A leader steps down, so
-   * that acknowledgments from one quorum never count in the other. Meanwhile this peer may lead
-   * even as a learner, and holds no lease.
+   * Excludes voters from the quorum, until it is called again with an empty collection. A leader
+   * steps down, so that acknowledgments collected under one quorum never count towards the other.
+   * While voters are excluded, this peer may lead even as a learner, and holds no lease.
    *
    * <p>This breaks Raft's guarantees, and is only for unsafe recovery: entries that only the lost
-   * voters had are gone, and any of them that survives may have committed different ones.
+   * voters had are gone, and a lost voter that is in fact alive may have committed different
+   * entries.
    */
   public void excludeLostVoters(Collection<Long> voters) {
     peer.wake();
@@ -182,7 +183,10 @@ public final class Elections {
     }
   }
 
-  /** Whether a lease may rely on this peer, and it has no reason to request pre-votes early. */
+  /**
+   * Whether the campaign must wait for the vote embargo to end. Pre-votes may be requested earlier
+   * if the leader is unreachable.
+   */
   private boolean mustDelayCampaign() {
     boolean leaderGone = peer.unreachableLeader != 0 && peer.config.preVote();
     return isBoundByLease() && !leaderGone;
@@ -318,16 +322,13 @@ public final class Elections {
     }
   }
 
-  /** Whether the vote embargo holds. */
+  /** Whether the vote embargo is in effect. */
   boolean withholdsVote() {
     return peer.config.checkQuorum()
         && (peer.embargoTicks > 0 || peer.role.kind() == RaftRole.LEADER);
   }
 
-  /**
-   * Whether the request belongs to a leader transfer. A candidate that lacks entries does not
-   * qualify.
-   */
+  /** Whether the request belongs to a leader transfer and the candidate's log is up to date. */
   boolean isForced(Message request) {
     return request.getContext().equals(CAMPAIGN_TRANSFER)
         && peer.log.isUpToDate(request.getIndex(), request.getLogTerm());
@@ -421,7 +422,10 @@ public final class Elections {
     return isPreVote ? MessageType.MsgRequestPreVoteResponse : MessageType.MsgRequestVoteResponse;
   }
 
-  /** Counts a vote or pre-vote response, unless it is for an earlier role. */
+  /**
+   * Counts a vote or pre-vote response, unless this peer is no longer in the role that requested
+   * it.
+   */
   void onVoteResponse(Message response) {
     boolean isPreVote = response.getMsgType() == MessageType.MsgRequestPreVoteResponse;
     if (isPreVote && peer.role instanceof Role.PreCandidate preCandidate) {

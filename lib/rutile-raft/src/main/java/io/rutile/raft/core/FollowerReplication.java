@@ -124,9 +124,9 @@ final class FollowerReplication {
     }
     Configuration configuration = Configuration.from(meta.getConfState());
     if (!configuration.isMember(peer.id)) {
-      return false; // it was meant for a peer that has been removed
+      return false; // The snapshot was meant for a peer that has been removed.
     }
-    // An earlier snapshot than the requested one would discard acknowledged entries.
+    // A snapshot older than the requested index would discard acknowledged entries.
     boolean requested = peer.requestedSnapshot != 0 && meta.getIndex() >= peer.requestedSnapshot;
     if (!requested && peer.log.matches(meta.getIndex(), meta.getTerm())) {
       peer.log.commitTo(meta.getIndex());

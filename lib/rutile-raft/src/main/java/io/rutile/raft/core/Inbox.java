@@ -34,7 +34,7 @@ final class Inbox {
 
   void step(Message message) {
     switch (message.getMsgType()) {
-      case MsgHup, // the default when the type is unset
+      case MsgHup, // The default when the type is unset.
           MsgBeat,
           MsgUnreachable,
           MsgSnapStatus,
@@ -83,8 +83,8 @@ final class Inbox {
   }
 
   /**
-   * Tells a stale leader of the new term, which it would not otherwise learn from a peer under a
-   * vote embargo.
+   * Tells a stale leader of the new term. The leader would not learn it otherwise, because peers
+   * that have recently heard from a leader ignore vote requests.
    */
   private void respondToStaleTerm(Message message) {
     MessageType type = message.getMsgType();

@@ -22,7 +22,8 @@ final class Leader implements Role {
   long transferee;
 
   /**
-   * A {@code MsgTimeoutNow} may still take effect. It overrides the vote embargo, and so the lease.
+   * Whether a {@code MsgTimeoutNow} that was sent may still take effect. Its recipient can then be
+   * elected at once, so the lease is unsafe.
    */
   boolean timeoutNowOutstanding;
 
@@ -34,13 +35,16 @@ final class Leader implements Role {
 
   long uncommittedBytes;
 
-  /** Number of the last heartbeat round; rounds prove that no newer leader had a quorum. */
+  /**
+   * The sequence number of the last heartbeat round, that is, broadcast of heartbeats. A quorum's
+   * acknowledgment of a round proves that no newer leader had been elected when it was sent.
+   */
   long lastRound;
 
   /** The last round that a quorum has acknowledged. */
   long confirmedRound;
 
-  /** A heartbeat round is to be sent with the next Ready. */
+  /** Whether heartbeats must be broadcast with the next Ready. */
   boolean heartbeatDue;
 
   /** Whether an append may be due to some follower. */

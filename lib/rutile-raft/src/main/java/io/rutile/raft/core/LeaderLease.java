@@ -4,22 +4,23 @@ import java.util.ArrayDeque;
 import java.util.List;
 
 /**
- * A leader lease: the time until which a leader may serve reads without contacting a quorum (thesis
- * 6.4.1). Stores, PD and the simulator all use it.
+ * A leader lease: the time until which a leader may serve reads without contacting a quorum (Raft
+ * thesis 6.4.1). Stores, PD and the simulator all use it.
  *
- * <p>A quorum that has received a message from this leader neither votes nor campaigns for an
- * election timeout, given pre-vote and check-quorum. So the lease starts <em>before</em> that
- * message was sent, on a clock that keeps running while the process is paused. It is shorter than
- * the election timeout, to allow for clock drift.
+ * <p>With pre-vote and check-quorum, a voter that has received a message from this leader neither
+ * votes nor campaigns for an election timeout. This is the <em>vote embargo</em>. The lease is
+ * therefore measured from <em>before</em> that message was sent, on a clock that keeps running
+ * while the process is paused. It is shorter than the election timeout, to allow for clock drift.
  *
- * <p>The lease is extended when a quorum answers a heartbeat round, or when one of this leader's
- * own proposals commits. A sole voter needs no renewals.
+ * <p>The lease is extended when a quorum acknowledges a heartbeat round (one numbered broadcast of
+ * heartbeats), or when one of this leader's own proposals commits. A sole voter needs no renewals.
  *
- * <p>If voters may end their embargo early, the lease is {@linkplain #resetBounds limited by}
- * bounds that expire before any voter can do so. Such a lease also stays valid beyond its nominal
- * length, for as long as all bounds report that the embargoes hold.
+ * <p>If voters may end their embargo early, the lease is also limited by {@link LeaseBound}s:
+ * deadlines that expire before any voter can do so. Such a lease also stays valid beyond its
+ * nominal length, for as long as all its bounds report that the voters still withhold their votes.
  *
- * <p>Threads: any thread may call {@link #validAt}; the rest is for the node's owner.
+ * <p>Threads: any thread may call {@link #validAt}; only the thread that owns the node may call the
+ * other methods.
  */
 public final class LeaderLease {
   private static final long NONE = Long.MIN_VALUE;
@@ -34,7 +35,10 @@ public final class LeaderLease {
   private final ArrayDeque<Round> rounds = new ArrayDeque<>(1);
   private volatile long expiryNanos = NONE;
 
-  /** When the last confirmed message was sent. Meaningful only while there is an expiry. */
+  /**
+   * The send time of the last message that a quorum acknowledged. Meaningful only while {@code
+   * expiryNanos} is set.
+   */
   private volatile long confirmedNanos;
 
   private volatile LeaseBound[] bounds = {};

@@ -3,11 +3,12 @@ package io.rutile.raft.core;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A deadline that many {@link LeaderLease}s share: none of them is valid past it. One write extends
- * or ends them all.
+ * A deadline that many {@link LeaderLease}s share: none of them is valid past it. A single update
+ * therefore extends or ends them all.
  *
  * <p>Each bound represents one other store, and also reports whether the followers on that store
- * still withhold their votes. While they do, a lease stays valid without per-group heartbeats.
+ * still refuse to vote for a new leader. While they refuse, a lease stays valid without per-group
+ * heartbeats.
  *
  * <p>Threads: one thread writes, any thread reads.
  */
@@ -15,8 +16,8 @@ public final class LeaseBound {
   private static final long ENDED = Long.MIN_VALUE;
 
   /**
-   * Every follower that acknowledged a message sent after {@code sinceNanos} withholds its vote for
-   * {@code lengthNanos} from {@code checkedNanos}.
+   * A store's promise not to vote: every follower on it that acknowledged a message sent after
+   * {@code sinceNanos} withholds its vote for {@code lengthNanos} from {@code checkedNanos}.
    */
   public record Embargo(long sinceNanos, long checkedNanos, long lengthNanos) {}
 
@@ -40,7 +41,10 @@ public final class LeaseBound {
     embargo = current;
   }
 
-  /** Whether acknowledgments of a message that was sent at {@code sentNanos} still hold. */
+  /**
+   * Whether the followers that acknowledged a message sent at {@code sentNanos} still withhold
+   * their votes, which prolongs the lease.
+   */
   boolean prolongs(long sentNanos, long leaseNanos, long nowNanos) {
     Embargo current = embargo;
     return current != null

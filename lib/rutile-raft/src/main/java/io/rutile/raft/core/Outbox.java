@@ -7,7 +7,8 @@ import java.util.List;
 
 /**
  * Holds outgoing messages until the next Ready. Append responses, granted votes and vote requests
- * vouch for durable state, so they wait for the Ready's write. All others may be sent at once.
+ * imply that some state is durable, so they wait for the Ready's write. All other messages may be
+ * sent at once.
  */
 final class Outbox {
   private List<Message> immediate = List.of();
@@ -21,8 +22,8 @@ final class Outbox {
   }
 
   /**
-   * Queues a message until the write is durable. An acknowledgment replaces the previous one if it
-   * supersedes it.
+   * Queues a message until the write is durable. A successful append response replaces the last
+   * queued message if it makes that message redundant.
    */
   void sendAfterWrite(Message message) {
     if (afterWrite.isEmpty()) {

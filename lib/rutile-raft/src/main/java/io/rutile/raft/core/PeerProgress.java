@@ -6,13 +6,13 @@ import io.rutile.raft.tracker.ProgressState;
 /**
  * An immutable copy of the leader's progress for one member, which may be the leader itself.
  *
- * @param match the highest index known to be durable there
+ * @param match the highest index known to be durable on the peer
  * @param next the next index to send
  * @param committed the highest commit index that the peer has reported
  * @param pendingSnapshot the index of the snapshot in flight, or 0
- * @param recentActive whether it has responded within the last election timeout
- * @param silentTicks ticks since its last response or, without one, since the leader began to track
- *     it
+ * @param recentActive whether the peer has responded within the last election timeout
+ * @param silentTicks the ticks since the peer's last response or, if it has never responded, since
+ *     the leader began to track it
  */
 public record PeerProgress(
     long id,

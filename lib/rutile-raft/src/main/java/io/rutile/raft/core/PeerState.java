@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state of a Raft node: term, vote, role, log, configuration, and the output for the next
- * Ready. {@link Elections}, {@link Following}, {@link Replication}, {@link Reads}, {@link
+ * Ready. {@link Elections}, {@link FollowerReplication}, {@link Replication}, {@link Reads}, {@link
  * Transfers} and {@link Membership} implement the rules, and have no state of their own.
  */
 final class PeerState {
@@ -36,7 +36,7 @@ final class PeerState {
   int maxInflightMessages;
   long maxInflightBytes;
 
-  /** The driver does not want this peer to become leader. */
+  /** Whether the application has forbidden this peer to campaign. */
   boolean campaignsSuspended;
 
   /** The voters that unsafe recovery has excluded from the quorum. Normally empty. */
@@ -53,7 +53,10 @@ final class PeerState {
 
   int electionTimeout;
 
-  /** The remaining ticks of the vote embargo. Only a leader transfer or the driver overrides it. */
+  /**
+   * The remaining ticks of the vote embargo: the period after a leader's message in which this peer
+   * grants no vote. Only a leader transfer or the application overrides it.
+   */
   int embargoTicks;
 
   /** The leader's ID if the connection to it broke after its last message, otherwise 0. */
@@ -103,7 +106,7 @@ final class PeerState {
     if (newTerm > term) {
       term = newTerm;
       vote = 0;
-      requestedSnapshot = 0; // The next leader's log may never reach that index.
+      requestedSnapshot = 0; // The next leader's log may never reach the requested index.
     }
   }
 
@@ -122,7 +125,10 @@ final class PeerState {
     return role instanceof Leader ? id : 0;
   }
 
-  /** Ends quiescence. A leader also sends heartbeats, which wake its followers. */
+  /**
+   * Ends quiescence, in which an idle node ignores ticks. A leader also sends heartbeats, which
+   * wake its followers.
+   */
   void wake() {
     if (quiesced && role instanceof Leader leader) {
       leader.heartbeatDue = true;
@@ -164,8 +170,8 @@ final class PeerState {
   }
 
   /**
-   * Whether this peer may become leader. A learner may only during unsafe recovery, where it may
-   * have the most complete surviving log.
+   * Whether this peer may become leader. A learner may lead only during unsafe recovery, where it
+   * may have the most complete surviving log.
    */
   boolean mayLead() {
     return lostVoters.isEmpty() ? configuration.isVoter(id) : configuration.isMember(id);

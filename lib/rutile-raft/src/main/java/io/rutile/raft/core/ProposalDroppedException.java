@@ -15,7 +15,10 @@ public final class ProposalDroppedException extends RutileException {
     TOO_MUCH_UNCOMMITTED,
     /** A configuration change is in the log and not yet applied. */
     CONF_CHANGE_PENDING,
-    /** The change must leave the joint configuration, or tries to leave one that is not joint. */
+    /**
+     * The configuration is joint and the change does not leave it, or the change tries to leave a
+     * configuration that is not joint.
+     */
     WRONG_JOINT_STATE,
     /** The change cannot be applied to the current configuration. */
     INVALID_CONF_CHANGE

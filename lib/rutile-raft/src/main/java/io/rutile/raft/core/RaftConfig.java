@@ -107,13 +107,15 @@ public record RaftConfig(
       return this;
     }
 
-    /** 0 means {@code electionTicks}. */
+    /** Sets the lower bound of the randomized election timeout; 0 means {@code electionTicks}. */
     public Builder minElectionTicks(int ticks) {
       this.minElectionTicks = ticks;
       return this;
     }
 
-    /** 0 means twice {@code electionTicks}. */
+    /**
+     * Sets the upper bound of the randomized election timeout; 0 means twice {@code electionTicks}.
+     */
     public Builder maxElectionTicks(int ticks) {
       this.maxElectionTicks = ticks;
       return this;

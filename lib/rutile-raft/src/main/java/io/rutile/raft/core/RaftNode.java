@@ -17,9 +17,9 @@ import java.util.List;
 
 /**
  * One member of a Raft group, as a state machine without threads, clock or I/O. It corresponds to
- * etcd's {@code RawNode}. A driver feeds it ticks, messages and proposals, and carries out each
- * {@link Ready}. Finer controls are in {@link #elections()}, {@link #replication()} and {@link
- * #applyControl()}.
+ * etcd's {@code RawNode}. The application, called the driver here, feeds it ticks, messages and
+ * proposals, and processes each {@link Ready}. Finer controls are in {@link #elections()}, {@link
+ * #replication()} and {@link #applyControl()}.
  *
  * <p>Owned by: one thread at a time. No method blocks, and all reads go through {@link
  * RaftStorage}. An undeclared exception means that an invariant is broken, and the driver must stop
@@ -85,8 +85,8 @@ public final class RaftNode {
   }
 
   /**
-   * Starts an election, unless this peer leads, cannot lead, has an unapplied conf change or is
-   * under a vote embargo. Even a sole voter leads only once its vote is durable.
+   * Starts an election, unless this peer leads, cannot lead, has an unapplied conf change or may
+   * still be bound by a leader's lease. Even a sole voter leads only once its vote is durable.
    */
   public void campaign() {
     wake();
@@ -311,7 +311,8 @@ public final class RaftNode {
 
   /**
    * Stops the logical clock: {@link #tick()} has no effect until {@link #wake()} or any input. A
-   * {@link LeaderLease} expires meanwhile, unless its bounds prolong it or this is the only voter.
+   * {@link LeaderLease} expires meanwhile, unless its {@link LeaseBound}s prolong it or this is the
+   * only voter.
    */
   public void quiesce() {
     peer.quiesced = true;

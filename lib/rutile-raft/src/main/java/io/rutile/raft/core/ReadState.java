@@ -3,7 +3,8 @@ package io.rutile.raft.core;
 import com.google.protobuf.ByteString;
 
 /**
- * A read may be served once the state machine has applied {@code index}.
+ * The result of a ReadIndex request: the read may be served once the state machine has applied
+ * {@code index}.
  *
  * @param requestContext the bytes given to {@code RaftNode.readIndex}
  */

@@ -41,7 +41,10 @@ final class Reads {
     }
   }
 
-  /** Starts a round if one is due, and returns its number, or 0. */
+  /**
+   * Broadcasts heartbeats if they are due. Returns the number of the new round, or 0 if none was
+   * started.
+   */
   long sendHeartbeatsIfDue(Leader leader) {
     if (!leader.heartbeatDue) {
       return 0;
@@ -78,7 +81,7 @@ final class Reads {
     }
   }
 
-  /** Responds to the reads of all rounds that a quorum has acknowledged. */
+  /** Responds to the reads that were waiting for a round that a quorum has now acknowledged. */
   void confirmRounds(Leader leader) {
     long confirmed = Math.min(leader.lastRound, peer.quorum().committed(leader.progress.rounds()));
     if (confirmed <= leader.confirmedRound) {

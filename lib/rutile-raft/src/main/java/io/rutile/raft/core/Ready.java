@@ -8,41 +8,41 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A batch of work for a node's driver. Each item appears in exactly one Ready. The node does not
- * wait for it to be done, so several Readys may be in flight.
+ * A batch of work for the application that drives a {@link RaftNode}. Each item appears in exactly
+ * one Ready. The node does not wait for the work to be done, so several Readys may be in flight.
  *
- * <p>The driver, for Readys in the order of their numbers:
+ * <p>For each Ready, in the order of their numbers, the application:
  *
  * <ol>
- *   <li>sends {@link #messages()} at any time from now on;
+ *   <li>sends {@link #messages()}, without waiting for the write;
  *   <li>writes {@link #snapshot()}, {@link #entries()} and {@link #hardState()} together, in Ready
- *       order. The entries replace any stored tail from the first one's index. When {@link
- *       #mustSync()} the write must reach the disk, otherwise losing it in a crash is harmless. A
- *       commit index alone need not be written at all, with one exception: where a crash can make
- *       the state machine forget a conf change, an index that covers the change has to be stored
- *       with the entries that follow it;
+ *       order. The entries replace any stored entries from the index of the first one onwards. If
+ *       {@link #mustSync()} is true, the write must be synced; otherwise losing it in a crash is
+ *       harmless. A change to only the commit index need not be written at all, with one exception:
+ *       if a crash can make the state machine forget a conf change, a commit index that covers the
+ *       change must be stored with the entries that follow the change;
  *   <li>then sends {@link #persistedMessages()} and calls {@code RaftNode.onPersisted(number)}. A
- *       Ready without anything to write is durable as soon as all earlier ones are;
+ *       Ready without anything to write is durable as soon as all earlier Readys are;
  *   <li>applies {@link #committedEntries()} in order and calls {@code RaftNode.advanceApplied}.
- *       They need not wait for this Ready's write: they are durable here, or on a majority of the
- *       others (see {@link ApplyControl#setApplyAheadLimit}).
+ *       These entries need not wait for this Ready's write: they are already durable locally, or on
+ *       a majority of the other members (see {@link ApplyControl#setApplyAheadLimit}).
  * </ol>
  *
- * @param number counts from 1, without gaps
- * @param softState the new leader and role, null when unchanged
- * @param hardState the new term, vote and commit index, null when unchanged
- * @param readStates reads that were confirmed
+ * @param number the Ready's sequence number, which counts from 1 without gaps
+ * @param softState the new leader and role, or null if unchanged
+ * @param hardState the new term, vote and commit index, or null if unchanged
+ * @param readStates the ReadIndex requests that have been confirmed
  * @param entries the entries to append to the log
- * @param snapshot replaces log and state machine, null when none; its index counts as applied only
- *     after {@code advanceApplied}
+ * @param snapshot the snapshot that replaces the log and the state machine, or null; its index
+ *     counts as applied only after {@code advanceApplied}
  * @param committedEntries the entries to apply
- * @param messages may be sent at once
+ * @param messages the messages that may be sent at once
  * @param persistedMessages the messages to send only once this Ready is durable
  * @param mustSync whether there are entries, a snapshot, or a new term or vote
- * @param heartbeatRound number of the heartbeat round that {@link #messages()} starts, 0 for none.
- *     A driver that keeps leases by a real clock notes the time before it called {@code ready()};
- *     once {@code RaftNode.confirmedRound()} reaches this number a quorum has confirmed this leader
- *     after that time
+ * @param heartbeatRound the sequence number of the heartbeat broadcast in {@link #messages()}, or 0
+ *     if there is none. An application that uses leases records the time before it calls {@code
+ *     ready()}. Once {@code RaftNode.confirmedRound()} reaches this number, a quorum has confirmed
+ *     this leader after that time
  */
 public record Ready(
     long number,

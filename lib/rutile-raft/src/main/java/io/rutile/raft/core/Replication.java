@@ -17,12 +17,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's side of log replication and commitment (paper 5.3, 5.4.2; thesis 10.2.1). The public
- * methods let a driver observe and tune it.
+ * The leader's side of log replication and commitment (Raft paper 5.3, 5.4.2; thesis 10.2.1). The
+ * public methods let the application observe and tune it.
  *
- * <p>Appends are sent before the leader's own write is durable, and the leader counts itself only
- * after that write. Events only mark a follower as due, and the appends are built with the next
- * Ready, so the work per follower does not grow with the number of proposals.
+ * <p>Appends are sent before the leader's own write is durable, and the leader counts itself
+ * towards the quorum only after that write. Proposals and responses only schedule a send to a
+ * follower. The appends are built with the next Ready, so the work per follower does not grow with
+ * the number of proposals.
  */
 public final class Replication {
   private final PeerState peer;
@@ -53,8 +54,7 @@ public final class Replication {
   }
 
   /**
-   * Restarts the heartbeat interval. For a driver whose recent appends make a heartbeat
-   * unnecessary.
+   * Restarts the heartbeat interval. Call this when recent appends make a heartbeat unnecessary.
    */
   public void postponeHeartbeat() {
     if (peer.role instanceof Leader leader) {
@@ -83,7 +83,10 @@ public final class Replication {
     return peer.commitToCurrentTerm();
   }
 
-  /** The last index that every member is known to have persisted. A follower knows only its own. */
+  /**
+   * The last index that every member is known to have persisted. On a follower, this is just its
+   * own persisted index.
+   */
   public long replicatedIndex() {
     long lowest = peer.log.persisted();
     if (peer.role instanceof Leader leader) {
@@ -109,9 +112,9 @@ public final class Replication {
   }
 
   /**
-   * Requires entries to reach two of these groups, as well as a majority, to commit. Elections and
-   * reads still need only a majority. Every member should get the same groups, since any may lead
-   * next.
+   * Enables group commit: to commit, an entry must reach members of two of these groups (such as
+   * data centres), as well as a majority. Elections and reads still need only a majority. Every
+   * member should get the same groups, since any member may be the next leader.
    */
   public void setCommitGroups(CommitGroups groups) {
     peer.commitGroups = groups;
@@ -215,7 +218,10 @@ public final class Replication {
     }
   }
 
-  /** Commits what a quorum holds, if it is of this term (paper 5.4.2). */
+  /**
+   * Advances the commit index to the highest index that a quorum has reached, if that entry is from
+   * this term (paper 5.4.2).
+   */
   void advanceCommit(Leader leader) {
     long quorumIndex = peer.committedIndex(leader.progress.matches());
     if (quorumIndex < leader.termStartIndex || quorumIndex <= peer.log.committed()) {

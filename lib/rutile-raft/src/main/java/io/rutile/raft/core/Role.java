@@ -6,7 +6,7 @@ import io.rutile.raft.quorum.VoteTally;
 sealed interface Role permits Role.Follower, Role.PreCandidate, Role.Candidate, Leader {
   RaftRole kind();
 
-  /** Follows a leader, or waits to learn of one (then {@code leaderId} is 0). */
+  /** Follows a leader. While the leader is unknown, {@code leaderId} is 0. */
   final class Follower implements Role {
     long leaderId;
 
@@ -30,7 +30,7 @@ sealed interface Role permits Role.Follower, Role.PreCandidate, Role.Candidate, 
     }
   }
 
-  /** Collects votes. Its own counts once it is durable. */
+  /** Collects votes. The candidate's own vote counts once it is durable. */
   final class Candidate implements Role {
     final VoteTally votes = new VoteTally();
 

@@ -6,13 +6,13 @@ import io.rutile.raft.tracker.Progress;
 import io.rutile.raft.tracker.Progress.SendKind;
 
 /**
- * Leader transfer (thesis 3.10): brings the target's log up to date, then sends it {@code
+ * Leader transfer (Raft thesis 3.10): brings the target's log up to date, then sends it {@code
  * MsgTimeoutNow}. A transfer is aborted after an election timeout.
  *
- * <p>That message overrides the vote embargo, and may arrive arbitrarily late. So it names the
- * leader's last index, and a peer whose log ends elsewhere ignores it. On an abort the leader
- * appends an entry. Once every other voter has an entry beyond that index, none can act on the
- * message, and the lease is safe again.
+ * <p>That message lets the target be elected despite the leader's lease, and it may arrive
+ * arbitrarily late. It therefore carries the leader's last index, and a peer whose last index
+ * differs ignores it. On an abort the leader appends an entry. Once every other voter has an entry
+ * beyond that index, no voter can act on the message, and the lease is safe again.
  */
 final class Transfers {
   private final PeerState peer;
@@ -49,7 +49,10 @@ final class Transfers {
     }
   }
 
-  /** A target that has restored a snapshot may have no append left to acknowledge. */
+  /**
+   * Continues the transfer on a heartbeat response, because a target that has restored a snapshot
+   * may have no append left to acknowledge.
+   */
   void onHeartbeatResponse(Leader leader, Progress progress) {
     if (progress.id() == leader.transferee && !leader.timeoutNowOutstanding) {
       maybeSendTimeoutNow(leader, progress);

@@ -24,7 +24,7 @@ final class EntryTail {
     this.firstIndex = firstIndex;
   }
 
-  /** Index of the first entry, or of the next one when there is none. */
+  /** The index of the first entry or, if the tail is empty, of the next entry to be appended. */
   long firstIndex() {
     return firstIndex;
   }
@@ -91,7 +91,7 @@ final class EntryTail {
     }
   }
 
-  /** Entries [low, high), at least one, up to {@code maxBytes}. */
+  /** Returns the entries in [low, high), limited to {@code maxBytes} but always at least one. */
   List<Entry> slice(long low, long high, long maxBytes) {
     int from = head + (int) (low - firstIndex);
     int limit = head + (int) (high - firstIndex);

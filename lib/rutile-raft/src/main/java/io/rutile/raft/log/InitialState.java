@@ -3,5 +3,7 @@ package io.rutile.raft.log;
 import io.rutile.proto.eraftpb.ConfState;
 import io.rutile.proto.eraftpb.HardState;
 
-/** A peer's persisted state at startup. Both are default instances for a new peer. */
+/**
+ * A peer's persisted state at startup. For a new peer, both fields are protobuf default instances.
+ */
 public record InitialState(HardState hardState, ConfState confState) {}

@@ -6,15 +6,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log as the core sees it: durable entries in storage, followed by a tail in memory.
+ * The log as the Raft core sees it: durable entries in storage, followed by an unstable tail in
+ * memory. It corresponds to etcd's {@code raftLog}.
  *
- * <p>Positions, in order: {@code applied <= handedToApply <= committed <= lastIndex}, and {@code
- * persisted}, which is the last durable index and the boundary between storage and tail. A leader
- * may apply beyond it.
+ * <p>Invariant: {@code applied <= handedToApply <= committed <= lastIndex}, where {@code
+ * handedToApply} is the last index that a Ready has delivered for apply. {@code persisted} is the
+ * last durable index, and the boundary between storage and tail. A leader may apply beyond it.
  *
- * <p>Writes in flight are remembered by the number of the Ready that carries them. When the tail is
- * truncated, or replaced by a snapshot, they are truncated too. So a late durability report never
- * covers a replacement entry, even an identical one.
+ * <p>Each write in flight is tracked by the number of the Ready that carries it. When the tail is
+ * truncated, or replaced by a snapshot, the tracked writes are truncated too. So a late call to
+ * {@link #onPersisted} never marks a replacement entry as durable, even if it is identical to the
+ * entry that it replaced.
  *
  * <p>Owned by the node's thread.
  */
@@ -128,7 +130,8 @@ public final class RaftLogView {
   }
 
   /**
-   * Entries from {@code low}, at least one if there is one, up to {@code maxBytes}.
+   * Returns the entries from {@code low}, limited to {@code maxBytes} but at least one if any
+   * exist.
    *
    * @throws CompactedException when {@code low} is before the first index
    */
@@ -261,24 +264,27 @@ public final class RaftLogView {
     return pendingSnapshot != null;
   }
 
-  /** Whether there are entries or a snapshot that no Ready has carried. */
+  /** Whether there are entries or a snapshot that have not been included in a Ready yet. */
   public boolean hasUnwritten() {
     return nextToHandOver <= lastIndex() || (pendingSnapshot != null && !snapshotHandedOver);
   }
 
-  /** The snapshot, if no Ready has carried it. */
+  /** Returns the pending snapshot, or null if there is none or a Ready has already included it. */
   public @Nullable Snapshot snapshotToWrite() {
     return snapshotHandedOver ? null : pendingSnapshot;
   }
 
-  /** Entries that no Ready has carried. */
+  /** Returns the entries that have not been included in a Ready yet. */
   public List<Entry> entriesToWrite() {
     return nextToHandOver > lastIndex()
         ? List.of()
         : tail.slice(nextToHandOver, lastIndex() + 1, Long.MAX_VALUE);
   }
 
-  /** Records that this Ready carries everything unwritten. */
+  /**
+   * Records that the Ready with this number includes all unwritten entries and any unwritten
+   * snapshot.
+   */
   public void markHandedOver(long number) {
     Snapshot snapshot = snapshotToWrite();
     boolean hasEntries = nextToHandOver <= lastIndex();
@@ -324,7 +330,7 @@ public final class RaftLogView {
     return pendingSnapshot != null || applyPaused ? handedToApply : Math.min(committed, last);
   }
 
-  /** While paused, no committed entries are handed over. */
+  /** Pauses or resumes the delivery of committed entries for apply. */
   public void pauseApply(boolean paused) {
     applyPaused = paused;
   }
@@ -334,8 +340,8 @@ public final class RaftLogView {
   }
 
   /**
-   * The next committed entries up to {@code last}, at least one if there is one; counts them as
-   * handed over.
+   * Returns the next committed entries up to index {@code last}, and marks them as delivered for
+   * apply. They are limited to {@code maxBytes}, but at least one is returned if any exist.
    */
   public List<Entry> entriesToApply(long last, long maxBytes) {
     List<Entry> entries = slice(handedToApply + 1, applicableIndex(last) + 1, maxBytes);

@@ -5,15 +5,16 @@ import io.rutile.proto.eraftpb.Snapshot;
 import java.util.List;
 
 /**
- * The Raft core's read-only access to a peer's durable state. The core never writes: writes are
- * handed out in {@code Ready} and reported back by {@code RaftNode.onPersisted}; from that report
- * on, and not earlier, the entries must be readable here.
+ * The Raft core's read-only access to a peer's durable state. The core never writes: it passes
+ * writes to the application in a {@code Ready}, and the application reports them as durable with
+ * {@code RaftNode.onPersisted}. From that call on, and not earlier, the entries must be readable
+ * here.
  *
- * <p>Called by the thread that owns the node, on the hot path: answers must come from memory in the
- * usual case (an entry cache), and the calls must not block for long.
+ * <p>Called by the thread that owns the node, on the hot path. Results should normally come from
+ * memory (an entry cache), and calls must not block for long.
  *
  * <p>{@code term(firstIndex() - 1)} must be available, so that an append at the first index can be
- * checked. It is term 0 at index 0 when the log begins at 1.
+ * checked. If the log begins at index 1, the term at index 0 is 0.
  */
 public interface RaftStorage {
   /** Hard state and configuration as last persisted. Read once, when the node is created. */
@@ -31,7 +32,7 @@ public interface RaftStorage {
   /**
    * Whether entries from {@code low} can be read without disk I/O. Called before they are sent to a
    * follower. A storage that returns false fetches them in the background, with the term of the
-   * preceding entry, and the driver then calls {@code Replication.onEntriesFetched}.
+   * preceding entry, and the application then calls {@code Replication.onEntriesFetched}.
    */
   default boolean prefetch(long low, long maxBytes) {
     return true;
@@ -52,11 +53,12 @@ public interface RaftStorage {
   long lastIndex();
 
   /**
-   * A snapshot of the state machine for peer {@code to}, at {@code requestIndex} or later, where
-   * that peer is a member. Its index is at least {@code firstIndex() - 1}.
+   * Returns a snapshot of the state machine for peer {@code to}. The snapshot's configuration
+   * includes that peer, and its index is at least {@code requestIndex} and at least {@code
+   * firstIndex() - 1}.
    *
    * @throws SnapshotTemporarilyUnavailableException while it is being built; the core asks again
-   *     when the peer next answers a heartbeat
+   *     after the peer's next heartbeat response
    */
   Snapshot snapshot(long requestIndex, long to);
 }

@@ -13,7 +13,10 @@ public record JointQuorum(Majority incoming, Majority outgoing) {
     return !outgoing.isEmpty();
   }
 
-  /** Removes voters from both halves. An empty half agrees to everything. */
+  /**
+   * Removes voters from both halves. A half that becomes empty no longer restricts votes or
+   * commits.
+   */
   public JointQuorum without(Majority voters) {
     return new JointQuorum(incoming.without(voters), outgoing.without(voters));
   }
@@ -31,7 +34,10 @@ public record JointQuorum(Majority incoming, Majority outgoing) {
     return Math.min(incoming.committed(acked), outgoing.committed(acked));
   }
 
-  /** Like {@link #committed(IndexLookup)}, but entries must also reach two groups. */
+  /**
+   * Like {@link #committed(IndexLookup)}, but entries must also reach two {@linkplain CommitGroups
+   * commit groups}.
+   */
   public long committed(IndexLookup acked, CommitGroups groups) {
     return Math.min(incoming.committed(acked, groups), outgoing.committed(acked, groups));
   }

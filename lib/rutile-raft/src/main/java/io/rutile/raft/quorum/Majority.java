@@ -3,10 +3,10 @@ package io.rutile.raft.quorum;
 import java.util.Arrays;
 
 /**
- * A set of voters whose quorum is a simple majority. Immutable; ids are sorted and distinct.
+ * A set of voters whose quorum is a simple majority. Immutable; IDs are sorted and distinct.
  *
- * <p>The empty set agrees to everything, so that it is neutral as the outgoing half of a joint
- * configuration.
+ * <p>The empty set wins every vote and commits every index, so it has no effect as the outgoing
+ * half of a joint configuration.
  */
 public final class Majority {
   public static final Majority EMPTY = new Majority(new long[0]);
@@ -77,9 +77,9 @@ public final class Majority {
   }
 
   /**
-   * The highest index that a quorum and two groups have reached. If all members are in one group, a
-   * quorum is enough. If fewer than two groups are known and some member's group is unknown, the
-   * index must have reached all members.
+   * Returns the highest index that both a quorum and members of two commit groups have reached. If
+   * all members are in one group, a quorum is enough. If fewer than two groups are known and some
+   * member's group is unknown, the index must have reached all members.
    */
   public long committed(IndexLookup acked, CommitGroups groups) {
     long quorumIndex = committed(acked);
@@ -107,7 +107,7 @@ public final class Majority {
     return allKnown ? quorumIndex : minIndex;
   }
 
-  /** Whether the members span two groups. True for the empty set, which agrees to everything. */
+  /** Whether the members span at least two commit groups. True for the empty set. */
   public boolean spans(CommitGroups groups) {
     long first = CommitGroups.UNKNOWN;
     for (long id : ids) {

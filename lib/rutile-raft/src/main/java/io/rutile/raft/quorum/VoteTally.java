@@ -2,7 +2,9 @@ package io.rutile.raft.quorum;
 
 import java.util.Arrays;
 
-/** The votes of one election. Owned by the node's thread. The first vote of a member counts. */
+/**
+ * The votes of one election. Only the first vote of each member counts. Owned by the node's thread.
+ */
 public final class VoteTally implements VoteLookup {
   private long[] ids = new long[4];
   private boolean[] granted = new boolean[4];

@@ -4,12 +4,13 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads that wait for a heartbeat round to confirm leadership. All requests between two rounds
- * share the next one, so that the cost of a confirmation does not grow with the number of reads.
+ * ReadIndex requests that wait for a heartbeat round (one numbered broadcast of heartbeats) to
+ * confirm leadership. All requests that arrive between two rounds share the later round, so that
+ * the cost of a confirmation does not grow with the number of reads.
  *
- * <p>A request reads at the commit index of its arrival. It is deferred until the leader has
- * committed an entry of its own term, since until then the commit index may miss writes that an
- * earlier leader acknowledged.
+ * <p>A request's read index is the commit index at its arrival. A request is deferred until the
+ * leader has committed an entry of its own term, since until then the commit index may miss writes
+ * that an earlier leader acknowledged.
  */
 public final class ReadIndexQueue {
   /**

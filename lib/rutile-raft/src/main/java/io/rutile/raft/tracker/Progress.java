@@ -134,7 +134,7 @@ public final class Progress {
     return match == lastIndex && state != ProgressState.SNAPSHOT && requestedSnapshot == 0;
   }
 
-  /** Whether appends have to wait for an answer from the peer. */
+  /** Whether appends have to wait for a response from the peer. */
   public boolean isPaused() {
     return switch (state) {
       case PROBE -> probeSent;
@@ -202,8 +202,9 @@ public final class Progress {
   }
 
   /**
-   * Handles the rejection of the append after {@code rejected}.
+   * Handles a rejected append.
    *
+   * @param rejected the index that precedes the append's entries
    * @param hint the highest index that may match
    * @return false if the rejection is stale
    */

@@ -6,6 +6,6 @@ public enum ProgressState {
   PROBE,
   /** The logs match up to {@code match}: appends are pipelined within the inflight limits. */
   REPLICATE,
-  /** The peer needs a snapshot, which has been sent: no appends. */
+  /** A snapshot has been sent to the peer, and appends are paused. */
   SNAPSHOT
 }

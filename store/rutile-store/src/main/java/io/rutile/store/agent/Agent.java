@@ -11,8 +11,9 @@ public interface Agent extends AutoCloseable {
   Mailbox<?> mailbox();
 
   /**
-   * Whether the next iteration should wait for other agents of its {@link AgentPool}, until {@link
-   * #nextRunNanos} at the latest. Only an iteration can start such a wait. Thread-safe.
+   * Whether the next iteration should be delayed until other agents of its {@link AgentPool} have
+   * made progress, or until {@link #nextRunNanos} at the latest. The result can change from false
+   * to true only during this agent's own iteration. Thread-safe.
    */
   default boolean shouldLinger() {
     return false;

@@ -13,17 +13,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a group of cooperating agents on a shared pool of platform threads, one per agent.
+ * Runs a group of cooperating {@link Agent}s (actors) on a shared pool of platform threads. There
+ * are as many threads as agents.
  *
- * <p>A write passes from a store loop to the log writer, back, to an apply worker and back again.
- * Waking a thread for each step costs more than the steps do. So a thread whose agent is idle runs
- * the agent that just received a command. Other threads are woken only when several agents have
- * work at once. A thread prefers the agent that it is named after, so under load the thread names
- * show which agent is busy.
+ * <p>A write passes from a store loop to the log writer, back to the loop, to an apply worker and
+ * back again. Waking a thread for each step costs more than the steps themselves. So a thread whose
+ * agent is idle goes on to run the agent that just received a command. Other threads are woken only
+ * when several agents have work at once. A thread prefers the agent that it is named after, so
+ * under load the thread names show which agent is busy.
  *
- * <p>Invariants: the thread that holds an agent's {@link Slot} owns the agent, and acquiring it
- * makes all earlier iterations visible. A thread declares itself idle before it releases an agent,
- * so there is an idle thread for every free agent, and no agent waits for another's disk I/O.
+ * <p>Invariants: the thread that holds an agent's {@link Slot} owns the agent, and acquiring the
+ * slot makes the effects of all earlier iterations visible. A thread declares itself idle before it
+ * releases an agent, so there is an idle thread for every free agent, and no agent waits for
+ * another's disk I/O.
  *
  * <p>An agent throws only on a broken invariant or a disk failure. The failure is reported, and the
  * agent never runs again.
@@ -192,8 +194,8 @@ public final class AgentPool {
     }
 
     /**
-     * Waits while the agent lingers. The thread keeps the slot, because it could miss the deadline
-     * if it ran another agent.
+     * Waits for as long as {@link Agent#shouldLinger} asks for a delay. The thread keeps the slot,
+     * because it could miss the deadline if it ran another agent.
      */
     private Slot linger(Slot slot) {
       slot.lingeringThread = thread;

@@ -6,9 +6,10 @@ import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An agent's command queue: any thread offers, and the owner polls. It is unbounded, since the
- * store's internal commands must not be lost. Callers that admit outside work check {@link
- * #size()}, {@link #messages()} or {@link #bytes()} first.
+ * An {@link Agent}'s command queue: any thread may offer, and only the agent polls. It is
+ * unbounded, since the store's internal commands must not be lost. Callers that enqueue external
+ * requests apply backpressure by checking {@link #size()}, {@link #messages()} or {@link #bytes()}
+ * first.
  */
 public final class Mailbox<T> {
   private static final int CHUNK_SIZE = 1024;

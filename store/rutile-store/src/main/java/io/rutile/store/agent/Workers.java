@@ -7,13 +7,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 /**
  * Thread pools for blocking work, one per kind of task, so that slow tasks never delay urgent ones.
  * Building a snapshot reads a whole region, installing one waits for an engine flush, and a scan
- * reads every key, while a background task takes about one fsync. Thread-safe. Callers bound the
- * queues, at a few tasks per peer and snapshot.
+ * reads every key, while a background task takes about one fsync. Thread-safe. The queues are
+ * unbounded, but callers submit only a few tasks per peer and snapshot.
  */
 public final class Workers {
   /**
    * One thread, so that a snapshot installation never runs concurrently with the deletion of a
-   * remnant in its range.
+   * removed peer's data in its range.
    */
   private static final int INSTALLERS = 1;
 

@@ -72,8 +72,8 @@ final class AdminExecutor {
                 admin.getVerifyHash().getHash().toByteArray());
         case PrepareMerge -> prepareMerge(entry, admin.getPrepareMerge());
         case RollbackMerge -> rollbackMerge(entry, admin.getRollbackMerge());
-        case UpdateGcPeer, InvalidAdmin ->
-            rejected(entry, RegionErrors.staleCommand()); // Every peer rejects these alike.
+        // Every peer rejects these commands, so replicas stay consistent.
+        case UpdateGcPeer, InvalidAdmin -> rejected(entry, RegionErrors.staleCommand());
         case ChangePeer, ChangePeerV2, BatchSwitchWitness, CommitMerge, UNRECOGNIZED ->
             throw new UnknownEntryException("admin command type " + admin.getCmdTypeValue());
       };
@@ -84,7 +84,7 @@ final class AdminExecutor {
 
   /**
    * Returns the error that rejects an admin command, or null. A merge source accepts only
-   * RollbackMerge, and a region in flashback is neither split nor moved.
+   * RollbackMerge, and a region in flashback rejects commands that would split or move it.
    */
   @Nullable RegionErrorException checkCommand(RaftRequestHeader header, AdminCmdType type) {
     Region current = region.image().region();
@@ -175,7 +175,7 @@ final class AdminExecutor {
   }
 
   /**
-   * Merges an adjacent region whose local peer has caught up and is frozen. One write extends this
+   * Merges an adjacent region whose local peer has caught up and stopped. One write extends this
    * region's range and turns the source into a tombstone.
    */
   AdminOutcome commitMerge(Entry entry, CommitMergeRequest request, RegionLocalState source) {
@@ -250,8 +250,9 @@ final class AdminExecutor {
   }
 
   /**
-   * Abandons a split region that gets no peer on this store. Either its peer was removed or
-   * replaced, or PD reused its ID, in which case no snapshot will restore the rows.
+   * Records the data of a split-off region that gets no peer on this store as left over (see {@link
+   * Remnants}). Either its peer was removed or replaced, or PD reused its ID, in which case no
+   * snapshot will restore the data.
    */
   private void abandonSplitRegion(Region splitRegion) {
     LOG.atWarn()

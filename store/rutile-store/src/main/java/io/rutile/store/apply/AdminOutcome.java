@@ -29,8 +29,8 @@ public sealed interface AdminOutcome {
       implements AdminOutcome {}
 
   /**
-   * A conf change entry. It must always be passed to the Raft core, as an empty change if it was
-   * rejected.
+   * A conf change entry was applied. The change must always be passed to the Raft core, as an empty
+   * change if it was rejected.
    */
   record PeersChanged(
       long index,

@@ -39,12 +39,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The applied state of one region. Owned by: its apply worker.
+ * The apply state machine of one region, like TiKV's {@code ApplyDelegate}. Owned by: its apply
+ * worker.
  *
- * <p>Invariants, checked: entries arrive without gaps; an entry takes effect completely or not at
- * all; and the outcome depends only on the entry and this state. While a CommitMerge waits for its
- * source, or SSTs are being ingested, the region's later entries wait too, but the worker's other
- * regions do not. If an SST is missing, apply is paused until a snapshot replaces the data.
+ * <p>Invariants: entries arrive without gaps; an entry takes effect completely or not at all; and
+ * the outcome depends only on the entry and this state. While a CommitMerge waits for its source,
+ * or SSTs are being ingested, the region's later entries wait too, but the worker's other regions
+ * continue. If an SST is missing, apply is paused until a snapshot replaces the data.
  */
 final class AppliedRegion implements EntryReader.Visitor {
   private static final Logger LOG = LoggerFactory.getLogger(AppliedRegion.class);
@@ -279,13 +280,16 @@ final class AppliedRegion implements EntryReader.Visitor {
     apply(deferred);
   }
 
-  /** Puts the applied state into the batch that holds the changes it covers. */
+  /**
+   * Adds the apply state to the batch, so that it is written atomically with the changes that it
+   * covers.
+   */
   void putApplyState(WriteBatch batch) {
     RaftApplyState state = ApplyStates.of(appliedIndex, appliedTerm, truncated, durableIndex);
     batch.put(Cf.RAFT, LocalKeys.applyState(image.id()), state.toByteArray());
   }
 
-  /** Publishes the applied index, once the batch is readable. */
+  /** Publishes the applied index, once the batch has been written to the engine. */
   void publish() {
     if (hasEvent()) {
       handle.countEvent();
@@ -301,7 +305,10 @@ final class AppliedRegion implements EntryReader.Visitor {
     return !outcomes.isEmpty() || appliedTerm != reportedTerm;
   }
 
-  /** The result to report to the peer after {@link #publish}, or null if the peer polls for it. */
+  /**
+   * Returns the result to send to the peer after {@link #publish}, or null if the peer only needs
+   * the applied index, which it reads from the handle.
+   */
   @Nullable ApplyResult takeResult() {
     touched = false;
     boolean event = hasEvent();
@@ -389,7 +396,8 @@ final class AppliedRegion implements EntryReader.Visitor {
   }
 
   /**
-   * If the merge is valid, asks the source to catch up and freeze. Nothing is applied until it has.
+   * If the merge is valid, asks the source peer to catch up and then stop. This region applies
+   * nothing until the source is ready. Returns whether the merge has begun.
    */
   private boolean beginMerge(Entry entry, RaftRequestHeader header, CommitMergeRequest request) {
     RegionErrorException error = admin.checkCommand(header, AdminCmdType.CommitMerge);

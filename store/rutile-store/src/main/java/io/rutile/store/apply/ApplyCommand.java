@@ -11,7 +11,7 @@ import java.util.List;
 public sealed interface ApplyCommand {
   long regionId();
 
-  /** The size of the entries that it carries. */
+  /** The total size of the entries in this command. */
   default long bytes() {
     long bytes = 0;
     if (this instanceof Commit commit) {
@@ -77,7 +77,7 @@ public sealed interface ApplyCommand {
    */
   record Ingested(long regionId, boolean done) implements ApplyCommand {}
 
-  /** The merge source that {@code regionId} is waiting for has caught up and is frozen. */
+  /** The merge source that {@code regionId} is waiting for has caught up and stopped. */
   record SourceReady(long regionId, RegionLocalState source) implements ApplyCommand {}
 
   /** The merge source that the region may be waiting for will never be ready on this store. */

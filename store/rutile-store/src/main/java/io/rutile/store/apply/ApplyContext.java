@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state that an apply worker accumulates between two engine writes. Owned by: its apply worker.
  *
- * <p>Readers rely on the order of a flush: write to the engine, publish the applied index, notify
- * observers, then complete the proposals.
+ * <p>Readers rely on the order of the steps in {@link #flush}: write to the engine, publish the
+ * applied index, notify observers, then complete the proposals.
  */
 final class ApplyContext {
   private record Completion(PendingWrite write, @Nullable RegionErrorException error) {}
@@ -90,8 +90,9 @@ final class ApplyContext {
   }
 
   /**
-   * A split or merge moves keys to another worker, so the next write must be ordered with the other
-   * workers' writes.
+   * Records a change to a region's metadata. A split or merge moves keys to another worker, so the
+   * next write goes to the engine's shared write lane (see {@link WriteBatch#setLane}), which
+   * orders it with the other workers' writes.
    */
   void onRegionChanged() {
     regionChanged = true;

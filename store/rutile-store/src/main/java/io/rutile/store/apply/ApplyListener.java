@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
  * thread or on a scan thread. Must return immediately, and must not drop events.
  */
 public interface ApplyListener {
-  /** Reports the hash of a region's data as of {@code index}, or null if it has none. */
+  /**
+   * Reports the hash of a region's data as of {@code index}. The hash is null if this replica
+   * cannot take part in the check.
+   */
   void hashComputed(long regionId, long peerId, long index, @Nullable RegionHash hash);
 
   /**
@@ -34,6 +37,9 @@ public interface ApplyListener {
     return false;
   }
 
-  /** No target is waiting for this frozen merge source, so it can resume. */
+  /**
+   * Reports that no target is waiting for this merge source any more, so the source, which had
+   * stopped for the merge, can resume.
+   */
   void unfreeze(long sourceId);
 }

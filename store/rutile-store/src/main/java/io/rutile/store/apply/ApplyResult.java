@@ -5,10 +5,10 @@ import java.util.List;
 /**
  * A region's apply progress, as reported to its peer.
  *
- * @param appliedTerm term of the entry at {@code appliedIndex}
- * @param hasEvent whether there are outcomes or the term has changed; such a result is always
- *     reported
- * @param outcomes results of admin entries, in log order
+ * @param appliedTerm the term of the entry at {@code appliedIndex}
+ * @param hasEvent whether there are admin outcomes or the applied term has changed; such a result
+ *     is always sent to the peer
+ * @param outcomes the results of admin entries, in log order
  */
 public record ApplyResult(
     long regionId,

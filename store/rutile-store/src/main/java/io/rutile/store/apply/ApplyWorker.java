@@ -19,7 +19,7 @@ import org.agrona.collections.Long2ObjectHashMap;
  * <p>Owned by: the thread that runs this agent; store loops reach it through {@link #mailbox()}.
  */
 public final class ApplyWorker implements Agent {
-  /** The batch size at which it is written even though more entries are waiting. */
+  /** A batch of this size is written even if more entries are waiting. */
   private static final long MAX_BATCH_BYTES = 1 << 20;
 
   private final String name;

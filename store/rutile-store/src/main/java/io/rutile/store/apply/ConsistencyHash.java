@@ -20,11 +20,11 @@ import org.jspecify.annotations.Nullable;
  * of some entry. It is equal on all replicas that have applied the same entries.
  *
  * <p>Replicas run GC independently, so the hash covers only what GC must keep at the given safe
- * point: the versions above it, and each row's newest version at or below it, with its value, if
- * that is a visible Put. The same goes for RawKV versions in API V2. Values of other old versions
- * are left out, and so are API V1 raw keys that look like them, and raw keys with a TTL. The hash
- * is valid on a replica that has not run GC at a higher safe point. With a safe point of 0, it
- * covers everything.
+ * point: all versions above the safe point, and each key's newest version at or below it, with its
+ * value, if that version is a visible Put. RawKV versions in API V2 are treated in the same way.
+ * The hash excludes the values of other old versions, API V1 raw keys that look like old versions,
+ * and raw keys with a TTL. It is valid on a replica that has not run GC at a higher safe point.
+ * With a safe point of 0, it covers everything.
  */
 public final class ConsistencyHash {
   /** The first byte of a request's context that selects an MVCC hash, as in TiKV. */
@@ -39,8 +39,8 @@ public final class ConsistencyHash {
   private final CRC32 checksum = new CRC32();
 
   /**
-   * A separate checksum, because a leader of release 0.3.0 or earlier leaves these versions out of
-   * its hash.
+   * The checksum of RawKV versions at or below the safe point. It is separate, because a leader of
+   * release 0.3.0 or earlier leaves these versions out of its hash.
    */
   private final CRC32 oldRawVersions = new CRC32();
 
@@ -131,8 +131,8 @@ public final class ConsistencyHash {
   }
 
   /**
-   * Hashes a row's newest remaining record at or below the safe point. Returns whether it hides the
-   * older ones.
+   * Hashes a write record at or below the safe point if it is a visible Put. Returns whether the
+   * record hides the key's older versions.
    */
   private boolean addIfVisible(byte[] key, byte[] value) {
     try {

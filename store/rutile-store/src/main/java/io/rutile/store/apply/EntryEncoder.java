@@ -14,9 +14,10 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Encodes {@code raft_cmdpb.RaftCmdRequest} bytes without building messages. The caller's thread
- * encodes a write as a run of {@code requests} fields. The store loop then concatenates the runs of
- * several writes after one header, which protobuf parses as one message.
+ * Encodes {@code raft_cmdpb.RaftCmdRequest} bytes without building protobuf messages. The caller's
+ * thread encodes each write as a sequence of {@code requests} fields. The store loop then
+ * concatenates several encoded writes after one header, and protobuf parses the result as one
+ * message.
  */
 public final class EntryEncoder {
   private static final int HEADER_FIELD = 1;
@@ -63,8 +64,8 @@ public final class EntryEncoder {
   }
 
   /**
-   * A complete command: {@code header}, then runs of requests that are {@code totalBytes} long in
-   * all.
+   * Builds a complete command from a header and encoded requests, whose total length is {@code
+   * totalBytes}.
    */
   public static ByteString command(RaftRequestHeader header, List<byte[]> runs, int totalBytes) {
     int headerSize = header.getSerializedSize();

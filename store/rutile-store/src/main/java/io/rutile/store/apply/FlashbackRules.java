@@ -5,14 +5,15 @@ import io.rutile.proto.raftcmdpb.RaftRequestHeader;
 import io.rutile.store.region.Epochs;
 
 /**
- * Which committed entries a region rejects because of its flashback state. Replicas on TiKV and on
- * any release of Rutile must decide the same.
+ * Decides which committed entries a region rejects because of its flashback state. Replicas on TiKV
+ * and on any release of Rutile must reach the same decision.
  *
- * <p>TiKV applies an entry only if its flashback flag matches the region's state, except for the
- * two commands that change that state. Entries that TiKV proposed follow that rule here. Those that
- * Rutile proposed follow the more lenient rule of its earlier releases, so a leader proposes only
- * entries on which both rules agree: it flags admin commands during a flashback, and proposes
- * neither those nor flashback writes behind a pending change of the state.
+ * <p>TiKV applies an entry only if its flashback flag matches the region's state, except for
+ * PrepareFlashback and FinishFlashback. This class applies that rule to entries that TiKV proposed.
+ * Entries that Rutile proposed follow the more lenient rule of Rutile's earlier releases. A leader
+ * therefore proposes only entries on which both rules agree: it sets the flag on admin commands
+ * during a flashback, and it proposes no admin commands or flashback writes while a change of the
+ * flashback state is pending.
  */
 public final class FlashbackRules {
   private FlashbackRules() {}
@@ -22,7 +23,7 @@ public final class FlashbackRules {
   }
 
   static boolean rejectsAdmin(boolean inFlashback, AdminCmdType type, RaftRequestHeader header) {
-    // Rutile puts its term into every header, and TiKV into none of its own admin commands.
+    // Rutile sets the term in every header, while TiKV never sets it in its own admin commands.
     boolean fromTikv = header.getTerm() == 0;
     return inFlashback && (fromTikv ? !changesState(type) : Epochs.isBlockedByFlashback(type));
   }

@@ -25,22 +25,23 @@ public final class HashMethod {
    * Builds the ComputeHash context.
    *
    * @param gcSafePoint the leader's GC safe point
-   * @param mayHaveTikvReplica whether TiKV may have a replica
+   * @param mayHaveTikvReplica whether a TiKV store may hold a replica of the region
    * @param tikvMethod TiKV's configured method, {@code mvcc} or {@code raw}; TiKV exits if asked
-   *     for the other
+   *     for the other method
    */
   public static ByteString context(
       long gcSafePoint, boolean mayHaveTikvReplica, String tikvMethod) {
     if (!mayHaveTikvReplica) {
       return ConsistencyHash.context(gcSafePoint);
     }
-    // TiKV skips the check at a safe point of 0, so a cluster without GC uses the next higher one.
+    // TiKV skips the check at a safe point of 0, so a cluster that has not run GC uses a safe point
+    // of 1 ms.
     return tikvMethod.equals("raw")
         ? RawHash.CONTEXT
         : MvccHash.context(Math.max(gcSafePoint, TimeStamp.compose(1, 0)));
   }
 
-  /** Describes the data that a context selects, for the operator. */
+  /** Describes the data that a context selects, for display to the administrator. */
   public static String scope(ByteString context) {
     if (MvccHash.isSelectedBy(context)) {
       return "transactional data newer than timestamp " + MvccHash.safePoint(context);
@@ -49,7 +50,10 @@ public final class HashMethod {
     return safePoint == 0 ? "all data" : "the data that GC keeps at safe point " + safePoint;
   }
 
-  /** The hash, or null if this replica cannot take part. Reads the whole region. */
+  /**
+   * Computes the hash, or returns null if this replica cannot take part in the check. Reads the
+   * whole region.
+   */
   static @Nullable RegionHash hash(
       EngineReader data,
       Region region,

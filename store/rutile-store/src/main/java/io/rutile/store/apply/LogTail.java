@@ -21,12 +21,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies the unapplied tail of a stopped peer's log to its rows, for unsafe recovery. The lost
- * majority may have acknowledged any of these writes.
+ * Applies the unapplied entries at the end of a stopped peer's log to its data, for unsafe
+ * recovery. The lost majority may have acknowledged any of these writes.
  *
- * <p>Splits, merges and conf changes are not carried out, since they may never have committed. They
- * only fence off the writes that they would have made fail. So the rows keep the range and version
- * that the peer had applied. Writes outside that range, and ingested SSTs, are left out.
+ * <p>Splits, merges and conf changes are not executed, since they may never have committed. Their
+ * only effect is that later entries with an older epoch are skipped, as they would have been
+ * rejected. So the data keeps the key range and epoch version that the peer had applied. Writes
+ * outside that range, and ingested SSTs, are skipped.
  *
  * <p>Owned by: the thread that destroys the peer.
  */
@@ -48,7 +49,12 @@ public final class LogTail implements EntryReader.Visitor {
     this.minConfVer = region.getRegionEpoch().getConfVer();
   }
 
-  /** Adds the writes that follow {@code applied} to the batch, and returns the updated remnant. */
+  /**
+   * Adds the unapplied writes to the batch.
+   *
+   * @param applied the record of the data that the peer leaves behind, as of its applied index
+   * @return that record, updated to cover the added writes
+   */
   public static Remnant replay(RaftLog log, Remnant applied, WriteBatch batch) {
     long regionId = applied.getRegion().getId();
     LogTail tail = new LogTail(applied.getRegion(), batch);

@@ -22,11 +22,15 @@ import org.jspecify.annotations.Nullable;
  * TiKV's default consistency hash. It covers all versions and locks above a safe point that is two
  * minutes ahead of the leader's GC safe point. Used once, by one thread.
  *
- * <p>It must match TiKV bit for bit, including the quirks of its scan of the three CFs. The first
- * lock encountered consumes all remaining locks. A value that belongs to no row blocks all later
- * values. And a row's start_ts list, which is binary-searched for each value, is sorted only for
- * the first row that has values. For unsorted lists the result depends on the search algorithm,
- * which Rust changed between TiKV 8.1 and 8.5, so both results are computed.
+ * <p>It must match TiKV bit for bit, including these quirks of TiKV's scan of the three CFs:
+ *
+ * <ul>
+ *   <li>When the scan reaches the first lock, it hashes all remaining locks too.
+ *   <li>After a value in the default CF that belongs to no scanned key, no later value is hashed.
+ *   <li>A key's list of start_ts values, which is binary-searched for each value, is sorted only
+ *       for the first key that has values. For unsorted lists the result depends on the search
+ *       algorithm, which Rust changed between TiKV 8.1 and 8.5, so both results are computed.
+ * </ul>
  */
 final class MvccHash {
   private static final byte METHOD = 1;

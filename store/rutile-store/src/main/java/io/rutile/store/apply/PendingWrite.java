@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
  *
  * @param requests the number of client requests in the writes
  * @param unconditional whether the entry is certain to take effect once it is committed
- * @param oldValues old values of the changed keys
+ * @param oldValues the previous values of the changed keys, for CDC
  */
 public record PendingWrite(
     long term,

@@ -5,11 +5,14 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * The hash of a replica's data. TiKV releases up to 8.1 may disagree with later ones about a row
- * with many new versions ({@link MvccHash}), so there is a value for each. Likewise, Rutile's
- * earlier releases leave out old RawKV versions.
+ * The hash of a replica's data, for a consistency check.
  *
- * @param isExchanged whether it uses Rutile's own method, whose hashes the replicas exchange
+ * @param hash the hash as current releases compute it
+ * @param legacyHash the hash as older releases compute it. TiKV up to 8.1 may hash a key with many
+ *     recent versions differently (see {@link MvccHash}), and Rutile's earlier releases leave out
+ *     old RawKV versions
+ * @param isExchanged whether this is Rutile's own kind of hash, which all replicas send to each
+ *     other
  */
 public record RegionHash(byte[] hash, byte[] legacyHash, boolean isExchanged) {
   static RegionHash of(long checksum) {

@@ -10,7 +10,7 @@ public final class WriteFlags {
 
   /**
    * Rutile's first release used this bit for flashback, and a replica may still run that release.
-   * TiKV sets it on only one admin command, and checks it only at proposal.
+   * TiKV sets the bit on only one admin command, and checks it only when it proposes that command.
    */
   private static final long LEGACY_FLASHBACK = 4;
 

@@ -69,7 +69,9 @@ public final class DiskActivity {
     return oldest == null ? 0 : clock.monotonicNanos() - oldest;
   }
 
-  /** Age of the oldest write in flight on either disk, 0 if there is none. */
+  /**
+   * Age of the oldest write in flight to the Raft log or the data engine, or 0 if there is none.
+   */
   public long pendingWriteNanos() {
     return Math.max(pendingNanos(Io.LOG), pendingNanos(Io.DATA));
   }

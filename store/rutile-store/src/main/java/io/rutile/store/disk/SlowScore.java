@@ -6,10 +6,10 @@ import java.util.ArrayDeque;
  * The disk's slow score, from 1 (healthy) to 100, which PD uses to detect slow stores. Guarded by
  * {@link DiskActivity}.
  *
- * <p>A Raft log write that takes longer than {@code raftstore.inspect-interval} counts as slow, and
- * so does a write to either disk that has been in flight that long. Each update multiplies the
- * score by up to two, the maximum being reached when a tenth of the writes are slow. Without slow
- * writes, it falls from 100 to 1 within five minutes.
+ * <p>A Raft log write counts as slow if it takes longer than {@code raftstore.inspect-interval}. A
+ * write to the Raft log or the data engine that has been in flight for that long also counts. Each
+ * update multiplies the score by a factor of up to two, which is reached when a tenth of the writes
+ * are slow. Without slow writes, the score falls from 100 to 1 within five minutes.
  */
 final class SlowScore {
   private static final double MAX_SCORE = 100;

@@ -2,7 +2,7 @@ package io.rutile.store.disk;
 
 /** Whether the store is fit to lead regions, as of its last health check. Thread-safe. */
 public final class StoreHealth {
-  /** PD and clients avoid a store from this slow score on. */
+  /** PD and clients avoid a store whose slow score is at least this high. */
   private static final int SLOW = 80;
 
   /**
@@ -13,11 +13,16 @@ public final class StoreHealth {
     HEALTHY,
     /** Catching up and warming up, after a restart or one of the conditions below. */
     RECOVERING,
-    /** PD does not answer: leaders move to stores that reach it. */
+    /** PD is unreachable, so leaders are transferred to stores that can reach it. */
     WITHOUT_PD,
-    /** A write has exceeded the stall timeout: the leaders of active regions move. */
+    /**
+     * A disk write has exceeded the stall timeout, so the leaders of active regions are transferred
+     * away.
+     */
     STALLED,
-    /** The disk has not responded for several stall timeouts: all leaders move. */
+    /**
+     * The disk has not responded for several stall timeouts, so all leaders are transferred away.
+     */
     HUNG;
 
     public boolean isDiskStalled() {
@@ -52,7 +57,10 @@ public final class StoreHealth {
     condition = changed;
   }
 
-  /** Whether the store's server accepts Raft messages. Until it does, the store cannot warm up. */
+  /**
+   * Whether the store's server accepts Raft messages. Until then, the store cannot leave the {@link
+   * Condition#RECOVERING} state.
+   */
   public boolean isReachable() {
     return reachable;
   }
@@ -71,8 +79,9 @@ public final class StoreHealth {
   }
 
   /**
-   * Returns the slow score, from 1 (healthy) to 100. A stall raises it at once, but only sustained
-   * slowness raises it to 100, at which PD keeps leaders away from the store for half an hour.
+   * Returns the slow score, from 1 (healthy) to 100. A disk stall raises it at once, but only
+   * sustained slowness raises it to 100, at which PD keeps leaders away from the store for half an
+   * hour.
    */
   public int slowScore() {
     return Math.max(condition.isDiskStalled() ? SLOW : 1, disk.slowScore());

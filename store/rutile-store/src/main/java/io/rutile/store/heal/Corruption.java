@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * splits and merges.
  */
 sealed interface Corruption {
-  /** What was found, for the operator. */
+  /** Describes the corruption, for the administrator. */
   String cause();
 
   /** The key range in which all local replicas must be replaced. */
@@ -26,8 +26,8 @@ sealed interface Corruption {
   String type();
 
   /**
-   * Whether the store can repair it. Otherwise it is only reported to the operator, and the
-   * replicas stay.
+   * Whether the store can repair the corruption. Otherwise it is only reported to the
+   * administrator, and the replicas are kept.
    */
   default boolean isRepairable() {
     return true;

@@ -6,12 +6,12 @@ import java.util.concurrent.CompletableFuture;
 /**
  * A consistency check in which the leader has sent its hash to the other replicas.
  *
- * @param index the log entry as of which the replicas hash their data
- * @param scope the data that the hash covers, for the operator
- * @param matches whether the replica on each other store, by ID, has the leader's hash. A replica
- *     that is down or skips the check never answers.
- * @param expectsAnswers false if TiKV's protocol is used, in which no replica answers and one that
- *     differs stops its store
+ * @param index the log index at which the replicas hash their data
+ * @param scope a description of the data that the hash covers, for the administrator
+ * @param matches for each other store's ID, whether its replica has the same hash as the leader.
+ *     The future never completes for a replica that is down or skips the check
+ * @param expectsAnswers false if TiKV's protocol is used, in which replicas do not respond, and a
+ *     replica with a different hash stops its store
  */
 public record HashComparison(
     long index,

@@ -41,25 +41,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Confirms and repairs corruption:
+ * Confirms and repairs corruption on this store:
  *
  * <ol>
  *   <li>It confirms suspected corruption and {@linkplain Quarantine quarantines} the key range.
  *   <li>It keeps asking the replicas in that range to transfer their leadership.
- *   <li>The store heartbeat reports them to PD, which moves or removes them where that is safe.
- *   <li>Once no replica is left in the range, the corrupt file is dropped and the range released.
- *       If the file holds the store's own records, the whole store is rebuilt instead. While a
- *       rebuild is not possible, nothing is quarantined.
+ *   <li>The store heartbeat reports those replicas to PD, which moves or removes them where that is
+ *       safe.
+ *   <li>Once no replica is left in the range, the corrupt file is dropped and the range is
+ *       released. If the file holds the store's own metadata, the whole store is rebuilt instead.
+ *       While such a rebuild is not possible, corrupt metadata quarantines nothing.
  *   <li>If there was no spare store, PD adds new peers here, with new IDs.
  * </ol>
  *
  * <p>A read error may be transient, so data that was only unreadable is reread at growing
- * intervals, and its range is released if that succeeds.
+ * intervals, and its range is released if a read succeeds.
  *
  * <p>Invariants: the healer never removes a replica. It drops a file only if the stored region
- * states show no replica in the file's range, and no snapshot enters the range until the file is
- * gone. Its findings are {@linkplain QuarantineFile quarantineFile}, and {@linkplain #restore
- * restored} before the first heartbeat, or PD would count a restarted store's replicas as healthy.
+ * states show no replica in the file's range, and no snapshot is installed in the range until the
+ * file is gone. Its findings are saved in a {@link QuarantineFile} and {@linkplain #restore
+ * restored} before the first heartbeat, because PD would otherwise count a restarted store's
+ * replicas as healthy.
  *
  * <p>Owned by: its own thread, which may block on disk.
  */
@@ -68,7 +70,8 @@ public final class Healer implements Agent {
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
   private static final long MAX_REREAD_DELAY_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-  // How long the probe of a leader transfer target stays valid. Read errors can be intermittent.
+  // How long the result of reading a leader transfer target's data stays valid. It expires because
+  // read errors can be intermittent.
   private static final long READABLE_PROBE_TTL_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long UNREADABLE_PROBE_TTL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -120,7 +123,7 @@ public final class Healer implements Agent {
     this.metrics = new HealMetrics(registry, quarantine);
     this.quarantineFile = new QuarantineFile(deps.stateDir());
     engine.integrity().setSuspectListener(quarantine::wake);
-    quarantine.wake(); // a compaction may have failed while the store was starting
+    quarantine.wake(); // A compaction may have failed while the store was starting.
   }
 
   /**
@@ -245,7 +248,8 @@ public final class Healer implements Agent {
     files.forEach(this::add);
     for (Corruption old : outdated) {
       if (corrupt.contains(fileOf(old))) {
-        forget(old); // The file is still corrupt; only the rebuild blocker has changed.
+        // The file is still corrupt; only the reason why the store cannot be rebuilt has changed.
+        forget(old);
       } else {
         release(old);
       }
@@ -270,7 +274,10 @@ public final class Healer implements Agent {
     probe(view.image());
   }
 
-  /** Probes one quarantined replica that a corrupt leader has chosen as its transfer target. */
+  /**
+   * Checks that one quarantined replica is readable, after a leader with corrupt data has chosen it
+   * as its transfer target.
+   */
   private void probeTransferTarget() {
     Long regionId = quarantine.takeProbeRequest();
     ReadView view = regionId == null ? null : viewOf(regionId);
@@ -366,8 +373,8 @@ public final class Healer implements Agent {
         }
       }
       case Corruption.MetadataSst _ -> {
-        // The stored region states may be unreadable. The rebuild checks with PD before it sets any
-        // data aside.
+        // The stored region states may be unreadable, so they are not checked. The rebuild checks
+        // with PD before it moves any data out of the way.
         if (corruption.isRepairable() && holdsNoRows()) {
           quarantine.requestReopen();
         }
@@ -376,8 +383,8 @@ public final class Healer implements Agent {
   }
 
   /**
-   * Whether the store has neither peers nor remnants. Data moves between the two in both
-   * directions, so the directory is checked before and after the remnants.
+   * Whether the store has no peers, and no data of removed peers. Data can pass from a peer to a
+   * remnant and back, so the region directory is checked both before and after the remnants.
    */
   private boolean holdsNoRows() {
     return deps.directory().isFree(Bytes.EMPTY, Bytes.EMPTY)
@@ -385,7 +392,10 @@ public final class Healer implements Agent {
         && deps.directory().isFree(Bytes.EMPTY, Bytes.EMPTY);
   }
 
-  /** The store's remnants. Empty if their records are corrupt, since no recovery could use them. */
+  /**
+   * Returns the store's remnants (data of removed peers). Empty if their records are corrupt, since
+   * no recovery could use them.
+   */
   private List<Remnant> remnants() {
     try {
       return Remnants.overlapping(engine, Bytes.EMPTY, Bytes.EMPTY);
@@ -398,9 +408,10 @@ public final class Healer implements Agent {
   }
 
   /**
-   * Whether no replica or remnant uses the range. The directory has gaps while a split or a
-   * snapshot changes the owner of a range, so the stored region states are checked too. They are
-   * checked last, because a snapshot holds its claim in the directory until its state is stored.
+   * Whether the range has no replica and no data of a removed peer. A range can be missing from the
+   * region directory while a split or a snapshot changes its owner, so the stored region states are
+   * checked too. They are checked last, because a snapshot keeps its range reserved in the
+   * directory until its state is stored.
    */
   private boolean isUnused(KeyRange range) {
     return deps.directory().isFree(range.start(), range.end())
@@ -417,7 +428,7 @@ public final class Healer implements Agent {
 
   private void drop(Corruption.DataSst corruption) {
     CorruptFile file = corruption.file();
-    engine.sync(); // so that a crash cannot restore a replica whose data was dropped
+    engine.sync(); // Sync first, so that a crash cannot restore a replica whose data was dropped.
     FileIntegrity.DropResult outcome = engine.integrity().drop(file);
     if (outcome == FileIntegrity.DropResult.LATER) {
       return;

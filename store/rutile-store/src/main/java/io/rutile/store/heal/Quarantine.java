@@ -80,8 +80,8 @@ public final class Quarantine {
   }
 
   /**
-   * A consistency check found that a region's replicas differ. The first mismatch schedules a
-   * recheck.
+   * Records that a consistency check found a region's replicas to differ. The first mismatch
+   * schedules a recheck.
    */
   public void onReplicasDiffer(long regionId, boolean repeated) {
     mismatches.incrementAndGet();
@@ -93,7 +93,10 @@ public final class Quarantine {
     }
   }
 
-  /** The local replica has differed from the majority twice, most recently at {@code index}. */
+  /**
+   * Records that the local replica has differed from the majority twice, most recently at {@code
+   * index}.
+   */
   public void onDiverged(RegionImage image, long index) {
     divergedReplicas.add(
         new Corruption.Diverged(
@@ -127,7 +130,8 @@ public final class Quarantine {
   }
 
   /**
-   * Whether a quarantined replica is itself bad, and does not merely share a file with bad data.
+   * Whether a quarantined replica is itself corrupt, and does not merely share a file with corrupt
+   * data.
    */
   public boolean isProvenCorrupt(RegionImage image) {
     return covers(image)
@@ -218,7 +222,10 @@ public final class Quarantine {
     return corruptions.isEmpty();
   }
 
-  /** Returns a counter that increases just before corruption is added or released. */
+  /**
+   * Returns a counter that increases just before a corruption is added to or removed from the
+   * quarantine.
+   */
   public long version() {
     return version.get();
   }

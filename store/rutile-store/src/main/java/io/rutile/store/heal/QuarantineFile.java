@@ -23,8 +23,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the {@link Healer} has to remember across a restart. It is a text file, because an engine
- * with a corrupt file may refuse writes, and it exists only while there is corruption:
+ * Persists the corruption that the {@link Healer} has found, across restarts. It is a text file,
+ * because an engine with a corrupt file may reject writes, and it exists only while there is
+ * corruption. Each line names a corrupt file, a replica that differs from the majority
+ * ("outvoted"), or an unreadable replica:
  *
  * <pre>
  * file NAME
@@ -32,8 +34,8 @@ import org.slf4j.LoggerFactory;
  * unreadable REGION_ID PEER_ID
  * </pre>
  *
- * <p>It holds no keys, so it needs no encryption. A line counts only if it names a file, a peer or
- * the region of a remnant that the store has, so one that is stale or garbled does no harm.
+ * <p>It holds no keys, so it needs no encryption. A line is ignored unless the store has the file,
+ * the peer, or data left by a removed peer of the region, so a stale or garbled line does no harm.
  *
  * <p>Owned by: the healer.
  */
@@ -50,7 +52,7 @@ final class QuarantineFile {
 
   /**
    * The file's lines for each diverged or unreadable replica. They are kept after the peer is
-   * removed, since its rows may stay as a remnant.
+   * removed, since its data may stay on the store.
    */
   private final Map<Corruption, Set<String>> replicaLines = new HashMap<>();
 
@@ -88,8 +90,8 @@ final class QuarantineFile {
   }
 
   /**
-   * Returns the corruption recorded for the peer that left this remnant. It stays listed until it
-   * is released.
+   * Returns the corruption recorded for a removed peer of this region, whose data is still on the
+   * store. It stays in the file until the healer releases it.
    */
   List<Corruption> restoreForRemnant(Region remnant) {
     KeyRange range =

@@ -9,10 +9,11 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * The stored progress of the scrub. A scrub can take days, so it must resume after a restart
- * instead of starting over. Losing this record only costs another scrub.
+ * The stored progress of a scrub, the background verification that the {@link Scrubber} runs. A
+ * scrub can take days, so it must resume after a restart instead of starting over. Losing this
+ * record only costs another scrub.
  *
- * @param startedMillis when the running or last scrub started; 0 if none has
+ * @param startedMillis when the running or last scrub started; 0 if none has started
  * @param position the name of the last verified file, or the start key of the next region
  */
 // Instances are never compared.

@@ -123,7 +123,7 @@ public final class Scrubber implements Agent {
         .setSource(() -> status.percent() / 1e2);
   }
 
-  /** Starts a scrub at the full rate. A scheduled one that is running starts over. */
+  /** Starts a scrub at the full rate. If a periodic scrub is running, it starts over. */
   public void request() {
     mailbox.offer(Event.REQUESTED);
   }

@@ -1,6 +1,6 @@
 /**
- * Finds corrupt data and gets the affected replicas replaced. The store only reports them and moves
- * their leaders away; PD decides whether a replica can be spared.
+ * Finds corrupt data and gets the affected replicas replaced. The store only reports them and
+ * transfers their leadership away; PD decides whether a replica can safely be removed.
  */
 @NullMarked
 package io.rutile.store.heal;

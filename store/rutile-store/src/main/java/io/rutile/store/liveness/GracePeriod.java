@@ -3,17 +3,21 @@ package io.rutile.store.liveness;
 import java.time.Duration;
 
 /**
- * The grace period for which neighbors keep supporting this store when it is silent, if it has
- * recently stalled or been partitioned. Failing over thousands of leaders is itself load, so on
- * overloaded machines each false alarm would cause the next.
+ * Computes the grace period that this store asks for in {@link StoreLiveness} heartbeats: how long
+ * other stores should wait for its next heartbeat before they declare it failed. The period grows
+ * if this store has recently been paused or partitioned. Failing over thousands of leaders is
+ * itself load, so on overloaded machines each false alarm would otherwise cause the next.
  *
- * <p>A store requests a grace period only for its own leaders, so a healthy store's leaders still
- * fail over immediately. The grace period delays withdrawal and release, but no lease relies on it.
+ * <p>The grace period applies only to this store's own leaders, so a healthy store's leaders still
+ * fail over immediately. It only delays failover, and no lease relies on it.
  *
  * <p>Owned by: the liveness thread.
  */
 final class GracePeriod {
-  /** A silence is remembered for one to two windows. */
+  /**
+   * A period without responses affects the grace period for between one and two windows of this
+   * length.
+   */
   private static final long WINDOW_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final RunningTime time;
@@ -30,10 +34,10 @@ final class GracePeriod {
   }
 
   /**
-   * Records a silence once it has ended, unless it was an outage longer than the maximum grace
-   * period.
+   * Records a period without responses once it has ended, unless it was an outage longer than the
+   * maximum grace period.
    *
-   * @param silenceNanos how long this store has gone without responses from a majority
+   * @param silenceNanos how long this store has gone without responses from a majority of stores
    */
   void tick(long silenceNanos) {
     if (time.hasPassed(windowStart, WINDOW_NANOS)) {
@@ -48,8 +52,8 @@ final class GracePeriod {
   }
 
   /**
-   * Returns the grace period: twice the longest recent silence. For a healthy store it is less than
-   * the timeout.
+   * Returns the grace period: twice the longest recent period without responses. For a healthy
+   * store it is less than the liveness timeout.
    */
   long nanos() {
     return Math.max(current, previous);

@@ -5,8 +5,11 @@ import io.rutile.proto.livenesspb.SupportRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This store's support for one neighbor. It is withdrawn only when the promise has expired or the
- * neighbor has released it, and a withdrawn epoch is never granted again.
+ * The support that this store grants to one other store (its neighbor) in the {@link StoreLiveness}
+ * protocol. Support is a time-limited promise not to declare the neighbor's leaders failed, and
+ * each uninterrupted period of support has its own epoch. Support is withdrawn only when the
+ * promise has expired or the neighbor has released it, and a withdrawn epoch is never granted
+ * again.
  *
  * <p>Owned by: the liveness thread.
  */
@@ -36,8 +39,9 @@ final class GrantedSupport {
   }
 
   /**
-   * Renews the promise, or begins an epoch. A different incarnation of the neighbor must wait for
-   * the promise to expire, since the request may be a delayed one from a dead process.
+   * Renews the promise, or begins a new epoch. A request from a different incarnation (process) of
+   * the neighbor is ignored until the promise expires, since it may be a delayed request from a
+   * dead process.
    */
   void onRequest(SupportRequest request, long timeoutNanos) {
     if (grant != null && grant.getRequest().getIncarnation() != request.getIncarnation()) {

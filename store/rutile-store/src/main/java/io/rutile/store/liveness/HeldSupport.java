@@ -4,8 +4,11 @@ import io.rutile.proto.livenesspb.SupportGrant;
 import io.rutile.raft.core.LeaseBound;
 
 /**
- * One neighbor's support for this store. A promise counts from the time the request was sent, and
- * is shortened by 10%, because the neighbor's clock may run faster.
+ * The support that one other store (the neighbor) has granted to this store in the {@link
+ * StoreLiveness} protocol. Support is a time-limited promise not to declare this store's leaders
+ * failed, and each uninterrupted period of support has its own epoch. The promise is measured from
+ * the time the request was sent, and is shortened by 10%, because the neighbor's clock may run
+ * faster.
  *
  * <p>Owned by: the liveness thread.
  */
@@ -21,7 +24,11 @@ final class HeldSupport {
 
   private long doubts;
 
-  /** When this store last saw the neighbor's doubt count or epoch change. */
+  /**
+   * When this store last saw a change in the epoch, or in the neighbor's count of {@linkplain
+   * StoreLiveness#reportDoubt warnings that a follower may vote}. Only messages sent after this
+   * time can prolong a lease.
+   */
   private long embargoSinceNanos;
 
   HeldSupport(long incarnation, long nowNanos) {
@@ -29,7 +36,7 @@ final class HeldSupport {
     this.lastAnsweredNanos = nowNanos - 1;
   }
 
-  /** Whether there is an epoch that has not been released; its promise may have run out. */
+  /** Whether there is an epoch that has not been released, even if its promise has expired. */
   boolean isHeld() {
     return held;
   }

@@ -8,22 +8,26 @@ import java.util.TreeSet;
 import org.agrona.collections.Long2ObjectHashMap;
 
 /**
- * This store's view of its neighbors. Immutable, except that the deadline of each {@link #bound}
- * moves. A new view is published only when something else changes, so readers compare by identity.
+ * A snapshot of what {@link StoreLiveness} knows about this store's neighbors, the stores that
+ * share regions with it. A neighbor's <em>support</em> is its time-limited promise not to declare
+ * this store's leaders failed, and each uninterrupted period of support has its own epoch.
+ *
+ * <p>Immutable, except that the deadline of each {@link #bound} advances. A new view is published
+ * only when something else changes, so readers can compare views by identity.
  */
 public final class LivenessView {
   /** The state of a neighbor's support for this store. */
   public enum State {
-    /** Newly discovered, and has not had time to answer. */
+    /** The neighbor is newly discovered, and has not had time to respond. */
     PENDING,
     /**
      * The neighbor does not use store liveness: it is TiKV, an earlier release, or has liveness
      * turned off.
      */
     LEGACY,
-    /** It supports this store. */
+    /** The neighbor supports this store. */
     SUPPORTING,
-    /** It gives no support, and no round trip has succeeded for the liveness timeout. */
+    /** The neighbor gives no support, and no round trip has succeeded for the liveness timeout. */
     DOWN
   }
 
@@ -81,7 +85,7 @@ public final class LivenessView {
     return of(storeId).bound();
   }
 
-  /** Whether this store is unfit and is giving up its leaders. */
+  /** Whether this store's disk is hung and the store is giving up its leaders. */
   public boolean isStandingDown() {
     return standingDown;
   }
@@ -90,12 +94,15 @@ public final class LivenessView {
     return of(storeId).state();
   }
 
-  /** The epoch that leaders stamp on their messages to a store, 0 for none. */
+  /**
+   * The epoch of a store's support for this store, which local leaders include in their messages to
+   * it; 0 for none.
+   */
   public long heldEpoch(long storeId) {
     return of(storeId).heldEpoch();
   }
 
-  /** Whether this process granted the epoch, and so will notice when its holder fails. */
+  /** Whether this process granted the epoch, and so will notice if the supported store fails. */
   public boolean hasGranted(long epoch) {
     return SupportEpochs.isIssuedBy(incarnation, epoch);
   }
@@ -105,7 +112,7 @@ public final class LivenessView {
     return hasGranted(epoch) && of(storeId).grantedEpoch() != epoch;
   }
 
-  /** Whether a store is reachable in both directions and able to store a vote. */
+  /** Whether a store is reachable in both directions, and its disk can persist a vote. */
   public boolean canVote(long storeId) {
     NeighborStatus status = of(storeId);
     return status.state() == State.SUPPORTING && !status.late() && !status.unfit();

@@ -8,16 +8,21 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Another store that shares regions with this one, and the support in both directions.
+ * The {@link StoreLiveness} state for another store that shares regions with this one. It tracks
+ * support in both directions, where support is one store's time-limited promise not to declare the
+ * other's leaders failed.
  *
  * <p>Support is renewed only by a round trip over the connections of both stores, so a link that
- * works in only one direction is treated as dead. The store that receives nothing releases its
- * support, and its heartbeats, which still get through, tell the other store.
+ * works in only one direction is treated as dead. The store that receives nothing releases the
+ * support that it holds, and its heartbeats, which still get through, tell the other store.
  *
  * <p>Owned by: the liveness thread.
  */
 final class Neighbor {
-  /** How many timeouts a withdrawal is reported for: long enough to fail over every region. */
+  /**
+   * For how many timeouts the neighbor is reported as failed after support for it was withdrawn.
+   * This is long enough to fail over every region.
+   */
   private static final int SUSPECTED_TIMEOUTS = 10;
 
   private final Clock clock;
@@ -105,7 +110,10 @@ final class Neighbor {
     return held.epoch() != 0 && !legacy;
   }
 
-  /** The age of the last answered request. Unlike running time, it includes this store's pauses. */
+  /**
+   * The age of the last answered request. Unlike {@link RunningTime}, it includes this store's
+   * pauses.
+   */
   long silenceNanos() {
     return clock.monotonicNanos() - lastAnsweredRequestNanos;
   }
@@ -124,7 +132,9 @@ final class Neighbor {
     return time.hasPassed(renewedAt, timeoutNanos) ? State.DOWN : State.PENDING;
   }
 
-  /** Whether the neighbor could take over from this store. */
+  /**
+   * Whether the neighbor is healthy and responsive, and so could take over this store's leaders.
+   */
   boolean isFit() {
     return !unfit && !time.hasPassed(lastHeartbeatAt, timeoutNanos);
   }
@@ -154,7 +164,7 @@ final class Neighbor {
         state == State.DOWN ? renewedNanos : 0);
   }
 
-  /** Fills in the fields that are about this neighbor. */
+  /** Fills in the heartbeat's fields that are specific to this neighbor. */
   void fillHeartbeat(Heartbeat.Builder heartbeat, long doubts, Duration notice) {
     heartbeat.setReleasedEpoch(held.releasedEpoch());
     SupportGrant grant = granted.grant();

@@ -38,8 +38,9 @@ final class RunningTime {
   }
 
   /**
-   * Whether at least {@code lengthNanos} have passed since {@link #now} returned {@code since}, on
-   * the monotonic clock too. The first tick does not count, because it may have come at once.
+   * Whether at least {@code lengthNanos} of running time have passed since {@link #now} returned
+   * {@code since}. The first tick is not counted, because it may have come at once, so a true
+   * result also holds on the monotonic clock.
    */
   boolean hasPassed(long since, long lengthNanos) {
     return nanos - since - periodNanos >= lengthNanos;

@@ -18,13 +18,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Exchanges heartbeats with the stores that share regions with this one, and publishes the result
- * as a {@link LivenessView}. It has its own thread and touches no disk, so neither a busy store
- * loop nor a hung write delays a heartbeat.
+ * Store-level failure detection. Exchanges heartbeats with this store's neighbors (the stores that
+ * share regions with it), and publishes the result as a {@link LivenessView}. In its heartbeats a
+ * store requests and grants <em>support</em>: a time-limited promise not to declare the other
+ * store's leaders failed. Leader leases are bounded by that support.
  *
- * <p>The order within an iteration keeps leases safe: end lease bounds, publish the view, and only
- * then send heartbeats. A neighbor therefore sees a release only after every lease that relied on
- * it has ended, and a grant only after local peers can see it.
+ * <p>It has its own thread and touches no disk, so neither a busy store loop nor a hung write
+ * delays a heartbeat.
+ *
+ * <p>The order within an iteration keeps leases safe: end the lease bounds, publish the view, and
+ * only then send heartbeats. A neighbor therefore learns that its support was released only after
+ * every lease that relied on it has ended, and learns of a grant only after local peers can see
+ * that grant.
  *
  * <p>Owned by: the liveness thread. Public methods other than {@link Agent}'s are thread-safe.
  */
@@ -120,7 +125,7 @@ public final class StoreLiveness implements Agent {
     return self.timeout();
   }
 
-  /** The longest support that this process has promised to any store. */
+  /** The longest period of support that this process has promised to any store. */
   public Duration longestPromise() {
     return Duration.ofNanos(Math.max(longestPromiseNanos, self.timeout().toNanos()));
   }
@@ -163,10 +168,10 @@ public final class StoreLiveness implements Agent {
   }
 
   /**
-   * Reports whether this store's disk is hung. An unfit store stands down: it releases all support,
-   * so its leases end and its regions elect other leaders at once. It does so only while a majority
-   * of the stores is fit, because otherwise no other store could take over, and it can still serve
-   * reads.
+   * Reports whether this store is unfit to lead because its disk is hung. An unfit store stands
+   * down: it releases all support, so its leases end and its regions elect other leaders at once.
+   * It stands down only while a majority of the stores are healthy, because otherwise no other
+   * store could take over, and this store can still serve reads.
    */
   public void setUnfit(boolean unfit) {
     offer(new Input.Fitness(unfit));
@@ -214,7 +219,7 @@ public final class StoreLiveness implements Agent {
     return received || ticked;
   }
 
-  /** Returns whether the view may be outdated. */
+  /** Handles an input, and returns whether the published view may now be outdated. */
   private boolean handle(Input input) {
     switch (input) {
       case Input.Received(Heartbeat heartbeat) -> {
@@ -235,7 +240,7 @@ public final class StoreLiveness implements Agent {
         storeId, _ -> new Neighbor(clock, time, self.timeout().toNanos(), gracePeriod, epochs));
   }
 
-  /** The median silence of all stores, counting this store's as zero. */
+  /** The median time since each store last responded, counting this store's own as zero. */
   private long majoritySilenceNanos() {
     long[] silences =
         neighbors.values().stream()
@@ -246,7 +251,10 @@ public final class StoreLiveness implements Agent {
     return silences.length == 0 ? 0 : silences[(silences.length - 1) / 2];
   }
 
-  /** Forgets the stores that do not answer and share no region, so no majority counts them. */
+  /**
+   * Forgets the stores that do not respond and share no region with this store, so that they do not
+   * count towards a majority.
+   */
   private void pruneUnusedNeighbors() {
     if (time.hasPassed(prunedAt, self.timeout().toNanos())) {
       prunedAt = time.now();
@@ -294,7 +302,10 @@ public final class StoreLiveness implements Agent {
     return new Long2ObjectHashMap<>(8, 0.65f, false);
   }
 
-  /** Whether a majority of the stores that take part, which include this one, could take over. */
+  /**
+   * Whether a majority of the stores that use store liveness could take over this store's leaders.
+   * The total includes this store.
+   */
   private boolean isMajorityFit() {
     long stores = 1 + neighbors.values().stream().filter(n -> n.state() != State.LEGACY).count();
     return 2 * neighbors.values().stream().filter(Neighbor::isFit).count() > stores;

@@ -1,9 +1,10 @@
 package io.rutile.store.liveness;
 
 /**
- * Numbers the epochs of support that one process grants. The upper half of an epoch identifies the
- * process, so a restarted store never mistakes a promise that it has forgotten for one that it has
- * withdrawn, and nothing has to be stored. No epoch is 0.
+ * Generates the epochs that identify each uninterrupted period of support that this process grants
+ * in the {@link StoreLiveness} protocol. The upper 32 bits of an epoch identify the process. A
+ * restarted store can therefore tell epochs granted before the restart, whose promises may still be
+ * relied on, from epochs that it has withdrawn, and nothing has to be persisted. No epoch is 0.
  *
  * <p>Owned by: the liveness thread.
  */

@@ -10,10 +10,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Appends of one store loop, as the log stores them. Each loop serializes, compresses and checksums
- * its own entries, so that the one log writer only copies bytes.
+ * A batch of one store loop's appends, encoded for the Raft log. Each loop serializes, compresses
+ * and checksums its own entries, so that the single log writer only copies bytes.
  *
- * <p>The sizes count each entry twice: as a message, and encoded.
+ * <p>{@code leaderBytes} and {@code followerBytes} estimate the heap used by the appends of leaders
+ * and of followers. They count each entry twice, since it is held both as a protobuf message and in
+ * encoded form.
  */
 public record EncodedAppends(
     List<LogAppend> appends, RaftLogBatch changes, long leaderBytes, long followerBytes) {
@@ -40,7 +42,10 @@ public record EncodedAppends(
         }
       };
 
-  /** Encodes as many of the pending appends as fill one write. */
+  /**
+   * Encodes pending appends from the front of the list, until the batch is large enough for one
+   * write.
+   */
   static EncodedAppends encodeNextBatch(List<LogAppend> pending, RaftLog log) {
     List<LogAppend> appends = new ArrayList<>(pending.size());
     long bytes = 0;

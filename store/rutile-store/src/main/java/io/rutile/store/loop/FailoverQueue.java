@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.PriorityQueue;
 
 /**
- * Paces the elections that follow a store's failure. Thousands at once would delay each other past
- * their timeouts, and client requests with them. A peer is in the queue at most once.
+ * Rate-limits the elections that follow a store's failure. Thousands of concurrent elections would
+ * delay each other past their timeouts, and would delay client requests too. A peer is in the queue
+ * at most once.
  *
  * <p>Owned by: the store loop.
  */
@@ -28,8 +29,11 @@ final class FailoverQueue {
   private final List<Attempt> electing = new ArrayList<>();
 
   /**
-   * @param changedNanos the same for all batches of a sweep, so that active regions go first
-   *     wherever the sweep finds them
+   * Queues the peer's failover, if it needs one.
+   *
+   * @param changedNanos when store liveness changed. It is the same for all peers that are checked
+   *     for that change, so that active regions go first regardless of the order in which peers are
+   *     visited
    */
   void schedule(Peer peer, long changedNanos) {
     long due = peer.scheduleFailover(changedNanos);

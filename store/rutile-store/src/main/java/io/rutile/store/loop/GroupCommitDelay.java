@@ -5,8 +5,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Holds back the next sync until the store loops have picked up the result of the last one. When
- * the loops are slower than the disk, each would otherwise get a small sync of its own. Immutable.
+ * Delays the next Raft log sync until the store loops have picked up the result of the last sync.
+ * When the loops are slower than the disk, each loop's appends would otherwise get a small sync of
+ * their own. Immutable.
  */
 final class GroupCommitDelay {
   static final GroupCommitDelay NONE = new GroupCommitDelay(List.of(), Long.MAX_VALUE);

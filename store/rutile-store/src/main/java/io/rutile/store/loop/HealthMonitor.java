@@ -18,9 +18,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether the store is fit to lead. It monitors both disks and the connection to PD, and
- * while any of them is unhealthy it makes the store loops {@linkplain UnfitStoreDrain drain} their
- * leaders. For each region, the peers that would take over decide whether a transfer helps.
+ * Decides whether the store is fit to lead. It monitors the Raft log disk, the data disk and the
+ * connection to PD. While any of them is unhealthy, it makes the store loops {@linkplain
+ * UnfitStoreDrain transfer their leaders away}. For each region, the peers that would take over
+ * decide whether a transfer helps.
+ *
+ * <p>The monitor acts through periodic <em>sweeps</em>: it sends a health check to every store
+ * loop, and each loop responds with its followers' apply backlog.
  *
  * <p>Time during which this process was paused counts against neither the disk nor PD.
  *
@@ -33,10 +37,12 @@ final class HealthMonitor implements Agent {
   /** If a check is this late, the process was paused. */
   private static final long PAUSE_NANOS = 3 * CHECK_NANOS;
 
-  /** A loop that has not answered for this long during a stall is itself blocked on the disk. */
+  /**
+   * A loop that has not responded for this long during a disk stall is itself blocked on the disk.
+   */
   private static final long LOOP_BLOCKED_NANOS = CHECK_NANOS;
 
-  /** Stall timeouts after which a disk counts as hung. */
+  /** The disk counts as hung after this many stall timeouts. */
   private static final int HUNG_TIMEOUTS = 5;
 
   /**
@@ -179,7 +185,7 @@ final class HealthMonitor implements Agent {
 
   private Condition assess(long now) {
     Condition previous = store.health().condition();
-    // A pause does not clear a problem that began before it.
+    // A process pause does not clear a problem that began before the pause.
     long runningNanos = now - runningSinceNanos;
     Condition disk = assessDisk(previous.isDiskStalled() ? Long.MAX_VALUE : runningNanos);
     long pdSilenceNanos = now - pdAnsweredNanos;
@@ -191,7 +197,8 @@ final class HealthMonitor implements Agent {
       return disk != Condition.HEALTHY ? disk : Condition.WITHOUT_PD;
     }
     if (!store.health().isReachable()) {
-      warmUp.restart(); // It applies nothing, but is not idle.
+      // An unreachable store applies nothing, which must not be mistaken for having caught up.
+      warmUp.restart();
     }
     return previous == Condition.HEALTHY || warmUp.isOver(store.config().heartbeat().warmUp())
         ? Condition.HEALTHY

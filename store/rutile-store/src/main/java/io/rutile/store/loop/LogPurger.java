@@ -13,13 +13,14 @@ import org.slf4j.LoggerFactory;
 /**
  * Drops compacted entries from the shared Raft log, and frees its files. Thread-safe.
  *
- * <p>Engine writes are not synced individually, and the log replays them after a power loss. So
- * compactions are collected for a few ticks, and reach the log writer only after one engine sync
- * for all of them.
+ * <p>Engine writes are not synced individually, and are replayed from the Raft log after a power
+ * loss. So compactions are collected for a few ticks, and are passed to the log writer only after
+ * one engine sync for all of them.
  *
- * <p>Regions that keep the log above its threshold are periodically forced to compact, even entries
- * that a follower lacks. Once the log takes more disk than is left for writes, that happens on
- * every pass: an absent follower then needs snapshots, but the others keep serving.
+ * <p>Regions that keep the log above its size threshold are periodically forced to compact, even if
+ * a follower still lacks the entries. Once the log uses more disk space than remains free,
+ * compaction is forced on every pass. A follower that is down will then need snapshots, but the
+ * other replicas keep serving.
  */
 final class LogPurger {
   private static final Logger LOG = LoggerFactory.getLogger(LogPurger.class);

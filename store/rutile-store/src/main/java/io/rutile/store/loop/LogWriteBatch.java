@@ -18,8 +18,8 @@ import java.util.List;
  */
 final class LogWriteBatch {
   /**
-   * The heap size at which a batch is closed, both for one loop's appends and for a write that
-   * combines several.
+   * The maximum heap size of a batch. It applies both to one loop's appends and to a write that
+   * combines several loops' appends.
    */
   static final long BATCH_HEAP_BYTES = 8L << 20;
 

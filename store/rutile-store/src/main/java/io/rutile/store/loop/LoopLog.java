@@ -13,12 +13,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects a store loop's appends during an iteration, and writes them as a batch. Owned by: the
- * store loop.
+ * Collects a store loop's Raft log appends during an iteration, and writes them as a batch. Owned
+ * by: the store loop.
  *
- * <p>The log writer does the write or, if none is configured, the loop itself. But a loop must not
- * block on a full disk, since its regions would lose their leases. It then passes its appends to
- * the log writer, which may block, and resumes writing once they are all durable.
+ * <p>The log writer does the write or, if none is configured, the loop writes the batch itself. But
+ * a loop must not block on a full disk, since its regions would lose their leases. While the disk
+ * is full, the loop passes its appends to the log writer, which may block, and resumes its own
+ * writes once those appends are all durable.
  */
 final class LoopLog {
   private final StoreLoop loop;

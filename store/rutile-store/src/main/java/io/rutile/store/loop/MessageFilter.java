@@ -28,17 +28,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Classifies an incoming Raft message before it is stepped: it may be for a live peer, for a peer
- * that must be created, or for one that is gone. Owned by: its store loop.
+ * that must be created, or for a peer that has been destroyed. Owned by: its store loop.
  *
  * <p>A message for a lower peer ID than the local peer's is dropped. A message for a higher ID
- * destroys the local peer, unless the message's epoch is older. An older PD reserves IDs in
- * advance, so a replacement peer can have the lower ID. It then has to wait until the old peer
- * learns of its removal in another way.
+ * destroys the local peer, unless the message's epoch is older. Older PD versions reserve IDs in
+ * advance, so a replacement peer can have the lower ID. The replacement then has to wait until the
+ * old peer learns of its removal in another way.
  */
 final class MessageFilter {
   /**
-   * Far more regions than one split creates. Beyond this limit the oldest vote is dropped, since
-   * its split may never arrive.
+   * The limit on vote requests kept for regions whose split has not been applied yet. It is far
+   * more than one split creates. Beyond it the oldest request is dropped, since its split may never
+   * arrive.
    */
   private static final int MAX_EARLY_VOTES = 10_000;
 
@@ -46,7 +47,10 @@ final class MessageFilter {
     STEP,
     /** Create the peer, then step the message. */
     CREATE,
-    /** A snapshot that overlaps other local regions, which must yield their ranges first. */
+    /**
+     * The message is a snapshot that overlaps other local regions, which must give up their ranges
+     * first.
+     */
     OVERLAPS,
     /** The local peer is stale: destroy it. The sender will retry. */
     DESTROY,
@@ -196,7 +200,10 @@ final class MessageFilter {
     }
   }
 
-  /** Whether the message comes from a peer that has no leader, and may be stale. */
+  /**
+   * Whether the message is a vote request or a stale-peer check. A peer sends these when it has no
+   * leader, so it may have been removed.
+   */
   private static boolean isStalenessProbe(RaftMessage message) {
     return isVote(message.getMessage())
         || (message.hasExtraMsg()
@@ -208,7 +215,10 @@ final class MessageFilter {
         || message.getMsgType() == MessageType.MsgRequestPreVote;
   }
 
-  /** The local regions that overlap a candidate, because they have not applied its split. */
+  /**
+   * For a vote request, returns the local regions that overlap the candidate's range because they
+   * have not yet applied the split that created it.
+   */
   private List<RegionImage> regionsBlockingVote(RaftMessage message) {
     if (!isVote(message.getMessage())) {
       return List.of();

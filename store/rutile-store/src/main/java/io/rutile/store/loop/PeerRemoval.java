@@ -23,9 +23,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Replaces a peer with a tombstone, which distinguishes late messages from messages for a peer that
- * was added again. The peer's rows become one of the {@link Remnants}. The tombstone is durable
- * before the peer's log is deleted, so that a crash in between leaves either the whole peer or the
- * tombstone. The write may wait for a flush, so it runs on a background worker. Stateless.
+ * was added again. The peer's data is normally kept as a remnant (see {@link Remnants}). The
+ * tombstone is durable before the peer's log is deleted, so that a crash in between leaves either
+ * the whole peer or the tombstone. The write may wait for a flush, so it runs on a background
+ * worker. Stateless.
  */
 public final class PeerRemoval {
   private static final Logger LOG = LoggerFactory.getLogger(PeerRemoval.class);
@@ -142,8 +143,8 @@ public final class PeerRemoval {
   }
 
   /**
-   * Returns the newest metadata of the region. A split may have been applied since the loop's image
-   * was taken, and the split-off regions must keep their rows.
+   * Returns the newest metadata of the region. A split may have been applied since the store loop
+   * took {@code image}, and the split-off regions must keep their data.
    */
   private static Region latestRegion(KvEngine engine, RegionImage image) {
     RegionLocalState stored = LocalRecords.regionState(engine, image.id());

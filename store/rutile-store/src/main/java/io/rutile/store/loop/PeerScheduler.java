@@ -16,11 +16,12 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Schedules the work that concerns many peers of a loop: ticks, the patrol of hibernated peers, and
- * store-wide events. Owned by: the store loop.
+ * Schedules the work that concerns many peers of a store loop: ticks, the periodic checks of
+ * hibernated peers (the <em>patrol</em>), and store-wide events. Work for all peers runs as a
+ * {@linkplain PeerSweeps sweep}, which visits them in batches. Owned by: the store loop.
  */
 final class PeerScheduler {
-  /** How late a hibernated peer's periodic work may be. */
+  /** The maximum delay, in ticks, of a hibernated peer's periodic work. */
   private static final int MAX_PATROL_TICKS = 5;
 
   /** The pause between two batches of a sweep that sends messages to other servers. */
@@ -137,8 +138,8 @@ final class PeerScheduler {
   }
 
   /**
-   * Hibernated leaders wake up when a store returns. They are paced, but all wake before that
-   * store's election timers expire.
+   * Schedules failovers after a liveness change. Hibernated leaders also wake up when a store comes
+   * back. They wake gradually, but all before that store's election timers expire.
    */
   private void onLivenessChanged() {
     long changedNanos = store.clock().monotonicNanos();

@@ -11,13 +11,16 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Visits all peers of a loop a batch at a time, so that requests never wait for a whole pass. Owned
- * by: the store loop.
+ * Runs sweeps: passes over all peers of a store loop. A sweep visits one batch of peers at a time,
+ * so that requests never wait for a whole pass. Owned by: the store loop.
  */
 final class PeerSweeps<P> {
   static final int BATCH_SIZE = 256;
 
-  /** A sweep that is running late visits at most one extra batch per this much delay. */
+  /**
+   * A sweep that has fallen behind catches up by at most one extra batch for each such interval of
+   * delay.
+   */
   private static final long CATCH_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final class Sweep {

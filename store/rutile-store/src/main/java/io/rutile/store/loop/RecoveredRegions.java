@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates the regions that unsafe recovery puts in place of lost ones. Such a region takes over the
- * {@link Remnants} in its range, and is empty elsewhere. Stateless.
+ * Creates the regions with which unsafe recovery replaces lost regions. A new region takes over any
+ * data that removed peers left in its range (see {@link Remnants}), and is empty elsewhere.
+ * Stateless.
  */
 public final class RecoveredRegions {
   private static final Logger LOG = LoggerFactory.getLogger(RecoveredRegions.class);
@@ -82,7 +83,10 @@ public final class RecoveredRegions {
     return false;
   }
 
-  /** Whether a peer or remnant uses the range. If not, the healer may be about to delete it. */
+  /**
+   * Whether the range has a peer, or data of a removed peer. If it has neither, the corruption
+   * repair may be about to delete the range.
+   */
   private static boolean isInUse(StoreContext store, KeyRange range) {
     return !store.directory().overlapping(range.start(), range.end()).isEmpty()
         || !Remnants.overlapping(store.engine(), range.start(), range.end()).isEmpty();
@@ -99,8 +103,8 @@ public final class RecoveredRegions {
   }
 
   /**
-   * Deletes the data in the region that no remnant covers. Earlier releases left such data behind
-   * without a record.
+   * Deletes the data in the region that is not covered by a remnant record. Earlier releases left
+   * such data behind without recording it.
    */
   private static void deleteOutsideRemnants(WriteBatch batch, Region region, List<Remnant> kept) {
     byte[] from = region.getStartKey().toByteArray();

@@ -40,11 +40,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Executes PD's unsafe recovery plans one step at a time, and reports all of the store's peers
- * after each. Thread-safe: plans arrive with heartbeat responses, and results come from the loops.
+ * after each step. Thread-safe: plans arrive with heartbeat responses, and results come from the
+ * store loops.
  *
- * <p>PD repeats a plan until it has the report, so a running plan is ignored, and a finished one is
- * only reported again. An empty plan asks for a report and ends the force leader states. One that
- * names force leaders does not end them, even if none is on this store.
+ * <p>PD repeats a plan until it has the report, so a plan that is still running is ignored, and a
+ * finished plan is only reported again. An empty plan asks for a report and makes all peers exit
+ * the force leader state. A plan that names force leaders does not count as empty, even if none of
+ * them is on this store.
  */
 final class RecoveryPlanExecutor {
   private static final Logger LOG = LoggerFactory.getLogger(RecoveryPlanExecutor.class);
@@ -201,8 +203,9 @@ final class RecoveryPlanExecutor {
   }
 
   /**
-   * Adds the remnants, stopped peers and changing regions. Reads from one engine snapshot, so that
-   * data that is changing owner is not missed.
+   * Adds to the report the data left by removed peers, the peers that recovery has stopped, and the
+   * regions whose range is changing. Reads from one engine snapshot, so that data that is changing
+   * owner is not missed.
    */
   private void addStored(List<PeerReport> peers, RangeReport.Builder ranges) {
     Map<Long, Long> versions = new HashMap<>();

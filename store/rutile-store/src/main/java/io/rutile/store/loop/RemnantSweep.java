@@ -21,14 +21,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the {@link Remnants} that PD releases. Each store heartbeat lists a page of remnants with
- * their age, and PD releases those whose range it has seen alive on other stores within that time.
- * An older PD that does not support remnants cannot recover from them either. Its response
- * therefore releases the remnants of all removed peers, except for peers that a newer PD stopped
- * for a recovery.
+ * Deletes remnants, the data that removed peers leave behind (see {@link Remnants}), once PD
+ * confirms that they are no longer needed. Each store heartbeat lists a page of remnants with their
+ * age. PD releases a remnant if, within that time, it has seen the remnant's range served by other
+ * stores.
  *
- * <p>Thread-safe. The engine is used only on the install worker, so a heartbeat never waits for the
- * disk.
+ * <p>An older PD that does not support remnants cannot recover from them either. Any response from
+ * such a PD therefore releases the remnants of all removed peers, except for peers that a newer PD
+ * stopped for unsafe recovery.
+ *
+ * <p>Thread-safe. The engine is used only on the snapshot installation worker, so a heartbeat never
+ * waits for the disk.
  */
 final class RemnantSweep {
   private static final Logger LOG = LoggerFactory.getLogger(RemnantSweep.class);
@@ -93,8 +96,9 @@ final class RemnantSweep {
 
   /**
    * Durably marks the peers that a recovery plan stops, and then runs {@code executePlan}. The
-   * marks protect their rows, which may be the only copies, from an older PD that becomes leader
-   * next. They include the peer IDs, so that a late message cannot recreate an uninitialized peer.
+   * markers keep the peers' data, which may be the only copy, from being deleted if an older PD
+   * becomes leader next. They include the peer IDs, so that a late message cannot recreate an
+   * uninitialized peer.
    */
   void markStoppedPeers(StoreHeartbeatResponse response, Runnable executePlan) {
     List<Long> stopped = response.getRecoveryPlan().getTombstonesList();
@@ -124,9 +128,9 @@ final class RemnantSweep {
   }
 
   /**
-   * The remnants of removed peers. A split region that never had a peer on this store is excluded:
-   * if PD reused its ID, it may have no peer anywhere. The current page is included so that the
-   * sweep gets past remnants that must stay.
+   * Returns the remnants of removed peers. A split-off region that never had a peer on this store
+   * is excluded: if PD reused its ID, it may have no peer anywhere. The current page is included,
+   * so that remnants that must be kept do not hide those after them.
    */
   private List<Remnant> remnantsOfRemovedPeers() {
     return Stream.concat(
@@ -153,7 +157,7 @@ final class RemnantSweep {
     }
   }
 
-  /** Loads the page after the last one, so that remnants that must stay do not block the others. */
+  /** Loads the next page, so that remnants that must be kept do not block the others. */
   private void nextPage() {
     List<Remnant> last = page.remnants();
     List<Remnant> next = List.of();

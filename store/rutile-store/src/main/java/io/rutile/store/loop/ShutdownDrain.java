@@ -7,11 +7,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves a loop's leaders away before the store stops, so that their regions need not wait for an
- * election. Owned by: the store loop.
+ * Transfers a store loop's leaders away before the store stops, so that their regions need not wait
+ * for an election. Owned by: the store loop.
  *
- * <p>A transfer pauses writes, so the peers are visited in paced sweeps until none leads. The drain
- * does not wait for a region that has no other live voter.
+ * <p>A transfer pauses writes, so the peers are visited in rate-limited passes until none of them
+ * leads. The drain does not wait for a region that has no other live voter.
  */
 final class ShutdownDrain {
   private final Set<Peer> leaders = new HashSet<>();
@@ -61,7 +61,7 @@ final class ShutdownDrain {
     }
     if (!rechecked) {
       rechecked = true;
-      tick(); // Leaders may have arrived during the sweep.
+      tick(); // More peers may have become leaders during the sweep.
     } else {
       done = null;
       callback.run();

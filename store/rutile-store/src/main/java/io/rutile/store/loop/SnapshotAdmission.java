@@ -11,9 +11,9 @@ import io.rutile.store.region.LocalRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Responds to a leader's snapshot precheck, so that the leader builds no snapshot that this store
- * would reject. A passed precheck temporarily reserves a slot. The peer need not exist yet.
- * Stateless.
+ * Responds to a leader's snapshot precheck, so that the leader does not build a snapshot that this
+ * store would reject. A successful precheck temporarily reserves one of the store's slots for
+ * receiving snapshots. The peer need not exist yet. Stateless.
  */
 final class SnapshotAdmission {
   private SnapshotAdmission() {}
@@ -43,8 +43,8 @@ final class SnapshotAdmission {
   }
 
   /**
-   * Whether the region is quarantined, judging by its last known range on this store, since a
-   * precheck carries no range.
+   * Whether the region's range is quarantined because of corruption. Uses its last known range on
+   * this store, since a precheck carries no range.
    */
   private static boolean isQuarantined(long regionId, StoreContext store) {
     if (!store.directory().isQuarantined(Bytes.EMPTY, Bytes.EMPTY)) {

@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
  * Resolves snapshots that overlap regions whose merge this store has missed. Owned by: its store
  * loop.
  *
- * <p>Each overlapping peer is asked, on its own loop, to yield its range. It does so if it has
- * learned that it was merged, and stops without touching its data. Once all of them have yielded,
- * the snapshot is installed, and the installation's first write tombstones them. Rows that the
- * snapshot does not cover, because the region split after the merge, become a remnant. The
- * receiving peer is frozen meanwhile, so that it cannot apply a merge that needs one of those
- * peers.
+ * <p>Each overlapping peer is asked, on its own loop, to yield (give up) its range. It agrees if it
+ * has learned that it was merged, and then stops without touching its data. Once all of them have
+ * yielded, the snapshot is installed, and the installation's first write tombstones them. Data that
+ * the snapshot does not cover, because the region split after the merge, is kept like that of a
+ * removed peer. The receiving peer is paused meanwhile, so that it cannot apply a merge that needs
+ * one of those peers.
  */
 final class SnapshotOverlaps {
   static final class PendingSnapshot {

@@ -17,14 +17,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a store owed to leader leases when it stopped cleanly, so that its next start need not
- * assume the worst ({@code Stop} in {@code specs/LeaderLease.tla}). A missing or corrupt record
- * only costs the full vote embargo.
+ * A record that a store writes on a clean shutdown, so that its peers can vote sooner after the
+ * restart. Without it, a restarted peer must withhold its vote for a full election timeout, because
+ * a leader's lease may still rely on it (see {@code Stop} in {@code specs/LeaderLease.tla}). A
+ * missing or corrupt record costs only that wait.
  *
- * <p>A record is true only until the store runs again, under any release. So its file has the name
- * of a snapshot file, which every release deletes when it starts.
+ * <p>A record is valid only until the store runs again, under any release. Its file is therefore
+ * named like a snapshot file, which every release deletes when it starts.
  *
- * @param promise the longest time for which the store's liveness support could be relied on
+ * @param promise the longest time for which other stores may rely on this store's liveness promises
  * @param peerIds the peers that no lease relies on once that time has passed
  */
 public record StopRecord(Duration promise, Set<Long> peerIds) {
@@ -53,7 +54,10 @@ public record StopRecord(Duration promise, Set<Long> peerIds) {
     return record;
   }
 
-  /** Stores the record. Call once the store can no longer acknowledge a leader or grant support. */
+  /**
+   * Writes the record. Call only after the store has stopped sending Raft responses and liveness
+   * heartbeats.
+   */
   void write(DataFiles files, Path snapshotDirectory) {
     ByteBuffer bytes = ByteBuffer.allocate((peerIds.size() + 2) * Long.BYTES);
     bytes.putLong(promise.toNanos());

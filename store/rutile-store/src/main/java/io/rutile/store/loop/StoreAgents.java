@@ -44,13 +44,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Wires up and runs a store's agents. Built by the thread that opens the store, and thread-safe
- * afterwards. {@link #start} gives them threads, with one shared {@link AgentPool} for the write
- * path; a simulator calls {@link #runAllOnce} instead.
+ * Wires up and runs a store's {@link Agent}s (actors). Built by the thread that opens the store,
+ * and thread-safe afterwards. {@link #start} gives them threads, with one shared {@link AgentPool}
+ * for the write path; a simulator calls {@link #runAllOnce} instead.
  *
  * <p>The first failure of any agent is fatal: an invariant or the disk is broken, and nothing may
- * be acknowledged after that. If the process survives, as in a test or with other stores in it, all
- * agents stop.
+ * be acknowledged after that. If the process survives, as it does in a test or when it hosts other
+ * stores, all agents stop.
  */
 public final class StoreAgents implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StoreAgents.class);

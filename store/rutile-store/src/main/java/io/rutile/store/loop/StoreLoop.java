@@ -36,12 +36,13 @@ import org.agrona.collections.LongHashSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The event loop that owns and drives a share of the store's peers.
+ * The event loop that owns and drives a share of the store's peers, like one of TiKV's raftstore
+ * threads.
  *
- * <p>Each iteration handles commands, runs the ticks that are due, and drives every dirty peer. It
- * then sends the messages, hands all new entries to the log writer as one command, and passes
- * committed entries to the apply workers. So one fsync serves all regions of an iteration, and only
- * votes and acknowledgments wait for the disk.
+ * <p>Each iteration handles commands, runs the ticks that are due, and processes the Readys of
+ * every dirty peer (one that has had input). It then sends the messages, hands all new entries to
+ * the log writer as one command, and passes committed entries to the apply workers. So one fsync
+ * serves all regions of an iteration, and only votes and acknowledgments wait for the disk.
  *
  * <p>Owned by: the thread that is running it. Other threads use {@link #mailbox()}.
  */
@@ -303,7 +304,7 @@ public final class StoreLoop implements Agent, PeerHost {
     }
   }
 
-  /** Freezes the peer until the regions that its snapshot overlaps have yielded. */
+  /** Pauses the peer until the regions that its snapshot overlaps have given up their ranges. */
   private void resolveOverlaps(Peer peer, RaftMessage message) {
     if (overlaps.isWaiting(peer.regionId())) {
       dropSnapshot(message);
@@ -311,7 +312,8 @@ public final class StoreLoop implements Agent, PeerHost {
     }
     Region region = SnapshotFiles.dataOf(message.getMessage().getSnapshot()).getRegion();
     List<RegionImage> others = filter.overlapping(peer.regionId(), region);
-    if (others.isEmpty() // Empty if they were removed meanwhile; a resent snapshot will fit.
+    // If the overlapping regions were removed meanwhile, the resent snapshot will be accepted.
+    if (others.isEmpty()
         || !store.directory().claimRange(new RegionImage(region, peer.image().self()), others)) {
       dropSnapshot(message);
       return;
@@ -340,7 +342,7 @@ public final class StoreLoop implements Agent, PeerHost {
       for (RegionLocalState yielded : pending.yieldedRegions) {
         long id = yielded.getRegion().getId();
         StoreCommand reload = new StoreCommand.ReloadPeer(id, yielded.getMergeState().getTarget());
-        // The reloaded peer reads its log, which must have everything that the stopped one wrote.
+        // The reloaded peer reads its log, so wait until the stopped peer's appends are durable.
         links.logWriter().offer(new LogCommand.Barrier(() -> post(id, reload)));
       }
     }
@@ -384,7 +386,8 @@ public final class StoreLoop implements Agent, PeerHost {
         outbound.add(message);
       }
       if (append.isAwaited()) {
-        Peer owner = peers.get(append.regionId()); // Not null: a destroyed peer awaits no append.
+        // Not null, because a destroyed peer cancels its notifications.
+        Peer owner = peers.get(append.regionId());
         current = owner;
         owner.onPersisted();
       }
@@ -496,8 +499,8 @@ public final class StoreLoop implements Agent, PeerHost {
   }
 
   /**
-   * Unloads the peer at once. The task runs in the background once its committed entries are
-   * applied, and then its log is deleted.
+   * Unloads the peer at once. {@code writeTombstone} runs in the background once the peer's
+   * committed entries are applied, and then the peer's log is deleted.
    */
   private void unloadAndRemove(Peer peer, Runnable writeTombstone) {
     log.dropPending(peer.regionId());
@@ -538,7 +541,10 @@ public final class StoreLoop implements Agent, PeerHost {
     apply(new ApplyCommand.Remove(regionId, peer.peerId(), done));
   }
 
-  /** The loop's share of the {@link StopRecord}; empty until it has closed. Thread-safe. */
+  /**
+   * Returns this loop's peers that belong in the {@link StopRecord}; empty until the loop has
+   * closed. Thread-safe.
+   */
   List<Long> peersOwingOnlySupport() {
     return owingOnlySupport;
   }

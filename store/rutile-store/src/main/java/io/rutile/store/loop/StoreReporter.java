@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends store heartbeats to PD, and acts on the responses. Owned by: the store heartbeat worker. It
- * runs on the ticks of the first store loop, so PD notices if that hangs.
+ * is triggered by the ticks of the first store loop, so PD notices if that loop hangs.
  */
 public final class StoreReporter {
   private static final long MILLIS_PER_SECOND = 1_000L;

@@ -7,15 +7,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Holds peers until their next tick. Each keeps the phase at which it woke, so ticks are spread
- * over the interval. Owned by: the store loop.
+ * Queues peers until their next tick. Each peer ticks at intervals from the time at which it woke
+ * up, so ticks are spread over the interval. Owned by: the store loop.
  *
  * <p>Leases rely on this: a tick never comes sooner than an interval after it was requested.
  */
 final class TickQueue<P> {
   /**
-   * Peers that request a tick within the same slice of an interval tick together, and so share Raft
-   * frames.
+   * The number of slices in a tick interval. Peers that request a tick within the same slice tick
+   * together, so their messages are sent in the same batches.
    */
   private static final int SLICES = 16;
 
@@ -59,7 +59,8 @@ final class TickQueue<P> {
   }
 
   /**
-   * Removes the next batch if it is due, and any that slow loop iterations have left far behind.
+   * Removes and returns the peers of the next batch if it is due, along with any batches that are
+   * long overdue because of slow loop iterations.
    */
   List<P> takeDue(long nowNanos) {
     if (nextNanos() > nowNanos) {

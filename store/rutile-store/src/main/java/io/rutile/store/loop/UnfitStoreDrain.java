@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Moves a loop's leaders away while its store is unfit to lead. Runs a few times a second. Owned
- * by: the store loop.
+ * Transfers a store loop's leaders away while the store is unfit to lead, because its disk is
+ * stalled or it cannot reach PD. Runs a few times a second. Owned by: the store loop.
  *
  * <p>When a disk stalls, the leaders of active regions are transferred at once. The leaders of
  * hibernated regions, and all leaders of a store that cannot reach PD, are transferred in batches

@@ -16,10 +16,13 @@ final class WarmUp {
    */
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /** Regions that never catch up must not keep the store busy forever. */
+  /**
+   * The maximum wait for followers to catch up, so that regions that never do cannot keep the store
+   * from leading.
+   */
   private static final long MAX_CATCH_UP_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-  /** The store counts as caught up if at most one follower in this many lags. */
+  /** The store counts as caught up if at most one in this many followers is lagging. */
   private static final int FOLLOWERS_PER_LAGGING = 100;
 
   private boolean observed;

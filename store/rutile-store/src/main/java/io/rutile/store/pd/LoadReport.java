@@ -10,9 +10,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Computes the load statistics of a store heartbeat: totals since the last one, and the read-hot
- * peers. Leaders report writes in region heartbeats, but any peer may serve reads. Owned by: the
- * store heartbeat worker.
+ * Computes the load statistics of a store heartbeat: the totals since the last heartbeat, and the
+ * peers that are read hotspots. Leaders report writes in region heartbeats, but reads are reported
+ * here because any peer may serve them. Owned by: the store heartbeat worker.
  */
 public final class LoadReport {
   private static final int MAX_HOT_PEERS = 1_000;

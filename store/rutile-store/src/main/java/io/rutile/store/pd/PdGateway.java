@@ -42,7 +42,10 @@ public interface PdGateway {
   /** The store's metadata; tombstones included. */
   CompletionStage<Store> store(long storeId);
 
-  /** The address at which a store serves other stores. TiFlash serves clients at another one. */
+  /**
+   * The address at which a store serves other stores. For TiFlash, it differs from the address for
+   * clients.
+   */
   static String peerAddress(Store store) {
     return store.getPeerAddress().isEmpty() ? store.getAddress() : store.getPeerAddress();
   }

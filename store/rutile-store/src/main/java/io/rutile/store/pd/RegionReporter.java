@@ -192,9 +192,9 @@ public final class RegionReporter {
   }
 
   /**
-   * Reports a new split region before it has elected a leader, naming the local peer as the
-   * expected one. Otherwise clients could not locate its keys until then. Peers that are pending in
-   * the parent lack the new region's data too, and must not be promoted.
+   * Reports a newly split region before it has elected a leader, naming the local peer as the
+   * expected leader. Otherwise clients could not locate its keys until the election. Peers that are
+   * pending in the parent lack the new region's data too, and must not be promoted.
    */
   public void reportSplitRegion(Region splitRegion, long storeId) {
     List<Peer> pending =

@@ -26,21 +26,22 @@ import java.util.concurrent.TimeUnit;
  * two ways to ask:
  *
  * <ul>
- *   <li>A leader that is covered by store liveness sets a flag on its heartbeats, which followers
- *       echo. A single write then costs one heartbeat round, which also delivers its commit index,
- *       and a lease renewal costs only its own round.
- *   <li>After an idle election timeout, any leader sends TiKV's {@code MsgHibernateRequest}.
+ *   <li>A leader whose lease is tied to store liveness (see {@link LeaseKeeper}) sets a flag on its
+ *       heartbeats, which followers echo. The region then hibernates again after a single heartbeat
+ *       broadcast: the one that announces a write's commit index, or the one that renews the lease.
+ *   <li>After an election timeout without activity, any leader sends TiKV's {@code
+ *       MsgHibernateRequest}.
  * </ul>
  *
- * <p>Hibernation is safe: a follower withholds its vote until it has been awake for an election
- * timeout, or its store has withdrawn its support, and the leader's lease ends before either.
- * Hibernation could hide a dead leader, which {@link Failover} and {@link HibernationWatchdog}
- * detect.
+ * <p>Hibernation is safe for leases. A follower withholds its vote until it has been awake for an
+ * election timeout, or until store liveness has declared the leader's store failed, and the
+ * leader's lease ends before either. A hibernated follower would not notice a dead leader by
+ * itself, so {@link Failover} and {@link HibernationWatchdog} detect that.
  */
 final class Hibernation {
   /**
-   * A region that is read this often stays awake, for timely load reports and a lease that never
-   * lapses.
+   * A region that is read this often stays awake, so that its load is reported promptly and its
+   * lease never lapses.
    */
   private static final long BUSY_READ_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -70,7 +71,8 @@ final class Hibernation {
   private long agreedMask;
   private boolean hibernated;
 
-  // The request that a follower answers at the end of the loop iteration.
+  // The sender and log index of the request that this follower responds to at the end of the loop
+  // iteration.
   private long requesterId;
   private long requesterIndex;
 
@@ -131,7 +133,9 @@ final class Hibernation {
 
   private void beginRound(ByteString context) {
     roundContext = context;
-    requestDue = false; // Heartbeat responses would arrive after the followers' consent.
+    // Send no MsgHibernateRequest now: responses to these heartbeats would arrive after the
+    // followers' consent.
+    requestDue = false;
     boolean busy = lease.isCovered() && isReadOften();
     restartReadCount();
     idleTicks = busy ? 0 : idleTicks;
@@ -186,14 +190,14 @@ final class Hibernation {
   }
 
   /**
-   * Whether the peer must agree. Peers on stores that are down need not; the leader wakes up when
-   * such a store returns.
+   * Whether the peer must agree to hibernation. Peers on stores that are down are exempt; the
+   * leader wakes up when such a store returns.
    */
   private boolean needsConsent(long peerId) {
     return peerId != replica.peerId() && !lease.isDown(peerId);
   }
 
-  /** A follower has answered a heartbeat without the flag, so it is awake. */
+  /** Records that a follower is awake, because its heartbeat response lacks the hibernate flag. */
   void onAwake(long follower) {
     agreedMask &= ~bitOf(follower);
   }
@@ -227,7 +231,7 @@ final class Hibernation {
     return agrees;
   }
 
-  /** The leader, whose log ends at {@code index}, has sent a {@code MsgHibernateRequest}. */
+  /** Handles a {@code MsgHibernateRequest} from the leader, whose log ends at {@code index}. */
   void onRequest(long leader, long index) {
     requesterId = leader;
     requesterIndex = index;

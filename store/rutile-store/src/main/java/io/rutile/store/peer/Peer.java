@@ -40,14 +40,15 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * One replica of one region: routes commands, messages and ticks to its five components, and drives
- * its Raft node. See {@code docs/internals/peer.md}. Owned by: the store loop of its region.
+ * One replica of one region. It routes commands, messages and ticks to its five components (log,
+ * leadership, requests, admin and repair), and drives its Raft node. See {@code
+ * docs/internals/peer.md}. Owned by: the store loop of its region.
  *
  * <p>Inputs only change state and mark the peer dirty. At the end of the loop iteration, {@link
  * #drive} proposes the queued requests and handles the node's Readys.
  *
- * <p>Each component may call only those declared before it. This class forwards events in the other
- * direction, such as a role change or a restored snapshot.
+ * <p>Each component may call only the components listed before it. This class forwards events in
+ * the other direction, such as a role change or a restored snapshot.
  */
 public final class Peer {
   private final PeerLog log;
@@ -86,12 +87,17 @@ public final class Peer {
     leadership.publishView();
   }
 
-  /** Whether no lease relies on this peer once its store's promises of support have expired. */
+  /**
+   * Whether no leader's lease relies on this peer once its store's liveness promises have expired.
+   */
   public boolean owesOnlySupport() {
     return leadership.failover().owesOnlySupport();
   }
 
-  /** Called after {@link #start} if the peer {@link #owesOnlySupport} when its store stopped. */
+  /**
+   * Shortens the time for which this restarted peer withholds its vote. Called after {@link
+   * #start}, if {@link #owesOnlySupport} was true when the store stopped.
+   */
   public void shortenRestartEmbargo(PeerStart start, Duration promise) {
     boolean ledLast = start.raftState().getHardState().getVote() == peerId();
     leadership.failover().shortenRestartEmbargo(promise, ledLast);
@@ -314,7 +320,8 @@ public final class Peer {
       requests.onStepDown();
       leadership.notifyObservers();
       if (node.leaderId() == 0) {
-        slot.requestFailover(); // its followers withhold their votes until it campaigns
+        // The former followers withhold their votes until this peer campaigns.
+        slot.requestFailover();
       }
     }
     if (leadership.isNewlyElected()) {
@@ -325,8 +332,9 @@ public final class Peer {
   }
 
   /**
-   * Catches up with the log writer and the apply worker. Most of their progress needs no reaction,
-   * so they notify only a peer that waits for it, and the peer polls whenever it has other work.
+   * Picks up the progress of the log writer and the apply worker. Most of that progress needs no
+   * reaction, so they notify a peer only if it is waiting, and otherwise the peer polls whenever it
+   * has other work.
    */
   private void pollProgress() {
     for (LogAppend durable = log.pollDurable(); durable != null; durable = log.pollDurable()) {
@@ -488,7 +496,7 @@ public final class Peer {
 
   /**
    * Reacts to a change of store liveness, or to the loss of leadership, that happened at {@code
-   * changedNanos}. Returns when to {@link #attemptFailover}.
+   * changedNanos}. Returns the time at which to call {@link #attemptFailover}.
    */
   public long scheduleFailover(long changedNanos) {
     return leadership.failover().schedule(changedNanos, requests.hasWritesInFlight());
@@ -512,8 +520,8 @@ public final class Peer {
   }
 
   /**
-   * Whether this is a hibernated leader. It can handle a liveness change late, because no client is
-   * waiting and its lease bounds end its lease.
+   * Whether this is a hibernated leader. Such a leader can handle a liveness change late, because
+   * no client is waiting, and its lease ends with its store's liveness anyway.
    */
   public boolean isHibernatedLeader() {
     return isLeader() && node.isQuiesced();
@@ -553,12 +561,17 @@ public final class Peer {
 
   // Splits, merges and removal.
 
-  /** Takes over the vote embargo of the uninitialized peer that a split replaces with this one. */
+  /**
+   * Takes over the obligation not to vote from the uninitialized peer that this peer replaces after
+   * a split.
+   */
   public void inheritEmbargo(Peer uninitialized) {
     leadership.failover().inheritEmbargo(uninitialized.leadership.failover());
   }
 
-  /** Applies this merge source's whole log and then freezes it, at its target's request. */
+  /**
+   * Applies this merge source's whole log and then stops the peer, at the merge target's request.
+   */
   public void catchUp(StoreCommand.CatchUp request) {
     pollProgress();
     admin.merge().onCatchUp(request);

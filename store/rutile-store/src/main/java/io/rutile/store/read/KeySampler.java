@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Keeps a few evenly spaced keys of those that one request reads, for load-based splitting. The
- * spacing doubles as the read continues, so a long scan copies almost none. Thread-safe.
+ * Keeps a few evenly spaced samples of the keys that one request reads, for load-based splitting.
+ * The spacing doubles as the read continues, so a long scan copies very few keys. Thread-safe.
  */
 final class KeySampler {
   private static final int MAX_KEYS = 16;

@@ -12,11 +12,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Exposes the safe ts of this store's peers, and answers the CheckLeader requests with which other
- * stores advance theirs. Thread-safe; never blocks or wakes a peer.
+ * Exposes the safe ts of this store's peers, and handles the CheckLeader requests with which
+ * leaders on other stores advance their safe ts. Thread-safe; never blocks or wakes a peer.
  *
- * <p>A follower's answer can be trusted because a peer publishes its term before it sends a vote in
- * that term. So if a majority confirms the leader of term T after some point in time, the next
+ * <p>A follower's response can be trusted because a peer publishes its term before it sends a vote
+ * in that term. So if a majority confirms the leader of term T after some point in time, the next
  * leader is elected after that point, and starts with a newer timestamp from the TSO.
  */
 public final class ReadProgress {
@@ -29,9 +29,9 @@ public final class ReadProgress {
   /**
    * The current state of a local peer.
    *
-   * @param leader whether it leads and owns its range; during a split or merge, other regions may
-   *     accept writes there that this peer will never see
-   * @param appliedIndex everything up to it is readable
+   * @param leader whether the peer leads and is the only writer of its range; during a split or
+   *     merge, other regions may accept writes there that this peer will never see
+   * @param appliedIndex the index up to which all entries are readable
    */
   public record State(
       RegionImage image, boolean leader, long term, long appliedIndex, long safeTs) {}

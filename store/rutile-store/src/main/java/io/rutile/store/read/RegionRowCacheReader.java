@@ -13,9 +13,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one region's cached rows under its leader's lease. As with snapshots, the view and its
- * lease are checked after the read. Reads are counted for the region heartbeat. Owned by one
- * thread.
+ * Reads one region's rows from the row cache, under its leader's lease. As with snapshots, the
+ * {@link ReadView} and its lease are checked after the read. Reads are counted for the region
+ * heartbeat. Owned by one thread.
  */
 public final class RegionRowCacheReader implements RowCacheReader {
   private final CachedRows rows;

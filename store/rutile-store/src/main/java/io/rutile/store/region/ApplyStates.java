@@ -4,12 +4,12 @@ import io.rutile.proto.raftserverpb.RaftApplyState;
 import io.rutile.proto.raftserverpb.RaftTruncatedState;
 
 /**
- * The apply state of a peer, and what it implies for its Raft log. Stateless.
+ * Builds and interprets a peer's {@code RaftApplyState}. Stateless.
  *
- * <p>A leader applies entries before its own log holds them, so a crash can leave the log shorter
- * than the applied index. To distinguish that from a log that lost synced entries, the apply state
- * then records the log's durable index in {@code last_commit_index}, a field that TiKV no longer
- * uses.
+ * <p>A leader may apply entries before they are durable in its own log, so a crash can leave the
+ * log shorter than the applied index. To distinguish that from a log that lost synced entries, the
+ * apply state then records the log's durable index in {@code last_commit_index}, a field that TiKV
+ * no longer uses.
  */
 public final class ApplyStates {
   private ApplyStates() {}

@@ -4,8 +4,9 @@ import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.raftcmdpb.AdminCmdType;
 
 /**
- * Which commands check and which change an epoch's version and conf_ver. Every peer must decide the
- * same, at propose and again at apply, so this table is part of the replicated state machine.
+ * Defines which admin commands check, and which change, a region epoch's version and conf_ver.
+ * Every peer must reach the same decision, at propose and again at apply, so this table is part of
+ * the replicated state machine.
  */
 public final class Epochs {
   /** What one kind of command does with the epoch. */
@@ -36,8 +37,8 @@ public final class Epochs {
 
   /**
    * Whether a region in flashback rejects the command, in order to keep its range and peers. A
-   * merge that has already begun may finish, or a flashback of both regions would deadlock: its
-   * source can be prepared only after the merge.
+   * merge that has already begun may finish. Otherwise a flashback of both regions would deadlock,
+   * because the merge source cannot enter flashback until the merge ends.
    */
   public static boolean isBlockedByFlashback(AdminCmdType type) {
     return switch (type) {

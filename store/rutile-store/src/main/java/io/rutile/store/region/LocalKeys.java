@@ -4,8 +4,9 @@ import io.rutile.base.bytes.Bytes;
 import java.nio.ByteBuffer;
 
 /**
- * Keys of the store's own records in the RAFT column family. They start with 0x01, below all data.
- * The transaction layer owns the second bytes 0x7d (GC retention) and 0x7e (GC surveys).
+ * Keys of the store's own records in the RAFT column family. They start with 0x01, and so sort
+ * before all data keys. The second byte gives the kind of record; 0x7d and 0x7e are reserved for
+ * the transaction layer's GC records.
  */
 public final class LocalKeys {
   private static final byte LOCAL = 0x01;
@@ -31,17 +32,25 @@ public final class LocalKeys {
     return new byte[] {LOCAL, 0x02};
   }
 
-  /** Progress of GC's sweep of orphan values. TiKV uses no key with this second byte. */
+  /**
+   * The progress of GC's scan for values that have no write record. TiKV uses no key with this
+   * second byte.
+   */
   public static byte[] orphanSweep() {
     return new byte[] {LOCAL, 0x7f};
   }
 
-  /** Progress of the scrub. TiKV uses no key with this second byte. */
+  /**
+   * The progress of the background scrub for corruption. TiKV uses no key with this second byte.
+   */
   public static byte[] scrub() {
     return new byte[] {LOCAL, 0x7b};
   }
 
-  /** The record of a remnant with this start key. TiKV uses no key with this second byte. */
+  /**
+   * The record of a removed peer's data (see {@link Remnants}) with this start key. TiKV uses no
+   * key with this second byte.
+   */
   public static byte[] remnant(byte[] start) {
     return Bytes.concat(new byte[] {LOCAL, 0x72}, start);
   }

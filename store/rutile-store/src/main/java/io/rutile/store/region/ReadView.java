@@ -3,18 +3,19 @@ package io.rutile.store.region;
 import io.rutile.raft.core.LeaderLease;
 
 /**
- * The state of a peer that readers need, published by its store loop on every change. Immutable
- * except for the lease and the safe ts.
+ * The state of a peer that readers need, published by its store loop on every change. It
+ * corresponds to TiKV's {@code ReadDelegate}. Immutable except for the lease and the safe ts.
  *
  * @param leader whether the peer leads the region in {@code term}
  * @param rangeChanging whether a split or merge is in progress. Another region may accept writes to
- *     these keys before this peer applies it, so lease reads are suspended
+ *     these keys before this peer applies the change, so lease reads are suspended
  * @param leaderId the known leader, or 0
- * @param appliedTerm term of the last applied entry. A leader reads locally only once it has
+ * @param appliedTerm the term of the last applied entry. A leader reads locally only once it has
  *     applied an entry of its own term, and hence all earlier committed entries
  * @param maxTsSynced whether max_ts has been synced with PD since the peer became leader
- * @param flashbackStartTs start_ts of the flashback in progress, which alone may read; 0 for none
- * @param safeTs the bound for stale reads
+ * @param flashbackStartTs the start_ts of the flashback in progress, or 0. During a flashback, only
+ *     the flashback itself may read
+ * @param safeTs the highest timestamp at which stale reads may be served
  */
 public record ReadView(
     RegionImage image,

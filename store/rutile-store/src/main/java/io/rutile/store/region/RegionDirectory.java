@@ -26,7 +26,7 @@ public final class RegionDirectory {
   /** The maximum number of siblings that an epoch_not_match error lists. */
   private static final int MAX_SIBLINGS = 10;
 
-  /** The heap usage of an idle peer with short keys. */
+  /** The estimated heap usage of an idle peer with short keys. */
   private static final long PEER_BYTES = 8 << 10;
 
   private static final int SHORT_KEY_BYTES = 256;
@@ -44,10 +44,10 @@ public final class RegionDirectory {
   /** Ranges of stopped peers whose records have yet to become tombstones, by region. */
   private final Map<Long, RegionImage> unloading = new HashMap<>();
 
-  /** Ranges with corrupt data. */
+  /** The ranges that are quarantined because they hold corrupt data. */
   private volatile List<KeyRange> quarantined = List.of();
 
-  /** Regions that a split has persisted, until their peers exist. */
+  /** The regions that a split has persisted, but whose peers have not been created yet. */
   private final Map<Long, RegionImage> splitClaims = new HashMap<>();
 
   private long highestId;
@@ -77,8 +77,8 @@ public final class RegionDirectory {
   }
 
   /**
-   * Adds a peer. An uninitialized peer that was created for a Raft message yields to a split that
-   * creates the region here.
+   * Adds a peer. If a split is creating the region here, it takes precedence over an uninitialized
+   * peer that a Raft message would create.
    *
    * @return false if a split has claimed the region for another peer
    */
@@ -128,9 +128,9 @@ public final class RegionDirectory {
    * Reserves a range for a region's incoming snapshot, in addition to its earlier reservations,
    * until {@link #releaseRange}.
    *
-   * @param others regions that the snapshot will replace, whose ranges are reserved as well
-   * @return false while a split is creating the region, or if the ranges are reserved by another
-   *     region, being cleared or quarantined
+   * @param others the regions that the snapshot will replace, whose ranges are reserved as well
+   * @return false while a split is creating the region, or if any of the ranges is reserved by
+   *     another region, is being cleared, or is quarantined
    */
   public synchronized boolean claimRange(RegionImage image, List<RegionImage> others) {
     List<RegionImage> ranges = new ArrayList<>(others);
@@ -155,7 +155,8 @@ public final class RegionDirectory {
   }
 
   private boolean isVacant(RegionImage image, List<RegionImage> ranges) {
-    // A split's peer would replace the restored one, with an older range and membership.
+    // The peer that a pending split creates would replace the restored peer, with an older range
+    // and membership.
     return !splitClaims.containsKey(image.id())
         && !overlap(splitClaims.values(), ranges)
         && !overlap(clearing, ranges)
@@ -186,8 +187,8 @@ public final class RegionDirectory {
   }
 
   /**
-   * Rejects snapshots in a removed peer's range until {@link #endClearing}, since deleting its data
-   * would delete theirs too.
+   * Rejects snapshots in a removed peer's range until {@link #endClearing}, since deleting the
+   * peer's data would delete the snapshot's data too.
    */
   public synchronized void beginClearing(RegionImage image) {
     clearing.add(image);
@@ -198,7 +199,8 @@ public final class RegionDirectory {
   }
 
   /**
-   * Rejects snapshots in these ranges, since dropping a corrupt file would delete their data too.
+   * Rejects snapshots in these ranges, since dropping a corrupt file would delete the snapshots'
+   * data too.
    */
   public synchronized void setQuarantined(List<KeyRange> ranges) {
     quarantined = List.copyOf(ranges);
@@ -284,8 +286,8 @@ public final class RegionDirectory {
   }
 
   /**
-   * The regions for an epoch_not_match error: the region itself, then its neighbors on the side
-   * that splits off, which were probably split from it.
+   * Returns the regions for an epoch_not_match error: the region itself, then its neighbors on the
+   * side where splits create new regions, since those were probably split from it.
    */
   public synchronized List<Region> currentRegions(RegionImage image, boolean rightDerive) {
     List<Region> regions = new ArrayList<>();

@@ -80,9 +80,9 @@ public final class RegionHandle {
   }
 
   /**
-   * The number of results with events that the apply worker has sent to the peer. The peer must not
-   * advance its applied index past an event that it has not handled yet. Incremented before the
-   * applied index that includes the event is published.
+   * The number of apply results with events (admin outcomes or a new term) that the apply worker
+   * has sent to the peer. The peer must not advance its applied index past an event that it has not
+   * handled yet. Incremented before the applied index that includes the event is published.
    */
   public int events() {
     return events;

@@ -9,8 +9,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable view of a region at one epoch, from one store, with the fields that hot paths need
- * already unpacked.
+ * An immutable copy of a region's metadata at one epoch, together with this store's peer. The
+ * fields that hot paths need are already unpacked from the protobuf message.
  */
 public final class RegionImage {
   private final Region region;
@@ -24,7 +24,7 @@ public final class RegionImage {
   private final long[] peerIds;
   private final Peer[] peers;
 
-  /** Creates a view. {@code self} is this store's peer, which need not be a member. */
+  /** Creates an image. {@code self} is this store's peer, which need not be a member. */
   public RegionImage(Region region, Peer self) {
     this.region = region;
     this.id = region.getId();

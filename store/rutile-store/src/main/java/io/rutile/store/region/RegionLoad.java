@@ -111,8 +111,8 @@ public final class RegionLoad {
   }
 
   /**
-   * Adds a request's ranges to the samples. Keeps all or none, since the first ones of a sorted
-   * batch are biased.
+   * Adds a request's ranges to the samples. Keeps all of them or none, since keeping only the first
+   * keys of a sorted batch would bias the sample.
    */
   public void sample(List<ReadRange> ranges) {
     synchronized (samples) {

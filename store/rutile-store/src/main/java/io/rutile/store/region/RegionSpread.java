@@ -1,9 +1,9 @@
 package io.rutile.store.region;
 
 /**
- * Spreads regions evenly, regardless of the spacing of their IDs, by Fibonacci hashing. Regions
- * have the same order for every pool size and store, so a batch from one thread goes to only a few
- * other threads.
+ * Spreads regions evenly over threads or time, regardless of the spacing of their IDs, by Fibonacci
+ * hashing. Each thread owns a contiguous range of hashes, so the regions of one thread map to only
+ * a few threads of any other pool, on any store.
  */
 public final class RegionSpread {
   private static final long GOLDEN_RATIO = 0x9E3779B97F4A7C15L;

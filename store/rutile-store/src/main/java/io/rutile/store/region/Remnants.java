@@ -16,14 +16,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Tracks remnants: ranges of data that no peer on this store owns any more. A store cannot tell
- * whether it has the last copy, so such data stays until PD has seen its range alive elsewhere.
- * Until then, unsafe recovery can create a region from it. See {@code specs/RangeRecovery.tla}.
+ * Tracks remnants: ranges of data that no peer on this store owns any more, for example after a
+ * peer is removed. A store cannot tell whether it has the last copy, so such data stays until PD
+ * has seen its range served by other stores. Until then, unsafe recovery can create a region from
+ * it. See {@code specs/RangeRecovery.tla}.
  *
  * <p>Invariant: a remnant overlaps neither another remnant nor a stored region. The write that
- * removes a peer's ownership of data also records it as a remnant, on any thread. The write that
- * gives a range to a peer also removes that range from the records. Records are trimmed or deleted
- * only on the install worker, or before it starts.
+ * removes a peer's ownership of data also records that data as a remnant, on any thread. The write
+ * that gives a range to a peer also removes that range from the remnant records. Records are
+ * trimmed or deleted only on the snapshot installation worker, or before that worker starts.
  */
 public final class Remnants {
   private Remnants() {}

@@ -21,7 +21,10 @@ final class SplitEstimate {
    */
   private static final double TOLERANCE = 0.03;
 
-  /** Two seeks narrow the range at each step, so far fewer steps are usually needed. */
+  /**
+   * The maximum number of bisection steps. Each step also narrows the range to existing keys, so
+   * far fewer are usually needed.
+   */
   private static final int MAX_STEPS = 256;
 
   private static final ReadOptions SEEKS = ReadOptions.DEFAULT.withFillCache(false);
@@ -31,7 +34,10 @@ final class SplitEstimate {
   private final long pieceBytes;
   private final long pieceKeys;
 
-  /** Creates an estimator. A piece is full when it reaches either limit. */
+  /**
+   * Creates an estimator that divides the region into pieces of the given size or key count,
+   * whichever is reached first.
+   */
   SplitEstimate(KvEngine engine, RegionImage image, long pieceBytes, long pieceKeys) {
     this.engine = engine;
     this.image = image;
@@ -116,7 +122,10 @@ final class SplitEstimate {
     return keys;
   }
 
-  /** The mean of two keys read as fractions. Data keys begin with a byte below 0x80. */
+  /**
+   * Returns the key halfway between two keys, treating them as fractions. Data keys begin with a
+   * byte below 0x80, so the numbers are positive.
+   */
   private static byte[] midpoint(byte[] low, byte[] high) {
     int length = Math.max(low.length, high.length) + 1;
     return new BigInteger(Arrays.copyOf(low, length))

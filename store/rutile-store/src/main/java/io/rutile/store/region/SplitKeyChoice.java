@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * Chooses the key that halves a region's read load, from a sample of reads.
  *
  * <p>The candidates are the start keys of the sampled reads. A good key has about as many reads on
- * each side, and few that span it, since those would become two. If no key is good because long
- * scans overlap, the range that they read is halved.
+ * each side, and few reads that span it, since each of those would become two requests. If no key
+ * is good because long scans overlap, the range that those scans read is split in half.
  */
 public final class SplitKeyChoice {
   private static final int CANDIDATES = 20;

@@ -13,15 +13,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The split check: measures a region and finds keys that split it into regions of the target size.
- * Runs on a background worker. Large regions use {@link SplitEstimate}. Estimates are too coarse
- * for a small one, which is scanned when it has to split.
+ * Runs on a background worker. Large regions use {@link SplitEstimate}. Small regions are scanned
+ * instead when they have to split, because estimates are too coarse for them.
  *
- * <p>A split key must not separate the versions of one user key, so a timestamp suffix is removed
- * from keys that have that form.
+ * <p>A split key must not separate the versions of one user key, so the timestamp suffix is removed
+ * from MVCC keys.
  *
  * <p>As in TiKV, only committed versions count as keys, so RawKV regions split by size alone. The
- * Rust client depends on that: if a region ends at one of the ranges of a batch scan, it requests
- * an empty range, which is rejected.
+ * Rust client depends on that: if a region boundary coincides with a bound of a batch scan's range,
+ * the client sends an empty range, which the store rejects.
  */
 public final class SplitScan {
   private static final Cf[] DATA_CFS = {Cf.DEFAULT, Cf.LOCK, Cf.WRITE};
@@ -34,8 +34,8 @@ public final class SplitScan {
    *
    * @param splitKeys the split keys, ascending and strictly inside the region; empty if the region
    *     need not split
-   * @param bucketKeys the bounds between its buckets, likewise; empty if it has only one, or
-   *     buckets are disabled
+   * @param bucketKeys the bucket boundaries, ascending and strictly inside the region; empty if
+   *     there is only one bucket or buckets are disabled
    */
   public record Result(long bytes, long keys, List<byte[]> splitKeys, List<byte[]> bucketKeys) {}
 
@@ -150,8 +150,7 @@ public final class SplitScan {
     private int limit = Integer.MAX_VALUE;
 
     /**
-     * The size that the last two pieces must reach together, so that no tiny one is left at the
-     * end.
+     * The size that the last two pieces must reach together, so that the last piece is never tiny.
      */
     private long maxBytes;
 

@@ -142,7 +142,7 @@ public record ElectionConfig(
 
   /**
    * Returns the store liveness timeout. It is zero if store liveness is off, which is the default
-   * when the operator has tuned Raft's timers.
+   * when Raft's timers have non-default settings.
    */
   public Duration livenessTimeout() {
     if (storeLivenessTimeout != null) {
@@ -162,7 +162,10 @@ public record ElectionConfig(
         maxLeaderLease.toNanos(), LeaderLease.length(electionTicks, baseTick.toNanos()));
   }
 
-  /** How many ticks before its vote embargo ends a follower notifies its leader's store. */
+  /**
+   * How many ticks in advance a follower notifies its leader's store that it is about to become
+   * free to vote for another candidate.
+   */
   public int noticeTicks() {
     return electionTicks / 2;
   }

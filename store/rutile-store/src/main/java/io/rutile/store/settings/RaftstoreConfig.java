@@ -490,8 +490,8 @@ public record RaftstoreConfig(
   }
 
   /**
-   * The defaults that depend on the region size, by key. A log is kept for slow followers as long
-   * as it is cheaper than a snapshot.
+   * Returns the defaults that depend on the region size, by setting key. They keep the log for slow
+   * followers for as long as sending it is cheaper than sending a snapshot.
    */
   public static Map<String, String> derived(long regionBytes) {
     long logBytes = regionBytes * 3 / 4;

@@ -18,9 +18,9 @@ public final class RegionLimits {
   private RegionLimits() {}
 
   /**
-   * The limits by key, as TiKV derives them.
+   * Returns the limits by setting key, derived as in TiKV.
    *
-   * @param unset the keys that are not set explicitly
+   * @param unset the keys of the settings that are not set explicitly
    */
   public static Map<String, String> derived(Split split, Set<String> unset) {
     long byBytes = Math.max(1, (long) (split.regionSplitBytes() * KEYS_PER_BYTE));
@@ -34,8 +34,9 @@ public final class RegionLimits {
   }
 
   /**
-   * New maxima, by key, for when a change raises the split size above its maximum. Only a maximum
-   * of 1.5 times the old split size is adjusted; any other is the operator's choice.
+   * Returns the new maxima, by setting key, when a change raises the split size above its maximum.
+   * A maximum is adjusted only if it is 1.5 times the old split size; any other value was set by
+   * the administrator.
    */
   public static Map<String, String> adjustedMaxima(Split before, Split after) {
     Map<String, String> maxima = new LinkedHashMap<>();

@@ -303,7 +303,7 @@ public final class StoreMetrics {
     storeIteration.observeNanos(nanos);
   }
 
-  /** Records the time that a store loop spent handling its peers' Readies. */
+  /** Records the time that a store loop spent handling its peers' Readys. */
   public void recordReadyDuration(long nanos) {
     ready.observeNanos(nanos);
   }

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * lock CF uses a {@link PlainFile}.
  *
  * <p>File names include the region, term and index, so after a restart the files can be found from
- * the apply state alone. A received snapshot has a file for every CF, even an empty one, so a
+ * the apply state alone. A received snapshot has a file for every CF, even an empty CF, so a
  * missing file means data loss. If a CF has several files, each name includes their count.
  */
 public final class SnapshotFiles {
@@ -40,7 +40,7 @@ public final class SnapshotFiles {
   private static final int COPY_BYTES = 256 * 1024;
   private static final Pattern NAME = Pattern.compile("(gen|rev)_\\d+_\\d+_\\d+_\\w+\\.sst");
 
-  /** Which side made the files. */
+  /** Whether the files belong to an outgoing or an incoming snapshot. */
   public enum Kind {
     /** Built here for another store. */
     OUTGOING("gen"),
@@ -257,8 +257,9 @@ public final class SnapshotFiles {
   }
 
   /**
-   * Hard links to received files, for the engine to move in without copying. The files themselves
-   * stay, so that an interrupted install can be repeated. Null if the file system has no links.
+   * Creates hard links to the received files, which the engine can ingest by moving instead of
+   * copying. The files themselves stay, so that an interrupted install can be repeated. Returns
+   * null if the file system does not support links.
    */
   static @Nullable List<Path> createLinks(Path directory, String key, List<Path> files) {
     List<Path> links = new ArrayList<>();

@@ -27,8 +27,8 @@ import java.util.Map;
  * Replaces a region's data with a received snapshot.
  *
  * <p>First the Applying state is made durable, with the snapshot's index. After a crash at any
- * later point, the remaining steps are redone from the files, which are deleted last. Rows that the
- * snapshot leaves without an owner become {@link Remnants}.
+ * later point, the remaining steps are redone from the files, which are deleted last. Old data
+ * outside the snapshot's range is kept, and recorded in {@link Remnants}.
  */
 public final class SnapshotInstaller {
   private static final int MAX_BATCH_KEYS = 1024;

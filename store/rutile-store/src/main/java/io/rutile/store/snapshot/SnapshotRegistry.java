@@ -78,7 +78,7 @@ public final class SnapshotRegistry {
   }
 
   /**
-   * Starts receiving a snapshot. One without a reservation may take a reserved slot, since
+   * Starts receiving a snapshot. A snapshot without a reservation may take a reserved slot, since
    * reservations only serve to avoid generating snapshots that would be rejected.
    *
    * @param deliver receives the message once the files are complete

@@ -7,15 +7,17 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Throttles snapshot generation, which is most of the CPU cost of moving a peer: always to the
- * configured limit, and to a lower budget while foreground requests need the CPU.
+ * Throttles snapshot generation, which is most of the CPU cost of moving a peer. The configured
+ * rate limit always applies. While foreground requests need the CPU, a lower rate, the
+ * <em>budget</em>, applies too.
  *
- * <p>All snapshots share the builders' queues, so an urgent snapshot lifts the budget for all of
- * them. While a budget applies, only a few regions may queue: PD starts moves at the configured
- * rate, and a long queue would fill with moves that PD has since canceled.
+ * <p>All snapshots share the builder threads' queues, so an urgent snapshot lifts the budget for
+ * all of them. While a budget applies, a region needs one of a few <em>slots</em> to enter those
+ * queues: PD starts moves at the configured rate, and a long queue would fill with moves that PD
+ * has since canceled.
  *
- * <p>Urgency and slots expire unless a waiting leader renews them, so a peer that goes away need
- * not clean up. Thread-safe.
+ * <p>Slots, and the lifting of the budget, expire unless a waiting leader renews them, so a peer
+ * that goes away need not clean up. Thread-safe.
  */
 public final class SnapshotThrottle {
   private static final int SLOTS = 4;
@@ -26,12 +28,15 @@ public final class SnapshotThrottle {
   private static final long SLOT_TTL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /**
-   * Builds that finish faster than this do not form a backlog. With few slots, they would leave the
-   * slots idle until the next Raft heartbeat.
+   * A build that holds its slot for this long counts as slow. Faster builds form no backlog, and
+   * with few slots they would leave the builders idle until the next Raft heartbeat.
    */
   private static final long SLOW_BUILD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** How long urgency lasts. It spans a few store heartbeats, whose responses renew it. */
+  /**
+   * How long an urgent snapshot lifts the budget. It spans a few store heartbeats, whose responses
+   * renew it.
+   */
   private static final long URGENT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** Without a budget, shorter waits than this are skipped and accumulate. */
@@ -115,8 +120,8 @@ public final class SnapshotThrottle {
   }
 
   /**
-   * Reserves the bytes on credit, so that the time spent building counts toward the wait. Returns
-   * the wait in nanoseconds.
+   * Reserves the bytes without waiting for them first, so that the time spent building counts
+   * toward the wait. Returns the wait in nanoseconds.
    */
   synchronized long reserve(long bytes, long limit) {
     long effectiveBudget = budget();

@@ -9,8 +9,8 @@ import java.util.function.Consumer;
 /** Sends Raft messages to other stores. Called by store loops; must not block. */
 public interface RaftTransport extends AutoCloseable {
   /**
-   * Sends one loop iteration's messages for a store, in order. Any may be lost; all are if the link
-   * is down or its queue is out of memory.
+   * Sends one loop iteration's messages for a store, in order. Any message may be lost, and all are
+   * dropped if the link is down or its queue is out of memory.
    *
    * @param loop the index of the store loop; order is kept only within a loop
    * @param messages the messages; the list is not retained, so the caller may reuse it

@@ -30,7 +30,7 @@ public record ReplicationView(ReplicationStatus status, Map<Long, Long> groupOfS
     return status.getMode() == ReplicationMode.DR_AUTO_SYNC;
   }
 
-  /** Changes with each state transition; 0 in majority mode. */
+  /** The ID of the DR state, which changes with each transition; 0 in majority mode. */
   public long stateId() {
     return isDrAutoSync() ? status.getDrAutoSync().getStateId() : 0;
   }
@@ -42,8 +42,8 @@ public record ReplicationView(ReplicationStatus status, Map<Long, Long> groupOfS
 
   /**
    * Whether messages may be sent to the store. While one data center runs alone, it sends nothing
-   * to the other. So the other data center keeps the state from when both were in sync, and never
-   * has newer data in some regions than in others.
+   * to the other. The other data center therefore stays at the state from when both were in sync,
+   * and is consistent across regions.
    */
   public boolean reaches(long storeId) {
     return !isDrAutoSync()
@@ -51,7 +51,7 @@ public record ReplicationView(ReplicationStatus status, Map<Long, Long> groupOfS
         || status.getDrAutoSync().getAvailableStoresList().contains(storeId);
   }
 
-  /** The store's group, 0 when it is not known. */
+  /** The number of the store's data center, or 0 if it is unknown. */
   public long groupOf(long storeId) {
     return groupOfStore.getOrDefault(storeId, UNKNOWN_GROUP);
   }

@@ -20,20 +20,22 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A long-lived stream of frames to one store. It is opened on demand, resolving the address through
- * PD each time, since a store may move. After a failure it backs off exponentially, unless a
- * message arrives from the store.
+ * A long-lived gRPC stream of messages ("frames") to one store. It is opened on demand, resolving
+ * the address through PD each time, since a store may move. After a failure it backs off
+ * exponentially, unless a message arrives from the store.
  *
  * <p>It has its own TCP connection, so that it never waits behind snapshots or other streams, and
  * so that frames can use a {@link DirectSender}.
  *
  * <p>All state, including a subclass's, is guarded by {@code this}; nothing blocks under the lock.
  *
- * @param <F> the frames
- * @param <R> the response that ends the stream
+ * @param <F> the type of the frames
+ * @param <R> the type of the response that ends the stream
  */
 abstract class StoreStream<F extends MessageLite, R> {
-  /** The shortest backoff, and the time for which a stream must last to end an outage. */
+  /**
+   * The unit of backoff, and also how long a stream must stay open for an outage to count as over.
+   */
   private static final long STEP_NANOS = 200_000_000L;
 
   /** Kept low, because finding a store at a new IP address takes two attempts. */
@@ -57,7 +59,7 @@ abstract class StoreStream<F extends MessageLite, R> {
   private State state = State.IDLE;
   private @Nullable Call call;
 
-  /** Length of the last backoff; 0 outside an outage. */
+  /** The length of the last backoff, in steps; 0 outside an outage. */
   private int backoffSteps;
 
   private volatile int stepsLeft;
@@ -99,8 +101,8 @@ abstract class StoreStream<F extends MessageLite, R> {
   }
 
   /**
-   * Sends frames while the stream is ready; the rest follow when it is ready again. Best called
-   * without the lock, which the event loop needs as soon as it wakes.
+   * Sends frames while the stream is ready; the rest follow when it is ready again. Avoid calling
+   * it with the lock held, because the event loop needs the lock as soon as it wakes.
    */
   final void flush() {
     Call open;
@@ -138,7 +140,7 @@ abstract class StoreStream<F extends MessageLite, R> {
     }
   }
 
-  /** Sends frames through gRPC until one can be sent directly, and returns that one. */
+  /** Sends frames through gRPC until a frame can be sent directly, and returns that frame. */
   private synchronized @Nullable F nextDirect(Call open, DirectSender direct) {
     F frame = next(open);
     for (; frame != null && !direct.tryReserve(frame.getSerializedSize()); frame = next(open)) {

@@ -148,8 +148,9 @@ public final class AdminCommands {
   }
 
   /**
-   * Handles an applied admin command. The replica already reflects the command, and {@code before}
-   * is the region before it.
+   * Handles an applied admin command. The replica already reflects the command.
+   *
+   * @param before the region as it was before the command
    */
   public void onApplied(AdminOutcome outcome, RegionImage before) {
     switch (outcome) {

@@ -13,9 +13,9 @@ import java.util.concurrent.TimeUnit;
 /**
  * Maintains a leader's region buckets and reports them to PD. Owned by: store loop.
  *
- * <p>The split check finds the bucket boundaries. They are dropped when the region's range changes,
- * until the next check. The upper half of their version is the leader's term, so that it keeps
- * growing across leaders.
+ * <p>The split check finds the bucket boundaries. When the region's range changes, they are dropped
+ * until the next check. The upper 32 bits of the bucket version are the leader's term, so that the
+ * version keeps growing across leaders.
  */
 final class BucketKeeper {
   private static final int TERM_SHIFT = 32;

@@ -15,11 +15,11 @@ import java.util.stream.Collectors;
 /**
  * Raft log GC: decides how far a leader compacts the log. Owned by: store loop.
  *
- * <p>Normally it compacts what every follower has. Beyond the log's size or count limit it goes
- * further, and a slow follower then needs a snapshot. The same happens when the store's logs take
- * too much disk, but only once nothing fully replicated is left to compact. While a follower is
- * short of disk space, no entries are kept for peers on stores that are down, since the follower
- * cannot compact its log on its own.
+ * <p>Normally it compacts the entries that every follower has. Beyond the log's size or count limit
+ * it goes further, and a slow follower then needs a snapshot. It also goes further when the store's
+ * logs use too much disk space, but only once no fully replicated entries are left to compact.
+ * While a follower is short of disk space, no entries are kept for peers on stores that are down,
+ * since that follower cannot compact its log on its own.
  */
 final class LogGc {
   /** A hibernated region is not woken to truncate less than this. */
@@ -50,7 +50,7 @@ final class LogGc {
   void compactIfLong() {
     long entries = replica.appliedIndex() - replica.storage().firstIndex();
     RaftstoreConfig.Log config = replica.store().config().log();
-    // A truncation keeps one entry, and is itself an entry.
+    // CompactLog keeps one entry and is itself an entry, so two entries are not worth compacting.
     if (entries >= Math.max(2, Math.min(config.gcThreshold(), config.gcCountLimit()))
         || log.appendedBytes() - bytesAtCompaction > MAX_HIBERNATED_LOG_BYTES) {
       compact(false);
@@ -121,8 +121,8 @@ final class LogGc {
     } else if (replicated < firstIndex
         || replicated - firstIndex < Math.max(2, config.gcThreshold())) {
       skippedTicks++;
-      // A truncation is itself an entry. It must not trigger the next truncation, or keep a slow
-      // follower behind.
+      // CompactLog is itself an entry. It must not trigger the next compaction, or keep a slow
+      // follower lagging.
       if (replicated <= firstIndex + 1
           || replicated < appliedIndex
           || skippedTicks < config.reserveMaxTicks()) {

@@ -26,11 +26,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The preconditions for proposing PrepareMerge. Stateless.
  *
- * <p>They keep CommitMerge small and self-contained. It carries the entries that some peer may
- * lack, so every peer must be nearly up to date, and the gap must hold only ordinary writes. Each
- * peer must also still have those entries when it applies PrepareMerge: without them a Rutile peer
- * rejects a command that the others accept, and a TiKV peer crashes its store. So no peer may be
- * behind another's snapshot. Snapshots from earlier leaders end before this leader's term.
+ * <p>They keep CommitMerge small and self-contained. CommitMerge carries the log gap: the entries
+ * that some peer may lack. So every peer must be nearly up to date, and those entries must be
+ * ordinary writes.
+ *
+ * <p>Each peer must also still have those entries when it applies PrepareMerge. Without them, a
+ * Rutile peer rejects a command that the others accept, and a TiKV peer crashes its store. So every
+ * peer's log must reach the last snapshot that this leader has sent. It must also reach this
+ * leader's term, which covers any snapshot from an earlier leader.
  */
 final class MergeChecks {
   /** The share of the maximum entry size that CommitMerge may fill with the source's entries. */

@@ -37,24 +37,24 @@ import org.slf4j.LoggerFactory;
  * The source region's side of a merge. Owned by: store loop.
  *
  * <p>The source's leader proposes PrepareMerge, after which the source accepts no proposals and
- * serves no reads. The source peer that shares a store with the target's leader then offers that
- * leader the tail of its log, until the leader proposes CommitMerge with those entries. To apply
- * CommitMerge, the apply worker asks the local source peer to complete its log from the command,
- * apply it and freeze. One engine write then extends the target and tombstones the source. A crash
- * at any point is safe: both logs hold the commands, and the source's log is deleted only after
- * that write is synced.
+ * serves no reads. The source peer that shares a store with the target's leader then repeatedly
+ * sends that leader the tail of its log, until the leader proposes CommitMerge with those entries.
+ * To apply CommitMerge, the apply worker asks the local source peer to append any missing entries
+ * from the command, apply them, and freeze (stop processing input). One engine write then extends
+ * the target and tombstones the source. A crash at any point is safe: both logs hold the commands,
+ * and the source's log is deleted only after that write is synced.
  *
  * <p>CommitMerge takes effect only at the target epoch that PrepareMerge names. A source peer that
- * sees a newer epoch concludes that the merge has failed, and once a majority agrees, the leader
- * proposes RollbackMerge. But the newer epoch can also mean that the target peer skipped a
- * successful merge and a later split by installing a snapshot. Unless some peer can rule that out,
- * all voters must agree. That is safe because after a successful merge the target's leader has
- * absorbed one source voter, which will never agree.
+ * sees a newer target epoch concludes that the merge has failed, and once a majority agrees, the
+ * leader proposes RollbackMerge. But the newer epoch can also mean that the merge succeeded, and
+ * that the local target peer skipped it and a later split by installing a snapshot. Unless some
+ * peer can rule that out, all voters must agree to the rollback. That is safe because after a
+ * successful merge the target's leader has absorbed one source voter, which will never agree.
  *
- * <p>A peer that missed the merge learns of it from a store that applied it ({@code merge_target}).
- * It keeps its data until the local target peer has taken the data over, by CommitMerge or a
- * snapshot, or has been removed. The source cannot always identify that target peer, so a target
- * that finds its source destroyed requests a snapshot.
+ * <p>A peer that missed the merge learns of it from a store that applied it, through the {@code
+ * merge_target} field of a Raft message. It keeps its data until the local target peer has taken
+ * the data over, by CommitMerge or a snapshot, or has been removed. The source cannot always
+ * identify that target peer, so a target that finds its source destroyed requests a snapshot.
  */
 public final class MergeSource {
   private static final Logger LOG = LoggerFactory.getLogger(MergeSource.class);
@@ -63,9 +63,9 @@ public final class MergeSource {
   /** How the target's peer on this store compares with the epoch that PrepareMerge names. */
   private enum TargetState {
     MATCHES,
-    /** It has not reached that epoch, or does not exist yet. */
+    /** The target's peer has not reached that epoch, or does not exist yet. */
     BEHIND,
-    /** It has passed that epoch, or was itself merged. */
+    /** The target's peer has passed that epoch, or was itself merged. */
     CHANGED
   }
 
@@ -91,7 +91,7 @@ public final class MergeSource {
     this.state = start.getState() == PeerState.Merging ? start.getMergeState() : null;
   }
 
-  /** Answers whether an epoch change is in flight. A prepared merge counts until it ends. */
+  /** Reports whether an epoch change is in flight. A prepared merge counts until it ends. */
   void onQueryEpochChange(PeerCommand.QueryEpochChange request) {
     if (replica.node().isLeader()) {
       request
@@ -140,8 +140,8 @@ public final class MergeSource {
     if (replica.node().isLeader()) {
       replica.node().ping(); // Tell the followers of the commit at once.
     }
-    // If the region was merged elsewhere, the check may destroy this peer, and a later apply result
-    // would then put its range back.
+    // Skip the check if the merge has already happened on other stores: the check may destroy this
+    // peer, and a later apply result would then register its range again.
     if (mergedInto == null) {
       check();
     }
@@ -175,7 +175,7 @@ public final class MergeSource {
     return state != null || catchUp != null || mergedInto != null;
   }
 
-  /** Whether the peer is to freeze once it has applied its whole log. */
+  /** Whether the peer must freeze once it has applied its whole log. */
   public boolean awaitsApplied() {
     return catchUp != null;
   }
@@ -232,7 +232,10 @@ public final class MergeSource {
     return stored != null && stored.getState() == PeerState.Tombstone ? stored : null;
   }
 
-  /** Offers the tail of the log to the target, if its leader is on this store. */
+  /**
+   * Asks the target to propose CommitMerge with the tail of this log, if the target's leader is on
+   * this store.
+   */
   private void requestCommitMerge(MergeState mergeState) {
     ReadView target = viewOf(mergeState.getTarget().getId());
     if (target == null || !target.leader()) {
@@ -317,7 +320,8 @@ public final class MergeSource {
               ExtraMessage.newBuilder()
                   .setType(ExtraMessageType.MsgWantRollbackMerge)
                   .setIndex(mergeState.getCommit())
-                  .setWaitData(!proven) // Reuses a field that this message does not need.
+                  // wait_data is otherwise unused here, so it marks an unproven failure.
+                  .setWaitData(!proven)
                   .build());
     }
   }
@@ -358,7 +362,7 @@ public final class MergeSource {
 
   /**
    * Called when the local target peer applies CommitMerge. A reloaded target repeats the request
-   * but gets only one answer, since a second answer would unfreeze this peer after it has been
+   * but gets only one response, since a second response would unfreeze this peer after it has been
    * absorbed.
    */
   public void onCatchUp(StoreCommand.CatchUp request) {
@@ -367,7 +371,8 @@ public final class MergeSource {
   }
 
   /**
-   * Completes the log from the target's request, and freezes the peer once all of it is applied.
+   * Appends the missing entries from the target's request, and freezes the peer once they are all
+   * applied.
    */
   public void advance() {
     StoreCommand.CatchUp request = catchUp;
@@ -453,10 +458,10 @@ public final class MergeSource {
   }
 
   /**
-   * Handles another region's snapshot that overlaps this region. The peer yields its range if its
+   * Handles another region's snapshot that overlaps this region. The peer gives up its range if its
    * region is known to be merged, unless the local target peer has yet to absorb it. If no merge is
    * known, the peer asks the other members, and also PD because all members may be stale or gone.
-   * It then has the answer when the snapshot is resent.
+   * It can then decide when the snapshot is resent.
    */
   void onYieldRange(PeerCommand.YieldRange request) {
     Region target = mergedInto;
@@ -503,7 +508,7 @@ public final class MergeSource {
     if (localView != null) {
       return localView.image().version() < version;
     }
-    // A peer has no view while a split is creating it or while it restores a snapshot.
+    // A peer has no {@code ReadView} while a split is creating it or while it restores a snapshot.
     RegionLocalState stored = LocalRecords.regionState(replica.store().engine(), region.getId());
     return stored != null
         && stored.getState() != PeerState.Tombstone

@@ -58,7 +58,8 @@ public final class RegionLookup {
   }
 
   /**
-   * The regions that own the keys of {@code image} from {@code key} on. Empty if there is a gap.
+   * Returns the regions that own the keys of {@code image} from {@code key} on, or an empty list if
+   * PD knows no region for some key.
    */
   private static CompletionStage<List<Region>> findCoveringRegions(
       PdGateway pd, RegionImage image, byte[] key, List<Region> regions) {

@@ -55,8 +55,8 @@ public final class Splits {
   private static final Logger LOG = LoggerFactory.getLogger(Splits.class);
 
   /**
-   * A heap limit for requested splits. A store with too many regions would run out of heap again at
-   * every restart.
+   * The maximum estimated heap use of all peers, beyond which requested splits are rejected. A
+   * store with too many regions would run out of heap again at every restart.
    */
   private static final long MAX_PEER_HEAP_BYTES = Runtime.getRuntime().maxMemory() / 3;
 
@@ -347,9 +347,9 @@ public final class Splits {
   }
 
   /**
-   * Handles an apply result whose peer was removed before it arrived. Regions that it split off
-   * still need their peers here, perhaps to form a quorum. If it applied a merge, the source's peer
-   * must go, and the source's data will be deleted with the target's.
+   * Handles an apply result whose peer was removed before the result arrived. Regions that the peer
+   * split off still need their peers here, perhaps to form a quorum. If the peer applied a merge,
+   * the source's peer must be removed, and the source's data will be deleted with the target's.
    */
   public static void onOrphanedResult(StoreContext store, PeerHost host, ApplyResult result) {
     for (AdminOutcome outcome : result.outcomes()) {

@@ -7,17 +7,18 @@ import java.util.SequencedMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides which followers' appends enter a queue that is bounded by bytes. The others are dropped,
- * and their leaders resend them after a heartbeat.
+ * Admission control for the {@code MsgAppend}s that followers receive: decides which of them enter
+ * a queue that is bounded by bytes. The others are dropped, and their leaders resend them after a
+ * heartbeat.
  *
  * <p>Busy regions would take all free space before such a retry arrives. So rejected regions join a
  * FIFO wait list, and once the queue is half full, an append is admitted only if space remains for
  * the regions ahead of it. Below half, every append is admitted, which keeps the disk busy between
  * retries.
  *
- * <p>The wait list may be full of regions that are merely catching up, so an append that a quorum
- * may be waiting for can overtake them. Only a limited number of bytes may overtake each head of
- * the list, so every waiter makes progress.
+ * <p>The wait list may be full of regions that are merely catching up, so an append with
+ * uncommitted entries, which a quorum may be waiting for, can overtake them. Only a limited number
+ * of bytes may overtake the region at the head of the list, so every waiting region makes progress.
  *
  * <p>Thread-safe.
  */

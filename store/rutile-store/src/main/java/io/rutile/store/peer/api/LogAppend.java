@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  * One Ready's write to the Raft log, with the messages that must wait for it. Owned by: the store
  * loop; the log writer only records the time of the write.
  *
- * <p>The loop sends the messages once the write is durable. That usually needs no reaction from the
- * peer, which finds out the next time it runs, unless it {@linkplain #requestNotification awaits}
- * the append.
+ * <p>The loop sends the messages once the write is durable. The peer usually need not react, so it
+ * finds out the next time it runs, unless it has {@linkplain #requestNotification requested a
+ * notification}.
  */
 public final class LogAppend {
   private final long regionId;

@@ -5,9 +5,9 @@ import io.rutile.proto.eraftpb.Message;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The heap used by entries that wait for the log writer. Leaders and followers have separate
- * shares, because they are throttled differently: with one count, either could starve the other.
- * Thread-safe.
+ * Tracks the heap used by entries that wait for the log writer. Leaders and followers have separate
+ * shares of the limit, because they are throttled differently: with a single counter, either could
+ * starve the other. Thread-safe.
  */
 public final class LogBacklog {
   /** With three replicas, leaders write a third of a store's entries. */

@@ -64,7 +64,10 @@ public sealed interface PeerCommand extends StoreCommand {
     }
   }
 
-  /** max_ts has been raised to the timestamp requested in {@code round}. Never lost. */
+  /**
+   * max_ts has been raised to a fresh timestamp; {@code round} identifies the TSO request. Never
+   * lost.
+   */
   record MaxTsSynced(long regionId, long round) implements ForLeadership {}
 
   /** Splits the region at the given keys. */
@@ -126,9 +129,10 @@ public sealed interface PeerCommand extends StoreCommand {
       implements ForAdmin {}
 
   /**
-   * A page of the log was read for a follower that needs entries from {@code low}. Never lost.
+   * A batch of log entries was read for a follower that needs entries from {@code low}. Never lost.
    *
-   * @param firstRead where the page starts: at the preceding entry, if the log had it
+   * @param firstRead the first index that was read: {@code low - 1} if the log had that entry,
+   *     whose term the append needs
    */
   record EntriesFetched(
       long regionId,
@@ -162,14 +166,18 @@ public sealed interface PeerCommand extends StoreCommand {
   /** Asks the region's leader to transfer leadership to this peer. May be lost. */
   record RequestLeadership(long regionId) implements ForLeadership {}
 
-  /** The merge target that froze this peer is gone. Never lost. */
+  /**
+   * The merge target for which this source peer had stopped is gone, so the peer resumes. Never
+   * lost.
+   */
   record Unfreeze(long regionId) implements ForAdmin {}
 
   /**
-   * A snapshot of {@code snapshotRegion} overlaps this region. Never lost.
+   * Asks the peer to give up its range, because a snapshot of {@code snapshotRegion} overlaps it.
+   * Never lost.
    *
    * @param callback receives the region's state once its peer is unloaded and has nothing in
-   *     flight, or null if the peer stays
+   *     flight, or null if the peer keeps its range
    */
   record YieldRange(
       long regionId, Region snapshotRegion, Consumer<@Nullable RegionLocalState> callback)
@@ -181,8 +189,8 @@ public sealed interface PeerCommand extends StoreCommand {
   }
 
   /**
-   * PD's answer to a stale peer check: the region or, if it is gone, the regions that own its keys.
-   * Empty if they leave a gap. May be lost.
+   * PD's response to a stale peer check: the region or, if it no longer exists, the regions that
+   * own its keys. Empty if those do not cover all its keys. May be lost.
    */
   record RegionLookedUp(long regionId, List<Region> regions) implements ForRepair {}
 
@@ -200,7 +208,8 @@ public sealed interface PeerCommand extends StoreCommand {
   /**
    * Starts a consistency check.
    *
-   * @param scrub whether to refuse if a difference would stop a store
+   * @param scrub whether this is a background check, which is rejected if a mismatch would stop a
+   *     store
    * @param done completes once the leader has sent its hash
    */
   record CheckConsistency(long regionId, boolean scrub, CompletableFuture<HashComparison> done)
@@ -224,14 +233,14 @@ public sealed interface PeerCommand extends StoreCommand {
     }
   }
 
-  /** Hash of the peer's data after the entry at {@code index}; null if it has none. */
+  /** The hash of the peer's data as of {@code index}, or null if it could not be computed. */
   record HashComputed(long regionId, long peerId, long index, @Nullable RegionHash hash)
       implements ForRepair {}
 
   /**
    * Forces this peer to lead without the peers on {@code failedStores}.
    *
-   * @param done runs once it leads, or has failed to
+   * @param done runs once the peer leads, or the attempt has failed
    */
   record ForceLeader(long regionId, Set<Long> failedStores, Runnable done) implements ForRepair {
     @Override
@@ -255,7 +264,7 @@ public sealed interface PeerCommand extends StoreCommand {
   /** Data that the log refers to is lost on this store. Never lost. */
   record DataMissing(long regionId) implements ForRepair {}
 
-  /** Destroys the peer, and keeps its rows and unapplied writes as a remnant. */
+  /** Destroys the peer, but keeps its data, including unapplied writes, for unsafe recovery. */
   record Tombstone(long regionId, Runnable done) implements ForRepair {
     @Override
     public void fail(RegionErrorException reason) {
@@ -275,13 +284,22 @@ public sealed interface PeerCommand extends StoreCommand {
     }
   }
 
-  /** The store or this replica is not fit to lead. May be lost: it is repeated. */
+  /**
+   * Transfers leadership away, because the store or this replica is not fit to lead. May be lost:
+   * it is repeated.
+   */
   record Evacuate(long regionId) implements PeerCommand {}
 
-  /** The locks that a leader transfer to this successor waited for are replicated. */
+  /**
+   * The in-memory pessimistic locks have been replicated, so the leader transfer to this successor
+   * can proceed.
+   */
   record LocksReplicated(long regionId, long successorId) implements ForLeadership {}
 
-  /** The data disk has completed the probe write for an offer of leadership. Never lost. */
+  /**
+   * The data disk has completed the test write that a follower makes before it accepts a leader
+   * transfer. Never lost.
+   */
   record DataProbed(long regionId) implements ForLeadership {}
 
   /** The merge target has absorbed this region and owns its data. Never lost. */

@@ -6,9 +6,9 @@ import io.rutile.store.snapshot.SnapshotSource;
 import java.util.function.Consumer;
 
 /**
- * The store loop as its peers see it. Called on the loop, unless a method says otherwise. Output is
- * buffered until the end of the iteration: messages leave first, then log appends, then apply
- * commands.
+ * The store loop as its peers see it. Called on the loop's thread, unless a method says otherwise.
+ * Output is buffered until the end of the iteration, and is then sent in this order: messages, log
+ * appends, apply commands.
  */
 public interface PeerHost {
   /** The time at which this loop iteration began. */

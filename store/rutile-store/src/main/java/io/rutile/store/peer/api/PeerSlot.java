@@ -9,7 +9,7 @@ public abstract class PeerSlot {
   private boolean awaited;
   private boolean frozen;
 
-  /** Makes the loop drive the peer before this iteration ends. */
+  /** Makes the loop drive the peer (process its requests and Readys) before this iteration ends. */
   public final void markDirty() {
     if (!dirty) {
       dirty = true;
@@ -21,7 +21,10 @@ public abstract class PeerSlot {
     dirty = false;
   }
 
-  /** Makes the loop drive the peer now and after every apply, until it has no pending work. */
+  /**
+   * Marks the peer as having pending work, so that the loop drives it now and after every apply
+   * until that work is done.
+   */
   public final void markAwaited() {
     awaited = true;
     markDirty();
@@ -38,7 +41,10 @@ public abstract class PeerSlot {
     awaited = value;
   }
 
-  /** A frozen peer is not driven and drops Raft messages, so that its state cannot change. */
+  /**
+   * Whether the peer is frozen: it is not driven and drops Raft messages, so that its state cannot
+   * change.
+   */
   public final boolean isFrozen() {
     return frozen;
   }
@@ -60,11 +66,15 @@ public abstract class PeerSlot {
   public abstract void requestFailover();
 
   /**
-   * Removes a peer that is no longer a member, or whose region is gone. Its rows become a remnant.
+   * Removes a peer that is no longer a member, or whose region is gone. Its data is normally kept
+   * until PD confirms that it is not needed.
    */
   public abstract void destroy();
 
-  /** Like {@link #destroy}, for unsafe recovery: the remnant gets the unapplied writes too. */
+  /**
+   * Like {@link #destroy}, for unsafe recovery: the unapplied writes in the log are first applied
+   * to the kept data.
+   */
   public abstract void destroyForRecovery();
 
   /** Removes the source peer of a committed merge. Its data stays, since the target owns it now. */

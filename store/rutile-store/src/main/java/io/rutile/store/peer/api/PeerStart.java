@@ -7,9 +7,10 @@ import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
 
 /**
- * The durable state that a peer starts from. It is all defaults for a peer that a message created.
+ * The durable state that a peer starts from. An uninitialized peer, created by an incoming message,
+ * starts with default values.
  *
- * @param fresh whether the peer has never run, so that no lease can rely on it
+ * @param fresh whether the peer has never run, so that no leader's lease can rely on it
  */
 public record PeerStart(
     RegionHandle handle,

@@ -24,7 +24,9 @@ public final class PeriodicSchedule {
     nowNanos = nanos;
   }
 
-  /** Whether a period of this length ended during the last advance. */
+  /**
+   * Whether a period of this length ended between the last two times given to {@link #advanceTo}.
+   */
   public boolean isDue(Duration period) {
     long nanos = Math.max(1, TimeUnit.NANOSECONDS.convert(period));
     long offset = RegionSpread.offsetOf(regionId, nanos);

@@ -6,7 +6,7 @@ import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionSnapshot;
 import java.util.concurrent.CompletableFuture;
 
-/** A read that the published view could not serve. */
+/** A read that could not be served locally, and so goes through the store loop. */
 public record ReadRequest(
     RegionContext context, ReadGuard guard, CompletableFuture<RegionSnapshot> done) {
   public void fail(RegionErrorException error) {

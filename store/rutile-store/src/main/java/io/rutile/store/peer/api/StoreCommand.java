@@ -47,7 +47,10 @@ public sealed interface StoreCommand
   /** Concerns every peer of the loop. */
   sealed interface ForAllPeers extends StoreCommand {}
 
-  /** The messages of one frame for this loop's regions. May be lost: Raft resends them. */
+  /**
+   * The Raft messages for this loop's regions from one received batch. May be lost: Raft resends
+   * them.
+   */
   record Messages(List<RaftMessage> messages) implements StoreCommand {
     @Override
     public long entryBytes() {
@@ -100,24 +103,24 @@ public sealed interface StoreCommand
   }
 
   /**
-   * Answers {@link PeerCommand.YieldRange} for a snapshot of {@code regionId}. Never lost.
+   * The response to {@link PeerCommand.YieldRange} for a snapshot of {@code regionId}. Never lost.
    *
-   * @param state the unloaded region's state, or null if its peer stays
+   * @param state the unloaded region's state, or null if its peer keeps its range
    */
   record RangeYielded(long regionId, long sourceId, @Nullable RegionLocalState state)
       implements StoreCommand {}
 
   /**
-   * Reloads a peer that yielded its range to a snapshot that was then not installed. Never lost.
+   * Reloads a peer that gave up its range for a snapshot that was then not installed. Never lost.
    *
-   * @param mergedInto the peer's known merge target. If it were lost, regions that yield one after
-   *     another could wait for each other forever
+   * @param mergedInto the peer's known merge target. Without it, regions that give up their ranges
+   *     one after another could wait for each other forever
    */
   record ReloadPeer(long regionId, Region mergedInto) implements StoreCommand {}
 
   /**
-   * A removed peer's tombstone is durable and its log is gone, so the region may return. Never
-   * lost.
+   * A removed peer's tombstone is durable and its log is deleted, so a new peer of the region may
+   * be created. Never lost.
    */
   record Removed(long regionId) implements StoreCommand {}
 
@@ -144,7 +147,10 @@ public sealed interface StoreCommand
    */
   record DrainLeaders(Runnable done) implements StoreCommand {}
 
-  /** Probes the loop. If the store is not fit to lead, its peers act on that. Never lost. */
+  /**
+   * Checks that the loop is responsive. If the store is not fit to lead, the loop also transfers
+   * its leaders away. Never lost.
+   */
   record HealthCheck(Consumer<Backlog> done) implements ForAllPeers {}
 
   /**
@@ -162,7 +168,7 @@ public sealed interface StoreCommand
     }
   }
 
-  /** Store liveness has published a new view. Never lost. */
+  /** The liveness status of other stores has changed. Never lost. */
   record LivenessChanged() implements ForAllPeers {}
 
   /** A store could not be reached. May be lost. */

@@ -13,9 +13,9 @@ import java.util.concurrent.CompletableFuture;
  *
  * @param flags the command header's flags, as TiKV numbers them
  * @param requests the encoded {@code requests} fields of a command
- * @param count how many client requests it combines
- * @param oldValues the old values of the keys that it starts to change
- * @param needsOwnEntry whether it needs an entry of its own
+ * @param count the number of client requests that the write combines
+ * @param oldValues the previous values of the written keys, for CDC
+ * @param needsOwnEntry whether the write must not share a Raft entry with other writes
  * @param onProposed runs on the store loop once the write is in the log
  */
 public record WriteRequest(

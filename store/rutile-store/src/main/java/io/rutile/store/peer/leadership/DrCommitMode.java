@@ -21,13 +21,13 @@ import java.util.Set;
  * <ul>
  *   <li>sync, async_wait: commits wait.
  *   <li>async, and majority mode: commits do not wait.
- *   <li>sync_recover: a leader that finds the other data centre behind lets it catch up, and starts
- *       waiting once the gap is small. When both have every committed entry, the leader reports
- *       that to PD, which returns to sync once all regions have reported.
+ *   <li>sync_recover: a leader that finds the other data centre lagging lets it catch up, and makes
+ *       commits wait once the lag is small. When both data centres have every committed entry, the
+ *       leader reports that to PD, which returns to sync once all regions have reported.
  * </ul>
  *
- * <p>Such a report also binds later leaders, which cannot tell whether one was sent. So in
- * sync_recover a new leader waits from its first commit. Only if the other data centre needs a
+ * <p>Later leaders must honour such a report, but cannot tell whether one was sent. So in
+ * sync_recover a new leader's commits wait from the start. Only if the other data centre needs a
  * snapshot can the leader conclude that no report was sent, and commit by majority until that data
  * centre has caught up.
  */
@@ -42,10 +42,13 @@ public final class DrCommitMode {
   private final RegionHeartbeat heartbeat;
   private ReplicationView view;
 
-  /** In sync_recover: the other data centre has to catch up first. Only on a leader. */
+  /**
+   * In sync_recover, whether the other data centre must catch up before commits wait for it. Set
+   * only on a leader.
+   */
   private boolean remoteBehind;
 
-  /** Both data centres have every committed entry, and later commits wait for both. */
+  /** Whether both data centres have every committed entry, and later commits wait for both. */
   private boolean fullyReplicated;
 
   DrCommitMode(Replica replica, RegionHeartbeat heartbeat) {

@@ -17,12 +17,18 @@ import org.agrona.collections.Hashing;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The follower's side of store liveness: elects a new leader without waiting for Raft's timers,
- * which keep running as the fallback. Owned by: store loop.
+ * Fast failover: elects a new leader when store liveness detects that the leader's store has
+ * failed, without waiting for Raft's timers, which keep running as the fallback. Owned by: store
+ * loop.
  *
- * <p>A peer may vote as soon as its store has withdrawn the support that the leader's lease depends
- * on. It campaigns only when the stores that suspect the leader's store, including its own, form a
- * quorum, so a store that is cut off or was paused does not start elections. Voters campaign one
+ * <p>A follower that has heard from a leader normally withholds its vote for an election timeout
+ * (the <em>vote embargo</em>), because the leader's lease relies on that. With store liveness, the
+ * lease also depends on the <em>support</em> of the follower's store: its time-limited promise not
+ * to declare the leader's store failed. So the follower may vote as soon as its store has withdrawn
+ * that support.
+ *
+ * <p>A peer campaigns only when the stores that suspect the leader's store, including its own, form
+ * a quorum, so a store that is cut off or was paused does not start elections. Voters campaign one
  * after another, in an order that differs by region, which avoids split votes and spreads the new
  * leaders. A voter campaigns early when a client is waiting for it, or when it has rejected a
  * candidate whose log is behind.
@@ -57,7 +63,10 @@ public final class Failover {
   /** The time until which an election may be in flight, which a campaign would only disrupt. */
   private long contestedUntilNanos;
 
-  /** The same, plus the backoff after failed campaigns. */
+  /**
+   * The time before which this peer does not campaign: {@link #contestedUntilNanos}, plus the
+   * backoff after failed campaigns.
+   */
   private long waitUntilNanos;
 
   Failover(Replica replica, LeaseKeeper lease, boolean mayBeBoundByLease) {
@@ -93,12 +102,13 @@ public final class Failover {
   }
 
   /**
-   * Shortens the restart embargo of a peer that {@linkplain #owesOnlySupport owed only support}
-   * when its store stopped.
+   * Shortens the vote embargo after a restart, for a peer for which {@link #owesOnlySupport} was
+   * true when its store stopped.
    *
-   * @param promise how long that support may be relied on
-   * @param ledLast whether the peer was the last leader or candidate that it knows of. Only that
-   *     one campaigns early, since the others most likely have a leader that has yet to reach them
+   * @param promise how long leases may rely on the store's support
+   * @param ledLast whether the peer was the last leader or candidate that it knows of. Only such a
+   *     peer campaigns early, since other peers most likely have a leader that has yet to reach
+   *     them
    */
   public void shortenRestartEmbargo(Duration promise, boolean ledLast) {
     long end = replica.store().clock().monotonicNanos() + promise.toNanos();
@@ -135,7 +145,10 @@ public final class Failover {
     replica.store().liveness().reportDoubt(stamp.storeId());
   }
 
-  /** Steps a message, noting the leader's stamp or a competing candidate. */
+  /**
+   * Steps a message. Also records the support epoch in a leader's message, and reacts to another
+   * candidate's vote request.
+   */
   public void step(RaftMessage envelope, Message message) {
     MessageType type = message.getMsgType();
     if (type == MessageType.MsgRequestVote || type == MessageType.MsgRequestPreVote) {
@@ -154,15 +167,17 @@ public final class Failover {
     if (!node.elections().outranks(request)) {
       waitFor(staggerNanos());
     } else if ((released || rank() >= 0) && now() - contestedUntilNanos >= 0) {
-      campaign(); // even during a backoff: the voter that was missing may be this candidate
+      // Campaign even during a backoff: this candidate may be the voter that earlier campaigns
+      // lacked.
+      campaign();
     }
   }
 
   /** Called when the peer is destroyed. An attempt may still be scheduled. */
   public void close() {
     closed = true;
-    // Give notice, because a reloaded peer cannot tell which leader it acknowledged. A removed peer
-    // never votes again, so it needs none.
+    // Announce the end of the embargo, because a reloaded peer cannot tell which leader it
+    // acknowledged. A removed peer never votes again, so it need not announce anything.
     if (!replica.image().initialized() || replica.image().isMember(replica.peerId())) {
       announceEmbargoEnd();
     }
@@ -170,7 +185,7 @@ public final class Failover {
 
   /** Campaigns early, since a client is waiting for a leader. */
   void onMisdirectedRequest() {
-    // With many regions, the sweep that schedules this peer may be yet to come.
+    // With many regions, the store loop may not have scheduled this peer's failover yet.
     if ((scheduled || isSupportWithdrawn(view())) && !isWaiting() && rank() >= 0) {
       tryLiftEmbargo(isSupportWithdrawn(view()));
       campaign();
@@ -218,8 +233,8 @@ public final class Failover {
       }
     }
     if (isWaiting()) {
-      tryLiftEmbargo(
-          isSupportWithdrawn(view())); // a candidate may have asked before the support ended
+      // A candidate's request may have been deferred before the support ended.
+      tryLiftEmbargo(isSupportWithdrawn(view()));
     }
     // The voter that earlier campaigns lacked may be back, so their backoff ends.
     campaigns = 0;

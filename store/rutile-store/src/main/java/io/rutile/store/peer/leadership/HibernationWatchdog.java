@@ -11,8 +11,8 @@ import io.rutile.store.settings.ElectionConfig;
  * Restarts Raft's timers in a hibernated region whose leader may have failed in a way that store
  * liveness does not resolve. Owned by: store loop.
  *
- * <p>A follower that is awake and hears no leader wakes it. A live leader then hibernates the
- * region again before any election.
+ * <p>A follower that is awake and hears nothing from its leader sends the leader a wake-up message.
+ * A live leader then puts the region back into hibernation before any election starts.
  */
 public final class HibernationWatchdog {
   private final Replica replica;
@@ -91,7 +91,7 @@ public final class HibernationWatchdog {
 
   /**
    * Wakes the region, since the client may have failed to reach the leader. All peers wake, so that
-   * their vote embargoes expire together.
+   * they become free to vote at the same time.
    */
   void onMisdirectedRequest() {
     if (node.isQuiesced()) {

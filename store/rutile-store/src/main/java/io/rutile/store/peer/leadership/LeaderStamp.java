@@ -5,9 +5,10 @@ import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.store.liveness.LivenessView;
 
 /**
- * The support epoch that the lease of a follower's last leader depends on; see {@link LeaseKeeper}.
- * Without an epoch, the lease may depend on the follower's full vote embargo, as the leases of TiKV
- * and of earlier releases do. Owned by: store loop.
+ * What a follower knows about its last leader's lease: the epoch of store liveness support that the
+ * lease depends on. The leader stamps this epoch on its messages; see {@link LeaseKeeper}. If there
+ * is no epoch, the lease may rely on the follower withholding its vote for a full election timeout,
+ * as the leases of TiKV and of earlier releases do. Owned by: store loop.
  */
 final class LeaderStamp {
   private long term;
@@ -37,8 +38,9 @@ final class LeaderStamp {
   }
 
   /**
-   * Whether the leader has stepped down, as this vote request of its own shows. The entry of its
-   * term proves that the request is not a late one from before it was elected.
+   * Whether this vote request comes from the last leader, and so shows that it has stepped down.
+   * The request's log term proves that it is not a delayed request from before that leader was
+   * elected.
    */
   boolean isResignedBy(Message request) {
     return request.getFrom() == peerId && request.getLogTerm() >= term;

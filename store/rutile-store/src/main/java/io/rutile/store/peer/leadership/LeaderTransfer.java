@@ -25,15 +25,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The leader's side of a leader transfer; {@link TransferTarget} is the other. Owned by: store
- * loop.
+ * The leader's side of a leader transfer; {@link TransferTarget} is the follower's side. Owned by:
+ * store loop.
  *
- * <p>A transfer blocks writes until it completes or times out. So the leader first offers the
- * region to its possible successors, as TiKV does, and transfers it only to one that accepts.
+ * <p>A transfer blocks writes until it completes or times out. So the leader first offers
+ * leadership to its possible successors, like TiKV's pre-transfer message, and transfers it only to
+ * a successor that accepts.
  *
  * <p>An offer is urgent when the leader's disk is stalled. It then needs acceptances from a
- * majority, which a successor needs to be elected and to commit. When most disks are stalled the
- * leader stays, and keeps serving reads.
+ * majority, because a successor needs a majority to be elected and to commit. When most disks are
+ * stalled, the leader stays and keeps serving reads.
  *
  * <p>A leader with missing data waits neither for its admin commands nor for its in-memory locks,
  * since it will never apply them.

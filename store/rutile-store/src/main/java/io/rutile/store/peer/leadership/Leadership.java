@@ -19,8 +19,9 @@ import org.slf4j.LoggerFactory;
  * A peer's leadership component: tracks the Raft node's role, and publishes it to readers, region
  * observers and PD. Owned by: store loop.
  *
- * <p>A new leader, and one that has merged another region, first raises max_ts to a fresh timestamp
- * from PD. Otherwise a transaction could commit below a read that another store served.
+ * <p>A leader first raises max_ts to a fresh timestamp from PD when it is elected, and again when
+ * it has merged another region. Otherwise a transaction could commit below the timestamp of a read
+ * that another store served.
  */
 public final class Leadership {
   private static final Logger LOG = LoggerFactory.getLogger(Leadership.class);
@@ -109,7 +110,10 @@ public final class Leadership {
     }
   }
 
-  /** Handles {@code MsgTransferLeader}: an offer on a follower, and an acceptance on the leader. */
+  /**
+   * Handles {@code MsgTransferLeader}, which is an offer of leadership if this peer is a follower,
+   * and a follower's acceptance if this peer is the leader.
+   */
   public void onTransferMessage(Message message) {
     if (isLeading()) {
       transfer.onAccepted(message);
@@ -118,7 +122,10 @@ public final class Leadership {
     }
   }
 
-  /** Handles an offer of leadership that came through the log, as a TiKV leader's does. */
+  /**
+   * Handles an applied TransferLeader command, with which a TiKV leader offers leadership through
+   * the log.
+   */
   public void onOfferApplied(AdminOutcome.TransferLeaderApplied offered) {
     transferTarget.onLocksApplied(offered);
   }
@@ -214,7 +221,10 @@ public final class Leadership {
         });
   }
 
-  /** Publishes the view for local reads, unless a snapshot is replacing the region's data. */
+  /**
+   * Publishes the {@link ReadView} for local reads, unless a snapshot is replacing the region's
+   * data.
+   */
   public void publishView() {
     publishedLeader = node.leaderId();
     publishedRangeChanging = isRangeChanging();

@@ -17,20 +17,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the leader's lease, and ties it to store liveness. Owned by: store loop.
+ * Maintains the leader's lease, and ties it to store liveness. In that protocol a store
+ * <em>supports</em> another by promising, for a limited time, not to declare it failed. Owned by:
+ * store loop.
  *
- * <p>A leader becomes <em>covered</em> when the stores of all voters use the store liveness
- * protocol and a quorum of them supports its store. Then its lease is bounded by that support and
- * extended only by supporters, and its messages are stamped with the epoch of the recipient's
- * support. A leader that is not covered relies on Raft's timers alone.
+ * <p>A leader becomes <em>covered</em> when the stores of all voters use the protocol and a quorum
+ * of them supports its store. Its lease is then bounded by that support, and only responses from
+ * supporting stores extend it. Each of its messages is stamped with the epoch of the recipient
+ * store's support. A leader that is not covered relies on Raft's timers alone.
  *
- * <p>A covered leader that loses the quorum is <em>suspended</em>: it serves nothing and falls
- * silent, but keeps its term until check-quorum ends it. So it needs no election if the support
- * returns before then.
+ * <p>A covered leader that loses the quorum's support is <em>suspended</em>: it serves no requests
+ * and sends no appends or heartbeats, but keeps its term until check-quorum ends it. So no election
+ * is needed if the support returns before then.
  *
- * <p>Any liveness change among the region's stores invalidates the lease and increments the
- * revision in the stamps. So a lease depends only on messages with the current stamps, and a
- * follower can distinguish those from older messages.
+ * <p>Any liveness change among the region's stores invalidates the lease and increments a revision
+ * number, which is part of the stamp. So a lease depends only on messages with the current stamp,
+ * and a follower can distinguish those from older messages.
  */
 public final class LeaseKeeper {
   private final Replica replica;
@@ -206,8 +208,9 @@ public final class LeaseKeeper {
   }
 
   /**
-   * Whether to drop an outgoing message. A suspended leader must not renew its followers'
-   * embargoes, since they may be able to elect another. A snapshot is never resent unless it fails.
+   * Whether to drop an outgoing message. A suspended leader must not keep its followers from
+   * voting, since they may be able to elect another leader. Snapshots are not dropped, because Raft
+   * resends a snapshot only after a reported failure.
    */
   public boolean suppresses(Message message) {
     MessageType type = message.getMsgType();

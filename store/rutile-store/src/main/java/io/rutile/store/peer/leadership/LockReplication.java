@@ -7,14 +7,15 @@ import io.rutile.store.peer.log.Replica;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Holds a leader transfer, split or merge back until the pessimistic locks that the leader has in
- * memory are replicated. Called on the store loop.
+ * Delays a leader transfer, split or merge until the leader's in-memory pessimistic locks are
+ * replicated. Called on the store loop.
  */
 public final class LockReplication {
   private LockReplication() {}
 
   /**
-   * Returns true if the caller must stop: {@code retry} is posted once the locks are replicated.
+   * Starts replicating the locks. Returns true if the caller must wait, in which case {@code retry}
+   * is posted once they are replicated.
    */
   public static boolean deferUntilReplicated(Replica replica, PeerCommand retry) {
     CompletableFuture<?> replicated =

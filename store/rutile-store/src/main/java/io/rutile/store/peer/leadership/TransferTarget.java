@@ -16,24 +16,27 @@ import io.rutile.store.peer.log.Replica;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The follower's side of a leader transfer: answers the offers that {@link LeaderTransfer} sends.
- * Owned by: store loop.
+ * The follower's side of a leader transfer: responds to the offers of leadership that {@link
+ * LeaderTransfer} sends. Owned by: store loop.
  *
  * <p>A follower ignores offers if its store is not fit to lead, or if its data is corrupt or
- * missing. Otherwise it first proves that it could serve: it accepts only after a write to the data
- * engine, queued behind the entries that it has yet to apply, and then a sync of its Raft log.
+ * missing. Otherwise it first proves that it could serve. It writes to the data engine, after the
+ * entries that it has yet to apply, then syncs its Raft log, and only then accepts.
  */
 final class TransferTarget {
-  /** Priority of an offer by a leader whose disk is stalled: any working disk is better. */
+  /**
+   * The {@code priority} value that marks an offer from a leader whose disk is stalled. Any
+   * follower with a working disk accepts it.
+   */
   static final long URGENT = 1;
 
-  /** Priority of a follower's request for an offer. */
+  /** The {@code priority} value that marks a follower's request to be offered leadership. */
   static final long REQUEST = 2;
 
   /**
-   * Priority of an offer by a corrupt leader that no healthy replica has accepted. A replica that
-   * merely shares a file with corrupt data is a better leader: it can serve, and send the snapshot
-   * that a healthy replica may need.
+   * The {@code priority} value that marks a repeated offer from a corrupt leader, after no healthy
+   * replica has accepted. A replica that merely shares a file with corrupt data is then a better
+   * leader: it can serve, and send the snapshot that a healthy replica may need.
    */
   static final long CORRUPT = 3;
 
@@ -104,7 +107,10 @@ final class TransferTarget {
         || (offer.getPriority() == CORRUPT && quarantine.isProvenReadable(replica.image()));
   }
 
-  /** Accepts an offer that came through the log, behind the leader's in-memory locks. */
+  /**
+   * Accepts an offer that came through the log, where it follows the leader's replicated
+   * pessimistic locks.
+   */
   void onLocksApplied(AdminOutcome.TransferLeaderApplied offered) {
     if (offered.peerId() == replica.peerId()
         && offered.term() == replica.node().term()

@@ -39,8 +39,9 @@ public final class AdminProposals {
   }
 
   /**
-   * Appends a command to the leader's log. It is a barrier, which the leader does not apply ahead
-   * of its own log, unless it is CompactLog: that is frequent, and covers only durable entries.
+   * Appends a command to the leader's log. The command is marked as a barrier, so the leader
+   * applies it only once it is durable in its own log. CompactLog is exempt, because it is frequent
+   * and covers only durable entries.
    *
    * @param done receives the outcome
    * @throws ProposalDroppedException if the command was not appended

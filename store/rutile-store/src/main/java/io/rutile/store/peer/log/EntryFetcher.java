@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Reads the entries that a lagging follower needs on a worker, so that the other regions of the
- * loop do not wait for the disk. Each follower has at most one page in flight. Owned by: store
- * loop.
+ * Reads the entries that a lagging follower needs on a worker thread, so that the store loop's
+ * other regions do not wait for the disk. Entries are read in batches called pages, and each
+ * follower has at most one page in flight. Owned by: store loop.
  *
  * <p>A page is valid only in the term in which it was requested: a leader never rewrites its log,
  * but the next leader may.
@@ -69,7 +69,7 @@ final class EntryFetcher {
     boolean current = replica.node().isLeader() && replica.node().term() == fetched.term();
     RutileException failure = fetched.failure();
     if (current && failure != null && fetched.firstRead() >= storage.firstIndex()) {
-      throw failure; // No concurrent log truncation explains the failure.
+      throw failure; // The entries have not been compacted meanwhile, so the failure is real.
     }
     replica.node().replication().onEntriesFetched();
     storage.withPage(current ? fetched.entries() : List.of(), drive);

@@ -30,13 +30,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A peer's log component: persists and applies Readys, and is the only writer of the {@link
- * Replica}. Owned by: store loop.
+ * A peer's log component: persists and applies Readys, and is the only class that modifies the
+ * {@link Replica}. Owned by: store loop.
  *
  * <p>Entries, hard state and snapshots go to the log writer, and a Ready's persisted messages wait
- * for that write. Committed entries go to the apply worker. Neither reports routine progress: the
- * peer polls for it ({@link #pollDurable}, {@link #pollApplied}), and subscribes only while
- * something waits.
+ * for that write. Committed entries go to the apply worker. Neither the log writer nor the apply
+ * worker reports routine progress. The peer polls for it ({@link #pollDurable}, {@link
+ * #pollApplied}), and asks for notifications only while something is waiting.
  */
 public final class PeerLog {
   private final Replica replica;
@@ -310,7 +310,8 @@ public final class PeerLog {
   }
 
   /**
-   * Picks up the apply worker's progress, unless it includes results that are still in the mailbox.
+   * Picks up the apply worker's progress, and returns whether the applied index advanced. It does
+   * not advance past admin results that are still in the mailbox.
    */
   public boolean pollApplied() {
     // Read the index before the event count, so that no event it covers is missed.
@@ -323,7 +324,10 @@ public final class PeerLog {
     return advanced;
   }
 
-  /** Adopts the effect of an applied admin command. Returns whether readers need a new view. */
+  /**
+   * Adopts the effect of an applied admin command. Returns whether the state for local reads must
+   * be published again.
+   */
   public boolean onOutcome(AdminOutcome outcome) {
     return replica.onApplied(outcome);
   }

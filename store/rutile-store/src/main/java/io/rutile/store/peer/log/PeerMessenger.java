@@ -137,14 +137,17 @@ public final class PeerMessenger {
     return envelope;
   }
 
-  /** Messages that impose a vote embargo on their recipient. */
+  /**
+   * Whether only a leader sends this type of message, which makes its recipient withhold its vote
+   * for an election timeout.
+   */
   public static boolean isFromLeader(MessageType type) {
     return type == MessageType.MsgAppend
         || type == MessageType.MsgHeartbeat
         || type == MessageType.MsgSnapshot;
   }
 
-  /** Messages that make a store create the peer they are for. */
+  /** Whether the message makes a store create the target peer if it does not exist. */
   public static boolean mayCreatePeer(Message message) {
     return message.getMsgType() == MessageType.MsgRequestVote
         || message.getMsgType() == MessageType.MsgRequestPreVote

@@ -123,10 +123,11 @@ public final class PeerStorage implements RaftStorage {
    * Records the term, vote and commit index of a Ready whose entries are about to be written.
    *
    * <p>The commit index is rarely worth storing: a peer learns it again from its leader, and never
-   * starts with less than it has applied. But a crash may undo a conf change that the engine has
-   * not synced, and the peer then restarts with the old members. It could win an election without
-   * the current members, or wait for the vote of a removed member. So a commit index that covers a
-   * conf change is stored with the first Ready that appends entries or applies the change.
+   * starts with a commit index below its applied index. But a crash may undo a conf change that the
+   * engine has not synced, and the peer then restarts with the old members. It could win an
+   * election without the current members, or wait for the vote of a removed member. So a commit
+   * index that covers a conf change is stored with the first Ready that appends entries or applies
+   * the change.
    *
    * @return whether the state has to be stored, even if there are no entries
    */
@@ -216,7 +217,7 @@ public final class PeerStorage implements RaftStorage {
     page = List.of();
   }
 
-  /** Returns the entry's position in the page, or -1 if it is not there. */
+  /** Returns the entry's position among the fetched entries, or -1 if it is not there. */
   private int positionInPage(long index) {
     long position = page.isEmpty() ? -1 : index - page.getFirst().getIndex();
     return position < 0 || position >= page.size() ? -1 : (int) position;

@@ -25,9 +25,9 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state that a peer's log determines: region metadata, apply progress and snapshot status,
- * together with the Raft node. Only this package changes it; the other components read it. Owned
- * by: store loop.
+ * A peer's Raft node, together with the state that follows from its log: region metadata, apply
+ * progress and snapshot status. Only this package changes it; the peer's other components read it.
+ * Owned by: store loop.
  */
 public final class Replica {
   /**
@@ -85,9 +85,9 @@ public final class Replica {
   }
 
   /**
-   * Checks that the log reaches the applied index. Startup has already restarted the log of a
-   * leader that applied ahead of it. Any other log that ends earlier has lost entries, and perhaps
-   * votes, so the peer must not run.
+   * Checks that the log reaches the applied index. If the peer had applied unpersisted entries as
+   * leader, startup has already reset its log. Any other log that ends earlier has lost entries,
+   * and perhaps votes, so the peer must not run.
    */
   private void checkLogCoversApplied(RaftApplyState applyState) {
     long applied = applyState.getAppliedIndex();
@@ -285,7 +285,7 @@ public final class Replica {
     lastSentSnapshotIndex = Math.max(lastSentSnapshotIndex, index);
   }
 
-  /** A period in ticks of this peer, at least one. */
+  /** Converts a period to ticks; the result is at least one. */
   public long ticksOf(Duration period) {
     long tick = Math.max(1, store.config().election().baseTick().toMillis());
     return Math.max(1, period.toMillis() / tick);

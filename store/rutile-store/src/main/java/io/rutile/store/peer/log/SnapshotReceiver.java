@@ -65,14 +65,14 @@ final class SnapshotReceiver {
             }));
   }
 
-  /** Holds an append back during an installation. Returns false if there is none. */
+  /** Defers an append if a snapshot is being installed, and returns whether it was deferred. */
   boolean deferIfInstalling(LogAppend append) {
     return installing != null && deferredAppends.add(append);
   }
 
   /**
-   * Defers the peer's removal during a restore, when the range to remove is not known yet. Returns
-   * whether it did.
+   * Defers the peer's removal if a snapshot is being restored, because the range to remove is not
+   * known yet. Returns whether the removal was deferred.
    */
   boolean deferRemoval() {
     removalDeferred |= replica.isRestoring();

@@ -28,9 +28,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Builds and sends a leader's snapshots. Owned by: store loop.
  *
- * <p>When the Raft node first asks for one, a precheck reserves a slot on the receiving store. The
- * snapshot is then built on a worker, kept until the node asks again, and sent once. A store that
- * ignores several prechecks may not support them, and gets its snapshot anyway.
+ * <p>When the Raft node first asks for a snapshot, a precheck message reserves capacity on the
+ * receiving store. The snapshot is then built on a worker, kept until the node asks again, and sent
+ * once. A store that ignores several prechecks may not support them, and gets its snapshot anyway.
  */
 final class SnapshotSender {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
@@ -61,7 +61,9 @@ final class SnapshotSender {
     this.replica = replica;
   }
 
-  /** Implements {@code RaftStorage.snapshot}: throws until a recent enough one is built. */
+  /**
+   * Implements {@code RaftStorage.snapshot}. Throws until a recent enough snapshot has been built.
+   */
   Snapshot snapshot(long requestIndex, long truncatedIndex, long to) {
     Snapshot ready = built;
     if (ready != null) {
@@ -101,8 +103,8 @@ final class SnapshotSender {
   }
 
   /**
-   * Whether a snapshot of this region is part of a repair, not just of a move. PD detects further
-   * cases, and reports them to the store.
+   * Whether the region has too few healthy voters, so that its snapshot restores redundancy instead
+   * of just moving a replica. PD detects further cases, and reports them to the store.
    */
   private boolean lacksRedundancy() {
     List<PeerProgress> voters =
@@ -154,7 +156,7 @@ final class SnapshotSender {
     }
   }
 
-  /** Handles the receiver's answer to a precheck. */
+  /** Handles the receiver's response to a precheck. */
   void onPrecheck(long from, boolean passed) {
     if (from != precheckPeerId) {
       return;

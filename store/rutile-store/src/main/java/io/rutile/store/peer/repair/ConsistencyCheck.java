@@ -40,16 +40,18 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The leader proposes ComputeHash, and each replica hashes its data as of that entry on a
  * worker. Rutile stores then exchange their hashes ({@link HashVotes}). If TiKV may hold a replica,
- * or an earlier release leads, only the leader's hash is sent, in VerifyHash. A replica whose hash
- * differs from it stops its store, since it cannot tell which of the two is wrong. VerifyHash may
- * be applied before the local hash is ready, so whichever comes first waits for the other.
+ * or the leader runs an earlier release, only the leader's hash is sent, in VerifyHash. A replica
+ * whose hash differs from the leader's then stops its store, since it cannot tell which of the two
+ * is wrong. VerifyHash may be applied before the local hash is ready, so the comparison waits for
+ * both.
  *
  * <p>Each replica runs GC on its own, so versions that may have been collected are not hashed. The
- * leader names its GC safe point, and a replica that has collected beyond it skips the check. If
- * TiKV may hold a replica, all use TiKV's hash ({@link HashMethod}).
+ * leader includes its GC safe point in ComputeHash, and a replica that has run GC beyond it skips
+ * the check. If TiKV may hold a replica, all replicas use TiKV's hash ({@link HashMethod}).
  *
- * <p>UnsafeDestroyRange bypasses Raft and makes healthy replicas differ for a while, so the scrub
- * never uses VerifyHash. TiFlash ignores both commands, so its learners are not compared.
+ * <p>UnsafeDestroyRange bypasses Raft and makes healthy replicas differ for a while, so the
+ * background scrub never uses VerifyHash. TiFlash ignores both commands, so its learners are not
+ * compared.
  */
 final class ConsistencyCheck {
   private static final Logger LOG = LoggerFactory.getLogger(ConsistencyCheck.class);

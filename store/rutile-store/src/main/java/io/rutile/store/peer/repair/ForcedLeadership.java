@@ -49,7 +49,8 @@ final class ForcedLeadership {
   private final long maxTicks;
 
   /**
-   * The voters to demote, or null if PD has not asked. An empty set only leaves the joint state.
+   * The voters to demote, or null if PD has not asked for a demotion. With an empty set, the peer
+   * only leaves the joint state.
    */
   private @Nullable Set<Long> votersToDemote;
 

@@ -18,20 +18,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out whether this replica differs from the majority. Every replica sends its hash to all the
- * others and judges only itself, so a wrong leader cannot get a follower replaced. Owned by: store
- * loop.
+ * Compares a region's consistency check hashes, to find out whether this replica differs from the
+ * majority. Every replica sends its hash (its "vote") to all the others, and decides only about
+ * itself, so a corrupt leader cannot get a healthy follower replaced. Owned by: store loop.
  *
  * <p>UnsafeDestroyRange bypasses Raft, so healthy replicas can differ until TiDB's next GC round
  * repeats it. A difference therefore triggers another check after {@code scrub-recheck-delay}, and
- * only a replica that is outvoted in both is replaced.
+ * a replica is replaced only if it differs from the majority in both checks.
  */
 final class HashVotes {
   private static final Logger LOG = LoggerFactory.getLogger(HashVotes.class);
 
   /**
-   * Carries a hash in {@code extra_ctx}; it is harmless to TiKV and TiFlash. Release 0.3.1 hashes
-   * less data and uses {@code MsgAvailabilityResponse}, so that each side ignores the other's.
+   * The message type that carries a hash in {@code extra_ctx}; it is harmless to TiKV and TiFlash.
+   * Release 0.3.1 hashes less data and uses {@code MsgAvailabilityResponse} instead, so that
+   * release and later ones ignore each other's hashes.
    */
   private static final ExtraMessageType MESSAGE = ExtraMessageType.MsgAvailabilityRequest;
 
@@ -42,13 +43,16 @@ final class HashVotes {
   /** The latest hash of each member, this one included. */
   private final Map<Long, Vote> votes = new HashMap<>();
 
-  /** Whether each other store's replica has this one's latest hash, by store ID. */
+  /** For each other store's ID, whether its replica's hash equals this replica's latest hash. */
   private Map<Long, CompletableFuture<Boolean>> matches = Map.of();
 
-  /** The check in which a difference was last seen; 0 once all replicas agree again. */
+  /** The log index of the check that last found a difference; 0 once all replicas agree again. */
   private long mismatchIndex;
 
-  /** The check in which this replica was first outvoted; 0 once a majority agrees with it. */
+  /**
+   * The log index of the check in which this replica first differed from the majority; 0 once a
+   * majority agrees with it.
+   */
   private long outvotedIndex;
 
   private long outvotedNanos;

@@ -21,13 +21,14 @@ import org.slf4j.LoggerFactory;
  * Detects a stale peer: one that was removed, or whose region was merged away, while it was out of
  * contact. Owned by: store loop.
  *
- * <p>A peer that has had no leader for a check interval asks the other members; a learner asks
- * sooner. It also asks PD after {@code max-leader-missing-duration}, or as soon as it blocks
- * another region's election. It destroys itself if it is no longer a member. A silent leader counts
- * as missing, because a learner never campaigns and would trust it forever.
+ * <p>A peer that has had no leader for a check interval asks the other members whether it is still
+ * a member; a learner asks sooner. It also asks PD after {@code max-leader-missing-duration}, or as
+ * soon as it blocks another region's election. It destroys itself if it is no longer a member. A
+ * leader that sends no messages counts as missing, because a learner never campaigns and would
+ * otherwise wait for that leader forever.
  *
- * <p>If PD does not know the region, and all its keys belong to regions with later versions, it was
- * merged. A live region would still own some of those keys.
+ * <p>If PD does not know the region, and all its keys belong to regions with later versions, the
+ * region was merged. A live region would still own some of those keys.
  */
 final class StalePeerCheck {
   private static final Logger LOG = LoggerFactory.getLogger(StalePeerCheck.class);
@@ -133,7 +134,7 @@ final class StalePeerCheck {
     }
   }
 
-  /** Handles PD's answer: the region itself or, if it is gone, the regions that own its keys. */
+  /** Handles PD's response: the region itself or, if it is gone, the regions that own its keys. */
   void onLookedUp(List<Region> found) {
     if (found.isEmpty() || replica.isFrozen()) {
       return;

@@ -166,9 +166,9 @@ public final class PeerRequests {
   }
 
   /**
-   * Whether the leader serves a stale read above the safe ts as an ordinary read. Clients rely on
-   * that, and do not retry in another way. Followers reject it. Either way, the safe ts is asked to
-   * advance.
+   * Whether the leader can serve a stale read above the safe ts as an ordinary read. Clients rely
+   * on that, and do not fall back to another kind of read. Followers reject such a read. In both
+   * cases, this also requests that the safe ts be advanced.
    */
   private boolean canServeAboveSafeTs(ReadGuard.Stale stale) {
     replica.store().hooks().onReadAboveSafeTs();
@@ -182,7 +182,10 @@ public final class PeerRequests {
                 image.id(), stale.readTs(), new KeyRange(image.start(), image.end()));
   }
 
-  /** Answers the requests that are blocked on a follower's stalled disk. */
+  /**
+   * Completes the requests that are blocked on this follower's stalled disk: committed writes
+   * succeed, and reads fail with NotLeader.
+   */
   public void completeStalledRequests() {
     if (replica.node().leaderId() != 0) {
       writes.acknowledgeCommitted();
@@ -213,8 +216,9 @@ public final class PeerRequests {
   }
 
   /**
-   * Prepares a follower's ReadIndex request on the leader: raises max_ts to its reads' timestamps,
-   * and attaches any memory lock that blocks one. A force leader answers no such request.
+   * Prepares a follower's ReadIndex request on the leader: raises max_ts to the timestamps of its
+   * reads, and attaches any in-memory lock that blocks one of them. A force leader drops such
+   * requests.
    *
    * @return the message to step, or null to drop it
    */
@@ -285,8 +289,8 @@ public final class PeerRequests {
   }
 
   /**
-   * Returns the pending writes up to the last committed entry, and extends the lease based on the
-   * newest.
+   * Returns the pending writes up to the last committed entry, and extends the lease from the time
+   * at which the newest was proposed.
    */
   public List<PendingWrite> onCommitted(List<Entry> committed) {
     List<PendingWrite> committedWrites = writes.takeUpTo(committed.getLast().getIndex());
@@ -314,7 +318,7 @@ public final class PeerRequests {
     writes.onApplied(replica.appliedIndex());
   }
 
-  /** Answers the requests that were waiting for the applied index. */
+  /** Completes the requests that were waiting for the applied index. */
   public void completeApplied() {
     reads.serveApplied(replica.appliedIndex(), this::serve);
     RaftNode node = replica.node();
@@ -369,7 +373,10 @@ public final class PeerRequests {
     reads.failUnconfirmed(error);
   }
 
-  /** Fails the requests that wait for a leader without support. It knows of no better leader. */
+  /**
+   * Fails the queued requests while the leader is suspended because store liveness has lost contact
+   * with a quorum. The error names no leader, since no other is known.
+   */
   public void refuseUnproposed() {
     if (isWaiting()) {
       RegionErrorException error = RegionErrors.notLeader(replica.regionId(), null);

@@ -34,7 +34,10 @@ final class ReadQueue {
     final ByteString context;
     final long requestedNanos;
 
-    /** Which of {@link #lockChecked} a TiKV leader has answered. It answers them one at a time. */
+    /**
+     * Which of {@link #lockChecked} a TiKV leader has responded to. TiKV sends a separate response
+     * for each read.
+     */
     final BitSet answered = new BitSet();
 
     long index;
@@ -67,7 +70,8 @@ final class ReadQueue {
   ReadQueue(Replica replica) {
     this.replica = replica;
     this.retryTicks = replica.store().config().election().readIndexRetryTicks();
-    // Differs between runs of the process, so that a late response matches nothing.
+    // Start from the clock, so that a late response to a request from before a restart matches no
+    // ID.
     this.nextId = replica.store().clock().wallMillis() << 20;
   }
 

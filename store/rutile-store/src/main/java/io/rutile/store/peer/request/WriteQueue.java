@@ -27,10 +27,10 @@ import java.util.concurrent.CompletableFuture;
  * Batches a peer's writes into entries, and tracks them until they are applied. Owned by: store
  * loop.
  *
- * <p>Writes of one loop iteration share an entry if their header flags agree and it stays below 40%
- * of the maximum entry size. A write above 20% gets its own entry. When many of the loop's peers
- * are active, writes also wait for the region's earlier ones, since an entry costs each replica
- * about the same however many writes it holds.
+ * <p>Writes of one loop iteration share an entry if their header flags agree and the entry stays
+ * below 40% of the maximum entry size. A write above 20% of that size gets its own entry. When many
+ * of the loop's peers are active, new writes also wait for the region's earlier writes, to form
+ * larger batches: an entry costs each replica about the same however many writes it holds.
  */
 final class WriteQueue {
   private static final double MAX_BATCH_FRACTION = 0.4;
@@ -65,8 +65,8 @@ final class WriteQueue {
 
   /**
    * Proposes the queued writes if they are due, or fails them on a follower. When many of the
-   * loop's peers are active, they wait until earlier writes are applied, not just committed: those
-   * clients often write again at once, and can then join the batch.
+   * loop's peers are active, the writes wait until earlier writes are applied, not just committed.
+   * The clients of those earlier writes often write again at once, and can then join the batch.
    */
   void proposeIfDue() {
     if (waiting.isEmpty()) {
