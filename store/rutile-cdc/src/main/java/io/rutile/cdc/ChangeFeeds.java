@@ -392,6 +392,12 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     }
   }
 
+  /** Sends the clients to look for a new leader, whose changes would never arrive here. */
+  @Override
+  public void onLeaderSuspended(Region region) {
+    endAll(region.getId(), CdcErrors.notLeader(region.getId()));
+  }
+
   @Override
   public void onRegionRemoved(Region region) {
     endAll(region.getId(), CdcErrors.regionNotFound(region.getId()));

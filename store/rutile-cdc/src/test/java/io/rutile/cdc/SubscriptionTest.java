@@ -45,6 +45,15 @@ class SubscriptionTest {
   }
 
   @Test
+  void aSuspendedLeaderEndsItsSubscriptionsWithNotLeader() {
+    Client client = cdc.subscribe(1).read();
+    cdc.feeds.onLeaderSuspended(REGION);
+    cdc.feeds.onLeaderSuspended(REGION);
+
+    assertThat(client.read().errors).singleElement().matches(Error::hasNotLeader);
+  }
+
+  @Test
   void theStatusShowsUnreadRowsAndTheResolvedTs() {
     Client client = cdc.subscribe(1).read();
     cdc.apply(prewrite("a", 100, 5, 0), false);

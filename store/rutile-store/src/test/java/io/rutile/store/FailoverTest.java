@@ -15,8 +15,11 @@ import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionErrorException;
+import io.rutile.region.observe.RegionObserver;
 import io.rutile.store.settings.RaftstoreConfig;
+import io.rutile.store.testing.SimCluster;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -75,6 +78,94 @@ class FailoverTest extends LivenessScenario {
         cluster.store(1).transferAllLeaders().toCompletableFuture();
     await(transfersDone::isDone, 5 * SECOND);
     assertThat(leaderCount(1)).isZero();
+  }
+
+  @Test
+  @Tag("night")
+  void activeRegionsFailOverFirstWhereverTheSweepFindsThem() {
+    start(3, DEFAULTS.with("raftstore.store-pool-size", 1));
+    int regions = 1200;
+    Region initialRegion = locate(cluster, "a").getRegion();
+    List<byte[]> keys =
+        IntStream.range(1, regions)
+            .mapToObj(i -> KeyCodec.encode(SimClient.bytes("k" + (1000 + i))))
+            .toList();
+    cluster.store(0).splitRegion(initialRegion.getId(), initialRegion.getRegionEpoch(), keys);
+    await(() -> locate(cluster, "k9").getRegion().getId() != region(), 5 * SECOND);
+    cluster.runNanos(10 * SECOND);
+    assertThat(hibernates(1) && hibernates(2)).isTrue();
+    List<String> active = IntStream.range(0, 20).mapToObj(i -> "k" + (1030 + 59 * i)).toList();
+    active.forEach(key -> client.put(key + "-", "1"));
+    cluster.runNanos(10 * MILLI);
+
+    cluster.crash(0);
+    await(
+        () -> {
+          cluster.clock().advanceTo(cluster.clock().monotonicNanos() + 1); // a batch takes time
+          return active.stream()
+              .map(key -> locate(cluster, key + "-").getLeader())
+              .allMatch(leader -> leader.getStoreId() != cluster.storeId(0));
+        },
+        FAILOVER_NANOS);
+    assertThat(leaderCount(1) + leaderCount(2)).isLessThan(regions / 2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void aClientsRequestStartsAnElectionBeforeTheSweepReachesThePeer(int asked) {
+    startAndHibernate();
+    RegionHeartbeatRequest report = locate(cluster, "a");
+    Peer follower = cluster.store(asked).region(region()).orElseThrow().peer();
+    forEachOtherStore(i -> cluster.latency(i).stall("store-loop"));
+    // The request is queued ahead of the liveness change that starts the sweep.
+    cluster
+        .store(asked)
+        .snapshot(
+            SimClient.context(report.toBuilder().setLeader(follower).build()), ReadGuard.LEADER);
+    cluster.crash(0);
+    cluster.runNanos(FAILOVER_NANOS);
+
+    cluster.latency(asked).resume("store-loop");
+    cluster.runNanos(20 * MILLI);
+    cluster.latency(3 - asked).resume("store-loop");
+    assertThat(nanosToNextLeader()).isLessThan(100 * MILLI);
+    assertThat(leader()).isEqualTo(asked);
+  }
+
+  @Test
+  void aSuspendedLeaderTellsObserversAndRefusesAdminRequests() {
+    List<Long> suspended = new ArrayList<>();
+    RegionObserver observer =
+        new RegionObserver() {
+          @Override
+          public void onLeaderSuspended(Region region) {
+            suspended.add(region.getId());
+          }
+        };
+    upperLayer =
+        new SimCluster.UpperLayer() {
+          @Override
+          public List<RegionObserver> observers() {
+            return List.of(observer);
+          }
+        };
+    startAndHibernate();
+    Region region = locate(cluster, "a").getRegion();
+    assertThat(suspended).isEmpty();
+    isolate(cluster, 0);
+    cluster.runNanos(FAILOVER_NANOS);
+
+    Store store = cluster.store(0);
+    List<byte[]> keys = List.of(KeyCodec.encode(SimClient.bytes("k")));
+    List<CompletableFuture<?>> requests =
+        List.of(
+            store.splitRegion(region.getId(), region.getRegionEpoch(), keys).toCompletableFuture(),
+            store.awaitApplied(region).toCompletableFuture());
+    for (CompletableFuture<?> request : requests) {
+      await(request::isDone, 100 * MILLI);
+      assertThat(((RegionErrorException) request.exceptionNow()).error().hasNotLeader()).isTrue();
+    }
+    assertThat(suspended).containsOnly(region.getId());
   }
 
   @Test
@@ -504,6 +595,19 @@ class FailoverTest extends LivenessScenario {
     cluster.runNanos(5 * SECOND);
     assertThat(cluster.hasLease(0, region())).isTrue();
     assertThat(nanosToNextLeader()).isGreaterThan(4 * SECOND);
+  }
+
+  @Test
+  void aTransferWithoutLivenessLetsWritesInFlightSucceed() {
+    start(5, DEFAULTS.with(TIMEOUT, "0s"));
+    IntStream.range(2, 5).forEach(i -> cluster.latency(i).stall("store-loop"));
+    CompletableFuture<?> write = client.tryPut("b", "2");
+    Peer target = cluster.store(1).region(region()).orElseThrow().peer();
+    ReplicationTest.transferLeader(cluster, region(), target);
+    await(() -> leaderCount(0) == 0, SECOND);
+    IntStream.range(2, 5).forEach(i -> cluster.latency(i).resume("store-loop"));
+    await(write::isDone, SECOND);
+    assertThat(write).isCompleted();
   }
 
   @Test

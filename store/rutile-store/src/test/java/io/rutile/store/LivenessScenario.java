@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
+import io.rutile.store.testing.SimPd;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -35,9 +36,10 @@ abstract class LivenessScenario {
   @TempDir Path directory;
   SimCluster cluster;
   SimClient client;
+  SimCluster.UpperLayer upperLayer = SimCluster.UpperLayer.NONE;
 
   void start(int stores, RaftstoreConfig config) {
-    cluster = new SimCluster(41, stores, config, directory);
+    cluster = new SimCluster(41, stores, 0, config, directory, (_, _) -> upperLayer, SimPd::new);
     client = new SimClient(cluster);
     client.put("a", "1");
     replicate(cluster, "a");

@@ -94,6 +94,27 @@ class RestartTest extends LivenessScenario {
   }
 
   @Test
+  void restartedFollowerWaitsForALeaderThatIsSlowToReachIt() {
+    startAndHibernate();
+    cluster.stop(2);
+    cluster.latency(0).stall("store-loop"); // like a sweep over many hibernated leaders
+    cluster.start(2);
+    long sent = cluster.network().sentCount();
+    cluster.runNanos(5 * SECOND);
+    long sentWhileWaiting = cluster.network().sentCount() - sent;
+    cluster.latency(0).resume("store-loop");
+    assertThat(sentWhileWaiting).isZero();
+  }
+
+  @Test
+  void followersElectALeaderSoonIfTheLastOneDoesNotRestart() {
+    startAndHibernate();
+    all(cluster::stop);
+    forEachOtherStore(cluster::start);
+    await(() -> leaderCount(1) + leaderCount(2) > 0, 3 * SECOND);
+  }
+
+  @Test
   void leaderFailsOverSoonAfterAFollowerRestartedCleanly() {
     startAndHibernate();
     cluster.stop(2);

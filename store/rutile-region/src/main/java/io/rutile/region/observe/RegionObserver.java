@@ -24,6 +24,12 @@ public interface RegionObserver {
   default void onRoleChange(Region region, long term, boolean leader) {}
 
   /**
+   * This store's peer still leads the region, but has lost the support of a quorum, so another may
+   * have replaced it. Called on the store loop, repeatedly until it resumes or steps down.
+   */
+  default void onLeaderSuspended(Region region) {}
+
+  /**
    * The region was created on this store, or changed its range or peers. Called on the store loop.
    */
   default void onRegionChange(Region region) {}

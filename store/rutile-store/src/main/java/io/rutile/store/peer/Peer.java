@@ -265,6 +265,7 @@ public final class Peer {
     leadership.lease().refresh();
     if (leadership.lease().isSuspended()) {
       requests.refuseUnproposed();
+      leadership.notifySuspended();
     }
     if (slot.isAwaited()) {
       requests.submit();
@@ -316,10 +317,11 @@ public final class Peer {
 
   private void onRoleChanged() {
     if (leadership.isDeposed()) {
+      boolean wasCovered = leadership.lease().isCovered();
       leadership.becomeFollower();
       requests.onStepDown();
       leadership.notifyObservers();
-      if (node.leaderId() == 0) {
+      if (wasCovered && node.leaderId() == 0) {
         // The former followers withhold their votes until this peer campaigns.
         slot.requestFailover();
       }

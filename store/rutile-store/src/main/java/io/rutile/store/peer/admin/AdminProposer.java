@@ -88,6 +88,9 @@ public final class AdminProposer {
 
   private @Nullable RegionErrorException checkProposable(AdminCmdType type, Epochs.Rule rule) {
     Region region = replica.image().region();
+    if (leadership.lease().isSuspended()) {
+      return RegionErrors.notLeader(region.getId(), null);
+    }
     if (region.getIsInFlashback() && Epochs.isBlockedByFlashback(type)) {
       return RegionErrors.flashbackInProgress(region.getId(), region.getFlashbackStartTs());
     }

@@ -13,6 +13,7 @@ import io.rutile.store.region.RegionImage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.agrona.collections.Hashing;
 import org.jspecify.annotations.Nullable;
 
@@ -60,6 +61,9 @@ public final class Failover {
   private boolean closed;
   private int campaigns;
 
+  /** Whether the peer has restarted as a follower, and has seen no sign of an election since. */
+  private boolean expectsLeader;
+
   /** The time until which an election may be in flight, which a campaign would only disrupt. */
   private long contestedUntilNanos;
 
@@ -106,16 +110,17 @@ public final class Failover {
    * true when its store stopped.
    *
    * @param promise how long leases may rely on the store's support
-   * @param ledLast whether the peer was the last leader or candidate that it knows of. Only such a
-   *     peer campaigns early, since other peers most likely have a leader that has yet to reach
-   *     them
+   * @param ledLast whether the peer was the last leader or candidate that it knows of. While all
+   *     voters are up, only such a peer campaigns early, since other peers most likely have a
+   *     leader that has yet to reach them
    */
   public void shortenRestartEmbargo(Duration promise, boolean ledLast) {
     long end = replica.store().clock().monotonicNanos() + promise.toNanos();
     if (end - restartEmbargoNanos < 0) {
       restartEmbargoNanos = end;
       contestedUntilNanos = end;
-      waitUntilNanos = ledLast ? end : waitUntilNanos;
+      waitUntilNanos = end;
+      expectsLeader = !ledLast;
     }
   }
 
@@ -162,6 +167,7 @@ public final class Failover {
   }
 
   private void stepVoteRequest(Message request) {
+    expectsLeader = false;
     boolean released = tryLiftEmbargo(stamp.isResignedBy(request) || isSupportWithdrawn(view()));
     node.step(request);
     if (!node.elections().outranks(request)) {
@@ -345,9 +351,14 @@ public final class Failover {
   private boolean isLeaderless(LivenessView view) {
     return node.leaderId() == 0
         && (node.elections().embargoTicks() == 0 || stamp.term() == 0)
-        && replica.image().region().getPeersList().stream()
-            .filter(RegionImage::isVoter)
-            .noneMatch(member -> view.state(member.getStoreId()) == State.LEGACY);
+        && otherVoterStores().noneMatch(storeId -> view.state(storeId) == State.LEGACY)
+        && !(expectsLeader && stamp.term() == 0 && otherVoterStores().allMatch(view::canVote));
+  }
+
+  private LongStream otherVoterStores() {
+    return replica.image().region().getPeersList().stream()
+        .filter(member -> RegionImage.isVoter(member) && member.getId() != replica.peerId())
+        .mapToLong(Peer::getStoreId);
   }
 
   private boolean mayCampaign(LivenessView view) {

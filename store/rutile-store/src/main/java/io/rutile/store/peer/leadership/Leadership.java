@@ -176,6 +176,12 @@ public final class Leadership {
     }
   }
 
+  public void notifySuspended() {
+    for (RegionObserver observer : replica.store().observers()) {
+      observer.onLeaderSuspended(replica.image().region());
+    }
+  }
+
   private void log(String event) {
     LOG.atInfo()
         .addKeyValue("region_id", replica.regionId())

@@ -383,6 +383,7 @@ public final class PeerRequests {
       writes.failWaiting(error);
       failHeldBack(error);
       reads.failUnconfirmed(error);
+      failAppliedWaiters(error);
     }
   }
 
@@ -398,6 +399,10 @@ public final class PeerRequests {
     writes.abandonInFlight();
     reads.failAll(error);
     failAdminCommands(error);
+    failAppliedWaiters(error);
+  }
+
+  private void failAppliedWaiters(RegionErrorException error) {
     appliedWaiters.forEach(waiter -> waiter.done().completeExceptionally(error));
     appliedWaiters.clear();
   }
