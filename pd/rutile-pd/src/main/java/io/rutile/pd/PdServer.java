@@ -448,7 +448,7 @@ public final class PdServer implements AutoCloseable {
     long sinceNanos = clock.monotonicNanos();
     boolean finished;
     while (!(finished = await(done, POLL_MILLIS)) && !Thread.currentThread().isInterrupted()) {
-      // Loading has no time limit, because it grows with the number of regions.
+      // Loading has no time limit, because it takes longer the more regions there are.
       if (cycle.isLoading()) {
         sinceNanos = clock.monotonicNanos();
       } else if (clock.monotonicNanos() - sinceNanos
@@ -505,7 +505,6 @@ public final class PdServer implements AutoCloseable {
     return peerUrl;
   }
 
-  /** The port that gRPC and HTTP listen on. */
   public int clientPort() {
     return clientPort;
   }
@@ -545,9 +544,7 @@ public final class PdServer implements AutoCloseable {
     return metrics;
   }
 
-  /**
-   * Stops the member. A leader transfers leadership first, to minimize the disruption to clients.
-   */
+  /** Stops the member. A leader transfers leadership first, to minimize client disruption. */
   @Override
   public void close() {
     if (store.leadership().serving() && store.members().size() > 1) {

@@ -23,9 +23,7 @@ public final class PolicyChanges {
   private final Supplier<List<ServerReport>> servers;
   private final Runnable onChange;
 
-  /**
-   * @param servers queries every store and PD member
-   */
+  /** The {@code servers} supplier queries every store and PD member. */
   public PolicyChanges(Supplier<List<ServerReport>> servers, Runnable onChange) {
     this.servers = servers;
     this.onChange = onChange;

@@ -16,9 +16,6 @@ public sealed interface ServerReport {
   record Enforcing(String server, String name, long policyVersion, List<String> usedNames)
       implements ServerReport {}
 
-  /**
-   * A server that could not be checked, because it is down or runs an earlier release, TiKV or
-   * TiFlash.
-   */
+  /** A server that cannot be verified: it is down, or runs an earlier release, TiKV or TiFlash. */
   record Unverified(String server, String reason) implements ServerReport {}
 }

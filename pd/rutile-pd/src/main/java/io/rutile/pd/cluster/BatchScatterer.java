@@ -36,9 +36,7 @@ public final class BatchScatterer {
    * @param failures the reason for each region that failed
    */
   public record Outcome(int regionCount, Map<Long, String> failures) {
-    /**
-     * The percentage of regions that are being scattered or need no move; 100 if there are none.
-     */
+    /** The percentage of regions being scattered or needing no move; 100 if there are none. */
     public int finishedPercentage() {
       return regionCount == 0 ? 100 : (regionCount - failures.size()) * 100 / regionCount;
     }

@@ -55,10 +55,7 @@ public final class Cluster implements AutoCloseable {
   /** How often a store's last heartbeat time is persisted. */
   private static final long PERSIST_INTERVAL_NANOS = 300_000_000_000L;
 
-  /**
-   * Store records up to this size are exempt from the space quota. Only a record with very large
-   * labels is bigger.
-   */
+  /** The largest store record exempt from the space quota. Only very large labels exceed it. */
   private static final long STORE_RECORD_BYTES = 8 << 10;
 
   private final Clock clock;
@@ -189,7 +186,6 @@ public final class Cluster implements AutoCloseable {
     }
   }
 
-  /** Whether the cluster has been bootstrapped. */
   public static boolean exists(MetaKv meta, MetaPaths paths) {
     return meta.get(paths.cluster()) != null;
   }

@@ -109,10 +109,7 @@ public final class LeaderSession implements AutoCloseable {
     }
   }
 
-  /**
-   * Changes placement rules, and keeps the {@code replication} section in sync with the default
-   * rule.
-   */
+  /** Changes placement rules, and syncs the {@code replication} section with the default rule. */
   public void changeRules(PlacementRules.Change change) {
     PlacementRules rules = cluster().placement();
     config.adopt(current -> {

@@ -16,7 +16,6 @@ public interface LeaderThreads {
         }
       };
 
-  /** Starts running the cluster loop. */
   void start(ClusterLoop loop);
 
   /** Runs a task that may block on the replicated store, which the cluster loop must not do. */

@@ -39,10 +39,7 @@ public final class RegionCapacity {
     return (heapBytes / 16 + unused) / REGION_BYTES;
   }
 
-  /**
-   * Logs a rate-limited warning if the region count has reached 90% of the capacity. Returns
-   * whether it logged.
-   */
+  /** Logs a rate-limited warning at 90% of the capacity or more. Returns whether it logged. */
   boolean check(long regions, long metadataBytes) {
     long capacity = maxRegions(metadataBytes);
     long now = clock.monotonicNanos();

@@ -43,11 +43,7 @@ public final class RegionSplitter {
    */
   public record Outcome(int finishedPercentage, List<Long> regionIds) {}
 
-  /**
-   * Splits the regions at the given keys.
-   *
-   * @param retries the number of retries for regions that cannot split yet
-   */
+  /** Splits at the keys, with up to {@code retries} retries for regions that cannot split yet. */
   public Outcome split(Collection<byte[]> keys, long retries) {
     TreeSet<byte[]> splitKeys = new TreeSet<>(Bytes.ORDER);
     splitKeys.addAll(keys);
@@ -135,10 +131,7 @@ public final class RegionSplitter {
     return started;
   }
 
-  /**
-   * Waits until every split has finished or failed, and removes the finished keys from {@code
-   * pendingKeys}.
-   */
+  /** Waits for each split to finish or fail, and removes finished keys from {@code pendingKeys}. */
   private void await(Map<Long, TreeSet<byte[]>> started, TreeSet<byte[]> pendingKeys) {
     long deadline = clock.monotonicNanos() + ATTEMPT_TIMEOUT_NANOS;
     while (!started.isEmpty() && clock.monotonicNanos() - deadline < 0) {

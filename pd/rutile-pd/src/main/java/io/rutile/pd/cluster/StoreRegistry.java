@@ -331,7 +331,7 @@ public final class StoreRegistry {
     }
   }
 
-  /** Replaces a store's labels, or merges into them. */
+  /** Replaces a store's labels, or merges {@code labels} into them. */
   public void setLabels(long storeId, List<StoreLabel> labels, boolean replace) {
     StoreInfo store = requireStore(storeId);
     put(store.meta().toBuilder().clearLabels().addAllLabels(labels).build(), replace);

@@ -36,7 +36,7 @@ final class ConfigItems {
     private static final OtherKeys INSTANCE = ignoredKeys();
   }
 
-  /** The configuration with some items changed; see {@link PdConfig#with}. */
+  /** See {@link PdConfig#with}. */
   static PdConfig with(PdConfig config, Map<String, ?> changes) {
     try {
       return MAPPER.with(config, resolve(changes));
@@ -67,10 +67,7 @@ final class ConfigItems {
     }
   }
 
-  /**
-   * Collects a section's scalar values by fully qualified key. Skips lists, and maps that are not
-   * sections.
-   */
+  /** Collects a section's scalars by fully qualified key. Skips lists and non-section maps. */
   static void flatten(String section, Map<?, ?> items, Map<String, Object> result) {
     items.forEach((item, value) -> {
       String key = section + "." + item;

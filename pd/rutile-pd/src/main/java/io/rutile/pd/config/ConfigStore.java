@@ -34,11 +34,7 @@ public final class ConfigStore {
   private volatile BiConsumer<PdConfig, PdConfig> guard = (before, after) -> {};
   private volatile Consumer<PdConfig> listener = config -> {};
 
-  /**
-   * Loads the persisted settings.
-   *
-   * @param initial the startup settings
-   */
+  /** Loads the persisted settings on top of {@code initial}, the startup settings. */
   public ConfigStore(Clock clock, MetaKv meta, MetaPaths paths, PdConfig initial) {
     this.clock = clock;
     this.meta = meta;

@@ -39,9 +39,7 @@ public record DrAutoSyncConfig(
             byDefault = "false")
         boolean pauseRegionSplit) {
 
-  /**
-   * Validates the section. A data center without a name or without voters could never be in sync.
-   */
+  /** A data center without a name or without voters could never be in sync. */
   void check() {
     if (labelKey.isEmpty() || primary.isEmpty() || dr.isEmpty()) {
       throw new IllegalArgumentException("dr-auto-sync needs label-key, primary and dr");

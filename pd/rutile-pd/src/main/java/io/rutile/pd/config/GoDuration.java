@@ -7,9 +7,7 @@ import java.time.Duration;
 public final class GoDuration {
   private GoDuration() {}
 
-  /**
-   * @param duration a non-negative duration
-   */
+  /** The duration must not be negative. */
   public static String text(Duration duration) {
     long nanos = duration.toNanos();
     if (nanos == 0) {

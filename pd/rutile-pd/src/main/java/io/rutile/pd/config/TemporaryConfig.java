@@ -39,9 +39,7 @@ record TemporaryConfig(Map<String, Item> items) {
   private static final JsonMapper JSON = JsonMapper.shared();
   private static final TypeReference<Map<String, Item>> ITEMS = new TypeReference<>() {};
 
-  /**
-   * @param untilMillis the expiry time, by the wall clock
-   */
+  /** An override that expires at {@code untilMillis} by the wall clock. */
   record Item(String value, long untilMillis) {}
 
   TemporaryConfig {
@@ -94,7 +92,6 @@ record TemporaryConfig(Map<String, Item> items) {
     return item;
   }
 
-  /** Returns a copy without the expired overrides. */
   TemporaryConfig withoutExpired(long wallMillis) {
     Map<String, Item> unexpired = new LinkedHashMap<>(items);
     unexpired.values().removeIf(item -> item.untilMillis <= wallMillis);

@@ -8,11 +8,7 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A {@link SortedTree} keyed by ID, in unsigned order.
- *
- * @param <V> the type of the values
- */
+/** A {@link SortedTree} keyed by ID, in unsigned order. */
 public final class LongTree<V> {
   private final SortedTree<V> tree;
 

@@ -134,10 +134,7 @@ public final class RegionInfo {
     return reported ? leader : null;
   }
 
-  /**
-   * The peer that clients should try first: the leader, or the last leader known to an earlier PD
-   * leader.
-   */
+  /** The peer for clients to try first: the leader, or the last one an earlier PD leader knew. */
   public Peer leaderHint() {
     return leader == null ? Peer.getDefaultInstance() : leader;
   }
@@ -217,7 +214,7 @@ public final class RegionInfo {
     return false;
   }
 
-  /** Whether the store has a peer that is down or pending, and so should not become the leader. */
+  /** Whether the store's peer is down or pending, and so should not become the leader. */
   public boolean isDownOrPendingOn(long storeId) {
     Peer peer = peerOnStore(storeId);
     return peer != null && (isDown(peer.getId()) || isPending(peer.getId()));

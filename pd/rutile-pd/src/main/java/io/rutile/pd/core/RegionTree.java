@@ -87,11 +87,7 @@ public final class RegionTree {
     return scan(start, end, 0);
   }
 
-  /**
-   * Returns the regions that overlap [start, end), in order.
-   *
-   * @param limit the maximum number of regions; 0 or less for no limit
-   */
+  /** Returns the regions overlapping [start, end), in order. A limit of 0 or less is unlimited. */
   public List<RegionInfo> scan(byte[] start, byte[] end, int limit) {
     List<RegionInfo> found = new ArrayList<>();
     RegionInfo containing = find(start);

@@ -96,9 +96,7 @@ public record StoreInfo(
     return stats.getIsBusy() && stats.getCapacity() == 0;
   }
 
-  /**
-   * Whether the store has stopped sending heartbeats or is {@linkplain #isRebuilding rebuilding}.
-   */
+  /** Whether the store has stopped heartbeating or is {@linkplain #isRebuilding rebuilding}. */
   public boolean isDisconnected(long nowNanos) {
     return silentNanos(nowNanos) > DISCONNECT_NANOS || isRebuilding();
   }

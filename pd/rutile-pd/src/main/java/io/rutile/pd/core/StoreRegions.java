@@ -59,10 +59,7 @@ public record StoreRegions(
     return leaders.size() + followers.size() + learners.size();
   }
 
-  /**
-   * The role and state of a region's peer on a store. At most one of leader, follower and learner
-   * is true.
-   */
+  /** A peer's role and state on a store. At most one of leader, follower and learner is true. */
   record PeerRoles(
       boolean leader, boolean follower, boolean learner, boolean pending, boolean witness) {
     static @Nullable PeerRoles of(RegionInfo region, long storeId) {
@@ -81,10 +78,7 @@ public record StoreRegions(
     }
   }
 
-  /**
-   * Returns a copy in which one region's contribution has changed from {@code old} to {@code
-   * updated}.
-   */
+  /** Returns a copy with one region's contribution changed from {@code old} to {@code updated}. */
   StoreRegions change(
       long regionId,
       @Nullable PeerRoles old,

@@ -16,10 +16,7 @@ public record GcScope(long keyspaceId) {
 
   private static final long MAX_KEYSPACE = 0xFFFFFFL;
 
-  /**
-   * Returns the scope of a keyspace. An ID outside the 24-bit keyspace range means the unified
-   * scope.
-   */
+  /** Returns a keyspace's scope, or the unified scope for an ID outside the 24-bit range. */
   public static GcScope of(long keyspaceId) {
     return new GcScope(keyspaceId < 0 || keyspaceId > MAX_KEYSPACE ? UNIFIED : keyspaceId);
   }

@@ -72,8 +72,7 @@ public final class GcStates {
   /**
    * The result of {@link #advanceTxnSafePoint}.
    *
-   * @param description a description of what holds the safe point back; empty if nothing does
-   * @param blockerId the blocker's ID
+   * @param description what holds the safe point back; empty if nothing does
    */
   public record TxnAdvance(
       long oldSafePoint, long newSafePoint, String description, String blockerId) {}
@@ -390,9 +389,7 @@ public final class GcStates {
     }
   }
 
-  /**
-   * Raises both safe points to a safe point at which a store has already run GC, ignoring barriers.
-   */
+  /** Raises both safe points to one at which a store has already run GC, ignoring barriers. */
   public void restoreSafePoint(GcScope scope, long storeSafePoint) {
     lock.lock();
     try {

@@ -53,10 +53,7 @@ final class RetentionClock {
     this.meta = meta.exempt();
   }
 
-  /**
-   * Returns a timestamp that is older than {@code now} by at least {@code retention}, not counting
-   * gaps.
-   */
+  /** Returns a timestamp at least {@code retention} older than {@code now}, not counting gaps. */
   long cutoff(long now, Duration retention) {
     long nanos = clock.monotonicNanos();
     long nowMillis = TimeStamp.physicalMillis(now);

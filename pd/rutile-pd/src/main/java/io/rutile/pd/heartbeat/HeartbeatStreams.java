@@ -37,17 +37,13 @@ public final class HeartbeatStreams implements AutoCloseable {
     }
   }
 
-  /**
-   * Ends all streams on step-down, because the new PD leader learns region leaders only from
-   * heartbeats.
-   */
+  /** Ends all streams on step-down: the new PD leader learns region leaders only by heartbeat. */
   @Override
   public void close() {
     closed = true;
     endAll();
   }
 
-  /** Removes every binding of {@code sink}. */
   public void unbind(HeartbeatSink sink) {
     sinks.values().removeIf(binding -> binding == sink);
   }

@@ -74,7 +74,6 @@ record HeatColumn(long endMillis, KeyAxis axis, Map<Traffic, double[]> rates) {
     return values;
   }
 
-  /** Downsamples to at most {@code maxRanges} ranges. */
   HeatColumn downsample(int maxRanges) {
     double[] traffic = new double[axis.size()];
     for (int i = 0; i < traffic.length; i++) {

@@ -6,15 +6,11 @@ import java.util.Collection;
 import java.util.List;
 import java.util.TreeSet;
 
-/**
- * The key axis of a heat map: a partition of the whole key space into contiguous ranges. Immutable.
- */
+/** A heat map's key axis, which divides the whole key space into contiguous ranges. Immutable. */
 final class KeyAxis {
   private final byte[][] starts;
 
-  /**
-   * @param starts the start keys in ascending order, beginning with the empty key
-   */
+  /** The start keys must be in ascending order, beginning with the empty key. */
   KeyAxis(List<byte[]> starts) {
     this.starts = starts.toArray(byte[][]::new);
   }

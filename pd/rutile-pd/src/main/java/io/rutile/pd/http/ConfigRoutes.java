@@ -41,7 +41,6 @@ public final class ConfigRoutes {
         router, "replication-mode", "replication-mode", "The replication mode config is updated.");
   }
 
-  /** Adds the routes of one section. */
   private void section(Router router, String page, String section, String successMessage) {
     router
         .get(
@@ -129,7 +128,8 @@ public final class ConfigRoutes {
     ReleaseVersion version = ReleaseVersion.parse(requested);
     if (version == null || !MixedCluster.isKnown(requested)) {
       throw new HttpException(
-          400, "invalid cluster version " + requested + "; it must be " + MixedCluster.KNOWN_VERSIONS);
+          400,
+          "invalid cluster version " + requested + "; it must be " + MixedCluster.KNOWN_VERSIONS);
     }
     session.cluster().stores().setReportedVersion(version);
     return HttpResponse.json("The cluster version is updated.");

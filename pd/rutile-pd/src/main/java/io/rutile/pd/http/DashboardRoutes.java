@@ -43,10 +43,7 @@ public final class DashboardRoutes {
   private final ServerPages servers;
   private final String member;
 
-  /**
-   * @param servers the proxy for requests to stores and other members
-   * @param member the name of this member
-   */
+  /** {@code servers} proxies to stores and other members; {@code member} is this member's name. */
   public DashboardRoutes(
       LeaderCycle cycle,
       LeaderOnlyHandlers leaderOnly,
@@ -71,8 +68,7 @@ public final class DashboardRoutes {
         .get(API + "/health", leaderOnly.handler(DashboardRoutes::health))
         .get(API + "/heat", leaderOnly.scan(this::heat))
         .get(API + "/settings", leaderOnly.handler(DashboardRoutes::settings))
-        // Not a method reference, which would load Logback in programs that use another logging
-        // backend.
+        // A method reference would load Logback even in programs with another logging backend.
         .get(API + "/logs", new LogPage(() -> Logging.file()))
         .get(API + "/stores/{id}/{page}", leaderOnly.handler(servers::proxyToStore))
         .get(API + "/members/{name}/{page}", servers::proxyToMember);

@@ -30,9 +30,7 @@ public final class KeyspaceIdRoutes {
         .post(KEYSPACES + "/reserve", leaderOnly.handler(KeyspaceIdRoutes::reserve));
   }
 
-  /**
-   * Creates a keyspace with a given ID. The request is that of TiKV's PD, plus an optional state.
-   */
+  /** Creates a keyspace with a given ID. The request is as in TiKV's PD, plus an optional state. */
   private static HttpResponse create(LeaderSession session, HttpRequest request) {
     Map<String, Object> body = Body.object(request);
     Map<String, String> config = new LinkedHashMap<>();

@@ -61,9 +61,7 @@ public final class LeaderOnlyHandlers {
     return handler(call, FORWARD_TIMEOUT);
   }
 
-  /**
-   * @param timeout how long a follower waits for the leader
-   */
+  /** Wraps a handler for which a follower waits up to {@code timeout} on the leader. */
   HttpHandler handler(SessionHandler call, Duration timeout) {
     return request -> {
       redirect.checkReceiver(request);

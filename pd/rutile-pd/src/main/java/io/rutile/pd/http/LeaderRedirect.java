@@ -62,9 +62,7 @@ public final class LeaderRedirect implements AutoCloseable {
   private @Nullable HttpClient client;
   private boolean closed;
 
-  /**
-   * @param newClient creates the HTTP client, at most once; this object closes it
-   */
+  /** Calls {@code newClient} at most once, and later closes the client that it returns. */
   public LeaderRedirect(
       MemberDirectory members, IdentityCheck check, Supplier<HttpClient> newClient) {
     this.members = members;
@@ -156,10 +154,7 @@ public final class LeaderRedirect implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns the {@code seconds} parameter of a long-running request, such as a profile. It is added
-   * to the timeout.
-   */
+  /** A long request's {@code seconds} parameter, as for a profile, which extends the timeout. */
   private static long seconds(HttpRequest request) {
     return Math.clamp(request.longQueryParameter("seconds", 0), 0, MAX_SECONDS);
   }

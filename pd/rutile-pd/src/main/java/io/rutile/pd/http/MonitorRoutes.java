@@ -22,10 +22,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 
-/**
- * Routes that serve the health monitor's findings and history as JSON, for the dashboard and for
- * scripts.
- */
+/** Routes that serve the monitor's findings and history as JSON, for the dashboard and scripts. */
 public final class MonitorRoutes {
   private static final String API = DashboardFiles.ROOT + "/api";
 
@@ -94,9 +91,7 @@ public final class MonitorRoutes {
             .toList());
   }
 
-  /**
-   * Lists events, newest first, for a query such as {@code ?type=election&type=start&limit=200}.
-   */
+  /** Lists events, newest first. Example query: {@code ?type=election&type=start&limit=200}. */
   private HttpResponse events(HttpRequest request) {
     List<String> types = request.query().getOrDefault("type", List.of());
     return DashboardJson.response(

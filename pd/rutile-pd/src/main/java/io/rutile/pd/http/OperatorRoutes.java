@@ -91,9 +91,7 @@ public final class OperatorRoutes {
     return Json.streamed(Iterables.concat(pages).iterator());
   }
 
-  /**
-   * Formats one page of operators on the cluster loop, which is the only thread that may read them.
-   */
+  /** Formats one page of operators on the cluster loop, the only thread that may read them. */
   private static List<Object> formatPage(Cluster cluster, List<Operator> page, boolean asObjects) {
     return cluster.schedule(_ ->
         page.stream()

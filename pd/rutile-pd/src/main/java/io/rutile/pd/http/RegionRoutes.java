@@ -224,7 +224,6 @@ public final class RegionRoutes {
     return histogram(session, request, 1, RegionInfo::sizeMib);
   }
 
-  /** A histogram of the regions' key counts. */
   private static HttpResponse keyCounts(LeaderSession session, HttpRequest request) {
     return histogram(session, request, 1_000, region -> region.flow().keys());
   }

@@ -20,14 +20,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * Routes that scatter regions, split them, prioritize their checks and report their replication
- * state.
- */
+/** Routes that scatter and split regions, prioritize their checks and report replication state. */
 public final class RegionScheduleRoutes {
   private static final String REGIONS = "/pd/api/v1/regions";
 
-  /** The default number of retries for a split or scatter. */
   private static final int DEFAULT_RETRIES = 5;
 
   /** The maximum number of regions per range that are checked ahead of the patrol. */
@@ -94,7 +90,6 @@ public final class RegionScheduleRoutes {
     return body.containsKey("retry_limit") ? Body.number(body, "retry_limit") : DEFAULT_RETRIES;
   }
 
-  /** Splits regions at the given keys. */
   private static HttpResponse split(LeaderSession session, HttpRequest request) {
     Map<String, Object> body = Body.object(request);
     if (!(body.get("split_keys") instanceof List<?> texts)) {

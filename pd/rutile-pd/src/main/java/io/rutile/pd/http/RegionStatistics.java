@@ -13,10 +13,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Aggregate statistics of a set of regions, in total and by store. Sizes are in MiB, and traffic is
- * per second.
- */
+/** Statistics of a set of regions, in total and by store. Sizes are in MiB, traffic per second. */
 final class RegionStatistics {
   /** Count, size and keys by store. */
   private static final class ByStore {
@@ -110,7 +107,6 @@ final class RegionStatistics {
     return statistics.toJson();
   }
 
-  /** Reports only the count. */
   static Map<String, Object> countOf(List<RegionInfo> regions) {
     RegionStatistics statistics = new RegionStatistics();
     statistics.count = regions.size();

@@ -44,9 +44,7 @@ public final class ServerPages {
   private final MemberDirectory members;
   private final String scheme;
 
-  /**
-   * @param scheme the URL scheme of the stores' status ports, which use TLS if PD does
-   */
+  /** {@code scheme} is the URL scheme of the stores' status ports, which use TLS if PD does. */
   public ServerPages(LeaderRedirect client, MemberDirectory members, String scheme) {
     this.client = client;
     this.members = members;

@@ -56,9 +56,7 @@ final class SpooledBody extends OutputStream {
   private @Nullable FileChannel file;
   private long fileBytes;
 
-  /**
-   * The error from a failed write, kept because the JSON generator wraps it in its own exception.
-   */
+  /** The error from a failed write, kept because the JSON generator wraps it in another one. */
   private @Nullable HttpException failure;
 
   private SpooledBody(Disk disk) {

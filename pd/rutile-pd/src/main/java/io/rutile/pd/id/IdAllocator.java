@@ -34,9 +34,7 @@ public final class IdAllocator {
 
   static final long MARGIN = 10_000_000;
 
-  /**
-   * No allocator reaches this value. Skipping past a higher reported ID could exhaust the counter.
-   */
+  /** No allocator gets this far. Skipping past a higher reported ID could exhaust the counter. */
   private static final long MAX_PLAUSIBLE_ID = 1L << 62;
 
   private final MetaKv meta;

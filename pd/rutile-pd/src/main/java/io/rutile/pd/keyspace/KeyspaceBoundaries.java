@@ -52,10 +52,7 @@ public final class KeyspaceBoundaries {
     return new KeyRange(bound(raw, id), bound(raw, id + 1));
   }
 
-  /**
-   * Returns the encoded start key of a keyspace. The highest ID is reserved, so that {@code id + 1}
-   * always fits.
-   */
+  /** A keyspace's encoded start key. The highest ID is reserved, so {@code id + 1} always fits. */
   private static byte[] bound(boolean raw, int id) {
     return MemComparable.encode(raw ? KeyspacePrefix.raw(id) : KeyspacePrefix.txn(id));
   }

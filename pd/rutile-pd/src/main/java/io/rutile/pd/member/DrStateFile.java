@@ -33,9 +33,7 @@ public final class DrStateFile implements AutoCloseable {
   private final Thread thread;
   private byte @Nullable [] written;
 
-  /**
-   * @param clusterId supplies 0 until the ID is known
-   */
+  /** {@code clusterId} supplies 0 until the ID is known. */
   public DrStateFile(MetaKv meta, LongSupplier clusterId, Path directory) {
     this.meta = meta;
     this.clusterId = clusterId;

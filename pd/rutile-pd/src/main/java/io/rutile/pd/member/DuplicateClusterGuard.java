@@ -40,9 +40,7 @@ public final class DuplicateClusterGuard {
   private final LogThrottle warnings;
   private volatile boolean stopping;
 
-  /**
-   * @param createdCluster whether this process is creating a cluster, without imported data
-   */
+  /** {@code createdCluster} is true if this process is creating a cluster without imported data. */
   public DuplicateClusterGuard(Path directory, long memberId, boolean createdCluster, Clock clock) {
     this.directory = directory;
     this.marker = directory.resolve("second-cluster-" + Long.toHexString(memberId));
@@ -63,10 +61,7 @@ public final class DuplicateClusterGuard {
     }
   }
 
-  /**
-   * Handles a peer message from another cluster whose member list includes this member. Never
-   * blocks.
-   */
+  /** Handles a peer message from another cluster that lists this member. Never blocks. */
   public void onListedByOtherCluster(RaftMetaStore store, long clusterId, String senderUrl) {
     if (warnings.record() > 0) {
       LOG.atWarn()

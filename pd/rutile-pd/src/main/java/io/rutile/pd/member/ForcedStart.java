@@ -21,10 +21,7 @@ public final class ForcedStart {
   private final MessageFile<MemberIdentity> file;
   private final boolean enabled;
 
-  /**
-   * @param directory the member's data directory
-   * @param enabled whether the setting is on
-   */
+  /** {@code directory} is the member's data directory; {@code enabled} is the setting's value. */
   public ForcedStart(Path directory, boolean enabled) {
     this.directory = directory;
     this.file = MemberSetup.identityFile(directory);

@@ -26,9 +26,7 @@ public final class KnownMembers implements PeerTransport {
   private final MessageFile<MemberIdentity> file;
   private MemberIdentity saved;
 
-  /**
-   * @param directory the member's directory, which must have an identity file
-   */
+  /** {@code directory} is the member's directory, which must have an identity file. */
   public KnownMembers(Path directory, PeerTransport transport) {
     this.transport = transport;
     this.file = MemberSetup.identityFile(directory);

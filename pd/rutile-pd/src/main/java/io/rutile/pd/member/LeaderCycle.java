@@ -46,10 +46,7 @@ public final class LeaderCycle implements AutoCloseable {
   /** The delay before retrying a failed session start. */
   private static final long RETRY_MILLIS = 50;
 
-  /**
-   * The number of consecutive attempts to start a session after which {@link #isLoading} stays
-   * false.
-   */
+  /** After this many consecutive attempts to start a session, {@link #isLoading} stays false. */
   private static final int MAX_LOAD_ATTEMPTS = 3;
 
   private static final long HOUSEKEEPING_NANOS = 1_000_000_000L;

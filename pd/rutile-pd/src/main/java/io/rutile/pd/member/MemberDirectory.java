@@ -16,9 +16,7 @@ public final class MemberDirectory {
   private final long selfId;
   private final LongSupplier clusterId;
 
-  /**
-   * @param clusterId supplies 0 until the ID is known
-   */
+  /** {@code clusterId} supplies 0 until the ID is known. */
   public MemberDirectory(MetaKv meta, String selfName, long selfId, LongSupplier clusterId) {
     this.meta = meta;
     this.selfName = selfName;

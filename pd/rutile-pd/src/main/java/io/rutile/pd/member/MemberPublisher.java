@@ -62,9 +62,7 @@ public final class MemberPublisher implements AutoCloseable {
         .orElse(MemberRecord.getDefaultInstance());
   }
 
-  /**
-   * Clears a record's peer URLs. Publishing such a record leaves the recorded peer URLs unchanged.
-   */
+  /** Clears the peer URLs. Publishing such a record leaves the recorded peer URLs unchanged. */
   private static MemberRecord withoutPeerUrls(MemberRecord member) {
     return member.toBuilder().clearPeerUrls().build();
   }

@@ -13,11 +13,10 @@ import io.rutile.meta.MetaKv;
 public final class ReportedVersion {
   private ReportedVersion() {}
 
-  /**
-   * @param clusterId 0 if it is not known yet
-   */
+  /** {@code clusterId} is 0 if it is not known yet. */
   public static ReleaseVersion of(MetaKv meta, long clusterId) {
-    String stored = clusterId == 0 ? null : meta.getString(new MetaPaths(clusterId).reportedVersion());
+    String stored =
+        clusterId == 0 ? null : meta.getString(new MetaPaths(clusterId).reportedVersion());
     ReleaseVersion version = stored == null ? null : ReleaseVersion.parse(stored);
     return version == null ? ReleaseVersion.CURRENT : version;
   }

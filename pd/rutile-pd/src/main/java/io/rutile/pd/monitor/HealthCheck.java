@@ -29,10 +29,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: its thread. Any thread may read the results.
  */
 final class HealthCheck {
-  /**
-   * The minimum number of ticks between periodic scans of the region map and the GC state, which
-   * are large.
-   */
+  /** The minimum ticks between periodic scans of the region map and GC state, which are large. */
   private static final int SURVEY_TICKS = 4;
 
   /**

@@ -27,9 +27,7 @@ final class MemberWatch {
       this.probe = probe;
     }
 
-    /**
-     * Records a reply. A release without the readiness endpoint returns 404, which counts as ready.
-     */
+    /** Records a reply. A 404, from a release without the readiness endpoint, counts as ready. */
     boolean onReply(Fetcher.Reply reply) {
       unreadyReplies = reply.status() >= 500 ? unreadyReplies + 1 : 0;
       reason = new String(reply.body(), StandardCharsets.UTF_8).strip();

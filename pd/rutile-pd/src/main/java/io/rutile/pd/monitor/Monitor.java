@@ -44,9 +44,7 @@ public final class Monitor implements AutoCloseable {
   /** Owned by: the health check's thread. */
   private int ticksWithoutSession;
 
-  /**
-   * @param sessions supplies the current session, or null while this member is not the leader
-   */
+  /** {@code sessions} supplies the current session, or null while this member is not the leader. */
   public Monitor(Supplier<@Nullable LeaderSession> sessions, Servers servers, Clock clock) {
     this.sessions = sessions;
     this.servers = servers;

@@ -67,8 +67,7 @@ final class RegionSurvey {
         failed.add(voter.getStoreId());
       }
     }
-    // Ignore the leader's list of down peers here, because it stays stale after their stores
-    // return.
+    // Ignore the leader's list of down peers here: it stays stale after their stores return.
     if (!failed.isEmpty() && !hasMajority(voters, voter -> !isLost(voter))) {
       failed.retainAll(outages.lostStores);
       withoutMajority.add(region, failed);

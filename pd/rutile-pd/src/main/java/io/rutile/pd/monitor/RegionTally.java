@@ -23,9 +23,7 @@ final class RegionTally {
   private final Set<Long> stores = new TreeSet<>();
   private int count;
 
-  /**
-   * @param failedStores the stores that cause the problem
-   */
+  /** Adds a region whose problem is caused by {@code failedStores}. */
   void add(RegionInfo region, List<Long> failedStores) {
     count++;
     stores.addAll(failedStores);

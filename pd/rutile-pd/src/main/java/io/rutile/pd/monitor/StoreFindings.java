@@ -14,10 +14,7 @@ import java.util.stream.Stream;
 
 /** Builds the health check's {@link Finding}s about one store. */
 final class StoreFindings {
-  /**
-   * The clock skew at which a store is reported. It exceeds any delay that retries add to a
-   * heartbeat.
-   */
+  /** The clock skew at which a store is reported; it exceeds any retry delay of a heartbeat. */
   private static final long MAX_SKEW_MILLIS = 60_000;
 
   private final StoreWatch watch;

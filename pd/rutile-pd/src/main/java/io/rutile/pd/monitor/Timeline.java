@@ -23,9 +23,7 @@ public final class Timeline {
 
   Timeline() {}
 
-  /**
-   * Returns the events, newest first. It reads this member's replica, so it works without a leader.
-   */
+  /** Returns the events, newest first, from this member's replica, so no leader is needed. */
   public static List<Event> read(MetaKv meta) {
     return Stream.concat(CLUSTER.read(meta).stream(), OPERATORS.read(meta).stream())
         .sorted(Comparator.comparingLong(Event::millis))

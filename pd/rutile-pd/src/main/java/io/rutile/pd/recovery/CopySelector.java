@@ -85,10 +85,7 @@ final class CopySelector {
     return sources;
   }
 
-  /**
-   * Returns, by store, the ranges that must be verified before they are chosen over another store's
-   * copy.
-   */
+  /** The ranges, by store, to verify before they are chosen over another store's copy. */
   Map<Long, List<KeyRange>> checks(List<KeyRange> gaps, List<Copy> copies) {
     Map<Long, List<KeyRange>> checks = new TreeMap<>();
     for (RangeSource source : choose(gaps, copies)) {

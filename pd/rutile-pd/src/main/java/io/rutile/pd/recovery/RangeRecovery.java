@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Guarded by the lock of {@link UnsafeRecovery}.
  */
 final class RangeRecovery {
-  /** The time that a region gets to recover on its own. It exceeds the longest election timeout. */
+  /** How long a region gets to recover on its own. It exceeds the longest election timeout. */
   static final long GRACE_NANOS = 30_000_000_000L;
 
   /** Bounds a heartbeat response, and the work that one step gives a store. */

@@ -3,10 +3,7 @@ package io.rutile.pd.recovery;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
-/**
- * A recovery that must not start or cannot continue. The message is that of TiKV's PD, if it has
- * one.
- */
+/** A recovery that must not start or cannot continue. Messages match TiKV's PD where it has one. */
 public final class RecoveryException extends RutileException {
   RecoveryException(String code, String message) {
     super("PD:unsaferecovery:" + code, ErrorCategory.CALLER, message);

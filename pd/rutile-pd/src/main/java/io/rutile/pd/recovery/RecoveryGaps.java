@@ -20,9 +20,7 @@ import java.util.function.LongSupplier;
  * @param timestamps allocates a timestamp on each call
  */
 public record RecoveryGaps(MetaKv meta, LongSupplier timestamps) {
-  /**
-   * @param range the range, in encoded keys
-   */
+  /** {@code range} is in encoded keys. */
   public void record(KeyRange range) {
     long now = timestamps.getAsLong();
     List<Long> checkpoints = meta.prefix(LogTaskKeys.TASKS).stream().map(this::checkpoint).toList();

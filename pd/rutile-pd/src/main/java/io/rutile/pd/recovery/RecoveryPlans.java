@@ -36,10 +36,7 @@ final class RecoveryPlans {
     return built;
   }
 
-  /**
-   * Tombstones TiFlash learners that have the best log of a lost region, because they cannot lead
-   * it.
-   */
+  /** Tombstones TiFlash learners that have a lost region's best log, since they cannot lead it. */
   static Map<Long, RecoveryPlan> tombstoneLearners(
       RecoverySurvey survey, AffectedRegions affected) {
     RecoveryPlans builder = new RecoveryPlans(survey);

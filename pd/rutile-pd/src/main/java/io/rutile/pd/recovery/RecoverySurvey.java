@@ -97,7 +97,6 @@ final class RecoverySurvey {
     valid.add(candidate.regionId());
   }
 
-  /** Whether the region overlaps [start, end). */
   private static boolean overlaps(Region region, byte[] start, byte[] end) {
     return Bytes.overlap(
         region.getStartKey().toByteArray(), region.getEndKey().toByteArray(), start, end);

@@ -7,11 +7,7 @@ import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.pdpb.PeerReport;
 import io.rutile.proto.raftserverpb.Remnant;
 
-/**
- * One peer as its store reported it during unsafe recovery.
- *
- * @param storeId the store that sent the report
- */
+/** One peer as its store reported it during unsafe recovery. */
 record ReportedPeer(long storeId, PeerReport report) {
   Region region() {
     return report.getRegionState().getRegion();
@@ -26,9 +22,7 @@ record ReportedPeer(long storeId, PeerReport report) {
     return region().getPeersCount() > 0;
   }
 
-  /**
-   * Whether this peer is {@code member}, and not an earlier peer of the region on the same store.
-   */
+  /** Whether this peer is {@code member}, not an earlier peer of the region on the same store. */
   boolean isMember(Peer member) {
     return member.getStoreId() == storeId
         && region().getPeersList().stream().anyMatch(peer -> peer.getId() == member.getId());

@@ -211,11 +211,7 @@ public final class UnsafeRecovery {
     planShown = false;
   }
 
-  /**
-   * Handles a store heartbeat.
-   *
-   * @return the plan to send in the response, or null
-   */
+  /** Handles a store heartbeat, and returns the plan to send in the response, or null. */
   public @Nullable RecoveryPlan onHeartbeat(StoreHeartbeatRequest heartbeat) {
     lock.lock();
     try {
@@ -393,10 +389,7 @@ public final class UnsafeRecovery {
     }
   }
 
-  /**
-   * Enters the first stage at or after {@code from} that has work, and returns whether there was
-   * one.
-   */
+  /** Enters the first stage at or after {@code from} that has work. Returns false if none has. */
   private boolean enterNext(RecoverySurvey survey, int from) {
     boolean checkedAgain = from == 0;
     for (int i = from; i < FORCE_LEADER_STAGES.size(); i++) {
@@ -443,7 +436,7 @@ public final class UnsafeRecovery {
       return RecoveryPlans.emptyRegions(
           survey, affected, RangeRecovery.newVersion(cluster, reports), cluster::newId);
     } catch (RecoveryException e) {
-      // All other regions are recovered by now, and PD's region map would reject their epochs as
+      // All other regions are recovered by now, but PD's region map would reject their epochs as
       // stale.
       cluster.dropRegions();
       haltedForLastCopy = survey.hasUncoveredCopy();

@@ -118,7 +118,6 @@ public final class ReplicationMode {
     reported.put(storeId, storeStatus);
   }
 
-  /** Applies a configuration change. */
   public void onConfigChange(ReplicationModeConfig changed) {
     lock.lock();
     try {

@@ -31,9 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param tls the client identity, or null for plaintext
  */
 public record StoreCopies(@Nullable TlsIdentity tls, Duration timeout) {
-  /**
-   * @param failures the error for each address that returned no copy
-   */
+  /** The copies fetched, and the error for each address that returned none. */
   public record FetchResult(List<MetadataCopy> copies, Map<String, String> failures) {}
 
   /** The status addresses of the stores that can have a copy. */

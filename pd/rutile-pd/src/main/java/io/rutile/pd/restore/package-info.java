@@ -1,7 +1,4 @@
-/**
- * Recovery from the loss of PD's data, or of its recent part, with the copies of the metadata that
- * stores keep.
- */
+/** Recovers PD's lost data, or its lost recent part, from the stores' copies of the metadata. */
 @NullMarked
 package io.rutile.pd.restore;
 

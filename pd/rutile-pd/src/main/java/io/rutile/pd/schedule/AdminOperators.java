@@ -46,9 +46,7 @@ public final class AdminOperators {
 
   public record Merge(long sourceRegionId, long targetRegionId) implements Request {}
 
-  /**
-   * @param policy {@code scan}, {@code approximate} or {@code usekey}
-   */
+  /** {@code policy} is {@code scan}, {@code approximate} or {@code usekey}. */
   public record Split(long regionId, String policy, List<byte[]> keys) implements Request {}
 
   public record Scatter(long regionId, String group, boolean skipStoreLimit) implements Request {}

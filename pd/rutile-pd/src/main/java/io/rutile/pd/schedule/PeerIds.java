@@ -31,9 +31,7 @@ public final class PeerIds implements LongSupplier {
   private final AtomicBoolean fetching = new AtomicBoolean();
   private final AtomicLong misses = new AtomicLong();
 
-  /**
-   * @param background runs tasks that may block on the replicated store
-   */
+  /** {@code background} runs tasks that may block on the replicated store. */
   public PeerIds(IdAllocator ids, Executor background) {
     this.ids = ids;
     this.background = background;

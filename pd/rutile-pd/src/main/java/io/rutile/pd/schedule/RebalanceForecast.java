@@ -95,9 +95,7 @@ final class RebalanceForecast {
     }
   }
 
-  /**
-   * The MiB of data per unit of region score. Using the slope excludes the penalty for low space.
-   */
+  /** The MiB of data per unit of region score. Using the slope excludes the low-space penalty. */
   private static double mibPerScore(ClusterImage image, StoreInfo store) {
     StoreRegions regions = image.regions().onStore(store.id());
     ScheduleConfig config = image.config().schedule();

@@ -48,9 +48,7 @@ public final class SchedulerTable {
   private final ReentrantLock lock = new ReentrantLock();
   private final Map<String, Map<String, Object>> settings = new TreeMap<>();
 
-  /**
-   * @param onLoop runs work with the coordinator on its thread and waits for it
-   */
+  /** {@code onLoop} runs work with the coordinator on the cluster loop, and waits for it. */
   public SchedulerTable(
       MetaKv meta, MetaPaths paths, Consumer<Consumer<SchedulingCoordinator>> onLoop) {
     this.meta = meta;
@@ -190,10 +188,7 @@ public final class SchedulerTable {
     }
   }
 
-  /**
-   * Persists the schedulers' changed state, so that the next PD leader resumes from it. Called
-   * periodically.
-   */
+  /** Periodically persists the schedulers' changed state, for the next PD leader to resume from. */
   public void persistState(long wallMillis) {
     lock.lock();
     try {
@@ -333,7 +328,6 @@ public final class SchedulerTable {
     return labels;
   }
 
-  /** Adds or removes a reject-leader label. */
   public void setRejectLeaderLabel(String key, String value, boolean rejected) {
     lock.lock();
     try {
@@ -355,11 +349,7 @@ public final class SchedulerTable {
     }
   }
 
-  /**
-   * Pauses a scheduler; 0 seconds resumes it.
-   *
-   * @param name a scheduler, or {@code all}
-   */
+  /** Pauses the named scheduler, or {@code all}. 0 seconds resumes it. */
   public void pause(String name, long seconds) {
     lock.lock();
     try {

@@ -82,10 +82,7 @@ public final class SchedulingCoordinator implements Coordinator {
   /** Why each store's corrupt replicas are kept, as last logged. */
   private final Map<Long, String> repairBlockReasons = new HashMap<>();
 
-  /**
-   * The result of {@link CorruptPeerRepair#firstReported} for each store's last heartbeat, keyed by
-   * store ID.
-   */
+  /** By store ID, the result of {@link CorruptPeerRepair#firstReported} at its last heartbeat. */
   private final Map<Long, Map<Long, Long>> firstReported = new HashMap<>();
 
   private MapReadiness readiness;
@@ -134,11 +131,7 @@ public final class SchedulingCoordinator implements Coordinator {
     runs.remove(name);
   }
 
-  /**
-   * Pauses a scheduler; 0 seconds resumes it.
-   *
-   * @param name a scheduler, or {@code all}; an unknown name is ignored
-   */
+  /** Pauses the named scheduler, or {@code all}. 0 seconds resumes. An unknown name is ignored. */
   public void pause(String name, long seconds) {
     for (SchedulerRun run : runs.values()) {
       if (name.equals("all") || name.equals(run.name())) {
@@ -155,9 +148,7 @@ public final class SchedulingCoordinator implements Coordinator {
     return runs.get(name);
   }
 
-  /**
-   * The long-running work on stores, such as a removal, that is making no progress. Thread-safe.
-   */
+  /** The long-running work on stores, such as a removal, that makes no progress. Thread-safe. */
   public List<Stalls.Stall> stalls() {
     return stalls.current();
   }
@@ -194,10 +185,7 @@ public final class SchedulingCoordinator implements Coordinator {
     }
   }
 
-  /**
-   * Suspends scheduling until heartbeats have refilled the region map, as at the start of a leader
-   * term.
-   */
+  /** Suspends scheduling until heartbeats refill the region map, as at a leader term's start. */
   public void resetReadiness() {
     readiness = new MapReadiness(nowNanos);
   }
@@ -292,9 +280,7 @@ public final class SchedulingCoordinator implements Coordinator {
     }
   }
 
-  /**
-   * Returns the setting or pause that keeps PD from adding missing peers, or null if there is none.
-   */
+  /** The setting or pause that keeps PD from adding missing peers, or null if there is none. */
   public @Nullable String makeUpDisabledReason(ClusterImage image) {
     boolean byRules = image.config().replication().enablePlacementRules();
     if (isPaused(byRules ? CheckerKind.RULE : CheckerKind.REPLICA)) {

@@ -51,9 +51,7 @@ public final class Gate {
     return session;
   }
 
-  /**
-   * Like {@link #session}, but returns the oracle, which serves before a new leader's session does.
-   */
+  /** Like {@link #session}, but returns the oracle, which serves before a new session does. */
   TimestampOracle oracle(RequestHeader header) {
     LeaderCycle.Timestamps serving = cycle.timestamps();
     if (serving == null) {
@@ -135,11 +133,7 @@ public final class Gate {
         .build();
   }
 
-  /**
-   * Handles a unary call.
-   *
-   * @param errorResponse builds an error response from its header
-   */
+  /** Handles a unary call. {@code errorResponse} builds an error response from its header. */
   <R> void handle(
       StreamObserver<R> out,
       RequestHeader header,
@@ -169,7 +163,6 @@ public final class Gate {
     UnaryReply.send(out, call, Gate::status);
   }
 
-  /** Maps a failure to a gRPC status. */
   static StatusRuntimeException status(RuntimeException failure) {
     return switch (failure) {
       case StatusRuntimeException status -> status;

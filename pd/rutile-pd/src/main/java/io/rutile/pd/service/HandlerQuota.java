@@ -43,9 +43,7 @@ public final class HandlerQuota implements ServerInterceptor {
 
   private final MemoryQuota quota;
 
-  /**
-   * @param quota the server's request quota
-   */
+  /** {@code quota} is the server's request quota. */
   public HandlerQuota(MemoryQuota quota) {
     this.quota = quota;
   }

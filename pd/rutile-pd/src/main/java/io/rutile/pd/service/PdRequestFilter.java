@@ -19,9 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Restricts a tenant's requests to PD to its own data. */
 public final class PdRequestFilter implements RequestFilter {
-  /**
-   * The etcd key from which older clients read the GC safe point. A keyspace adds a prefix to it.
-   */
+  /** The etcd key from which older clients read the GC safe point. A keyspace adds a prefix. */
   private static final String SAFE_POINT_KEY = "/tidb/store/gcworker/saved_safe_point";
 
   private final Supplier<@Nullable LeaderSession> leader;

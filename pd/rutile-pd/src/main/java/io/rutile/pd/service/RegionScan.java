@@ -21,9 +21,7 @@ record RegionScan(List<RegionInfo> regions, @Nullable Hole hole) {
   /** The longest pause between attempts. Pauses double from 1 ms, and total about 250 ms. */
   private static final long MAX_PAUSE_MILLIS = 128;
 
-  /**
-   * The largest limit of a small scan. Clients fill their region caches in batches well below it.
-   */
+  /** The largest limit of a small scan. Clients fill their region caches in far smaller batches. */
   private static final int MAX_SMALL_LIMIT = 1024;
 
   static boolean isLarge(int limit) {
@@ -76,10 +74,7 @@ record RegionScan(List<RegionInfo> regions, @Nullable Hole hole) {
     return new RegionScan(found, hole);
   }
 
-  /**
-   * Returns the start of the first hole, or null. Keys that the limit has cut off do not count as a
-   * hole.
-   */
+  /** The start of the first hole, or null. Keys cut off by the limit do not count as a hole. */
   private static byte @Nullable [] firstHole(
       List<RegionInfo> regions, byte[] start, byte[] end, boolean limited) {
     byte[] coveredEnd = start;

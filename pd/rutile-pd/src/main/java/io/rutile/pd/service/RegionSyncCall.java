@@ -30,9 +30,7 @@ final class RegionSyncCall implements StreamObserver<SyncRegionRequest> {
   private boolean started;
   private volatile boolean closed;
 
-  /**
-   * @param byMember the newest stream of each member; shared by all calls
-   */
+  /** {@code byMember} holds the newest stream of each member, and is shared by all calls. */
   RegionSyncCall(
       Gate gate,
       ConcurrentMap<Long, RegionSyncCall> byMember,

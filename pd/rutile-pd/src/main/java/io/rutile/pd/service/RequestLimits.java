@@ -11,15 +11,10 @@ import java.util.Map;
 public final class RequestLimits {
   private static final long QUOTA_BYTES = Share.REQUESTS.bytes();
 
-  /**
-   * The maximum size of one gRPC message. Once parsed, it can take several times as much memory.
-   */
+  /** The maximum size of one gRPC message. Once parsed, it can take several times that memory. */
   public static final int MAX_MESSAGE_BYTES = (int) Math.min(QUOTA_BYTES / 8, Integer.MAX_VALUE);
 
-  /**
-   * The maximum number of keys, IDs or ranges in one batch. Each takes a few hundred bytes to
-   * handle.
-   */
+  /** The maximum keys, IDs or ranges in one batch. Each takes a few hundred bytes to handle. */
   private static final long MAX_BATCH_ITEMS = QUOTA_BYTES / 1024;
 
   /**

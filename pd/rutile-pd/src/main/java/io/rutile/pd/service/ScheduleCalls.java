@@ -21,9 +21,7 @@ import io.rutile.proto.pdpb.SplitRegionsResponse;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * The RPCs that scatter and split regions, and query operators. The work runs on the cluster loop.
- */
+/** The RPCs that scatter and split regions, and query operators. Work runs on the cluster loop. */
 final class ScheduleCalls {
   private ScheduleCalls() {}
 

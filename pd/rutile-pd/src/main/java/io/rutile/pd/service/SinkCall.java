@@ -4,9 +4,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/**
- * A client-streaming call that handles each request, and responds once when the client half-closes.
- */
+/** A client-streaming call that handles each request, and responds once, at the half-close. */
 final class SinkCall<Q, R> implements StreamObserver<Q> {
   private final StreamObserver<R> out;
   private final Consumer<Q> call;

@@ -91,9 +91,7 @@ final class TsoCall implements StreamObserver<TsoRequest> {
         .build();
   }
 
-  /**
-   * Allocates {@code count} timestamps and returns the last, waiting if the window is exhausted.
-   */
+  /** Allocates {@code count} timestamps and returns the last. Waits if the window is exhausted. */
   static long allocate(TimestampOracle oracle, long count) {
     for (int tries = 0; tries < MAX_TRIES; tries++) {
       long last = oracle.allocate(count);

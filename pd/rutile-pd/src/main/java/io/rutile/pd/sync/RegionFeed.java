@@ -30,9 +30,7 @@ public final class RegionFeed {
   /** The regions that the follower will have once both queues have been sent. */
   private LongTree<RegionInfo> sent = LongTree.empty();
 
-  /**
-   * The next page, or null if the follower is up to date. A region without peers marks a removal.
-   */
+  /** The next page, or null if the follower is up to date. A region without peers is a removal. */
   public @Nullable SyncRegionResponse next(RegionImage current) {
     if (isDrained()) {
       compare(current.byId());

@@ -30,9 +30,7 @@ public final class RegionReplica implements RegionStorage {
    */
   private boolean released;
 
-  /**
-   * @param disk the underlying storage, which is closed with this replica
-   */
+  /** Closing this replica also closes {@code disk}. */
   public RegionReplica(RegionStorage disk) {
     this.disk = disk;
   }

@@ -25,9 +25,7 @@ public final class ImportedData {
 
   private final MessageFile<RangeResponse> file;
 
-  /**
-   * @param directory the member's data directory
-   */
+  /** {@code directory} is the member's data directory. */
   public ImportedData(Path directory) {
     this.file =
         new MessageFile<>(

@@ -238,7 +238,7 @@ public final class OldPd implements AutoCloseable {
     }
   }
 
-  /** Reads all etcd keys at one revision, except for leased keys and outdated copies of regions. */
+  /** Reads all etcd keys at one revision, except leased keys and outdated copies of regions. */
   List<KeyValue> readAllKeys(SizeLimit limit) {
     ByteString regions = MetaKv.key(new MetaPaths(clusterId).regionPrefix());
     ByteString zero = ByteString.copyFrom(new byte[1]);
@@ -310,9 +310,7 @@ public final class OldPd implements AutoCloseable {
     return takeoverError("the old PD at " + address + " rejected the request: " + reason(failure));
   }
 
-  /**
-   * Formats a failure for the administrator, without the stack trace that the status would print.
-   */
+  /** Formats a failure for the administrator, without the stack trace that the status prints. */
   private static String reason(StatusRuntimeException failure) {
     Status status = failure.getStatus();
     Throwable cause = status.getCause();

@@ -24,9 +24,7 @@ final class SizeLimit {
   private long regions;
   private long keys;
 
-  /**
-   * @param quotaBytes {@code quota-backend-bytes}; 0 for none
-   */
+  /** {@code quotaBytes} is {@code quota-backend-bytes}, or 0 for no quota. */
   SizeLimit(long heapBytes, long quotaBytes) {
     this.heapBytes = heapBytes;
     this.quotaBytes = quotaBytes;

@@ -42,10 +42,7 @@ public final class TimestampOracle {
   /** A difference from the wall clock that is too large for a leader change to explain. */
   private static final long MAX_SKEW_MILLIS = 30_000;
 
-  /**
-   * The rate, in percent of real time, at which timestamps advance while they are ahead of the wall
-   * clock.
-   */
+  /** How fast timestamps advance while ahead of the wall clock, in percent of real time. */
   private static final long SLOW_PERCENT = 90;
 
   private static final Logger LOG = LoggerFactory.getLogger(TimestampOracle.class);

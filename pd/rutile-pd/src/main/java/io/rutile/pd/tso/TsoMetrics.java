@@ -31,7 +31,6 @@ public final class TsoMetrics {
             .labels();
   }
 
-  /** Counts a save of the window. */
   void recordSave() {
     saved.increment();
   }
@@ -46,11 +45,7 @@ public final class TsoMetrics {
     return clock.monotonicNanos();
   }
 
-  /**
-   * Records the latency of a sampled request.
-   *
-   * @param weight the number of requests that the sample represents
-   */
+  /** Records the latency of a sampled request that represents {@code weight} requests. */
   public void recordLatency(long startNanos, int weight) {
     handled.observeNanos(clock.monotonicNanos() - startNanos, weight);
   }

@@ -11,10 +11,7 @@ public enum CheckerKind {
   REPLICA,
   MERGE;
 
-  /**
-   * @param name a checker name, such as {@code joint-state}
-   * @return null for an unknown name
-   */
+  /** Parses a checker name, such as {@code joint-state}. Returns null for an unknown name. */
   public static @Nullable CheckerKind of(String name) {
     for (CheckerKind kind : values()) {
       if (kind.name().replace('_', '-').toLowerCase(Locale.ROOT).equals(name)) {

@@ -128,7 +128,7 @@ public final class CorruptPeerRepair {
     return new Removals(operators, firstBlockReason);
   }
 
-  /** Returns why the removal or the subsequent replacement might fail, or null if neither would. */
+  /** Why the removal or the subsequent replacement might fail, or null if neither would. */
   private @Nullable String blockReason(
       StoreInfo store, CorruptPeer corrupt, @Nullable String makeUpDisabledReason) {
     RegionInfo region = corrupt.region();

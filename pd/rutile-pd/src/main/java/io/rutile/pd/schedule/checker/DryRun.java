@@ -9,10 +9,7 @@ import io.rutile.proto.metapb.Peer;
 import java.util.List;
 import java.util.function.Predicate;
 
-/**
- * Simulates what the active checker would add to a region if some of its peers were gone.
- * Stateless.
- */
+/** Simulates what the active checker would add to a region that lost some peers. Stateless. */
 final class DryRun {
   private DryRun() {}
 

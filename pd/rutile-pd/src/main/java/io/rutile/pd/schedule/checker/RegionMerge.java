@@ -104,9 +104,7 @@ public final class RegionMerge {
             new Operator(description, kind, target, List.of(passive))));
   }
 
-  /**
-   * Maps each store of the region to whether its peer is a learner. A merge requires equal maps.
-   */
+  /** Maps each store of the region to whether its peer is a learner. A merge needs equal maps. */
   private static Map<Long, Boolean> learners(RegionInfo region) {
     Map<Long, Boolean> learners = new TreeMap<>();
     for (Peer peer : region.peers()) {

@@ -144,9 +144,7 @@ public final class ReplicaChecker {
     return null;
   }
 
-  /**
-   * A learner that an abandoned operator left on a disconnected store, if all voters are healthy.
-   */
+  /** An abandoned operator's learner on a disconnected store, if all voters are healthy. */
   private static @Nullable Peer lostLearner(ClusterImage image, RegionInfo region) {
     for (Peer learner : region.learners()) {
       StoreInfo store = image.store(learner.getStoreId());

@@ -303,9 +303,7 @@ public final class RuleChecker {
         : proposeOrBlock(move.apply(target).build(), "no peer id is available");
   }
 
-  /**
-   * The fullest of the rule's least isolated stores, or null if none of them can lose a peer now.
-   */
+  /** The fullest of the rule's least isolated stores, or null if none can lose a peer now. */
   private @Nullable StoreInfo leastIsolatedStore(RuleFit ruleFit) {
     List<String> labels = ruleFit.rule().locationLabels();
     List<StoreInfo> stores = storesOf(ruleFit, 0);

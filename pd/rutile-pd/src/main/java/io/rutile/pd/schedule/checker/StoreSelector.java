@@ -51,11 +51,7 @@ record StoreSelector(
     }
   }
 
-  /**
-   * Selects a store for an additional peer.
-   *
-   * @param others the stores to be isolated from
-   */
+  /** Selects a store for an additional peer, which is to be isolated from {@code others}. */
   Choice selectToAdd(List<StoreInfo> others) {
     return selectToAdd(others, _ -> true);
   }

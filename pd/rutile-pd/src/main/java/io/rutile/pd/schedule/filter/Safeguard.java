@@ -62,10 +62,7 @@ public final class Safeguard {
     return replicated;
   }
 
-  /**
-   * Whether moving the peer on {@code from} to {@code target} leaves the placement at least as
-   * good.
-   */
+  /** Whether moving the peer on {@code from} to {@code target} makes the placement no worse. */
   public boolean allowsMove(long from, StoreInfo target) {
     if (region.peerOnStore(target.id()) != null) {
       return false;

@@ -42,9 +42,7 @@ public final class HotHistory {
   private final Path directory;
   private final ReentrantLock lock = new ReentrantLock();
 
-  /**
-   * @param directory the directory, which is created on the first write
-   */
+  /** The directory is created on the first write. */
   public HotHistory(Path directory) {
     this.directory = directory;
   }
@@ -53,11 +51,7 @@ public final class HotHistory {
     return Instant.ofEpochMilli(millis).atZone(ZoneOffset.UTC).toLocalDate();
   }
 
-  /**
-   * Appends records.
-   *
-   * @param retentionDays how many days before today to keep
-   */
+  /** Appends records, and keeps the history of {@code retentionDays} days before today. */
   public void append(List<HotRecord> records, long nowMillis, long retentionDays) {
     lock.lock();
     try {

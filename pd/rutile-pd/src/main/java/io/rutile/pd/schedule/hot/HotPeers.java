@@ -102,9 +102,7 @@ public final class HotPeers {
     }
   }
 
-  /**
-   * Updates the stores and roles of a region's hot peers, for a heartbeat that has no traffic rate.
-   */
+  /** Updates the stores and roles of a region's hot peers, if a heartbeat has no traffic rate. */
   private void updateRoles(RegionInfo region) {
     followMovedPeers(HotKind.WRITE, region);
     if (!reportsPeers.containsKey(region.leaderStoreId())) {
@@ -257,10 +255,7 @@ public final class HotPeers {
     }
   }
 
-  /**
-   * Moves the read entry to the current leader. Used for stores that report only the leader's
-   * reads.
-   */
+  /** Moves the read entry to the current leader, for stores that report only leaders' reads. */
   private void followLeader(RegionInfo region) {
     Table table = table(HotKind.READ);
     List<Long> stores = table.storesByRegion.get(region.id());

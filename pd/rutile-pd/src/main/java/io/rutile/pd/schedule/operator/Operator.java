@@ -136,7 +136,6 @@ public final class Operator {
     return steps.get(Math.min(current, steps.size() - 1));
   }
 
-  /** The unfinished steps. */
   public List<OperatorStep> remainingSteps() {
     return steps.subList(current, steps.size());
   }
@@ -168,7 +167,7 @@ public final class Operator {
     }
   }
 
-  /** How long it has been running, or ran, in milliseconds. */
+  /** How long the operator has been running, or ran, in milliseconds. */
   public long runningMillis(long nowNanos) {
     return ((isRunning() ? nowNanos : endNanos) - startNanos) / 1_000_000;
   }

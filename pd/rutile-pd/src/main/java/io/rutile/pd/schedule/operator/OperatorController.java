@@ -63,9 +63,7 @@ public final class OperatorController {
         }
       };
 
-  /**
-   * @param journal notified when an operator starts or ends
-   */
+  /** The journal is notified when an operator starts or ends. */
   public OperatorController(CommandSender sender, OperatorJournal journal) {
     this.sender = sender;
     this.journal = journal;

@@ -4,10 +4,7 @@ package io.rutile.pd.schedule.operator;
 public enum OperatorKind {
   ADMIN("admin"),
   REPAIR("repair"),
-  /**
-   * An operator that leaves an interrupted joint state, which blocks all other changes. It moves no
-   * data.
-   */
+  /** Leaves an interrupted joint state, which blocks all other changes. It moves no data. */
   LEAVE_JOINT("replica"),
   MERGE("merge"),
   REPLICA("replica"),

@@ -396,10 +396,7 @@ public sealed interface OperatorStep {
       return passive && region.contains(source.getStartKey().toByteArray());
     }
 
-    /**
-     * Whether the source has applied PrepareMerge, which increments both its version and its
-     * conf_ver.
-     */
+    /** Whether the source has applied PrepareMerge, which increments its version and conf_ver. */
     private boolean isPrepared(RegionInfo region) {
       return !passive && versionDelta(region, source) == 1;
     }

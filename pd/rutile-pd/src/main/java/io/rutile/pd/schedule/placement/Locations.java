@@ -28,10 +28,7 @@ public final class Locations {
     return score;
   }
 
-  /**
-   * The distance between two stores, which is greater the wider the first label at which they
-   * differ.
-   */
+  /** The distance between two stores; the wider their first differing label, the greater it is. */
   public static double distance(List<String> labels, StoreInfo a, StoreInfo b) {
     for (int i = 0; i < labels.size(); i++) {
       String valueA = a.label(labels.get(i));

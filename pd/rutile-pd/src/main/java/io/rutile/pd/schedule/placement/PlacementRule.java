@@ -87,7 +87,6 @@ public record PlacementRule(
     return LabelConstraint.allMatch(constraints, store);
   }
 
-  /** Whether the rule covers the whole key space. */
   boolean coversAllKeys() {
     return startKey.length == 0 && endKey.length == 0;
   }

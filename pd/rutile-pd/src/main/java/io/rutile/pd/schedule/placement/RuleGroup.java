@@ -7,7 +7,6 @@ package io.rutile.pd.schedule.placement;
  * @param override whether its rules override those of earlier groups
  */
 public record RuleGroup(String id, int index, boolean override) {
-  /** A group with the default settings. */
   static RuleGroup withDefaults(String id) {
     return new RuleGroup(id, 0, false);
   }

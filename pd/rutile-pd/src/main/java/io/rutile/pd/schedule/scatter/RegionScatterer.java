@@ -53,9 +53,7 @@ public final class RegionScatterer {
   /** The groups in LRU order, keyed by the hash of the name, which may be long. */
   private final SequencedMap<HashCode, Group> groups = new LinkedHashMap<>(16, 0.75f, true);
 
-  /**
-   * For each store ID, the time since which its peers have been pending in every scatter request.
-   */
+  /** By store ID, the time since which its peers have been pending in every scatter request. */
   private final Map<Long, Long> laggingSinceNanos = new HashMap<>();
 
   /**
@@ -109,9 +107,7 @@ public final class RegionScatterer {
     return operator == null ? Proposal.nothing("") : Proposal.of(operator);
   }
 
-  /**
-   * Whether a rejection reason is expected only briefly after a split, so that a retry can succeed.
-   */
+  /** Whether a rejection reason is expected only briefly after a split, so a retry can succeed. */
   public static boolean isTransient(String reason) {
     return reason.endsWith(NO_LEADER)
         || reason.endsWith(CATCHING_UP)

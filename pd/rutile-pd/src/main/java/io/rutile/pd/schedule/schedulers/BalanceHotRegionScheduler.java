@@ -106,10 +106,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
       return Math.max(MIN_LAG_NANOS, LAG_REPORTS * peer.intervalSeconds() * NANOS_PER_SECOND);
     }
 
-    /**
-     * The fraction of the move that the stores' statistics do not reflect yet, decaying from 1 to
-     * 0.
-     */
+    /** The fraction of the move that store statistics do not reflect yet, decaying from 1 to 0. */
     double unreflected(long nowNanos) {
       return operator.isRunning()
           ? 1

@@ -138,10 +138,7 @@ public final class BalanceRegionScheduler implements Scheduler {
     return Proposal.nothing("regions are balanced");
   }
 
-  /**
-   * Picks a random region on the store, preferring pending peers, then followers, leaders and
-   * learners.
-   */
+  /** Picks a random region on the store: pending peers first, then followers, leaders, learners. */
   private @Nullable RegionInfo pick(Planning planning, StoreInfo source) {
     StoreRegions regions = planning.image().regions().onStore(source.id());
     for (LongTree<Boolean> set :

@@ -141,10 +141,7 @@ public final class GrantHotRegionScheduler implements Scheduler {
         : null;
   }
 
-  /**
-   * The store of a voter outside the configured set, preferably not the leader's; 0 if there is
-   * none.
-   */
+  /** The store of a voter outside the configured set, preferably not the leader's, or 0. */
   private long replaceableVoterStore(RegionInfo region) {
     long found = 0;
     for (Peer voter : region.voters()) {

@@ -37,9 +37,7 @@ final class LeaderEviction {
     return propose(planning, description, isSource, store -> KeyRanges.ALL, batch);
   }
 
-  /**
-   * @param ranges the key ranges to evict from each store
-   */
+  /** {@code ranges} gives the key ranges to evict from each store. */
   static Proposal propose(
       Planning planning,
       String description,

@@ -50,16 +50,12 @@ public interface Scheduler {
     return false;
   }
 
-  /**
-   * Whether this scheduler forbids transferring leaders from the store, even while it is paused.
-   */
+  /** Whether this scheduler forbids transferring leaders from the store, even while paused. */
   default boolean pinsLeaders(StoreInfo store) {
     return false;
   }
 
-  /**
-   * Whether this scheduler keeps the balancers from moving hot regions, even while it is paused.
-   */
+  /** Whether this scheduler keeps the balancers from moving hot regions, even while paused. */
   default boolean pinsHotRegions() {
     return false;
   }
