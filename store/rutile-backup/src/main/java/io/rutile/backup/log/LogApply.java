@@ -37,7 +37,7 @@ public final class LogApply {
   private static final int MAX_IN_FLIGHT = 3;
 
   /** The txn source bit that keeps CDC from replicating these old records. */
-  static final long RESTORE_TXN_SOURCE = 1L << 16;
+  private static final long RESTORE_TXN_SOURCE = 1L << 16;
 
   private final RaftKv store;
   private final StorageOpener storages;

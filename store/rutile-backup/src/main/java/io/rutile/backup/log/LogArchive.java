@@ -15,7 +15,6 @@ import io.rutile.proto.backup.FileType;
 import io.rutile.proto.importsstpb.ApplyRequest;
 import io.rutile.proto.importsstpb.KVMeta;
 import io.rutile.proto.keyspacepb.KeyspaceMeta;
-import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteCodec;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -26,7 +25,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.atomic.LongAccumulator;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +40,12 @@ public final class LogArchive {
   public record LogFile(String object, DataFileInfo info) {
     boolean holdsCommits() {
       return info.getCf().equals(Cf.WRITE.wireName());
+    }
+
+    /** Returns the range of the file's keys, which are encoded and end with a timestamp. */
+    KeyRange keys() {
+      return new KeyRange(
+          info.getStartKey().toByteArray(), Bytes.next(info.getEndKey().toByteArray()));
     }
 
     /** Describes the file for an apply request. The caller adds the key range and timestamps. */
@@ -151,6 +156,8 @@ public final class LogArchive {
    * <p>Imported versions are older than the import's gap, and the log does contain them for regions
    * that were scanned after the import. So the gap of an import is extended back to the oldest such
    * version. Otherwise a restore to just before the gap would return part of the import.
+   * The rows of a restored backup look like any other commit, so every version counts that is in
+   * the import's range and was flushed after the import began.
    *
    * @param key the encryption key of the log, if the log is encrypted
    */
@@ -163,50 +170,63 @@ public final class LogArchive {
     }
     Optional<LogGap> crossed = later.stream().findFirst().filter(gap -> gap.beginTs() <= toTs);
     long untilTs = crossed.map(gap -> gap.beginTs() - 1).orElse(toTs);
-    return later.stream()
-        .filter(gap -> gap.kind() == LogGap.Kind.INGEST || gap.kind() == LogGap.Kind.LOG_RESTORE)
-        .findFirst()
-        .flatMap(gap -> widened(gap, fromTs, untilTs, keys, key))
-        .or(() -> crossed);
-  }
-
-  /** Extends an import's gap back to the oldest imported version in (fromTs, toTs], if any. */
-  private Optional<LogGap> widened(
-      LogGap gap, long fromTs, long toTs, KeyRange keys, CipherInfo key) {
-    FlushIndex index = new FlushIndex(storage, truncatedTs);
-    List<LogFile> flushedSince =
-        index.paths().stream()
-            .filter(path -> FlushName.mayOverlap(path, fromTs, toTs))
+    List<LogGap> imports =
+        later.stream()
             .filter(
-                path -> FlushName.parse(path).map(n -> n.flushTs() > gap.beginTs()).orElse(true))
-            .flatMap(path -> index.read(path).stream())
-            .filter(file -> file.info().getType() == FileType.Put)
+                gap -> gap.kind() == LogGap.Kind.INGEST || gap.kind() == LogGap.Kind.LOG_RESTORE)
             .toList();
-    List<LogFile> commits = select(flushedSince, true, fromTs + 1, toTs);
-    requireObjects(commits);
-    LongAccumulator oldest = new LongAccumulator(Math::min, Long.MAX_VALUE);
-    Consumer<LogEvent> visitor =
-        event -> {
-          long commitTs = KeyCodec.timestamp(event.key());
-          if (commitTs > fromTs
-              && Bytes.inRange(event.key(), keys.start(), keys.end())
-              && isImported(WriteCodec.decode(event.value()), commitTs)) {
-            oldest.accumulate(commitTs);
-          }
-        };
-    commits.forEach(file -> read(file, key, visitor));
-    return oldest.get() > toTs
-        ? Optional.empty()
-        : Optional.of(new LogGap(gap.kind(), oldest.get(), gap.endTs(), gap.range()));
+    return widened(imports, fromTs, untilTs, keys, key).or(() -> crossed);
   }
 
   /**
-   * Returns whether a record comes from an import or a log restore. An import uses the same
-   * timestamp for start and commit, which no transaction does.
+   * Returns the import with the oldest version in (fromTs, toTs], extended back to that version.
+   *
+   * @param imports the gaps of imports, oldest first
    */
-  private static boolean isImported(Write write, long commitTs) {
-    return write.type().changesValue()
-        && (write.startTs() == commitTs || (write.txnSource() & LogApply.RESTORE_TXN_SOURCE) != 0);
+  private Optional<LogGap> widened(
+      List<LogGap> imports, long fromTs, long toTs, KeyRange keys, CipherInfo key) {
+    if (imports.isEmpty()) {
+      return Optional.empty();
+    }
+    FlushIndex index = new FlushIndex(storage, truncatedTs);
+    AtomicReference<@Nullable LogGap> oldest = new AtomicReference<>();
+    for (String path : index.paths()) {
+      long flushTs = FlushName.parse(path).map(FlushName::flushTs).orElse(Long.MAX_VALUE);
+      if (flushTs < imports.getFirst().beginTs() || !FlushName.mayOverlap(path, fromTs, toTs)) {
+        continue;
+      }
+      for (LogFile file : select(index.read(path), true, fromTs + 1, toTs)) {
+        KeyRange restored = file.keys().intersection(keys);
+        List<LogGap> candidates =
+            imports.stream()
+                .takeWhile(gap -> gap.beginTs() <= flushTs)
+                .filter(gap -> gap.range().overlaps(restored))
+                .toList();
+        if (!candidates.isEmpty() && file.info().getType() == FileType.Put) {
+          requireObjects(List.of(file));
+          read(
+              file,
+              key,
+              event -> {
+                long commitTs = KeyCodec.timestamp(event.key());
+                long untilTs = oldest.get() instanceof LogGap found ? found.beginTs() - 1 : toTs;
+                if (commitTs > fromTs && commitTs <= untilTs && isChangeIn(restored, event)) {
+                  candidates.stream()
+                      .filter(gap -> isChangeIn(gap.range(), event))
+                      .findFirst()
+                      .map(gap -> new LogGap(gap.kind(), commitTs, gap.endTs(), gap.range()))
+                      .ifPresent(oldest::set);
+                }
+              });
+        }
+      }
+    }
+    return Optional.ofNullable(oldest.get());
+  }
+
+  private static boolean isChangeIn(KeyRange range, LogEvent commit) {
+    return Bytes.inRange(commit.key(), range.start(), range.end())
+        && WriteCodec.decode(commit.value()).type().changesValue();
   }
 
   /**

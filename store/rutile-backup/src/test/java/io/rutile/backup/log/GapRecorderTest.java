@@ -55,17 +55,21 @@ class GapRecorderTest {
     assertThat(store.metaStore.get(GapRecord.PENDING)).isEmpty();
   }
 
-  @Test
-  void ingestBeginsAtItsOldestVersionThatTheLogHas() {
+  /** The rows of a restored backup keep their start ts, like those of any transaction. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void ingestBeginsAtItsOldestVersionThatTheLogHas(boolean fromBackup) {
+    store.put("b");
     store.round();
-    long importTs = store.timestamp();
     store.put("a");
+    long startTs = store.timestamp();
+    long importTs = store.timestamp();
     long before = store.timestamp();
     byte[] key = KeyCodec.appendTimestamp(LogFixture.encode("b"), importTs);
-    byte[] record = new Write(WriteType.PUT, importTs, new byte[1]).encode();
+    byte[] record = new Write(WriteType.PUT, fromBackup ? startTs : importTs, new byte[1]).encode();
     recorder.runBlocking(
         LogGap.Kind.INGEST,
-        ALL_KEYS,
+        KeyRange.withPrefix(LogFixture.encode("b")),
         () -> store.applyUnobserved(new Modify.Put(Cf.WRITE, key, record)));
     assertThat(firstGapBegin(before, ALL_KEYS)).isEmpty();
 

@@ -265,7 +265,7 @@ public final class Judge {
   /**
    * Reports that a view of the time from {@code afterTs} to {@code upToTs} was refused because of a
    * bulk change. The cluster's record of a bulk change can span whole regions. The record also
-   * stays open if its store crashes, and reaches back to what the change may have erased.
+   * stays open if its store crashes, and reaches back to versions that it erased or overlaps.
    *
    * @param keys the keys of the view
    * @param doneTs a timestamp from after the refusal
@@ -280,7 +280,7 @@ public final class Judge {
                   version.change().kind() == Change.Kind.BULK
                       || version.change() == Change.RAW_INGEST)
               .filter(version -> allows(version.change(), view, Verdict.REFUSED))
-              .filter(version -> version.fromTs() <= (version.change().erases() ? doneTs : upToTs))
+              .filter(version -> version.fromTs() <= doneTs)
               .toList();
       require(!reasons.isEmpty(), () -> view + " was refused without a reason: " + error);
       reasons.stream()
