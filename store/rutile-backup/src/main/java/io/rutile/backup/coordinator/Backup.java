@@ -12,18 +12,21 @@ import io.rutile.proto.backup.RawRange;
 import io.rutile.proto.backup.StorageBackend;
 import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A completed backup: full, incremental or raw.
  *
  * @param meta lists all data files
  * @param keyspaces the source cluster's keyspaces, if the backup records them
+ * @param erasures the changes that erased history between the backup ts and the end of the export
  */
-record Backup(StorageBackend backend, BackupMeta meta, List<KeyspaceMeta> keyspaces) {
+record Backup(
+    StorageBackend backend, BackupMeta meta, List<KeyspaceMeta> keyspaces, List<LogGap> erasures) {
   static Backup read(StorageOpener storages, StorageBackend backend, CipherInfo cipher) {
     try (ObjectStorage storage = storages.open(backend)) {
       BackupStorage files = new BackupStorage(storage, backend, cipher);
-      return new Backup(backend, files.readMeta(), files.readKeyspaces());
+      return new Backup(backend, files.readMeta(), files.readKeyspaces(), files.readErasures());
     }
   }
 
@@ -54,6 +57,14 @@ record Backup(StorageBackend backend, BackupMeta meta, List<KeyspaceMeta> keyspa
 
   long backupTs() {
     return meta.getEndVersion();
+  }
+
+  /** Returns a warning if the backup may be incomplete. */
+  Optional<String> erasureWarning() {
+    return erasures.stream()
+        .findFirst()
+        .map(gap ->
+            this + " may lack rows that were erased after its timestamp, by " + gap.describe());
   }
 
   List<FileGroup> groups() {

@@ -57,12 +57,13 @@ public final class BackupCoordinator {
       }
       BackupMeta meta = exportWithGcGuard(spec, base, header, storage, completedRanges);
       if (!spec.storage().hasNoop()) {
-        requireFiles(new Backup(spec.storage(), meta, List.of()));
+        requireFiles(new Backup(spec.storage(), meta, List.of(), List.of()));
       }
       if (meta.getApiVersion() == APIVersion.V2) {
         storage.saveKeyspaces(cluster.keyspaces());
       }
       List<LogGap> erasures = spec.raw() ? List.of() : erasures(meta);
+      storage.saveErasures(erasures);
       storage.saveMeta(meta);
       return new Result(
           meta.getEndVersion(),

@@ -10,6 +10,8 @@ import io.rutile.backup.storage.StorageException;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Randoms;
+import io.rutile.base.gap.GapRecord;
+import io.rutile.base.gap.LogGap;
 import io.rutile.base.text.Texts;
 import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.CipherInfo;
@@ -36,6 +38,7 @@ final class BackupStorage {
   private static final String META = "backupmeta";
   private static final String CHECKPOINT = "checkpoints/backup";
   private static final String KEYSPACES = "rutile/keyspaces";
+  private static final String ERASURES = "rutile/erasures";
 
   private final ObjectStorage storage;
   private final String location;
@@ -97,6 +100,22 @@ final class BackupStorage {
   List<KeyspaceMeta> readKeyspaces() {
     return storage.exists(KEYSPACES)
         ? KeyspaceFile.decode(readPlain(KEYSPACES)).orElseThrow(() -> unreadable(KEYSPACES))
+        : List.of();
+  }
+
+  /** Records the changes that may have erased rows before their export, if there are any. */
+  void saveErasures(List<LogGap> erasures) {
+    if (!erasures.isEmpty() && !storage.exists(ERASURES)) {
+      List<GapRecord> records = erasures.stream().map(gap -> new GapRecord(0, gap, true)).toList();
+      storage.write(ERASURES, encrypt(GapRecord.encode(records)));
+    }
+  }
+
+  List<LogGap> readErasures() {
+    return storage.exists(ERASURES)
+        ? GapRecord.decode(readPlain(ERASURES), ERASURES + " at " + location).stream()
+            .map(GapRecord::gap)
+            .toList()
         : List.of();
   }
 

@@ -94,6 +94,10 @@ record LogPlan(
 
   private static void requireNoGap(
       RestoreSpec.Log source, LogArchive log, Backup base, long restoreTs) {
+    if (base.erasureWarning().orElse(null) instanceof String warning) {
+      throw new BackupException(
+          Kind.LOG_GAP, warning + "; use another backup, or restore it without --log");
+    }
     KeyRange keys =
         new KeyRange(
             KeyFormat.TXN.encode(base.span().start()), KeyFormat.TXN.encode(base.span().end()));

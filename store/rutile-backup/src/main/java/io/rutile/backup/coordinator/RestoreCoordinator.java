@@ -41,7 +41,8 @@ public final class RestoreCoordinator {
    * @param logKeys the number of keys that the log changed or deleted
    * @param expiredKeys the number of raw keys in the backup that are missing from a cluster with
    *     TTL
-   * @param warnings one warning for each restored keyspace whose name the backup lacks
+   * @param warnings one for each restored keyspace whose name the backup lacks, and for each backup
+   *     that may lack rows
    */
   public record Result(
       long restoreTs, long keys, long logKeys, long expiredKeys, List<String> warnings) {}
@@ -91,7 +92,9 @@ public final class RestoreCoordinator {
     markers.forEach(marker -> marker.set(plan.restoreTs()));
     keyspaces.create(missing);
     write(spec, plan, steps);
-    Result result = verify(plan, logChecksum, keyspaces.reserveUnrecorded());
+    List<String> warnings = new ArrayList<>(keyspaces.reserveUnrecorded());
+    plan.backups().forEach(backup -> backup.erasureWarning().ifPresent(warnings::add));
+    Result result = verify(plan, logChecksum, warnings);
     checkGc.run();
     markers.forEach(RestoreMarker::clear);
     return result;

@@ -462,6 +462,27 @@ class RestoreChecksTest {
     assertThat(read(source, "imported")).isEqualTo(Map.of("imported1", "old"));
   }
 
+  @Test
+  void logRestoreRefusesABaseThatMayLackErasedRows() {
+    Path log = directory.resolve("erased-log");
+    Path base = directory.resolve("erased-base");
+    write(target, "erased1", "v");
+    write(target, "erased2", "v");
+    assertThat(run(target, "log-backup", "start", log).err()).isEmpty();
+    long backupTs = withRetries(target.db()::timestamp);
+    long beforeDeletion = withRetries(target.db()::timestamp);
+    awaitCheckpoint(log, beforeDeletion);
+    target.destroyRange("erased1", "erased2");
+    assertThat(tryBackup(target, base, "erased", "--at", backupTs).err()).isEmpty();
+    assertThat(run(target, "log-backup", "stop").err()).isEmpty();
+
+    CommandRun restore = run(source, "restore", base, "--log", log, "--to", beforeDeletion);
+    assertThat(read(source, "erased")).as(restore.out()).isEmpty();
+    assertFails(restore, "may lack rows", "a range deletion", "use another backup");
+    assertThat(run(source, "restore", base).out()).contains("warning: ", "may lack rows");
+    assertThat(read(source, "erased")).containsOnlyKeys("erased2");
+  }
+
   /** Imports one row as Lightning does. */
   private static void ingest(OneNode cluster, String key, long commitTs) {
     byte[] encoded = KeyCodec.encode(Bytes.of(key).toByteArray());
