@@ -155,9 +155,9 @@ public final class LogArchive {
    *
    * <p>Imported versions are older than the import's gap, and the log does contain them for regions
    * that were scanned after the import. So the gap of an import is extended back to the oldest such
-   * version. Otherwise a restore to just before the gap would return part of the import.
-   * The rows of a restored backup look like any other commit, so every version counts that is in
-   * the import's range and was flushed after the import began.
+   * version. Otherwise a restore to just before the gap would return part of the import. The rows
+   * of a restored backup look like any other commit, so every version counts that is in the
+   * import's range and was flushed after the import began.
    *
    * @param key the encryption key of the log, if the log is encrypted
    */
