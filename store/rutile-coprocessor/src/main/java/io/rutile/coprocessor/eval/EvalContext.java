@@ -14,7 +14,6 @@ import java.util.List;
 public final class EvalContext {
   public static final long IGNORE_TRUNCATE = 1;
   public static final long TRUNCATE_AS_WARNING = 1 << 1;
-  public static final long PAD_CHAR_TO_FULL_LENGTH = 1 << 2;
   public static final long IN_INSERT = 1 << 3;
   public static final long IN_UPDATE_OR_DELETE = 1 << 4;
   public static final long IN_SELECT = 1 << 5;

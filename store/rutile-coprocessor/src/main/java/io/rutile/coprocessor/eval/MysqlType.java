@@ -33,9 +33,7 @@ public final class MysqlType {
   public static final int GEOMETRY = 255;
 
   public static final int NOT_NULL_FLAG = 1;
-  public static final int PRIMARY_KEY_FLAG = 1 << 1;
   public static final int UNSIGNED_FLAG = 1 << 5;
-  public static final int BINARY_FLAG = 1 << 7;
   public static final int PARSE_TO_JSON_FLAG = 1 << 18;
   public static final int IS_BOOLEAN_FLAG = 1 << 19;
 

@@ -28,25 +28,4 @@ public interface ResolvedTsSubscribers {
 
   /** Called when the region, in this epoch, is resolved up to the timestamp. */
   void onResolved(Region region, long timestamp);
-
-  ResolvedTsSubscribers NONE =
-      new ResolvedTsSubscribers() {
-        @Override
-        public boolean isEmpty() {
-          return true;
-        }
-
-        @Override
-        public boolean isSubscribed(long regionId) {
-          return false;
-        }
-
-        @Override
-        public Duration interval() {
-          return Duration.ofDays(1);
-        }
-
-        @Override
-        public void onResolved(Region region, long timestamp) {}
-      };
 }

@@ -131,10 +131,6 @@ public final class RegionReporter {
     return request;
   }
 
-  public boolean hasReportedPending() {
-    return !reportedPending.isEmpty();
-  }
-
   /** Whether the last heartbeat listed the peer as pending. */
   public boolean wasReportedPending(long peerId) {
     for (Peer peer : reportedPending) {

@@ -3,9 +3,6 @@ package io.rutile.txn.scheduler;
 /** Decides whether ordinary writes are admitted while the engine is under pressure. Thread-safe. */
 @FunctionalInterface
 public interface FlowControl {
-  /** Admits everything. */
-  FlowControl UNLIMITED = bytes -> true;
-
   /** Whether a write of about {@code bytes} is admitted now. */
   boolean admits(long bytes);
 }
