@@ -274,10 +274,8 @@ final class SimMember {
       return;
     } catch (RaftInvariantException violation) {
       if (!volumeWiped || sim.bug != MetaSim.Bug.WIPED_MEMBER_VOTES) {
-        throw new AssertionError(
-            violation.getMessage(),
-            violation); // An AssertionError cannot be mistaken for an expected error by a waiting
-        // caller.
+        // An AssertionError cannot be mistaken for an expected error by a waiting caller.
+        throw new AssertionError(violation.getMessage(), violation);
       }
       exit(); // A leader noticed the data loss, which is the harmless outcome of the injected bug.
       return;

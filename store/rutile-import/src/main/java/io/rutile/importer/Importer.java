@@ -205,8 +205,8 @@ public final class Importer {
       }
       LogApply apply = new LogApply(deps.store(), deps.storages(), logKeys, deps.clock(), request);
       if (keys.isEmpty()) {
-        apply.run(); // No key is in the region's range, so the region rejects any write from these
-        // files.
+        // No key is in the region's range, so the region rejects any write from these files.
+        apply.run();
       } else {
         deps.unlogged().runBlocking(LogGap.Kind.LOG_RESTORE, keys, apply::run);
       }

@@ -75,8 +75,8 @@ final class ForegroundProcess {
       // The caller prints the error too, but a supervisor may keep only the log file.
       LOG.error(Fatal.FATAL, "failed to start: {}", e.getMessage());
       process.stop();
-      process.stopWatchdog
-          .interrupt(); // The components have stopped, so let the caller decide how to exit.
+      // The components have stopped, so let the caller decide how to exit.
+      process.stopWatchdog.interrupt();
       throw e;
     }
 

@@ -154,10 +154,8 @@ final class StoreProcess {
   /** Asks the store to stop, and disables restarts. */
   private synchronized void stop() {
     stopping = true;
-    process
-        .toHandle()
-        .destroy(); // Not Process.destroy(), which would also close the store's stdin and make it
-    // exit abruptly.
+    // Not Process.destroy(), which would also close the store's stdin and make it exit abruptly.
+    process.toHandle().destroy();
   }
 
   private void awaitExit() {

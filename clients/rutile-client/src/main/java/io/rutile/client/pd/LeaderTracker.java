@@ -178,9 +178,9 @@ final class LeaderTracker {
   }
 
   private CompletableFuture<GetMembersResponse> getMembers(String url) {
-    Channel member =
-        channel(url); // Set the deadline after creating the channel. The first channel loads gRPC's
-    // classes, which must not use up the deadline.
+    // Set the deadline after creating the channel. The first channel loads gRPC's classes, which
+    // must not use up the deadline.
+    Channel member = channel(url);
     CallOptions options =
         CallOptions.DEFAULT.withDeadlineAfter(DISCOVERY_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
     return Futures.of(

@@ -133,9 +133,8 @@ final class SegmentDirectory {
     Collections.sort(retired);
     for (Path file : retired) {
       if (ids.isEmpty()) {
-        Files.delete(
-            file); // A new log reuses the old log's segment IDs, so the file's stale frames would
-        // look valid.
+        // A new log reuses the old log's segment IDs, so the file's stale frames would look valid.
+        Files.delete(file);
       } else {
         keepOrDelete(file);
       }

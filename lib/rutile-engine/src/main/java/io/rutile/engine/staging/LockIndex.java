@@ -69,10 +69,9 @@ final class LockIndex {
           try {
             engine.write(batch, false);
           } catch (RuntimeException e) {
-            update(current ->
-                current.withPutsOf(
-                    batch)); // Add the keys again: a concurrent write may have collapsed them into
-            // an unindexed range meanwhile.
+            // Add the keys again: a concurrent write may have collapsed them into an unindexed
+            // range meanwhile.
+            update(current -> current.withPutsOf(batch));
             throw e;
           }
           update(current -> current.withBatch(batch, _ -> true));

@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * the engine drains all lanes first.
  *
  * <p><b>Snapshots.</b> A reader takes the engine's snapshot, then the staged changes and the
- * {@linkplain LockIndex lock lockIndex}, and retries if the engine's change count has increased
+ * {@linkplain LockIndex lock index}, and retries if the engine's change count has increased
  * meanwhile. A writer removes staged changes only after their drain has increased that count. So
  * the reader sees every write, whether or not the snapshot includes a drain that is in flight.
  *

@@ -116,8 +116,8 @@ class WalRecoveryTest {
       }
     } catch (EngineException e) {
       if (!EngineException.isCorruption(e) || !closedWalIsCorrupt) {
-        throw e; // Corruption of the newest WAL looks like a power loss, so it must not fail the
-        // open.
+        // Corruption of the newest WAL looks like a power loss, so it must not fail the open.
+        throw e;
       }
     }
   }

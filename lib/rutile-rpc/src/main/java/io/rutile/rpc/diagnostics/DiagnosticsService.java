@@ -58,9 +58,8 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
 
   @Override
   public void searchLog(SearchLogRequest request, StreamObserver<SearchLogResponse> observer) {
-    if (request.getSerializedSize()
-        > MAX_REQUEST_BYTES) { // The limit is low because a compiled pattern takes far more memory
-      // than its text.
+    // The limit is low because a compiled pattern takes far more memory than its text.
+    if (request.getSerializedSize() > MAX_REQUEST_BYTES) {
       observer.onError(
           Status.INVALID_ARGUMENT
               .withDescription("the log search patterns exceed 16 KB")

@@ -46,8 +46,9 @@ public record HttpResponse(
         out -> {
           JsonGenerator json = IndentedJson.WRITER.createGenerator(out);
           content.accept(json);
-          json.close(); // Not in a finally block: after a failure, closing would make the truncated
-          // document look complete.
+          // Not in a finally block: after a failure, closing would make the truncated document look
+          // complete.
+          json.close();
         });
   }
 

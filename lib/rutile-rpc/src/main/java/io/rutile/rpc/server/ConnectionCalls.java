@@ -180,9 +180,8 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
       int window = http2.remote().flowController().windowSize(stream);
       if (window != sendWindow) {
         sendWindow = window;
-        onClientRead(); // Count any progress: on a slow link, sending one buffer may take longer
-                        // than the
-        // timeout.
+        // Count any progress: on a slow link, sending one buffer may take longer than the timeout.
+        onClientRead();
       }
       boolean queued = http2.remote().flowController().hasFlowControlled(stream);
       unreadChecks = queued ? unreadChecks + 1 : 0;

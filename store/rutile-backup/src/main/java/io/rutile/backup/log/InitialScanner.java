@@ -133,8 +133,8 @@ final class InitialScanner {
       }
       return true;
     } catch (RegionErrorException e) {
-      return false; // The region split, merged or changed its leader, which the observer is about
-      // to report.
+      // The region split, merged or changed its leader, which the observer is about to report.
+      return false;
     } catch (RuntimeException e) {
       long now = context.clock.monotonicNanos();
       log.deferScan(now + FAILURE_BACKOFF * (now - startNanos));

@@ -133,9 +133,8 @@ final class ClientPdGateway implements PdGateway, AutoCloseable {
     if (!send(request)) {
       pendingHeartbeats.put(request.getRegion().getId(), request);
       if (connections.get() != connectionCount) {
-        sendPendingHeartbeats(); // The stream has connected meanwhile, and its flush may have
-        // missed this
-        // heartbeat.
+        // The stream has connected meanwhile, and its flush may have missed this heartbeat.
+        sendPendingHeartbeats();
       }
     }
   }

@@ -77,10 +77,11 @@ final class ClusterMembership {
     JoinCheck joinCheck = new JoinCheck(stores, network.tls());
     check(joinCheck, ports.address());
     ReleaseVersion oldestPd = PdRelease.oldest(pdCalls.await(gateway::members), network.tls());
+    // TiKV sends CheckLeader to this address only.
     this.meta =
         io.rutile.proto.metapb.Store.newBuilder()
             .setAddress(ports.address())
-            .setPeerAddress(ports.address()) // TiKV sends CheckLeader to this address only.
+            .setPeerAddress(ports.address())
             .setStatusAddress(ports.statusAddress())
             .setVersion(joinCheck.versionToReport(oldestPd))
             .setGitHash(Build.GIT_HASH)

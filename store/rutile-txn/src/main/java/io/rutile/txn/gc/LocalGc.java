@@ -472,9 +472,8 @@ final class LocalGc {
             history.deletedValues / (double) (history.deletedValues + history.liveValues);
         batch.plan.add(new Compaction(Cf.DEFAULT, range, share, false, overdue));
       }
-      long freedValues =
-          history.deletedValues; // Captured now, because more values may be deleted during the
-      // compaction.
+      // Captured now, because more values may be deleted during the compaction.
+      long freedValues = history.deletedValues;
       Runnable recordResults =
           () -> {
             Outcome writes = compactsWrites ? batch.outcome(Cf.WRITE, range) : Outcome.DONE;

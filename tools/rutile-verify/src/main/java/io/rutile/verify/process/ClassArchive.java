@@ -35,8 +35,8 @@ final class ClassArchive {
       if (isOutdated(archive, distribution.resolve("lib"))) {
         // The lock lasts until the channel is closed.
         if (channel.tryLock() == null) {
-          return ""; // Another JVM is writing the archive. Starting without it is faster than
-          // waiting.
+          // Another JVM is writing the archive. Starting without it is faster than waiting.
+          return "";
         }
         create(archive);
       }

@@ -153,8 +153,8 @@ abstract class JavaClientTxnCases {
   @Test
   void aPessimisticLockBlocksWritersButNotReaders() throws Exception {
     if (apiVersion == ApiVersion.V2) {
-      return; // The client adds the keyspace prefix internally, so hand-built requests would lack
-      // it.
+      // The client adds the keyspace prefix internally, so hand-built requests would lack it.
+      return;
     }
     String key = prefix() + 0;
     put(key.substring(0, key.length() - 1), 1, "old");

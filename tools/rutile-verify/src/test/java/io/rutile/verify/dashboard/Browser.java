@@ -70,9 +70,10 @@ final class Browser implements AutoCloseable {
   }
 
   void click(String linkText) {
+    // A link is replaced when the text around it changes.
     await()
         .atMost(TIMEOUT)
-        .ignoreExceptions() // A link is replaced when the text around it changes.
+        .ignoreExceptions()
         .untilAsserted(() -> driver.findElement(By.linkText(linkText)).click());
   }
 

@@ -159,9 +159,8 @@ final class Kubelet implements AutoCloseable {
   @Override
   public void close() {
     threads.shutdownNow();
-    byName
-        .values()
-        .forEach(PodWorker::killPermanently); // Killing the containers also ends their hooks.
+    // Killing the containers also ends their hooks.
+    byName.values().forEach(PodWorker::killPermanently);
     threads.close();
   }
 }

@@ -117,8 +117,8 @@ final class Attempt<Q extends MessageLite, R> {
     if (error == null) {
       return Futures.finish(response);
     }
-    if (error.hasStoreNotMatch()) { // Only TiKV returns this error, because it ignores the identity
-      // headers.
+    // Only TiKV returns this error, because it ignores the identity headers.
+    if (error.hasStoreNotMatch()) {
       router.cluster().channels().onWrongServer(store, error.getMessage());
       router.cluster().transport().retireStream(store);
     }

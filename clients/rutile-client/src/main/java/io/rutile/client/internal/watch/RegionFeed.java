@@ -138,9 +138,8 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
             "the store rejected the watch: " + text);
       }
     } else if (error.hasClusterIdMismatch()) {
-      router
-          .regions()
-          .markUnreachable(route); // A store of another cluster has taken over the address.
+      // A store of another cluster has taken over the address.
+      router.regions().markUnreachable(route);
       retry();
     } else if (error.hasRegionNotFound()) {
       router.regions().invalidate(route);

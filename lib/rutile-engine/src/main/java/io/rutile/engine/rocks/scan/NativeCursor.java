@@ -212,8 +212,8 @@ final class NativeCursor extends InPlaceCursor {
       endBlockScan();
       iterator.seek(key);
       if (!afterMove()) {
-        return seekToLast(); // The block scan found the key in a file that is newer than the
-        // iterator.
+        // The block scan found the key in a file that is newer than the iterator.
+        return seekToLast();
       }
     }
     IteratorCalls.prev(iteratorAddress);
