@@ -72,11 +72,8 @@ public final class DecodedSize {
         FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
         int start = in.getTotalBytesRead();
         if (WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_START_GROUP) {
-          bytes +=
-              (long) FIELD_BYTES
-                  * (length - start)
-                  / 2; // Assume the worst case, in which the rest of the message consists of empty
-                       // fields.
+          // Assume the worst case: the rest of the message consists of empty fields.
+          bytes += (long) FIELD_BYTES * (length - start) / 2;
           return;
         }
         if (WireFormat.getTagWireType(tag) != WireFormat.WIRETYPE_LENGTH_DELIMITED) {
