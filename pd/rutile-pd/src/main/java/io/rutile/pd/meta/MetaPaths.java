@@ -36,7 +36,7 @@ public final class MetaPaths {
 
   /** See {@link ReportedVersion}. */
   public String reportedVersion() {
-    return root + "reported_version";
+    return root + "/reported_version";
   }
 
   public String cluster() {
