@@ -25,16 +25,14 @@ public abstract class AbstractPrefixCursor implements PrefixCursor {
    */
   private byte @Nullable [] lastPassedKey;
 
-  /**
-   * Whether {@link #lastPassedKey} is an entry that the cursor has stepped past, not a seek target.
-   */
+  /** Whether {@link #lastPassedKey} is an entry that was stepped past, not a seek target. */
   private boolean lastPassedIsEntry;
 
   private boolean valid;
 
   /**
-   * Seeks, and returns the first key at or after the target. May return null if that key lacks the
-   * prefix.
+   * Seeks to the first key at or after the target, and returns it. May return null if that key
+   * lacks the prefix.
    */
   protected abstract byte @Nullable [] seekKey(byte[] key, int prefixLength);
 

@@ -10,6 +10,5 @@ public interface CachedRows {
   /** The row's current version, or null if it is not cached. The key has no data prefix. */
   @Nullable CachedRow find(Cf cf, byte[] key);
 
-  /** The memory used by the cached rows. */
   long sizeBytes();
 }

@@ -31,7 +31,6 @@ public interface DataFiles {
         }
       };
 
-  /** Opens the file for reading. */
   InputStream read(Path file) throws IOException;
 
   /** Creates or truncates the file. */

@@ -43,10 +43,7 @@ public interface DeadRanges {
   /** The minimum number of deleted rows in a range that is worth reporting. */
   int minRows();
 
-  /**
-   * Returns a view that treats any key below {@code lower}, the reader's lower bound, as {@code
-   * lower}.
-   */
+  /** Returns a view that clamps keys below {@code lower}, the reader's lower bound, up to it. */
   default DeadRanges withLowerBound(byte[] lower) {
     DeadRanges delegate = this;
     return new DeadRanges() {

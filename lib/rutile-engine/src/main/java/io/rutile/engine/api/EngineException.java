@@ -47,7 +47,6 @@ public final class EngineException extends RutileException {
     return Optional.ofNullable(dataFile);
   }
 
-  /** Whether the failure reports corrupt data. */
   public static boolean isCorruption(Throwable failure) {
     return failure instanceof EngineException engine && engine.kind == Kind.CORRUPTION;
   }

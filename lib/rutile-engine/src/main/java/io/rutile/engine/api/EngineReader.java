@@ -45,9 +45,7 @@ public interface EngineReader {
     return values;
   }
 
-  /**
-   * A cursor over [lower, upper), where an empty upper bound means no bound. The caller closes it.
-   */
+  /** A cursor over [lower, upper); an empty upper bound means none. The caller closes it. */
   EngineIterator iterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options);
 
   /** A zero-copy cursor over [lower, upper), for long scans. The caller closes it. */

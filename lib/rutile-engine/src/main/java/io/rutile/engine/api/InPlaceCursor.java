@@ -80,25 +80,22 @@ public abstract class InPlaceCursor implements AutoCloseable {
   public abstract boolean prev();
 
   /**
-   * Returns a batch of the following entries, without moving the cursor. No entries are available
-   * where the engine has to step one by one, as at the end of an SST block.
-   *
-   * @param maxEntries the maximum number of entries
+   * Returns a batch of at most {@code maxEntries} following entries, without moving the cursor. No
+   * entries are available where the engine has to step one by one, as at the end of an SST block.
    */
   public @Nullable LookAheadBatch lookAhead(int maxEntries) {
     return null;
   }
 
   /**
-   * Moves to one of the entries that {@link #lookAhead} has just returned.
-   *
-   * @param count the entry's one-based position in the batch
+   * Moves to the entry at one-based position {@code count} in the batch that {@link #lookAhead} has
+   * just returned.
    */
   public void skip(int count) {
     throw new IllegalStateException("cannot skip without a look-ahead batch");
   }
 
-  /** Sets {@link #valueAddress}, which must be nonzero, and {@link #valueLength} for the entry. */
+  /** Sets the entry's {@link #valueAddress}, which must be nonzero, and {@link #valueLength}. */
   protected abstract void fetchValue();
 
   public final long keyAddress() {

@@ -56,7 +56,6 @@ public interface KvEngine extends EngineReader, AutoCloseable {
     return newSstWriter(cf, file, SstCompression.CF_DEFAULT);
   }
 
-  /** Builds an SST file with the given compression. */
   SstWriter newSstWriter(Cf cf, Path file, SstCompression compression);
 
   /** Opens an SST file made by {@link #newSstWriter} of the same kind of engine. */

@@ -30,8 +30,7 @@ public interface PrefixCursor extends AutoCloseable {
   boolean next();
 
   /**
-   * Whether the cursor is on an entry, which {@link #next}, {@link #key} and {@link #value}
-   * require.
+   * Whether the cursor is on an entry, as {@link #next}, {@link #key} and {@link #value} require.
    */
   boolean valid();
 

@@ -29,9 +29,7 @@ public interface RaftLogBatch {
         }
       };
 
-  /**
-   * Appends entries at {@code firstIndex}, firstIndex + 1, ...; replaces an older tail from there.
-   */
+  /** Appends consecutive entries from {@code firstIndex} on, replacing any older tail. */
   <E> void append(long groupId, long firstIndex, List<E> entries, Encoder<? super E> encoder);
 
   default void append(long groupId, long firstIndex, List<byte[]> entries) {

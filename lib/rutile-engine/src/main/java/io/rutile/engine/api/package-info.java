@@ -1,7 +1,4 @@
-/**
- * The storage interfaces: column families, snapshots, write batches, the shared Raft log and SST
- * files.
- */
+/** The storage interfaces: column families, snapshots, write batches, the Raft log and SSTs. */
 @NullMarked
 package io.rutile.engine.api;
 

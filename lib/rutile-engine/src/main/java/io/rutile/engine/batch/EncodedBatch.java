@@ -47,7 +47,6 @@ public final class EncodedBatch implements WriteBatch {
     default void deleteRange(Cf cf, KeyRange range) {}
   }
 
-  /** Bytes before the first operation. */
   public static final int HEADER_BYTES = 12;
 
   /** A cleared batch keeps a buffer of at most this size. */

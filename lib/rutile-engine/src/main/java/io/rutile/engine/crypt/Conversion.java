@@ -57,11 +57,7 @@ public final class Conversion {
     return inUse;
   }
 
-  /**
-   * Converts the selected files that are not yet in the target form.
-   *
-   * @param encrypted whether they should end up encrypted
-   */
+  /** Encrypts or decrypts the selected files that are not yet in the target form. */
   public static void run(
       Path directory, Predicate<String> nameFilter, FileKeys keys, boolean encrypted) {
     DataFiles encryptedFiles = new EncryptedFiles(keys);

@@ -12,9 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/**
- * Reads and writes files in the engine's encrypted format. Thread-safe, but its streams are not.
- */
+/** Reads and writes files in the engine's encrypted format. Thread-safe; its streams are not. */
 public final class EncryptedFiles implements DataFiles {
   private final FileKeys keys;
 

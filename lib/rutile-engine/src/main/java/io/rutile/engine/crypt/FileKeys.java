@@ -67,12 +67,10 @@ public final class FileKeys {
     return new KeyFile(fileIn(directory)).readSealed().isPresent();
   }
 
-  /** Whether the file has an encryption header. */
   public static boolean isEncrypted(Path file) throws IOException {
     return EncryptionHeader.isValid(EncryptionHeader.read(file));
   }
 
-  /** The key file of the store in that directory. */
   static Path fileIn(Path directory) {
     return directory.resolve(FILE);
   }
@@ -250,7 +248,6 @@ public final class FileKeys {
     }
   }
 
-  /** Creates the header of a new file. */
   public byte[] newHeader() {
     byte[] counter = new byte[FileCipher.BLOCK_BYTES];
     random.nextBytes(counter);
@@ -307,9 +304,7 @@ public final class FileKeys {
     return created.id();
   }
 
-  /**
-   * The high bits are random, so that another store's key file cannot be mistaken for this store's.
-   */
+  /** The high bits are random, so another store's key file cannot be mistaken for this one's. */
   private long firstKeyId() {
     return (long) random.nextInt(1, Integer.MAX_VALUE) << Integer.SIZE | 1;
   }

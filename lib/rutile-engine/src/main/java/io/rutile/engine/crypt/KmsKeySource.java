@@ -13,8 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class KmsKeySource implements MasterKeySource {
   /**
-   * Bounds the cache. A log backup task has one more master key each time a store starts working on
-   * it.
+   * Bounds the cache. A log backup task gains a master key each time a store starts working on it.
    */
   private static final int MAX_UNWRAPPED_KEYS = 1024;
 
@@ -37,7 +36,7 @@ final class KmsKeySource implements MasterKeySource {
     return sealingKey;
   }
 
-  /** Generating a key reveals the KMS key's current version, and needs no additional permission. */
+  /** Generating a key reveals the KMS key's current version, and needs no extra permission. */
   @Override
   public synchronized void refresh() {
     Kms.GeneratedKey generated = kms.generate();

@@ -92,9 +92,7 @@ public final class TornWrites {
     }
   }
 
-  /**
-   * Returns the offset at which the file's trailing zeros begin, but at least the header's length.
-   */
+  /** The offset at which the file's trailing zeros begin, but at least the header's length. */
   private static long startOfTrailingZeros(FileChannel channel) throws IOException {
     long end = channel.size();
     while (end > EncryptionHeader.BYTES) {

@@ -37,9 +37,7 @@ public final class DeadRangeIndex implements WriteTracker {
 
   private static final int MAX_ENTRIES = Threshold.of(256);
 
-  /**
-   * Ranges with a longer start or end key are ignored, which limits the index to half a megabyte.
-   */
+  /** Ranges with a longer start or end key are ignored, which caps the index at half a megabyte. */
   private static final int MAX_KEY_BYTES = Threshold.of(1024);
 
   private static final class Entry {
@@ -147,9 +145,7 @@ public final class DeadRangeIndex implements WriteTracker {
     horizon = inFlight.isEmpty() ? lastWrite : inFlight.first() - 1;
   }
 
-  /**
-   * Truncates the range that contains this new Put, if any, so that it ends before the Put's row.
-   */
+  /** Truncates the range that contains this new Put, if any, to end before the Put's row. */
   private void onPut(byte[] versionKey) {
     if (find(versionKey) != null) {
       truncateRangeAt(versionKey);

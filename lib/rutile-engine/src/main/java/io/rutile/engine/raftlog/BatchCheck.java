@@ -22,7 +22,7 @@ public final class BatchCheck implements LogChange.Visitor {
 
   /** Throws if {@link LogRange} rejects any change. */
   public void check(LogBatch batch) {
-    // Allocate a new map: clearing the old one takes time proportional to the largest batch so far.
+    // Use a new map: clearing the old one takes time proportional to the largest batch so far.
     ranges = new Long2ObjectHashMap<>();
     batch.forEach(this);
   }

@@ -10,7 +10,6 @@ import java.util.Arrays;
  * never decompresses those of other regions. Immutable.
  */
 final class EntryCompressor {
-  /** Compresses nothing. */
   static final EntryCompressor NONE = new EntryCompressor(0);
 
   /** Skips Huffman coding of literals, which makes it about as fast as LZ4. */

@@ -77,9 +77,7 @@ final class EntryReader {
       this.remainingBytes = maxBytes;
     }
 
-    /**
-     * Whether there is room for that many bytes. Once this returns false, the result is complete.
-     */
+    /** Whether there is room for that many bytes. Once this is false, the result is complete. */
     boolean mayFit(int bytes) {
       full |= !entries.isEmpty() && bytes > remainingBytes;
       return !full;
@@ -109,9 +107,7 @@ final class EntryReader {
       this.lengths = new int[maxEntries];
     }
 
-    /**
-     * Looks up the entries in the index. Returns false if the group does not have the first entry.
-     */
+    /** Looks up the entries in the index. Returns false if the group lacks the first entry. */
     boolean locate(long maxBytes) {
       count = group.locate(first, maxBytes, locations, lengths);
       return count > 0;

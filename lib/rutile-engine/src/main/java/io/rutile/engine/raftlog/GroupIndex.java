@@ -62,10 +62,7 @@ final class GroupIndex {
     return range.last();
   }
 
-  /**
-   * Estimates the heap usage, assuming that the ring buffer is half full, as it is just after
-   * growing.
-   */
+  /** Estimates heap usage, assuming that the ring buffer is half full, as just after growing. */
   synchronized long heapBytes() {
     return range.isEstablished() ? 2 * (range.last() - range.first() + 1) * SLOT_BYTES : 0;
   }

@@ -109,9 +109,7 @@ public final class LogBatch implements RaftLogBatch {
     formatVersion = Math.max(formatVersion, changes.formatVersion);
   }
 
-  /**
-   * Adds a REWRITE, which restates the group's range and moves these entries to a newer segment.
-   */
+  /** Adds a REWRITE, which restates the group's range and moves the entries to a newer segment. */
   void rewrite(long groupId, LogRange range, long firstIndex, List<byte[]> entries) {
     begin(LogChange.REWRITE, groupId, 28);
     writeLong(range.first());
@@ -144,7 +142,6 @@ public final class LogBatch implements RaftLogBatch {
     }
   }
 
-  /** Calls the visitor for each change. */
   public void forEach(LogChange.Visitor visitor) {
     LogChange.forEach(buffer, FRAME_HEADER_BYTES, size, visitor);
   }

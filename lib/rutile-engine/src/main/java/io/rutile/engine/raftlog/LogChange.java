@@ -70,7 +70,7 @@ public final class LogChange {
     return (int) LogBatch.INT.get(buffer, entryOffset) & ~COMPRESSED;
   }
 
-  /** Copy of the entry whose header is at that offset. */
+  /** A copy of the entry whose header is at that offset, decompressed if necessary. */
   public static byte[] entryBytes(byte[] buffer, int entryOffset) {
     int start = entryOffset + ENTRY_HEADER_BYTES;
     int length = entryLength(buffer, entryOffset);

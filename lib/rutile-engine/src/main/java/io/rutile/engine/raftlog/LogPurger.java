@@ -109,8 +109,7 @@ final class LogPurger {
     }
     long liveBytes = oldest.liveBytes();
     long usedBytes = log.totalSegmentBytes();
-    // Normally leave the newest closed segment alone: most of its live entries are about to be
-    // truncated.
+    // Normally skip the newest closed segment: most of its live entries will soon be truncated.
     boolean oldEnough = oldest.id + 1 < endSegmentId || usedBytes > threshold;
     boolean worthwhile =
         liveBytes == 0

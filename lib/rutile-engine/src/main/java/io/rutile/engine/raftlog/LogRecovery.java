@@ -41,7 +41,6 @@ final class LogRecovery {
     this.directory = directory;
   }
 
-  /** The groups that the replay found, by ID. */
   Map<Long, GroupIndex> groups() {
     return groups;
   }
@@ -51,7 +50,6 @@ final class LogRecovery {
     return lastSequence;
   }
 
-  /** The lowest segment id that is needed. */
   long minNeededSegmentId() {
     return minNeededSegmentId;
   }

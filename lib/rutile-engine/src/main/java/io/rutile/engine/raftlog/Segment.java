@@ -198,7 +198,6 @@ final class Segment {
     }
   }
 
-  /** Overwrites [from, to) with zeros. */
   void zero(long from, long to) throws IOException {
     for (long offset = from; offset < to; ) {
       ByteBuffer zeros = ZEROS.duplicate();

@@ -93,7 +93,7 @@ final class SegmentDirectory {
     return new MarkFile(path, 1);
   }
 
-  /** Returns the file that records the sequence number of the last write known to be durable. */
+  /** The file that records the sequence number of the last write known to be durable. */
   MarkFile syncedMark() {
     return syncedMark;
   }

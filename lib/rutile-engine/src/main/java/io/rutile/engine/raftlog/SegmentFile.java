@@ -40,7 +40,6 @@ final class SegmentFile implements Closeable {
     this.headerBytes = header == null ? 0 : header.length;
   }
 
-  /** Opens an existing file for reading and writing. */
   static SegmentFile open(Path path, @Nullable FileKeys keys) throws IOException {
     FileChannel channel = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
     try {

@@ -108,9 +108,7 @@ public final class SegmentRaftLog implements RaftLog {
   }
 
   /**
-   * Like {@link #open(Path, RaftLogConfig)}, with encryption.
-   *
-   * @param keys the encryption keys; null for unencrypted files
+   * Like {@link #open(Path, RaftLogConfig)}, but encrypts the files unless {@code keys} is null.
    */
   public static SegmentRaftLog open(Path path, RaftLogConfig config, @Nullable FileKeys keys) {
     try {
@@ -324,7 +322,6 @@ public final class SegmentRaftLog implements RaftLog {
     return oldest == active ? null : oldest;
   }
 
-  /** The segment that receives writes. */
   Segment activeSegment() {
     return active;
   }
@@ -424,10 +421,7 @@ public final class SegmentRaftLog implements RaftLog {
     directory.syncedMark().write(durableSequence);
   }
 
-  /**
-   * Starts the next segment. If compression has been turned off, the new segment returns to format
-   * 1.
-   */
+  /** Starts the next segment, which returns to format 1 if compression has been turned off. */
   private void rotate(LogBatch first) {
     sync();
     int format = compressor.isEnabled() ? active.formatVersion : Segment.PLAIN_FORMAT;

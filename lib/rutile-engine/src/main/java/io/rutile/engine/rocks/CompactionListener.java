@@ -11,9 +11,7 @@ import org.rocksdb.CompactionJobInfo;
 import org.rocksdb.CompactionJobStats;
 import org.rocksdb.RocksDB;
 
-/**
- * Counts compactions and reports them to Flight Recorder. Called on RocksDB's background threads.
- */
+/** Counts compactions and reports them to Flight Recorder. Runs on RocksDB's background threads. */
 final class CompactionListener extends AbstractEventListener {
   /** A CF and a compaction reason, which is RocksDB's name without its {@code k} prefix. */
   record CountKey(String cfName, String reason) {}
@@ -24,7 +22,6 @@ final class CompactionListener extends AbstractEventListener {
     super(EnabledEventCallback.ON_COMPACTION_COMPLETED);
   }
 
-  /** The number of compactions so far. */
   Map<CountKey, LongAdder> counts() {
     return counts;
   }

@@ -71,9 +71,7 @@ final class DeletedSpace {
     this.estimates = estimates;
   }
 
-  /**
-   * Queues a deleted range. If the queue is full, the range is left to RocksDB's own compactions.
-   */
+  /** Queues a deleted range. If the queue is full, it is left to RocksDB's own compactions. */
   void onRangeDeleted(Span range) {
     deletedRanges.offer(range);
   }

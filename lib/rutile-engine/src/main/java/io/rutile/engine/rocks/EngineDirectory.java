@@ -31,7 +31,6 @@ public final class EngineDirectory {
 
   private EngineDirectory() {}
 
-  /** Whether the directory holds an engine. */
   public static boolean exists(Path directory) {
     return Directories.mayExist(directory.resolve(CURRENT));
   }

@@ -12,9 +12,7 @@ import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
-/**
- * Point lookups in the database. Thread-safe; the caller must keep the engine or the snapshot open.
- */
+/** Point lookups in the database. Thread-safe; the caller must keep the engine or snapshot open. */
 final class KeyLookups {
   private final String name;
   private final RocksDB database;

@@ -33,9 +33,7 @@ final class LiveOptions {
   /** Guarded by {@code this}. */
   private boolean backlogAllowed;
 
-  /**
-   * The CFs whose compactions stay off regardless of the configuration. Guarded by {@code this}.
-   */
+  /** CFs whose compactions stay off regardless of the configuration. Guarded by {@code this}. */
   private final Set<Cf> pausedCfs = EnumSet.noneOf(Cf.class);
 
   LiveOptions(
@@ -84,7 +82,7 @@ final class LiveOptions {
     }
   }
 
-  /** Pauses the automatic compactions of these column families, and resumes those of the others. */
+  /** Pauses the automatic compactions of these CFs, and resumes those of the others. */
   synchronized void pauseCompactions(Set<Cf> cfs) {
     for (Cf cf : Cf.values()) {
       boolean changed = cfs.contains(cf) ? pausedCfs.add(cf) : pausedCfs.remove(cf);

@@ -66,7 +66,7 @@ final class LogScan {
     return file;
   }
 
-  /** Returns the on-disk size of an empty log: the length of the encryption header, if any. */
+  /** The on-disk size of an empty log: the length of the encryption header, if any. */
   long emptyBytes() {
     return encryptionHeaderBytes;
   }

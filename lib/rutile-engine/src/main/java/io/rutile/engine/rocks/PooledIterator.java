@@ -6,10 +6,7 @@ import io.rutile.engine.rocks.scan.GuardedIterator;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractRocksIterator;
 
-/**
- * An iterator borrowed from a snapshot's pool, and returned to the pool on close. Used by one
- * thread.
- */
+/** An iterator borrowed from a snapshot's pool, and returned on close. Used by one thread. */
 final class PooledIterator implements GuardedIterator {
   private final RocksSnapshot owner;
   private final int poolIndex;

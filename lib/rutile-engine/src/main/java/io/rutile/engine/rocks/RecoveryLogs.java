@@ -49,8 +49,7 @@ final class RecoveryLogs {
    * @throws EngineException of kind CORRUPTION if RocksDB could overlook a gap in the WAL
    */
   static RecoveryLogs prepare(Path directory, DataFiles files) throws IOException {
-    // Zeroed headers in the MANIFEST need no repair: ManifestMark has verified the part that
-    // matters.
+    // Zeroed MANIFEST headers need no repair: ManifestMark has verified the part that matters.
     markAsCorrupt(
         LogScan.of(ManifestEdits.currentManifest(directory, files), files),
         RecoveryLogs::looksRecycled);
@@ -78,10 +77,7 @@ final class RecoveryLogs {
     }
   }
 
-  /**
-   * Whether the WAL has invalid records, all of which are the incomplete records that a full disk
-   * leaves.
-   */
+  /** Whether the WAL has invalid records, all of them partial records as left by a full disk. */
   boolean hasOnlyPartialRecords() {
     return wals.stream().noneMatch(wal -> wal.end() == End.GARBAGE)
         && wals.stream().anyMatch(wal -> wal.end() == End.PARTIAL_RECORD);

@@ -216,10 +216,7 @@ public record RocksConfig(
     return ConfigRecords.with(this, settings);
   }
 
-  /**
-   * Returns the effective options of a CF, which combine its own settings with the engine-wide
-   * settings.
-   */
+  /** The effective options of a CF: its own settings combined with the engine-wide settings. */
   public CfConfig of(Cf cf) {
     CfConfig cfConfig =
         switch (cf) {

@@ -61,10 +61,7 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
     bounds = options.bounds();
   }
 
-  /**
-   * Sets the range of a {@linkplain CursorOptions.Kind#POOLED_RANGE pooled} cursor that is being
-   * reused.
-   */
+  /** Sets the range of a {@linkplain CursorOptions.Kind#POOLED_RANGE pooled} cursor for reuse. */
   void setBounds(byte[] lower, byte[] upper) {
     int slot = gate().enter();
     try {

@@ -75,10 +75,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   /** The database's sequence number at the first attempt to drop each file. */
   private final Map<String, Long> dropRequestSequences = new HashMap<>();
 
-  /**
-   * Files that cannot be dropped because a compaction is using them. Their CFs' compactions are
-   * paused.
-   */
+  /** Files whose drop is blocked by a running compaction. Their CFs' compactions are paused. */
   private final Set<String> pinnedByCompaction = new HashSet<>();
 
   RocksIntegrity(Dependencies dependencies, SstCatalog catalog) {
@@ -124,10 +121,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     }
   }
 
-  /**
-   * Verifies a file, and returns whether it is corrupt. Returns false if a compaction has deleted
-   * it meanwhile.
-   */
+  /** Verifies a file. Returns whether it is corrupt; false if a compaction has just deleted it. */
   private boolean check(String name) {
     String reason = verificationError(name);
     LiveFileMetaData file = reason == null ? null : liveFiles().get(name);

@@ -152,7 +152,6 @@ public final class RocksKvEngine implements KvEngine {
     return open(path, config, Map.of(), null);
   }
 
-  /** Opens the engine with a compaction filter for the write CF. */
   public static RocksKvEngine open(Path path, RocksConfig config, CompactionFilter writeFilter) {
     return open(path, config, Map.of(Cf.WRITE, writeFilter), null);
   }

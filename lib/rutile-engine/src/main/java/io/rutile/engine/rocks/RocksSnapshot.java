@@ -46,10 +46,7 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   /** The index of the first pool of range cursors. These are also ordered by CF ordinal. */
   private static final int FIRST_RANGE_POOL = VERSION_POOL + 1;
 
-  /**
-   * A cursor's read tier is fixed when it is created, so cache-only cursors have a second set of
-   * pools.
-   */
+  /** A cursor's read tier is fixed at creation, so cache-only cursors have their own pools. */
   private static final int POOLS_PER_TIER = FIRST_RANGE_POOL + Cf.values().length;
 
   private final int poolSize = Math.min(MAX_IDLE_CURSORS, CONCURRENT_READERS);

@@ -31,8 +31,8 @@ final class WalArchive {
   }
 
   /**
-   * Deletes the archived WAL files. Recreates the directory if someone has removed it, since
-   * RocksDB would otherwise keep its old WAL files.
+   * Deletes the archived WAL files. Recreates the directory if it has been removed, since RocksDB
+   * would otherwise keep its old WAL files.
    */
   void deleteArchivedFiles() {
     try {

@@ -65,9 +65,7 @@ public final class RowCache implements CachedRows, WriteTracker {
   private final WriteMarks marks = new WriteMarks();
   private final RowShard[] shards;
 
-  /**
-   * The admission table: a one-byte tag for each recently offered row, indexed by other hash bits.
-   */
+  /** The admission table: a one-byte tag per recently offered row, indexed by other hash bits. */
   private final byte[] offeredOnce;
 
   /**

@@ -87,9 +87,7 @@ final class RowPage {
     end = 0;
   }
 
-  /**
-   * Reinserts a row from before the last {@link #rewind}, unreferenced, and returns its new offset.
-   */
+  /** Reinserts a row from before the last {@link #rewind}, unreferenced. Returns its new offset. */
   int reinsert(int oldOffset) {
     int offset = end;
     end += size(oldOffset);

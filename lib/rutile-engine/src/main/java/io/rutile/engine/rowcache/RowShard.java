@@ -32,9 +32,7 @@ final class RowShard {
   private final Supplier<RowPage> allocator;
   private final List<RowPage> pages = new ArrayList<>();
 
-  /**
-   * Maps the low half of a row's hash to its page and offset. On a collision, only one row is kept.
-   */
+  /** Maps the low half of a row's hash to its page and offset. Only one colliding row is kept. */
   private Int2IntHashMap locations = new Int2IntHashMap(ABSENT);
 
   /** The value of {@link WriteMarks#globalMark} at which the cached rows are valid. */
@@ -56,9 +54,7 @@ final class RowShard {
     return (long) pages.size() * RowPage.BYTES;
   }
 
-  /**
-   * Whether fewer than a quarter of the pages are allocated; approximate during concurrent writes.
-   */
+  /** Whether under a quarter of the pages are allocated; approximate during concurrent writes. */
   boolean isMostlyEmpty() {
     return pages.size() < maxPages / 4;
   }
@@ -107,7 +103,7 @@ final class RowShard {
         reset(currentGlobalMark);
       }
       int size = RowPage.sizeOf(key, row);
-      // Allocating direct memory can wait for a garbage collection, so only readers allocate pages.
+      // Allocating direct memory can wait for a garbage collection, so only readers add pages.
       if (makeRoom(size, !byWriter)) {
         subtractLiveBytes(
             locations.put(
@@ -168,9 +164,7 @@ final class RowShard {
     liveBytes = 0;
   }
 
-  /**
-   * Tries to make room for a row. Sweeps at most one page, so that the lock is never held for long.
-   */
+  /** Tries to make room for a row. Sweeps at most one page, so as to hold the lock only briefly. */
   private boolean makeRoom(int size, boolean mayAllocate) {
     if (hasRoom(size)) {
       return true;

@@ -45,7 +45,6 @@ final class WriteMarks {
     return clock.get();
   }
 
-  /** Begins a write to the row with that hash. */
   void begin(long hash) {
     marks.getAndIncrement(indexOf(hash));
   }
@@ -55,10 +54,7 @@ final class WriteMarks {
     globalMark.getAndIncrement();
   }
 
-  /**
-   * Begins a write to key ranges. It blocks the admission of new rows, but does not invalidate
-   * cached ones.
-   */
+  /** Begins a write to key ranges. It keeps new rows out, but does not invalidate cached ones. */
   void beginRanges() {
     rangeMark.getAndIncrement();
   }

@@ -87,10 +87,7 @@ final class LockIndex {
     withLock(writes.writeLock(), () -> update(current -> current.withBatch(batch, this::isAbsent)));
   }
 
-  /**
-   * Runs an ingest or a file deletion, and marks the range as unknown, meaning that its locks are
-   * not indexed.
-   */
+  /** Runs an ingest or file deletion, and marks the range as unknown: its locks are not indexed. */
   void changeFiles(KeyRange range, Runnable change) {
     markUnknown(range, 1);
     try {

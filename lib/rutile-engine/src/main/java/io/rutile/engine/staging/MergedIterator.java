@@ -79,10 +79,7 @@ final class MergedIterator implements EngineIterator {
     return staged != null ? staged.clone() : stored.value();
   }
 
-  /**
-   * Returns the current value if it is staged, or else null. Throws unless the cursor is open and
-   * on an entry.
-   */
+  /** The current value if it is staged, else null. Throws unless the cursor is open and valid. */
   private byte @Nullable [] stagedValue() {
     byte[] staged = merge.stagedValue();
     if (staged != null) {

@@ -56,10 +56,7 @@ final class SharedSnapshots {
     /** The engine's change count, read before the snapshot was taken. */
     final long changes;
 
-    /**
-     * Starts at two: one reference for the first reader, and one that is held while this is the
-     * current snapshot.
-     */
+    /** Starts at two: one for the first reader, and one held while this is the current snapshot. */
     private final AtomicInteger users = new AtomicInteger(2);
 
     private final AtomicBoolean retired = new AtomicBoolean();

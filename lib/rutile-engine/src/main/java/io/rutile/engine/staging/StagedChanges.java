@@ -14,11 +14,7 @@ import org.jspecify.annotations.Nullable;
  * have not reached the underlying engine yet. Only the last change to each key is kept. Immutable.
  */
 final class StagedChanges {
-  /**
-   * The last change to a key.
-   *
-   * @param value null for a deletion
-   */
+  /** The last change to a key. {@code value} is null for a deletion. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Change(byte @Nullable [] value) {
     static final Change DELETION = new Change(null);

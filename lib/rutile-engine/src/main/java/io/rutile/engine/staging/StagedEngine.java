@@ -77,10 +77,7 @@ public final class StagedEngine extends ForwardingEngine {
   private final ReadWriteLock ingestLock = new ReentrantReadWriteLock();
   private final AtomicLong changes = new AtomicLong();
 
-  /**
-   * A lane's lock is held while staging to it or draining it. A thread holds at most one of these
-   * locks.
-   */
+  /** Each is held while staging to its lane or draining it. A thread holds at most one of them. */
   private final ReentrantLock[] laneLocks = new ReentrantLock[StagingArea.LANES];
 
   private volatile StagingArea stagingArea = StagingArea.EMPTY;
@@ -207,10 +204,7 @@ public final class StagedEngine extends ForwardingEngine {
         && batch.sizeBytes() <= maxBytes / BATCH_LIMIT_DIVISOR;
   }
 
-  /**
-   * Tries to stage a batch. A full lane is drained first, so that a failed write has changed
-   * nothing.
-   */
+  /** Tries to stage a batch. A full lane is drained first, so a failed write changes nothing. */
   private boolean tryStage(int lane, EncodedBatch batch) {
     laneLocks[lane].lock();
     try {
@@ -321,10 +315,7 @@ public final class StagedEngine extends ForwardingEngine {
     }
   }
 
-  /**
-   * Counts as a file change, because dropping a file of tombstones resurrects the keys that they
-   * deleted.
-   */
+  /** Counts as a file change, because dropping a file of tombstones resurrects deleted keys. */
   @Override
   public void deleteFilesInRange(Cf cf, byte[] start, byte[] end) {
     changeFiles(cf, new KeyRange(start, end), () -> engine.deleteFilesInRange(cf, start, end));
@@ -373,9 +364,7 @@ public final class StagedEngine extends ForwardingEngine {
     }
   }
 
-  /**
-   * Drains and closes the engine. If the drain fails, the staged writes are lost, as in a crash.
-   */
+  /** Drains and closes the engine. If the drain fails, staged writes are lost, as in a crash. */
   @Override
   public synchronized void close() {
     try {

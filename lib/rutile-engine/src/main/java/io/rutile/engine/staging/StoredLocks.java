@@ -23,16 +23,10 @@ import org.jspecify.annotations.Nullable;
  * that the set lacks.
  */
 final class StoredLocks {
-  /**
-   * When the index is full, {@code maxKeys} divided by this many keys are collapsed into one
-   * unknown range.
-   */
+  /** A full index collapses {@code maxKeys} divided by this many keys into one unknown range. */
   private static final int COLLAPSE_DIVISOR = Threshold.of(32);
 
-  /**
-   * A key's weight is 1, plus 1 for each multiple of this length, so that the key limit also bounds
-   * the bytes.
-   */
+  /** A key weighs 1, plus 1 per multiple of this length, so the key limit also bounds the bytes. */
   private static final int BYTES_PER_WEIGHT = Threshold.of(256);
 
   /**
@@ -57,9 +51,7 @@ final class StoredLocks {
       this.end = end;
     }
 
-    /**
-     * Counts down the backoff by one attempt, and returns whether the range should be scanned now.
-     */
+    /** Counts down the backoff by one attempt. Returns whether to scan the range now. */
     boolean isDue() {
       skips = Math.max(-1, skips - 1);
       return skips < 0;
@@ -155,7 +147,6 @@ final class StoredLocks {
     return next;
   }
 
-  /** Whether the batch writes a lock. */
   static boolean hasLockPuts(EncodedBatch batch) {
     boolean[] found = {false};
     batch.forEachInPlace((cf, _, _, _, _, _) -> found[0] |= cf == Cf.LOCK);

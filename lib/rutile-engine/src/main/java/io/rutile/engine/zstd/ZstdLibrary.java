@@ -22,10 +22,7 @@ public final class ZstdLibrary {
     }
   }
 
-  /**
-   * Loads the library. Must precede any other use of zstd, whose classes would otherwise fail to
-   * initialize.
-   */
+  /** Must precede any other use of zstd, whose classes would otherwise fail to initialize. */
   public static void load() {
     if (Native.isLoaded()) {
       return;

@@ -69,11 +69,7 @@ public final class AccessControl implements ServerInterceptor {
     return policy != AccessPolicy.PENDING;
   }
 
-  /**
-   * Creates the caller for an HTTP request.
-   *
-   * @param chain the names in its {@link CallerChain}
-   */
+  /** Creates the caller for an HTTP request, from the names in its {@link CallerChain}. */
   public Caller caller(List<String> chain) {
     return new Caller(this, chain, false);
   }
@@ -88,8 +84,7 @@ public final class AccessControl implements ServerInterceptor {
     if (call.getMethodDescriptor().getType() == MethodType.UNARY) {
       return guarded.start(headers, next);
     }
-    // Register the stream before its first check, so that it cannot miss a policy update in
-    // between.
+    // Register the stream before its first check, so that it cannot miss a policy update.
     streams.add(guarded);
     Context context =
         Context.current()

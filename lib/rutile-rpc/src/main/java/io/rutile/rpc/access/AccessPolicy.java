@@ -45,11 +45,7 @@ public final class AccessPolicy {
     }
   }
 
-  /**
-   * Parses the stored policy.
-   *
-   * @param stored the value of {@link #KEY}, or null if there is none
-   */
+  /** Parses the value stored under {@link #KEY}, which is null if there is none. */
   public static Policy parse(byte @Nullable [] stored) {
     try {
       return stored == null ? Policy.getDefaultInstance() : Policy.parseFrom(stored);

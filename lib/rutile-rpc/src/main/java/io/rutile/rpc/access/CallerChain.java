@@ -19,10 +19,7 @@ import org.jspecify.annotations.Nullable;
  * send the header, but {@link AccessPolicy#principal} trusts only servers of the cluster.
  */
 public final class CallerChain {
-  /**
-   * The header's name in both gRPC and HTTP. Its value is a comma-separated list of URL-encoded
-   * names.
-   */
+  /** The header's name in gRPC and HTTP. Its value lists URL-encoded names, separated by commas. */
   public static final String HEADER = "rutile-caller";
 
   public static final Metadata.Key<String> KEY =

@@ -17,11 +17,7 @@ public final class RpcRights {
 
   private RpcRights() {}
 
-  /**
-   * Returns the right that an RPC requires.
-   *
-   * @param method the full method name, {@code package.Service/Method}
-   */
+  /** The right required by an RPC, given its full name, {@code package.Service/Method}. */
   public static Right of(String method) {
     return DECLARED.getOrDefault(method, Right.CLUSTER);
   }

@@ -25,10 +25,7 @@ public final class BufferAccount extends CountingAllocator {
 
   final BufferAccount connection;
 
-  /**
-   * The accounts of the connection's open calls. The set is shared by all accounts of the
-   * connection.
-   */
+  /** The accounts of the connection's open calls. All accounts of the connection share this set. */
   final Set<BufferAccount> calls;
 
   /** The call's HTTP/2 stream ID, which is larger for newer calls; 0 for the connection itself. */

@@ -109,10 +109,7 @@ public final class NetworkBuffers {
     return clock.monotonicNanos();
   }
 
-  /**
-   * Evicts holders if the total is over the limit. Returns false if the total is still over the
-   * hard limit.
-   */
+  /** Evicts holders if the total is over the limit. Returns false if still over the hard limit. */
   boolean makeRoom() {
     if (total.sum() <= limitBytes) {
       return true;

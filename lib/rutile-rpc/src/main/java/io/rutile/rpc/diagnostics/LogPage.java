@@ -36,9 +36,6 @@ public final class LogPage implements HttpHandler {
 
   private final Supplier<Optional<Path>> logFile;
 
-  /**
-   * @param logFile the current log file
-   */
   public LogPage(Supplier<Optional<Path>> logFile) {
     this.logFile = logFile;
   }

@@ -70,10 +70,8 @@ final class LogSearch {
   }
 
   /**
-   * Passes the matching lines of a file to {@code consumer}, in order.
-   *
-   * @param consumer returns false to stop the search
-   * @return false if it was stopped
+   * Passes the matching lines of a file to {@code consumer}, in order. Stops and returns false as
+   * soon as the consumer returns false.
    */
   boolean run(Path file, Predicate<LogMessage> consumer) throws IOException {
     LogLine last = new LogLine(0, LogLevel.UNKNOWN, "");

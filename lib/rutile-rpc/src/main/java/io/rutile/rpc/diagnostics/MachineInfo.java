@@ -118,8 +118,7 @@ final class MachineInfo {
   }
 
   /**
-   * Reads one sysctl setting. Some settings are unreadable despite their file mode, and are
-   * reported as empty.
+   * Reads one sysctl setting. Some are unreadable despite their mode, and are reported as empty.
    */
   private static void readSetting(Map<String, String> settings, String name, Path file) {
     try {

@@ -24,7 +24,6 @@ final class GzipResponses {
 
   private GzipResponses() {}
 
-  /** Returns the response, compressed if the request allows it. */
   static HttpResponse encode(HttpRequest request, HttpResponse response) {
     String accepted = request.header("accept-encoding");
     if (accepted == null || !acceptsGzip(accepted)) {

@@ -46,11 +46,7 @@ public final class HttpPipeline {
     this.access = access;
   }
 
-  /**
-   * Creates the handlers for one connection, in pipeline order.
-   *
-   * @param session the TLS session, or null without TLS
-   */
+  /** Creates one connection's handlers, in pipeline order. {@code session} is null without TLS. */
   public List<ChannelHandler> handlers(@Nullable SSLSession session) {
     var requests =
         new HttpConnectionHandler(

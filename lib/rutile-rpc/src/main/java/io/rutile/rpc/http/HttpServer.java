@@ -25,10 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /** An HTTP-only server, such as a store's status port. Thread-safe. */
 public final class HttpServer implements AutoCloseable {
-  /**
-   * Kept small because every connection can buffer a body. The largest expected body is a config
-   * update.
-   */
+  /** Small, since every connection can buffer a body. The largest expected is a config update. */
   private static final int MAX_BODY_BYTES = 64 << 10;
 
   private static final int HEAP_BYTES_PER_CONNECTION = 4 << 20;

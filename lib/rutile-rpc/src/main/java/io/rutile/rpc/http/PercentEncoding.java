@@ -7,10 +7,7 @@ import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.util.HexFormat;
 
-/**
- * Encodes binary keys in URLs as Go's {@code url.QueryEscape} does, in which a plus sign stands for
- * a space.
- */
+/** Encodes binary keys in URLs like Go's {@code url.QueryEscape}, where a plus sign is a space. */
 public final class PercentEncoding {
   private static final String ILLEGAL_IN_URI = "\"<>[\\]^`{|}";
 

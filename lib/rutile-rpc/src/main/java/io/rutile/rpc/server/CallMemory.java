@@ -53,7 +53,7 @@ final class CallMemory extends ServerStreamTracer {
     return Objects.requireNonNull(KEY.get());
   }
 
-  /** Returns the status with which the call's request was rejected, or null if it was not. */
+  /** The status with which the call's request was rejected, or null if it was not. */
   @Nullable Status rejection() {
     return rejection;
   }
@@ -66,10 +66,7 @@ final class CallMemory extends ServerStreamTracer {
     return unsent.bytes() + request.bytes() > 0 && quota.usedBytes() > quota.limitBytes() / 4;
   }
 
-  /**
-   * Reserves memory for more encoded bytes of the current message. Returns false if the call is
-   * rejected.
-   */
+  /** Reserves more encoded bytes for the current message. Returns false if the call is rejected. */
   boolean reserveEncoded(int bytes) {
     // If the call sends only one request, it was already reserved when gRPC reported its size.
     return type.clientSendsOneMessage() ? rejection == null : reserve(bytes);
@@ -112,10 +109,7 @@ final class CallMemory extends ServerStreamTracer {
     return rejection == null;
   }
 
-  /**
-   * Rejects the call with INVALID_ARGUMENT rather than RESOURCE_EXHAUSTED, which clients would
-   * retry.
-   */
+  /** Rejects the call with INVALID_ARGUMENT, since clients would retry RESOURCE_EXHAUSTED. */
   private boolean rejectPermanently(long bytes) {
     rejection = Status.INVALID_ARGUMENT.withDescription(quota.tooLargeMessage(bytes));
     return false;

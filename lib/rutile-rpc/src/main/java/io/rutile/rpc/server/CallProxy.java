@@ -108,8 +108,7 @@ public final class CallProxy {
       if (!relay.ended) {
         relay.ended = true;
         outgoing.cancel("the caller cancelled", null);
-        // After a lost connection, gRPC frees the messages that it has received only by delivering
-        // them.
+        // After a lost connection, gRPC frees received messages only by delivering them.
         outgoing.request(Integer.MAX_VALUE);
       }
     }

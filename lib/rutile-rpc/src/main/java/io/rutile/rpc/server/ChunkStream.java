@@ -50,7 +50,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     }
 
     /**
-     * Whether a stream with only one small chunk is cheap enough to bypass the {@link StreamLimit}.
+     * Whether a stream with only one small chunk is cheap enough to skip the {@link StreamLimit}.
      */
     default boolean isSingleChunkExempt() {
       return false;

@@ -43,9 +43,7 @@ import org.slf4j.LoggerFactory;
 final class ConnectionCalls extends Http2FrameListenerDecorator {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionCalls.class);
 
-  /**
-   * The number of calls per connection that are admitted without counting against the call limit.
-   */
+  /** The number of calls per connection that do not count against the call limit. */
   static final int UNCOUNTED_CALLS = 4;
 
   /**
@@ -117,10 +115,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
       this.memory = new CallMemory(limits.requests(), unsentBytes, buffers, this::scheduleEnd);
     }
 
-    /**
-     * Schedules the end of the call, which the service sees as a cancellation. May be called from
-     * any thread.
-     */
+    /** Schedules the end of the call, which the service sees as a cancellation. Thread-safe. */
     private void scheduleEnd(Status status) {
       ctx.executor().execute(() -> end(status));
     }
@@ -231,8 +226,8 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
 
   void install(Channel channel) {
     grpc.decoder().frameListener(this);
-    grpc.setDiscardAfterReads(
-        1); // Otherwise reads that end within a frame grow the buffer to a megabyte.
+    // Otherwise reads that end within a frame grow the buffer to a megabyte.
+    grpc.setDiscardAfterReads(1);
     http2.addListener(
         new Http2ConnectionAdapter() {
           @Override
@@ -289,7 +284,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
       call.end(TOO_MANY_CALLS);
       return;
     }
-    // gRPC captures the channel's current allocator, and uses it to serialize the call's responses.
+    // gRPC captures the channel's current allocator to serialize the call's responses.
     ctx.channel().config().setAllocator(call.buffers);
     OPENING.set(call);
     try {

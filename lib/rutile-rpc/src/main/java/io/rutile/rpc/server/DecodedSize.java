@@ -14,10 +14,7 @@ import org.jspecify.annotations.Nullable;
  * encoded size alone is not enough: a ten-byte key takes twenty times that in objects.
  */
 public final class DecodedSize {
-  /**
-   * Smaller messages are assumed to consist of small fields, which saves scanning the typical
-   * request.
-   */
+  /** Smaller messages are assumed to consist of small fields, so typical requests need no scan. */
   static final int MIN_SCANNED_BYTES = 4 << 10;
 
   /**

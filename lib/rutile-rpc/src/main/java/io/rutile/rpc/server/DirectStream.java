@@ -31,7 +31,7 @@ public final class DirectStream {
   @FunctionalInterface
   public interface Receiver {
     /**
-     * Handles a message, or returns false without side effects to leave it to gRPC. Must not throw.
+     * Handles a message, or returns false with no side effects to leave it to gRPC. Must not throw.
      */
     boolean receive(byte[] message);
   }

@@ -32,9 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the connection's event loop.
  */
 final class DirectStreams extends ChannelDuplexHandler {
-  /**
-   * A window update is sent when the unacknowledged bytes reach the window size divided by this.
-   */
+  /** A window update is sent once the unacknowledged bytes reach the window divided by this. */
   private static final int WINDOW_UPDATE_DIVISOR = 8;
 
   /**
@@ -108,8 +106,7 @@ final class DirectStreams extends ChannelDuplexHandler {
   }
 
   /**
-   * Records that some of the bytes passed to gRPC's handler were discarded, and will never reach
-   * its deframer.
+   * Records that bytes passed to gRPC's handler were discarded and will never reach its deframer.
    */
   void onDiscarded(Http2Stream stream, int bytes) {
     DirectStream direct = stream.getProperty(directKey);

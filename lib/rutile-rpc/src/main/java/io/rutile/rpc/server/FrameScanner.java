@@ -4,9 +4,7 @@ import static io.rutile.rpc.channel.DirectFrames.HEADER_BYTES;
 
 import io.netty.buffer.ByteBuf;
 
-/**
- * Tracks the frame boundaries in one direction of an HTTP/2 connection. Owned by its event loop.
- */
+/** Tracks frame boundaries in one direction of an HTTP/2 connection. Owned by its event loop. */
 final class FrameScanner {
   /** The length, type and flags of the last header, in its first five bytes. */
   private long head;

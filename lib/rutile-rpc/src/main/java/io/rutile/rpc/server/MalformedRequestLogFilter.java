@@ -22,9 +22,7 @@ final class MalformedRequestLogFilter implements Filter {
   /** The minimum interval between log lines. */
   static final long LOG_INTERVAL_NANOS = 10_000_000_000L;
 
-  /**
-   * Where gRPC logs handlers' exceptions. A strong reference keeps it from being garbage-collected.
-   */
+  /** Where gRPC logs handlers' exceptions. A strong reference, so it is not garbage-collected. */
   private static final Logger GRPC_LOGGER =
       Logger.getLogger("io.grpc.internal.SerializingExecutor");
 

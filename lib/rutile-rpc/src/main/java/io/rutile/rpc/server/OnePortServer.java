@@ -221,10 +221,7 @@ public final class OnePortServer implements AutoCloseable {
       return this;
     }
 
-    /**
-     * Sets how long a client may leave responses unread; by default the keepalive time plus its
-     * timeout.
-     */
+    /** Sets how long responses may stay unread; by default the keepalive time plus its timeout. */
     Builder stallTimeout(Duration timeout) {
       this.stallTimeout = timeout;
       return this;

@@ -71,10 +71,7 @@ public final class OversizedBatches {
     this.limitBytes = limitBytes;
   }
 
-  /**
-   * Returns the maximum number of bytes by which the next output of {@link #filter} can exceed its
-   * input.
-   */
+  /** The maximum number of bytes by which {@link #filter}'s next output can exceed its input. */
   int pendingBytes() {
     return substitute == null ? prefixBytes : PREFIX_BYTES + withheldBytes;
   }

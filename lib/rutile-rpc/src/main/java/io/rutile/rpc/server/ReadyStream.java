@@ -23,10 +23,7 @@ public final class ReadyStream<R> {
     this.call.setOnCancelHandler(signals::release);
   }
 
-  /**
-   * Blocks until the transport has room, and sends the response. Returns false if the client has
-   * cancelled.
-   */
+  /** Blocks until the transport has room, then sends. Returns false if the client has cancelled. */
   public boolean send(R response) {
     while (!call.isReady() && !call.isCancelled()) {
       signals.acquireUninterruptibly();

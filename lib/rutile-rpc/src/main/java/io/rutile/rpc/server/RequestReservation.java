@@ -24,10 +24,7 @@ public final class RequestReservation {
     this.quota = quota;
   }
 
-  /**
-   * Returns the current call's reservation, or an empty one outside a call of a {@link
-   * OnePortServer}.
-   */
+  /** The current call's reservation, or an empty one outside a call of a {@link OnePortServer}. */
   public static RequestReservation ofCurrentCall() {
     RequestReservation current = KEY.get();
     return current == null ? new RequestReservation(MemoryQuota.unlimited()) : current;
@@ -63,9 +60,7 @@ public final class RequestReservation {
     }
   }
 
-  /**
-   * Adds a reference, which the caller must {@link #release} once. The call may have ended already.
-   */
+  /** Adds a reference, which the caller must {@link #release} once. The call may have ended. */
   public void retain() {
     long before = state.getAndAdd(ONE_REFERENCE);
     if (before < ONE_REFERENCE) {

@@ -16,9 +16,6 @@ public final class RequestResponseStream<Q, R> implements StreamObserver<Q> {
   private final PacedRequests requests;
   private boolean ended;
 
-  /**
-   * @param toStatus maps a failure to its gRPC status
-   */
   public RequestResponseStream(
       StreamObserver<R> out,
       Function<Q, R> handler,

@@ -26,10 +26,7 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> delegate, boolean streamed)
     implements PrototypeMarshaller<Q> {
   private static final int INFLATE_BYTES = 64 << 10;
 
-  /**
-   * Returns the service with this marshaller installed on every method except the client-streaming
-   * ones.
-   */
+  /** Returns the service with this marshaller on every method that is not client-streaming. */
   static ServerServiceDefinition install(ServerServiceDefinition service) {
     return ServiceMethods.replace(
         service,

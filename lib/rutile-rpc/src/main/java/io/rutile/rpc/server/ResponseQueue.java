@@ -56,10 +56,7 @@ public final class ResponseQueue<R extends MessageLite> {
     out.setOnCloseHandler(this::release);
   }
 
-  /**
-   * Sets what runs when the call has ended or was cancelled. Call before the service method
-   * returns.
-   */
+  /** Sets what runs once the call ends or is cancelled. Call before the service method returns. */
   public void whenClosed(Runnable action) {
     onClosed = action;
   }

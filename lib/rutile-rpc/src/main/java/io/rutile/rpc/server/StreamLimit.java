@@ -21,8 +21,7 @@ import java.util.function.BooleanSupplier;
  */
 public final class StreamLimit {
   /**
-   * The minimum window size assumed for a stream, because its SST writers do not shrink with the
-   * window.
+   * The minimum window assumed for a stream, since its SST writers do not shrink with the window.
    */
   private static final long MIN_WINDOW_BYTES = 2 << 20;
 
@@ -51,7 +50,7 @@ public final class StreamLimit {
     this.retained = new MemoryQuota(directBytes / 8 * 3);
   }
 
-  /** Returns a limit that admits as many streams as fit in 3/8 of the process's network buffers. */
+  /** Returns a limit that admits as many streams as fit in 3/8 of the process's direct memory. */
   public static StreamLimit forWindow(int windowBytes, Clock clock) {
     return new StreamLimit(PlatformDependent.maxDirectMemory(), windowBytes, clock);
   }

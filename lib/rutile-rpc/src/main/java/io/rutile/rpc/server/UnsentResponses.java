@@ -34,10 +34,7 @@ public final class UnsentResponses {
     return current == null ? new UnsentResponses(quota, new AtomicLong()) : current;
   }
 
-  /**
-   * Exempts the current call's responses from the quota. The limit on network buffers still
-   * applies.
-   */
+  /** Exempts the current call's responses from the quota, but not from the network buffer limit. */
   public static void exemptCurrentCall() {
     Objects.requireNonNull(KEY.get()).onCallEnded();
   }

@@ -94,11 +94,7 @@ public final class SstCatalog {
     this.readerOptions = readerOptions;
   }
 
-  /**
-   * Returns the levels that have files in [lower, upper), newest first.
-   *
-   * @param upper the exclusive upper bound; empty for none
-   */
+  /** The levels with files in [lower, upper), newest first. An empty {@code upper} is unbounded. */
   public List<LevelFiles> levels(ColumnFamilyHandle cf, byte[] lower, byte[] upper) {
     return LevelFiles.list(database.getNativeHandle(), cf.getNativeHandle(), lower, upper);
   }
@@ -154,7 +150,7 @@ public final class SstCatalog {
       return fileSummary;
     }
     byte[] upper = Bytes.smallerEnd(end, Bytes.next(file.largest()));
-    // Clamp the file's mean compression ratio between the lowest and the highest sampled ratio.
+    // Clamp the file's mean compression ratio between the lowest and highest sampled ratios.
     List<SstSummary> samples = new ArrayList<>(sample(file, start, upper));
     samples.sort(Comparator.comparingDouble(SstSummary::compressionRatio));
     if (samples.isEmpty()) {
@@ -200,10 +196,7 @@ public final class SstCatalog {
     return samples == null ? List.of() : samples;
   }
 
-  /**
-   * Returns the file's newest timestamp, or null until a scan has {@linkplain #setNewestTimestamp
-   * recorded} it.
-   */
+  /** The file's newest timestamp; null until a scan {@linkplain #setNewestTimestamp records} it. */
   public @Nullable NewestTimestamp newestTimestamp(String name) {
     return cached(name).newest;
   }

@@ -49,8 +49,7 @@ public final class BackgroundErrors {
   private static final int WAL = 2;
 
   /**
-   * A listener is created from a state pointer, a destructor and ten callbacks, none of which may
-   * be null.
+   * A listener takes a state pointer, a destructor and ten callbacks, none of which may be null.
    */
   private static final int LISTENER_ARGUMENTS = 12;
 

@@ -31,9 +31,7 @@ public final class CachedLookup {
   private static final MethodHandle FREE =
       Symbols.function("free", FunctionDescriptor.ofVoid(JAVA_LONG));
 
-  /**
-   * One argument buffer per thread. Only event loops make these lookups, so there are few buffers.
-   */
+  /** One argument buffer per thread. Only event loops make these lookups, so there are few. */
   private static final ThreadLocal<OffHeapBuffer> ARGUMENTS =
       ThreadLocal.withInitial(OffHeapBuffer::new);
 

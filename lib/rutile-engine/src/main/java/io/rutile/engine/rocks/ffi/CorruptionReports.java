@@ -74,10 +74,7 @@ public final class CorruptionReports {
     }
   }
 
-  /**
-   * Reports the error if a corrupt or lost data file caused it, and returns whether that was the
-   * case.
-   */
+  /** Reports the error and returns true if a corrupt or lost data file caused it. */
   static boolean onCompactionError(String message) {
     if (!message.startsWith("Corruption") && !isLostData(message)) {
       return false;

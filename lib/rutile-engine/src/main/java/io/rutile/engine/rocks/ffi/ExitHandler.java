@@ -42,7 +42,7 @@ public final class ExitHandler {
 
   private ExitHandler() {}
 
-  /** Declares that the engine is embedded in an application. Call before the library is loaded. */
+  /** Declares that the engine is embedded in an application. Call before loading the library. */
   public static synchronized void markEmbedded() {
     embedded = true;
   }

@@ -148,11 +148,8 @@ public final class LevelFiles {
   }
 
   /**
-   * Lists the levels with files that overlap [lower, upper), newest first.
-   *
-   * @param database the database's native handle
-   * @param cfHandle the CF's native handle
-   * @param upper the exclusive upper bound; empty for none
+   * Lists the levels with files that overlap [lower, upper), newest first. The database and the CF
+   * are given by their native handles, and an empty {@code upper} means unbounded.
    */
   public static List<LevelFiles> list(long database, long cfHandle, byte[] lower, byte[] upper) {
     return list(database, cfHandle, ALL_LEVELS, lower, upper);

@@ -12,9 +12,7 @@ public final class RocksErrors {
   private RocksErrors() {}
 
   /**
-   * Returns the exception to throw.
-   *
-   * @param context the directory, file or operation, as the prefix of the message
+   * Returns the exception to throw, prefixed with {@code context}: a directory, file or operation.
    */
   public static EngineException translate(String context, RocksDBException e) {
     EngineException.Kind kind = kindOf(e);
@@ -31,10 +29,7 @@ public final class RocksErrors {
     return translated;
   }
 
-  /**
-   * Whether a read stopped at a limit set by its options: the read tier, or the maximum number of
-   * skipped entries.
-   */
+  /** Whether a read stopped at a limit in its options: the read tier or maximum skipped entries. */
   public static boolean isIncomplete(RocksDBException e) {
     Status status = e.getStatus();
     return status != null && status.getCode() == Status.Code.Incomplete;
@@ -123,9 +118,7 @@ public final class RocksErrors {
     return isLockFailure(message) ? EngineException.Kind.LOCKED : EngineException.Kind.IO;
   }
 
-  /**
-   * Matches RocksDB's two messages for a LOCK file that is already held, which has no status code.
-   */
+  /** Matches RocksDB's two messages for an already held LOCK file, which has no status code. */
   private static boolean isLockFailure(String message) {
     return message.contains("LOCK")
         && (message.contains("lock hold by current process")

@@ -71,7 +71,6 @@ public final class RowPrefix {
 
   private RowPrefix() {}
 
-  /** Whether this platform has the extractor. */
   public static boolean isAvailable() {
     return PAGE != null;
   }

@@ -81,10 +81,7 @@ public final class BlockReader implements AutoCloseable {
   private final Supplier<CompletableFuture<Boolean>> selfCheck;
   private volatile CompletableFuture<Boolean> isUsable = DISABLED;
 
-  /**
-   * Creates a reader, initially disabled. It must be created before the first write to the opened
-   * database.
-   */
+  /** Creates a disabled reader. Must be called before the first write to the opened database. */
   public BlockReader(Dependencies dependencies) {
     this(dependencies, SelfCheck::result);
   }
@@ -101,9 +98,7 @@ public final class BlockReader implements AutoCloseable {
     this.timestamps = new FileTimestamps(catalog, files);
   }
 
-  /**
-   * Explicitly sets the options that the reader depends on, in case RocksDB changes their defaults.
-   */
+  /** Sets the options that the reader depends on, in case RocksDB changes their defaults. */
   public static void pinOptions(ColumnFamilyOptions cfOptions, BlockBasedTableConfig table) {
     table.setFormatVersion(FORMAT_VERSION);
     table.setSeparateKeyValueInDataBlock(false);

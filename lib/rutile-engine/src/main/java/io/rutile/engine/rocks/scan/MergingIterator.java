@@ -21,9 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by one cursor.
  */
 final class MergingIterator implements AutoCloseable {
-  /**
-   * A value of {@link #fencePrefixLength} that forces the next key to be compared with the fence.
-   */
+  /** A {@link #fencePrefixLength} that forces the next key to be compared with the fence. */
   private static final int ALWAYS_COMPARE = Integer.MAX_VALUE;
 
   /** The initial look-ahead, when the distance to the fence is unknown. */

@@ -37,12 +37,11 @@ final class NativeCursor extends InPlaceCursor {
   private static final int NOT_HELD = -1;
 
   /**
-   * After this many consecutive steps, the scan is probably long enough for a block scan to pay
-   * off.
+   * After this many consecutive steps, a scan is probably long enough for a block scan to pay off.
    */
   private static final int STEPS_BEFORE_BLOCK_SCAN = Threshold.of(512);
 
-  /** The maximum number of steps between attempts. The number doubles after each failed attempt. */
+  /** The maximum number of steps between attempts. The interval doubles after each failure. */
   private static final int MAX_STEPS_BEFORE_BLOCK_SCAN = Threshold.of(1 << 20);
 
   private final GuardedIterator cursor;

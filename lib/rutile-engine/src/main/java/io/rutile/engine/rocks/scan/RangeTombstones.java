@@ -117,9 +117,7 @@ final class RangeTombstones {
     return false;
   }
 
-  /**
-   * Drops the written tombstones if the memtables hold no deletions, and returns whether it did.
-   */
+  /** Drops the written tombstones if the memtables hold no deletions. Returns whether it did. */
   private boolean removeFlushed() {
     Set<Tombstone> written = written();
     if (memtablesHaveDeletions()) {

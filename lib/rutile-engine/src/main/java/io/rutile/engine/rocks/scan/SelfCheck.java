@@ -160,7 +160,7 @@ final class SelfCheck {
     }
   }
 
-  /** Compares a scan with the iterator; returns whether it reached the end without falling back. */
+  /** Compares a scan with the iterator. Returns whether it finished without falling back. */
   private boolean scanMatchesIterator() {
     Snapshot snapshot = database.getSnapshot();
     try (RocksIterator expected = database.newIterator();

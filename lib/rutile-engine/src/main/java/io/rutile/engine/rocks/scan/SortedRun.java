@@ -37,10 +37,7 @@ abstract class SortedRun implements AutoCloseable {
    */
   abstract boolean next();
 
-  /**
-   * Reads up to {@code maxEntries} further entries of the current block into the batch, and returns
-   * the count.
-   */
+  /** Reads up to {@code maxEntries} more entries of the current block, and returns the count. */
   int lookAhead(LookAheadBatch batch, int maxEntries) {
     return 0;
   }
@@ -50,9 +47,7 @@ abstract class SortedRun implements AutoCloseable {
     throw new IllegalStateException("cannot skip without a look-ahead batch");
   }
 
-  /**
-   * Whether this is an L0 run, whose entries may be newer or older than those of another L0 run.
-   */
+  /** Whether this is an L0 run, whose entries may be newer or older than another L0 run's. */
   abstract boolean isUnordered();
 
   @Override

@@ -285,10 +285,7 @@ final class SstBlockIterator extends SortedRun {
     return file != null && file.isIngested() ? 0 : trailer >>> Byte.SIZE;
   }
 
-  /**
-   * Moves to the next block by seeking to the current key's successor, which is the key with a zero
-   * byte appended.
-   */
+  /** Moves to the next block by seeking to the current key with a zero byte appended. */
   private boolean nextBlock() {
     OffHeap.putByte(keyAddress + keyLength, (byte) 0);
     long deletions = skippedDeletions();

@@ -84,9 +84,7 @@ final class SstFile {
     }
   }
 
-  /**
-   * Whether the file was ingested, in which case its entries do not carry their sequence numbers.
-   */
+  /** Whether the file was ingested, in which case its entries carry no sequence numbers. */
   boolean isIngested() {
     return ingested;
   }

@@ -11,7 +11,7 @@ import org.rocksdb.Options;
 import org.rocksdb.RocksDBException;
 
 /**
- * The SST files that the block reader has open, sharing the database's block cache. Thread-safe.
+ * The SST files that the block reader has open. They use the database's block cache. Thread-safe.
  */
 final class SstFileCache implements AutoCloseable {
   /** The limit on open files. These descriptors are in addition to the database's own. */

@@ -43,7 +43,7 @@ final class WriterIdentity {
     }
   }
 
-  /** Reads the entries of an uncompressed block. A block handle is an offset followed by a size. */
+  /** Reads the entries of an uncompressed block. A block handle is an offset and a size. */
   private static Map<String, byte[]> readBlock(DataFiles files, Path file, ByteReader handle)
       throws IOException {
     byte[] bytes = read(files, file, handle.readVarint(), handle.readVarint());
