@@ -166,9 +166,7 @@ public final class Bulk {
     }
   }
 
-  /**
-   * Returns the checkpoint for a job on this client's keys, or empty if no checkpoint file is set.
-   */
+  /** Returns the checkpoint for a job on this client's keys, or empty if no file is set. */
   Optional<Checkpoint> checkpoint(String job) {
     Router router = db.router();
     String scope =

@@ -88,10 +88,7 @@ record Calls(Executor executor) {
     }
   }
 
-  /**
-   * Converts a failure to a public exception. The exception is created here so that it has the
-   * caller's stack trace.
-   */
+  /** Converts a failure to a new public exception, so that it has the caller's stack trace. */
   static RuntimeException translate(Throwable failure) {
     Throwable unwrapped = Futures.unwrap(failure);
     if (!(unwrapped instanceof RequestException e)) {
@@ -155,10 +152,7 @@ record Calls(Executor executor) {
     return Collections.unmodifiableMap(values);
   }
 
-  /**
-   * Validates a duration passed by the application, and caps it so that it fits a long in
-   * nanoseconds.
-   */
+  /** Validates an application's duration, and caps it so that its nanoseconds fit in a long. */
   static Duration requirePositive(String name, Duration duration) {
     if (duration.isNegative() || duration.isZero()) {
       throw new IllegalArgumentException(name + " must be positive: " + duration);

@@ -103,10 +103,7 @@ public final class Expiring {
         .ifPresent(old -> txn.delete(index.key(old.deadlineMillis(), key)));
   }
 
-  /**
-   * Writes the value and its index entry. The index entry stores the value's size, so that a sweep
-   * can bound its batches.
-   */
+  /** Writes the value, and an index entry with its size so that a sweep can bound its batches. */
   private void write(Transaction txn, Bytes key, ExpiringValue stored) {
     Bytes packed = Tuple.of(TAG, stored.deadlineMillis(), stored.value()).pack();
     txn.put(key, packed);

@@ -92,7 +92,6 @@ final class Importer {
     return new Checkpoint.State(input.lines(), input.checksum());
   }
 
-  /** Reads until a round is full, the input ends or a line is bad. */
   private ParsedLines read() {
     WriteRound round = new WriteRound();
     List<Long> lineNumbers = new ArrayList<>();
@@ -127,10 +126,7 @@ final class Importer {
     bulk.progress.accept(entriesWritten);
   }
 
-  /**
-   * Waits for a range of entries to be written. If the write is rejected, bisects the range to find
-   * the offending line.
-   */
+  /** Waits for a range of entries to be written. Bisects a rejected range to find the bad line. */
   private void await(ParsedLines lines, int from, int to, CompletableFuture<Void> write) {
     try {
       Calls.awaitWrite(write);

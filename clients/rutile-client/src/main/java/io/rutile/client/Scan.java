@@ -77,10 +77,7 @@ public final class Scan implements Iterable<KeyValue> {
     return new Scan(calls, source, newSpec);
   }
 
-  /**
-   * Returns this scan with each entry replaced by the result of {@code mapper}, or dropped if the
-   * result is empty.
-   */
+  /** Returns this scan with each entry mapped, or dropped if {@code mapper} returns empty. */
   Scan mapped(Function<Entry, Optional<Entry>> mapper) {
     return new Scan(calls, outer -> new MappedCursor(source, outer, mapper), spec);
   }

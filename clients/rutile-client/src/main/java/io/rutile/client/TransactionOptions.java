@@ -37,10 +37,7 @@ public final class TransactionOptions {
 
   private record Isolation(boolean serializable, long readSetBytes) {}
 
-  /**
-   * If {@code request} is null, the client's timeout applies. If {@code settle} is null, the
-   * request timeout applies.
-   */
+  /** A null {@code request} means the client's timeout; a null {@code settle}, the request's. */
   private record Timeouts(@Nullable Duration request, Duration retry, @Nullable Duration settle) {}
 
   private final boolean pessimistic;

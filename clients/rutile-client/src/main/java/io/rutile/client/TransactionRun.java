@@ -119,10 +119,7 @@ final class TransactionRun {
             && current.isResolvedAsAborted());
   }
 
-  /**
-   * Completes when the next attempt is due. After the retry timeout, fails with the exception for
-   * the caller.
-   */
+  /** Completes when the next attempt is due, or fails once the retry timeout has passed. */
   private CompletableFuture<Void> backOffAfter(RutileClientException failure) {
     return backoff
         .pause("retry")

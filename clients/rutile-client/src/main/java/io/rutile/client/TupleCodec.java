@@ -112,9 +112,7 @@ final class TupleCodec {
     out.write(NULL);
   }
 
-  /**
-   * Writes the magnitude in as few bytes as possible, with all bits inverted for a negative number.
-   */
+  /** Writes the magnitude in as few bytes as possible, inverted if the number is negative. */
   private static void writeInteger(ByteArrayOutputStream out, BigInteger number) {
     BigInteger magnitude = number.abs();
     int length = (magnitude.bitLength() + Byte.SIZE - 1) / Byte.SIZE;

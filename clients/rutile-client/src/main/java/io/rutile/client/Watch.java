@@ -42,9 +42,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Any thread may use it. If several consume it, each change goes to one of them.
  */
 public final class Watch implements AutoCloseable, Iterable<Change> {
-  /**
-   * The maximum number of changes that one executor task delivers, so that other tasks get to run.
-   */
+  /** The most changes that one executor task delivers, so that other tasks get to run. */
   private static final int CHANGES_PER_TASK = 256;
 
   private final Watches watches;

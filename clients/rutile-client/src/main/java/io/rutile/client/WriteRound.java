@@ -41,7 +41,7 @@ final class WriteRound {
     return entries;
   }
 
-  /** Returns the entries from index {@code from} up to but excluding {@code to}. */
+  /** Returns the entries with indexes in [from, to). */
   WriteRound slice(int from, int to) {
     WriteRound slice = new WriteRound();
     entries.subList(from, to).forEach(slice::add);

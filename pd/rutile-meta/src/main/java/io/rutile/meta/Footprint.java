@@ -48,9 +48,7 @@ public record Footprint(
         totalBytes, live, essential ? live : 0, data, ParsedValueSize.bytes(newest));
   }
 
-  /**
-   * Returns an upper bound on what a transaction adds to the state, whichever of its branches run.
-   */
+  /** Returns an upper bound on what a transaction adds to the state, whichever branches run. */
   static Footprint growth(MvccState state, TxnRequest request) {
     Footprint sum = NONE;
     for (List<RequestOp> branch : List.of(request.getSuccessList(), request.getFailureList())) {

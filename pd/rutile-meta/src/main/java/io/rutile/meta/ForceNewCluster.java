@@ -88,10 +88,7 @@ public final class ForceNewCluster {
         "force-new-cluster needs an existing member's data, but there is none in " + directory);
   }
 
-  /**
-   * Applies the log entries after the snapshot. Returns the IDs of all other members that the
-   * snapshot or those entries name.
-   */
+  /** Applies the log after the snapshot. Returns the IDs of the other members that either names. */
   private TreeSet<Long> replay(ConfState conf) {
     TreeSet<Long> others = new TreeSet<>(conf.getVotersList());
     others.addAll(conf.getVotersOutgoingList());

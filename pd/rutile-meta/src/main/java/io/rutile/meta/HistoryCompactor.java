@@ -46,9 +46,7 @@ public final class HistoryCompactor {
     }
   }
 
-  /**
-   * Compacts the expired history, and blocks until that commits. Call periodically on the leader.
-   */
+  /** Compacts the expired history and waits for the commit. Call periodically on the leader. */
   public void compact() {
     if (expiredRevision > store.compactRevision()) {
       MetaKv.await(

@@ -12,15 +12,11 @@ import java.util.Comparator;
 public final class KeyRanges {
   public static final Comparator<ByteString> ORDER = KeyRanges::compare;
 
-  /** The range end that means "no upper bound". */
   public static final ByteString UNBOUNDED_END = ByteString.copyFrom(new byte[] {0});
 
   private KeyRanges() {}
 
-  /**
-   * Compares unsigned and lexicographically. Protobuf's comparator is avoided because it allocates
-   * two iterators per call.
-   */
+  /** Compares unsigned bytes. Protobuf's comparator would allocate two iterators per call. */
   private static int compare(ByteString a, ByteString b) {
     int common = Math.min(a.size(), b.size());
     for (int i = 0; i < common; i++) {

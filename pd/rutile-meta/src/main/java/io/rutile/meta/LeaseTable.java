@@ -43,7 +43,7 @@ final class LeaseTable implements LeaseView {
     this.clock = clock;
   }
 
-  /** Returns the number of leases. Thread-safe. */
+  /** Thread-safe. */
   int count() {
     return leases.size();
   }

@@ -20,24 +20,17 @@ public final class MemberIds {
 
   private MemberIds() {}
 
-  /**
-   * Returns the ID of an initial member: a hash of its peer URLs, which every member can compute.
-   */
+  /** Returns an initial member's ID: a hash of its peer URLs, which every member can compute. */
   public static long forInitialMember(List<String> peerUrls) {
     return hash(String.join(",", peerUrls.stream().sorted().toList()));
   }
 
-  /**
-   * Returns the ID of a member that joins later. It includes the time, since URLs can be reused.
-   */
+  /** Returns a later member's ID. The hash includes the time, since URLs can be reused. */
   public static long forJoiningMember(List<String> peerUrls, long nowMillis) {
     return hash(String.join(",", peerUrls.stream().sorted().toList()) + "@" + nowMillis);
   }
 
-  /**
-   * Returns the group ID: a hash of the initial members, used to reject messages from another
-   * cluster.
-   */
+  /** Returns a hash of the initial members, used to reject messages from another cluster. */
   public static long groupId(List<MemberRecord> initialMembers, String token) {
     List<String> ids = new ArrayList<>();
     initialMembers.forEach(member -> ids.add(Long.toUnsignedString(member.getId())));

@@ -45,7 +45,6 @@ public final class MetaKv {
   /** The term that writes are fenced to, or 0 for any. */
   private final long term;
 
-  /** Creates a wrapper without a quota. */
   public MetaKv(MetaStore store) {
     this(store, null, 0, 0);
   }

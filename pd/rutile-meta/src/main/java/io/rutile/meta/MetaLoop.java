@@ -122,7 +122,6 @@ final class MetaLoop implements AutoCloseable {
     this.thread = Thread.ofPlatform().name("pd-meta").daemon().unstarted(this::run);
   }
 
-  /** Returns whether the configuration has voters and excludes this member. */
   private boolean isRemoved(ConfState conf) {
     return conf.getVotersCount() > 0 && !MembershipChanges.contains(conf, options.memberId());
   }
@@ -194,7 +193,7 @@ final class MetaLoop implements AutoCloseable {
     }
   }
 
-  /** Prepares the loop. Call before the first {@link #runOnce}. */
+  /** Call before the first {@link #runOnce}. */
   void begin() {
     options.transport().updateMembers(machine.members());
     ticker.restart();
@@ -414,10 +413,7 @@ final class MetaLoop implements AutoCloseable {
     node.advanceApplied(snapshot.getAppliedIndex());
   }
 
-  /**
-   * Tracks the Raft role: proposes a {@link LeaderClaim} on becoming leader, and stops serving on
-   * losing leadership.
-   */
+  /** Proposes a {@link LeaderClaim} on becoming leader, and stops serving on losing leadership. */
   private void updateLeadership() {
     if (!node.isLeader()) {
       if (claimedTerm != 0) {

@@ -109,10 +109,7 @@ final class MetaMachine {
     };
   }
 
-  /**
-   * Updates an existing member. Only a conf change adds members, so an update cannot bring back a
-   * removed one.
-   */
+  /** Updates a member. Only a conf change adds members, so this cannot bring back a removed one. */
   private void updateMember(MemberRecord record) {
     if (!members.containsKey(record.getId())) {
       throw memberNotFound();

@@ -69,10 +69,8 @@ public interface MetaStore extends AutoCloseable {
   /** Returns the oldest readable revision. */
   long compactRevision();
 
-  /** Registers a watch; see {@link WatchSpec}. */
   WatchHandle watch(WatchSpec spec, WatchListener listener);
 
-  /** Returns this member's view of the leadership. */
   Leadership leadership();
 
   /** Calls the listener now and at each change of {@link #leadership()}, on the store's thread. */
@@ -92,9 +90,7 @@ public interface MetaStore extends AutoCloseable {
    */
   CompletionStage<Void> addMember(MemberRecord record);
 
-  /**
-   * Removes a member, which may be the leader. Fails if the remaining members would lack a quorum.
-   */
+  /** Removes a member, even the leader. Fails if the remaining members would lack a quorum. */
   CompletionStage<Void> removeMember(long memberId);
 
   /**

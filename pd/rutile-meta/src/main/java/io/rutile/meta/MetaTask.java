@@ -21,10 +21,7 @@ sealed interface MetaTask {
 
   record SnapshotSent(long memberId, boolean delivered) implements MetaTask {}
 
-  /**
-   * Stops this member, because another member has reported that it was removed or has lost its
-   * data.
-   */
+  /** Stops this member, because another has reported that it was removed or has lost its data. */
   record Leave(MetaStoreException reason) implements MetaTask {}
 
   /**

@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
  * accounts for this memory, since any of them may become leader.
  */
 public final class ParsedValueSize {
-  // The prefixes below /pd/<cluster id> whose values the leader keeps parsed.
+  // The prefixes below {@code /pd/<cluster id>} whose values the leader keeps parsed.
   public static final String CONFIG = "/config";
   public static final String STORES = "/raft/s/";
   public static final String REGION_LABELS = "/region_label/";

@@ -13,10 +13,7 @@ import java.util.List;
 final class RangeReader {
   private RangeReader() {}
 
-  /**
-   * @param readRevision the revision to read at
-   * @param headerRevision the revision to report in the response header
-   */
+  /** Reads at {@code readRevision}, and reports {@code headerRevision} in the response header. */
   static RangeResponse read(
       MvccState state, RangeRequest request, long readRevision, long headerRevision) {
     RangeResponse.Builder response =

@@ -20,11 +20,7 @@ final class SnapshotCheck {
 
   private SnapshotCheck() {}
 
-  /**
-   * Validates a snapshot and returns it.
-   *
-   * @throws CorruptionException if it is invalid
-   */
+  /** Returns the snapshot if it is valid, and otherwise throws {@link CorruptionException}. */
   static MetaSnapshot validate(MetaSnapshot snapshot) {
     long revision = snapshot.getRevision();
     require(revision >= MvccState.FIRST_REVISION, "has no revision");

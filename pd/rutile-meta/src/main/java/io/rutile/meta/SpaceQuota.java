@@ -112,10 +112,7 @@ public final class SpaceQuota {
     return admit(() -> Footprint.LEASE, () -> store.grantLease(request));
   }
 
-  /**
-   * Proposes a write that is exempt from the quota. It does not wait for the lock behind clients'
-   * writes.
-   */
+  /** Proposes a write that is exempt from the quota, without queuing behind clients' writes. */
   CompletionStage<TxnResponse> exemptTxn(TxnRequest request, long term) {
     if (hasTooMuchHistory() && lock.tryLock()) {
       try {

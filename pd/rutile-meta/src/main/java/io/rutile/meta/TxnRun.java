@@ -51,10 +51,7 @@ final class TxnRun {
     return events;
   }
 
-  /**
-   * Throws if reads were skipped because the response was too large. Call after the writes are
-   * published.
-   */
+  /** Throws if reads were skipped to limit the response. Call after the writes are published. */
   void requireCompleteResponse() {
     if (readsSkipped) {
       throw invalid(
@@ -190,7 +187,6 @@ final class TxnRun {
     return response;
   }
 
-  /** Returns the version that a put creates. */
   static KeyValue newVersion(PutRequest put, @Nullable KeyValue old, long revision) {
     return KeyValue.newBuilder()
         .setKey(put.getKey())

@@ -265,8 +265,7 @@ final class WatchRegistry {
     }
 
     /**
-     * Delivers backlog entries up to the first revision that the backlog does not hold in full for
-     * this watch.
+     * Delivers backlog entries up to the first revision that is not there in full for this watch.
      */
     private void deliverBacklog(List<Entry> entries) {
       for (Entry entry : entries) {

@@ -16,10 +16,7 @@ final class ArgumentSecrets {
   private static final Set<String> COMMANDS = Set.of("backup", "restore", "log-backup");
   private static final Pattern STORAGE_URL = Pattern.compile("(?i)(s3|oss|gc?s|azure|azblob)://");
 
-  /**
-   * Patterns for a URL's query string, a URL's user info, the value of a key or token flag, and a
-   * bare AES key.
-   */
+  /** A URL's query string, its user info, a key or token flag's value, and a bare AES key. */
   private static final List<Pattern> SECRETS =
       Stream.of(
               "\\?([\\w-]+=.*)",

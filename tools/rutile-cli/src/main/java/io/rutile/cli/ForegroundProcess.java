@@ -20,10 +20,7 @@ import org.slf4j.bridge.SLF4JBridgeHandler;
 final class ForegroundProcess {
   private static final Logger LOG = LoggerFactory.getLogger(ForegroundProcess.class);
 
-  /**
-   * The default stop timeout. It is longer than components need to stop, and shorter than systemd's
-   * stop timeout.
-   */
+  /** The default: longer than components need to stop, and shorter than systemd's stop timeout. */
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
 
   private final Duration stopTimeout;
@@ -64,9 +61,7 @@ final class ForegroundProcess {
     return run(starter, STOP_TIMEOUT);
   }
 
-  /**
-   * Like {@link #run(Starter)}, but forces an exit if stopping takes longer than the given timeout.
-   */
+  /** Like {@link #run(Starter)}, but forces an exit if stopping exceeds the given timeout. */
   static int run(Starter starter, Duration stopTimeout) throws InterruptedException {
     ForegroundProcess process = new ForegroundProcess(stopTimeout);
     try {

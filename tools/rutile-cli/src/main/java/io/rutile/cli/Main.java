@@ -74,7 +74,6 @@ public final class Main implements Runnable {
     }
   }
 
-  /** Returns whether another non-daemon thread would keep the JVM alive. */
   private static boolean hasOtherNonDaemonThreads() {
     Thread[] threads = new Thread[Thread.activeCount() + 1];
     int count = Thread.enumerate(threads);
@@ -130,10 +129,7 @@ public final class Main implements Runnable {
     line.getSubcommands().values().forEach(Main::provideVersion);
   }
 
-  /**
-   * Runs the parsed command, and then flushes its output, which would otherwise be lost when the
-   * process exits.
-   */
+  /** Runs the command and flushes its output, which would otherwise be lost at exit. */
   private static int run(ParseResult parsed) {
     HelpRequests.check(parsed);
     try {
@@ -148,10 +144,7 @@ public final class Main implements Runnable {
     throw new ParameterException(spec.commandLine(), "no command given");
   }
 
-  /**
-   * Prints a usage error with a pointer to the help. Printing the full help would scroll the error
-   * away.
-   */
+  /** Prints a usage error with a pointer to the help. The full help would scroll the error away. */
   private static int reportUsageError(ParameterException failure, String[] arguments) {
     CommandLine command = failure.getCommandLine();
     PrintWriter err = command.getErr();

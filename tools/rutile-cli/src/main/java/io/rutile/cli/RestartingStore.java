@@ -47,8 +47,7 @@ final class RestartingStore implements AutoCloseable {
         node.close();
         stopped = node;
       }
-      // Restart without holding the lock, since a start may wait for PD and must not delay a
-      // shutdown.
+      // Restart outside the lock, since a start may wait for PD and must not delay a shutdown.
       setNode(StoreRebuild.restart(stopped, fatal));
     } catch (RuntimeException | Error e) {
       fatal.stop("failed to restart the store after a repair", e);

@@ -92,8 +92,7 @@ public final class TestClusterServer {
       String[] keyAndValue = setting.split("=", 2);
       local.set(keyAndValue[0], keyAndValue[1]);
     }
-    // Validate the configuration while PD is still starting. This also loads the configuration
-    // classes.
+    // Validate the configuration, and load its classes, while PD is still starting.
     Logging.setLevel(local.config().log().level());
     local.pd(pd.join());
     StoreEndpoint store = PlaygroundCommand.startStore(process, local.config());

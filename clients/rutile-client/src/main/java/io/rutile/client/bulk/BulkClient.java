@@ -86,10 +86,7 @@ public final class BulkClient {
         .toList();
   }
 
-  /**
-   * Backs up the regions that a store leads, and passes each response to {@code responses} as it
-   * arrives.
-   */
+  /** Backs up the regions that a store leads, and passes on each response as it arrives. */
   public void backup(Store store, BackupRequest request, Consumer<BackupResponse> responses) {
     boolean unused =
         call(
@@ -120,10 +117,7 @@ public final class BulkClient {
         });
   }
 
-  /**
-   * Returns the log backup checkpoints of regions that a store leads. Each may carry a region
-   * error.
-   */
+  /** Returns the log backup checkpoints of regions that a store leads, or their region errors. */
   public List<RegionCheckpoint> logCheckpoints(long storeId, List<RegionIdentity> regions) {
     return call(
         storeId,
@@ -145,7 +139,6 @@ public final class BulkClient {
                 .flushNow(FlushNowRequest.getDefaultInstance()));
   }
 
-  /** Returns the API version of a store's data. */
   public APIVersion apiVersion(long storeId) {
     return call(
         storeId,
@@ -156,7 +149,6 @@ public final class BulkClient {
                 .getApiVersion());
   }
 
-  /** Asks a store to download an SST file for one of its regions. */
   public DownloadResponse download(long storeId, DownloadRequest request) {
     return call(
         storeId,

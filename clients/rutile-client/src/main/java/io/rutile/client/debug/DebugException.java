@@ -12,7 +12,6 @@ public final class DebugException extends RutileException {
     this.notFound = notFound;
   }
 
-  /** Returns whether the store responded with {@code NOT_FOUND}. */
   public boolean isNotFound() {
     return notFound;
   }

@@ -47,7 +47,6 @@ final class BucketReports {
     sendPending();
   }
 
-  /** Sends the pending reports, if any. */
   private void sendPending() {
     Map<Long, ReportBucketsRequest> reports;
     synchronized (this) {

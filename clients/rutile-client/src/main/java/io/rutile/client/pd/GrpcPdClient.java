@@ -93,10 +93,7 @@ import org.jspecify.annotations.Nullable;
 public final class GrpcPdClient implements PdClient {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
 
-  /**
-   * The refresh interval of the member list. It is shorter than the time needed to replace all
-   * members.
-   */
+  /** Shorter than the time needed to replace all members. */
   private static final long MEMBER_REFRESH_SECONDS = 2;
 
   private final LeaderTracker leaders;

@@ -88,10 +88,7 @@ final class LeaderTracker {
     return members;
   }
 
-  /**
-   * Returns why the leader is unreachable, or empty if it is reachable or no longer believed to
-   * lead.
-   */
+  /** Returns why the leader is unreachable; empty if it is reachable or not believed to lead. */
   synchronized Optional<String> leaderFailure() {
     String leader = members.leader();
     boolean isBelievedLeader =

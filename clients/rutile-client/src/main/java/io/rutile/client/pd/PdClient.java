@@ -42,10 +42,7 @@ public interface PdClient extends AutoCloseable {
   /** Returns the {@code host:port} of the last known leader. */
   String leaderAddress();
 
-  /**
-   * Returns the leader's advertised address and the connection error if the leader is unreachable;
-   * otherwise empty.
-   */
+  /** Returns the leader's advertised address and connection error; empty unless unreachable. */
   default Optional<String> leaderFailure() {
     return Optional.empty();
   }
@@ -142,10 +139,7 @@ public interface PdClient extends AutoCloseable {
         });
   }
 
-  /**
-   * Advances the GC safe point. Returns the resulting safe point, which may differ from {@code
-   * safePoint}.
-   */
+  /** Advances the GC safe point and returns the result, which may differ from {@code safePoint}. */
   CompletableFuture<Long> updateGcSafePoint(long safePoint);
 
   /**
@@ -203,10 +197,7 @@ public interface PdClient extends AutoCloseable {
     return unsupported("metaTxn");
   }
 
-  /**
-   * The default implementation of methods that were added after an earlier release, and that older
-   * implementations lack.
-   */
+  /** The default for methods that implementations written for an earlier release lack. */
   private static <T> CompletableFuture<T> unsupported(String method) {
     return CompletableFuture.failedFuture(
         new PdException(

@@ -12,10 +12,7 @@ public final class RetentionKey {
 
   private RetentionKey() {}
 
-  /**
-   * Reads the GC retention. Returns zero if the setting is off, or PD is too old to support meta
-   * storage requests.
-   */
+  /** Reads the GC retention. Returns zero if it is off, or PD is too old for meta storage calls. */
   public static CompletableFuture<Duration> read(PdClient pd) {
     return pd.metaGet(PATH.getBytes(UTF_8), Bytes.EMPTY)
         .thenApply(found ->

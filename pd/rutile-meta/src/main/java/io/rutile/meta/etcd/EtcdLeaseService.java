@@ -60,7 +60,7 @@ public final class EtcdLeaseService extends LeaseGrpc.LeaseImplBase {
         });
   }
 
-  /** Allocates a lease ID. It is positive, as clients expect. */
+  /** The ID is positive, as clients expect. */
   private long nextLeaseId() {
     return Math.max(1, nextId.getAndIncrement() & Long.MAX_VALUE);
   }

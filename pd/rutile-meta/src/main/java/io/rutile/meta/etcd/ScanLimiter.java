@@ -61,14 +61,12 @@ public final class ScanLimiter {
     }
   }
 
-  /** Returns the number of scans that wait for a permit. */
   public static int waiting() {
     return PERMITS.getQueueLength();
   }
 
   /**
-   * Runs {@code scan}, taking a permit only if the request is {@code large}, so that small requests
-   * never queue.
+   * Runs {@code scan}, with a permit only if it is {@code large}, so small requests never queue.
    */
   public static void runLimitedIf(boolean large, Runnable scan) {
     if (large) {

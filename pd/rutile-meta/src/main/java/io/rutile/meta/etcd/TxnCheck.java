@@ -105,10 +105,7 @@ final class TxnCheck {
       return writes;
     }
 
-    /**
-     * Adds the writes of a nested transaction. Only one of its two branches runs, so both may put
-     * the same key.
-     */
+    /** Adds a nested transaction's writes. Only one branch runs, so both may put the same key. */
     private void addNested(TxnRequest nested) {
       Writes success = of(nested.getSuccessList());
       Writes failure = of(nested.getFailureList());

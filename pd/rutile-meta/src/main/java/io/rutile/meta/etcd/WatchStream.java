@@ -37,13 +37,10 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   /** The interval of progress notifications to an idle watch that asked for them, as in etcd. */
   private static final long PROGRESS_INTERVAL_NANOS = 600_000_000_000L;
 
-  /** The watch id that means all watches of the stream. */
+  /** The watch ID that means all watches of the stream. */
   private static final long ALL_WATCHES = -1;
 
-  /**
-   * The maximum number of pending progress requests. Further requests share the responses to the
-   * pending ones.
-   */
+  /** Further progress requests share the responses to the pending ones. */
   private static final int MAX_PENDING_PROGRESS = 64;
 
   /** The heap overhead of a watch, excluding its keys. */
@@ -145,10 +142,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     }
   }
 
-  /**
-   * Sends a progress notification from the watch thread, so that it follows all events up to its
-   * revision.
-   */
+  /** Sends progress from the watch thread, so that it follows all events up to its revision. */
   private synchronized void sendProgress(long id) {
     if (id == ALL_WATCHES && pendingProgress >= MAX_PENDING_PROGRESS) {
       return;

@@ -71,9 +71,7 @@ public final class JoinClient {
     }
   }
 
-  /**
-   * Returns the client URL of the member that answers at {@code url}, which may be its peer URL.
-   */
+  /** Returns the client URL of the member that answers at {@code url}, its client or peer URL. */
   static String clientUrl(ChannelPool channels, String url) {
     MemberListResponse list = members(channels, url, false);
     return list.getMembersList().stream()

@@ -76,10 +76,7 @@ public final class MemberIdentity {
     return view;
   }
 
-  /**
-   * Returns why a frame is not addressed to this member, or null if it is. Callers match on the
-   * wording.
-   */
+  /** Returns why a frame is not for this member, or null if it is. Callers match on the wording. */
   @Nullable String describeMismatch(long group, long cluster, long to) {
     long localClusterId = clusterId();
     if (cluster != 0 && localClusterId != 0 && cluster != localClusterId) {

@@ -66,9 +66,7 @@ final class PeerLink implements PeerLinks.Link {
     return address;
   }
 
-  /**
-   * Queues the message and flushes as far as flow control allows. Returns false if it was dropped.
-   */
+  /** Queues the message and flushes as far as flow control allows. Returns false if it drops it. */
   synchronized boolean send(Message message) {
     if (closed || waitingToRetry || queue.size() >= MAX_QUEUE) {
       return false;

@@ -58,11 +58,7 @@ final class SnapshotSender implements AutoCloseable {
     this.self = self;
   }
 
-  /**
-   * Starts sending a snapshot.
-   *
-   * @param link the link to the recipient; null if it has no known address
-   */
+  /** Starts sending a snapshot. {@code link} is null if the recipient has no known address. */
   void start(RaftMetaStore store, @Nullable PeerLink link, Message message, InputStream file) {
     long to = message.getTo();
     threads.execute(() -> {
@@ -136,10 +132,7 @@ final class SnapshotSender implements AutoCloseable {
         channel.newCall(PdPeerGrpc.getInstallFileMethod(), CallOptions.DEFAULT), STALL_TIMEOUT);
   }
 
-  /**
-   * Returns whether the member supports InstallFile, by sending it an empty stream, which has no
-   * effect.
-   */
+  /** Probes for InstallFile by sending an empty stream, which has no effect. */
   private static boolean supportsInstallFile(Channel channel)
       throws InterruptedException, ExecutionException, TimeoutException {
     try (UploadStream<SnapshotFileChunk> probe = open(channel)) {

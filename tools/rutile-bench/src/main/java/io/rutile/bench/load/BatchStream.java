@@ -54,7 +54,6 @@ final class BatchStream implements StreamObserver<BatchCommandsResponse> {
     return (long) lane << SLOT_BITS | slot;
   }
 
-  /** Sends the commands in one BatchCommands message. */
   void send(List<Request> commands, List<Long> ids) {
     BatchCommandsRequest frame =
         BatchCommandsRequest.newBuilder().addAllRequests(commands).addAllRequestIds(ids).build();

@@ -25,8 +25,6 @@ final class ClusterTarget implements Target {
   private final Routes routes;
 
   /**
-   * Connects to the cluster.
-   *
    * @param name the cluster's name in the report
    * @param endpoints addresses of PD members
    */

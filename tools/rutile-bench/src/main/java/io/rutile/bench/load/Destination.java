@@ -5,9 +5,7 @@ import java.util.Arrays;
 
 /** A region, and the address of the store that is believed to lead it. */
 record Destination(Route route, String address) {
-  /**
-   * Returns the prefix of the ascending keys that is in the region. The first key must be in it.
-   */
+  /** Returns the prefix of the sorted keys that is in the region, which must hold the first key. */
   byte[][] keysWithin(byte[][] keys) {
     int count = 1;
     while (count < keys.length && route.contains(keys[count])) {

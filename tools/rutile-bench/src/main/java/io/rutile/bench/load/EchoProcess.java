@@ -8,9 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 
-/**
- * Runs an {@link EchoServer} in a separate process, so that client and server do not share a heap.
- */
+/** Runs an {@link EchoServer} in its own process, so that client and server do not share a heap. */
 final class EchoProcess implements AutoCloseable {
   private final Process process;
   private final int port;

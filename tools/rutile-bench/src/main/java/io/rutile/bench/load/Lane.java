@@ -44,8 +44,7 @@ final class Lane {
     private @Nullable Destination destination;
 
     /**
-     * The stream on which the response is expected. Whichever thread clears this handles the
-     * outcome.
+     * The stream on which the response is expected. The thread that clears it handles the outcome.
      */
     private final AtomicReference<@Nullable BatchStream> pendingStream = new AtomicReference<>();
   }
@@ -111,7 +110,7 @@ final class Lane {
     return run.config().mode() == LoadConfig.Mode.TXN;
   }
 
-  /** Handles a response. Called on an event loop. */
+  /** Called on an event loop. */
   void onResponse(int slotIndex, Response response) {
     slots[slotIndex].pendingStream.setRelease(null);
     switch (run.commands().classify(response)) {

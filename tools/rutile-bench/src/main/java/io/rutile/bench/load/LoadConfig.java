@@ -79,15 +79,11 @@ public record LoadConfig(
     requireInRange("rounds", rounds, 1, 1000);
   }
 
-  /** Returns the number of keys that one PUT writes. */
   int keysPerPut() {
     return mode == Mode.TXN ? txnKeys : 1;
   }
 
-  /**
-   * Returns the interval between one client's batches at a fixed rate, or 0 if the rate is
-   * unlimited.
-   */
+  /** Returns the interval between one client's batches, or 0 if the rate is unlimited. */
   long frameIntervalNanos() {
     return rate == 0 ? 0 : Math.max(1, 1_000_000_000L * concurrency() / rate);
   }

@@ -25,10 +25,7 @@ final class LoadRun implements BatchStream.Receiver {
   /** How often a waiting worker checks whether the run is over. */
   private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /**
-   * How long the workers get to finish their current batches. Requests still in flight after that
-   * are abandoned.
-   */
+  /** How long the workers get to finish their batches before the requests are abandoned. */
   private static final long DRAIN_TIMEOUT_SECONDS = 15;
 
   private final LoadConfig config;
@@ -52,8 +49,6 @@ final class LoadRun implements BatchStream.Receiver {
   private volatile boolean finished;
 
   /**
-   * Prepares a run.
-   *
    * @param pd the source of timestamps; null where none are needed
    */
   LoadRun(
@@ -75,7 +70,6 @@ final class LoadRun implements BatchStream.Receiver {
     }
   }
 
-  /** Runs the load to completion. */
   void run(int warmupSeconds, int seconds, Progress progress) throws InterruptedException {
     try {
       timer.scheduleWithFixedDelay(

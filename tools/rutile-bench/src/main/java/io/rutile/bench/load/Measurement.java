@@ -28,10 +28,7 @@ final class Measurement {
       new ConcurrentHistogram(MAX_LATENCY_NANOS, SIGNIFICANT_DIGITS);
   private final Map<Operation, ConcurrentHistogram> latenciesByType = new ConcurrentSkipListMap<>();
 
-  /**
-   * The number of slow operations that completed in each interval, keyed by the interval's start as
-   * a Unix time.
-   */
+  /** The slow operations that completed in each interval, keyed by its start as a Unix time. */
   private final Map<Long, LongAdder> slowIntervals = new ConcurrentSkipListMap<>();
 
   private final LongAdder operations = new LongAdder();

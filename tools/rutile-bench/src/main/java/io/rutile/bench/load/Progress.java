@@ -31,8 +31,7 @@ final class Progress {
   }
 
   /**
-   * Sleeps through the warm-up and then the measurement, if any. Returns early if the run is
-   * aborted.
+   * Sleeps through the warm-up and the measurement, if any. Returns early if the run is aborted.
    */
   void runPhases(Measurement measurement, int warmupSeconds, int seconds, BooleanSupplier aborted)
       throws InterruptedException {
@@ -51,10 +50,7 @@ final class Progress {
     }
   }
 
-  /**
-   * Opens a progress bar of {@code total} units, which the caller must close. Returns null if bars
-   * are not shown.
-   */
+  /** Opens a progress bar, which the caller must close. Returns null if bars are not shown. */
   @Nullable ProgressBar open(String task, long total, String unit) {
     if (!showBars) {
       return null;

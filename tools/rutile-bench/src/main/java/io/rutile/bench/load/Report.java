@@ -89,9 +89,7 @@ record Report(LoadConfig config, List<Measurement> measurements) {
     return measurements.size() > 1 && measurements.get(1).isCluster();
   }
 
-  /**
-   * Returns the cluster's results relative to the second cluster's. For latency, lower is better.
-   */
+  /** Returns the cluster's results relative to the second's. For latency, lower is better. */
   private Map<String, Double> secondClusterRatios() {
     Measurement cluster = measurements.getFirst();
     Measurement other = measurements.get(1);

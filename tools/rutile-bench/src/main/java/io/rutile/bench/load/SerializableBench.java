@@ -165,10 +165,7 @@ final class SerializableBench implements Callable<Integer> {
     return new Variant(options, new Measurement(name), new long[callers]);
   }
 
-  /**
-   * Runs one round. The measurement includes the transactions in flight at the end, which are the
-   * slowest.
-   */
+  /** Runs one round. It counts the transactions in flight at the end, which are the slowest. */
   private void run(Rutile db, Workload workload, Variant variant) throws InterruptedException {
     AtomicBoolean stop = new AtomicBoolean();
     List<Thread> threads = new ArrayList<>();
@@ -227,9 +224,7 @@ final class SerializableBench implements Callable<Integer> {
     txn.put(key(caller, first + SCANNED_KEYS + 1), VALUE);
   }
 
-  /**
-   * Builds a key. The offset gives all numbers the same length, so that the keys sort numerically.
-   */
+  /** The offset gives all numbers the same length, so that the keys sort numerically. */
   private static Bytes key(int caller, int number) {
     return Bytes.of(PREFIX + caller + "/" + (KEYS_PER_CALLER + number));
   }

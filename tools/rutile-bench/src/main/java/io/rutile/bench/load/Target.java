@@ -1,8 +1,6 @@
 package io.rutile.bench.load;
 
-/**
- * A cluster or a baseline to run load against. All its runs accumulate in one {@link Measurement}.
- */
+/** A cluster or a baseline to run load against. Its runs accumulate in one {@link Measurement}. */
 interface Target extends AutoCloseable {
   Measurement measurement();
 

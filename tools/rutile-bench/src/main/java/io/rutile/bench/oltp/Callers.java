@@ -30,11 +30,7 @@ final class Callers {
   private final long intervalNanos;
   private volatile boolean stopped;
 
-  /**
-   * Starts the callers.
-   *
-   * @param rate the total operations per second, or 0 for no limit
-   */
+  /** Starts the callers. {@code rate} is the total operations per second, or 0 for no limit. */
   Callers(int count, int rate, SplittableRandom seeds, Consumer<SplittableRandom> operation) {
     this.intervalNanos = rate == 0 ? 0 : TimeUnit.SECONDS.toNanos(1) / rate;
     for (int i = 0; i < count; i++) {

@@ -28,10 +28,7 @@ final class Comparison {
 
   private Comparison() {}
 
-  /**
-   * Formats one cluster's row. Each round's CPU time is compared with the baseline's in the same
-   * round.
-   */
+  /** Formats one cluster's row, comparing its CPU time with the baseline's round by round. */
   static String row(SysbenchWorkload load, String name, List<Round> rounds, List<Round> baseline) {
     double[] ratios =
         IntStream.range(0, rounds.size())

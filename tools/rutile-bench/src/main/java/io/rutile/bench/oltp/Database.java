@@ -153,20 +153,14 @@ final class Database implements AutoCloseable {
     return sent;
   }
 
-  /**
-   * Splits regions at the keys, retrying while a store is still starting.
-   *
-   * @param keys the split keys in ascending order
-   */
+  /** Splits regions at the keys, which must be ascending. Retries while a store is starting. */
   void split(List<ByteString> keys) {
     for (int done = 0; done < keys.size(); ) {
       done += splitFirstRegion(keys.subList(done, Math.min(done + MAX_SPLIT_KEYS, keys.size())));
     }
   }
 
-  /**
-   * Splits the region that contains the first key. Returns how many of the keys now start a region.
-   */
+  /** Splits the region of the first key. Returns how many of the keys now start a region. */
   private int splitFirstRegion(List<ByteString> keys) {
     Backoff backoff = router.backoff(TIMEOUT);
     while (true) {

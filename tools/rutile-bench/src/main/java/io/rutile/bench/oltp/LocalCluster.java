@@ -136,8 +136,6 @@ final class LocalCluster implements AutoCloseable {
   }
 
   /**
-   * Returns a store's status address.
-   *
    * @param store an index into {@link #storePids}
    */
   String statusAddress(int store) {

@@ -16,10 +16,7 @@ import java.util.regex.Pattern;
  *     time spent holding each lock
  */
 record SerialWork(double totalMicros, Map<String, Double> micros) {
-  /**
-   * Stack patterns of the methods that hold each lock, since a profile does not show which locks
-   * are held.
-   */
+  /** The methods that hold each lock, since a profile does not show which locks are held. */
   private static final Map<String, Pattern> LOCKS =
       Map.of(
           "lock: Raft log", Pattern.compile("LogWriter.runOnce|SegmentRaftLog.write"),

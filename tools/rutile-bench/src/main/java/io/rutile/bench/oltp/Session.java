@@ -28,9 +28,7 @@ final class Session {
     this.background = background;
   }
 
-  /**
-   * Inserts the rows of one shard, with each table divided into {@code shardCount} equal shards.
-   */
+  /** Inserts the rows of one of the {@code shardCount} equal shards of each table. */
   void insertRows(int shard, int shardCount) {
     for (Table table : Table.ALL) {
       for (int first = 1 + shard * ROWS_PER_INSERT;

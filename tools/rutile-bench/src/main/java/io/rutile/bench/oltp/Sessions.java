@@ -74,10 +74,7 @@ final class Sessions {
     return committed.get();
   }
 
-  /**
-   * Runs {@code work} in every session, and returns when all sessions and their background commits
-   * have ended.
-   */
+  /** Runs {@code work} in every session, and waits for all of them and their background commits. */
   private void runInEachSession(ObjIntConsumer<Session> work) {
     try (ExecutorService commits = Executors.newVirtualThreadPerTaskExecutor();
         ExecutorService sessions = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -225,7 +225,6 @@ final class RaftCluster implements AutoCloseable {
     return targets;
   }
 
-  /** Waits until every peer is hibernating. */
   void awaitHibernation() {
     await(
         "hibernation",

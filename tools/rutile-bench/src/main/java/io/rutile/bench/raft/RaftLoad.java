@@ -143,14 +143,13 @@ final class RaftLoad {
     }
   }
 
-  /** CPU time of this process so far, in nanoseconds. */
   static long cpuNanos() {
     var system =
         (com.sun.management.OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
     return system.getProcessCpuTime();
   }
 
-  /** Bytes that all threads have allocated in the heap so far. */
+  /** Returns the bytes that all threads have allocated on the heap so far. */
   private static long allocatedBytes() {
     var threads = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
     return threads.getTotalThreadAllocatedBytes();

@@ -38,9 +38,7 @@ public final class BackupCommand implements Runnable {
 
   @Spec CommandSpec spec;
 
-  /**
-   * The destination. It is optional only because the {@code verify} subcommand does not take it.
-   */
+  /** Optional only because the {@code verify} subcommand does not take it. */
   @Parameters(
       arity = "0..1",
       paramLabel = "STORAGE",

@@ -21,9 +21,7 @@ public final class PdEndpoints {
 
   private PdEndpoints() {}
 
-  /**
-   * Thrown when no endpoint accepts a connection. The message gives the cause for each endpoint.
-   */
+  /** Thrown when no endpoint accepts a connection. The message gives the cause for each. */
   public static final class UnreachableException extends RutileException {
     private UnreachableException(String causes) {
       super(ErrorCodes.SERVER_IO, ErrorCategory.CALLER, "cannot reach PD at " + causes);

@@ -211,7 +211,6 @@ abstract class KvSubcommand implements Callable<Integer>, HelpRequests.AcceptsUs
     return parent.streams;
   }
 
-  /** Prints a line on stderr. */
   final void printErr(String message) {
     spec.commandLine().getErr().println(message);
     spec.commandLine().getErr().flush();

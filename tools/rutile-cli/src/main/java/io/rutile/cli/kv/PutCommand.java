@@ -13,10 +13,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(name = "put", description = "Sets the value of a key.")
 final class PutCommand extends KvSubcommand {
-  /**
-   * The maximum size of a value on stdin: four times what stores accept by default, and small
-   * enough for a tool's heap.
-   */
+  /** Four times what stores accept by default, and small enough for a tool's heap. */
   private static final int MAX_STDIN_MIB = 32;
 
   @Parameters(index = "0", paramLabel = "KEY")

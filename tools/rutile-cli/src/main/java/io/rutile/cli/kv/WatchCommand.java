@@ -63,10 +63,7 @@ final class WatchCommand extends KvSubcommand {
     return ExitCode.OK;
   }
 
-  /**
-   * Prints one change. The timestamp is a string in JSON, since many parsers would round a 64-bit
-   * number.
-   */
+  /** The timestamp is a string in JSON, since many parsers would round a 64-bit number. */
   private static void print(Change change, Printer printer) throws IOException {
     printer
         .text("commit_ts", Long.toString(change.commitTimestamp()))

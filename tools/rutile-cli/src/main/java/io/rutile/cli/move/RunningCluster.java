@@ -71,9 +71,7 @@ final class RunningCluster {
     return blockers;
   }
 
-  /**
-   * Returns a warning if the cluster's tools may refuse the version that Rutile reports by default.
-   */
+  /** Returns a warning if the cluster's tools may refuse Rutile's default reported version. */
   Optional<String> versionWarning() {
     return stores
         .valueStream()
@@ -89,9 +87,7 @@ final class RunningCluster {
                 oldest, ReleaseVersion.CURRENT));
   }
 
-  /**
-   * Reports how many replicas and leaders have moved to Rutile, and the estimated time remaining.
-   */
+  /** Reports how many replicas and leaders have moved to Rutile, and the estimated time left. */
   String progress() {
     long[] regions = new long[2];
     long[] leaders = new long[2];
@@ -111,9 +107,7 @@ final class RunningCluster {
     return moved + removalProgress();
   }
 
-  /**
-   * Returns PD's progress report on the stores being removed, or an empty string if there are none.
-   */
+  /** Returns PD's progress on the stores being removed, or an empty string if there are none. */
   private String removalProgress() {
     try {
       JsonNode progress = pd.getJson("/pd/api/v1/stores/progress?action=removing");

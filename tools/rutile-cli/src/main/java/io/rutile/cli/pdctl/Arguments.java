@@ -137,10 +137,7 @@ final class Arguments {
     return new PdCtlException("usage: " + subcommand.usage());
   }
 
-  /**
-   * Parses a key in the notation that {@code --format} names; {@code encode} uses backslash
-   * escapes.
-   */
+  /** Parses a key in the notation of {@code --format}; {@code encode} uses backslash escapes. */
   byte[] key(String text, String defaultFormat) {
     String format = option("format", defaultFormat);
     try {

@@ -66,9 +66,7 @@ record JsonFile(Path path, JsonNode root, List<UnknownField> ignored) {
     }
   }
 
-  /**
-   * Posts the content to PD. Returns a warning for each ignored field, followed by the response.
-   */
+  /** Posts the content to PD. Returns a warning for each ignored field, then the response. */
   String postTo(PdHttp pd, String apiPath) {
     return ignored.stream()
             .map(field -> "Warning: " + path + ": " + field + " is ignored\n")

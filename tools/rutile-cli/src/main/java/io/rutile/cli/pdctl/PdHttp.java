@@ -56,7 +56,6 @@ public final class PdHttp implements AutoCloseable {
     return prettyPrint(exchange("GET", path, null, true));
   }
 
-  /** Sends a GET and parses the response. */
   public JsonNode getJson(String path) {
     return JsonMapper.shared().readTree(send("GET", path, null));
   }

@@ -90,10 +90,7 @@ final class SubcommandTable {
     return subcommands.get(String.join(" ", words));
   }
 
-  /**
-   * Returns the help for the subcommands that begin with {@code first}, or for all subcommands if
-   * none match.
-   */
+  /** Returns the help for the subcommands that begin with {@code first}, or for all if none do. */
   String help(String first) {
     List<Subcommand> matching =
         subcommands.values().stream()

@@ -31,11 +31,7 @@ final class EngineKeys {
     throw new TikvCtlException("invalid encoded key: " + reason);
   }
 
-  /**
-   * Unescapes a key that must have the data prefix.
-   *
-   * @param optionName the option's name, for the error message
-   */
+  /** Unescapes a key that must have the data prefix. An error names {@code optionName}. */
   static byte[] parseDataKey(String optionName, String text) {
     byte[] key = KeyText.unescape(text);
     if (key.length == 0 || key[0] != DataKeys.PREFIX) {

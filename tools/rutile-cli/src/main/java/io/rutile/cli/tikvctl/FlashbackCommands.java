@@ -99,10 +99,7 @@ final class FlashbackCommands {
       return hex.isEmpty() ? "" : name + " " + Bytes.hex(KeyText.ofHex(hex));
     }
 
-    /**
-     * Returns the given range, widened to whole regions. The result also covers any hole in PD's
-     * region map.
-     */
+    /** Returns the range, widened to whole regions. It also covers any hole in PD's region map. */
     private List<KeyRange> regionAlignedRanges(Leaders leaders) {
       List<Region> regions = new ArrayList<>();
       leaders.forEach(
@@ -118,8 +115,7 @@ final class FlashbackCommands {
     }
 
     /**
-     * Returns the ranges of the listed regions that overlap the requested range, with adjacent
-     * ranges merged.
+     * Returns the listed regions' ranges that overlap the requested range, merging adjacent ones.
      */
     private List<KeyRange> selectedRegionRanges(PdClient pd, Set<Long> ids) {
       List<KeyRange> sorted =

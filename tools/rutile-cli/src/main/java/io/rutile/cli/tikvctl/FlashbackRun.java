@@ -91,10 +91,7 @@ record FlashbackRun(
     return true;
   }
 
-  /**
-   * Starts a new job. Locks are resolved first, since they cannot be resolved once a region is
-   * prepared.
-   */
+  /** Starts a new job. Locks are resolved first, since that is impossible in a prepared region. */
   private FlashbackJob begin(List<KeyRange> ranges) {
     requireApiV1(ranges.getFirst().start());
     holdGc();
@@ -145,10 +142,7 @@ record FlashbackRun(
     return closed;
   }
 
-  /**
-   * Sends a read that no lock can block. Returns its region error, or the default instance if there
-   * is none.
-   */
+  /** Sends a read that no lock can block. Returns its region error, or the default instance. */
   private Error probe(DebugClient store, Slice slice) {
     ScanRequest request =
         ScanRequest.newBuilder()

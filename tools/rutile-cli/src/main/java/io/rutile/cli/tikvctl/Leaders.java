@@ -19,7 +19,7 @@ import java.util.Optional;
  * failovers.
  */
 record Leaders(PdClient pd, ChannelPool channels) {
-  /** The retry timeout. It is longer than a leader election takes. */
+  /** The retry timeout, which is longer than a leader election takes. */
   static final Duration TIMEOUT = Duration.ofSeconds(25);
 
   /** A call to one region. It must be idempotent. */

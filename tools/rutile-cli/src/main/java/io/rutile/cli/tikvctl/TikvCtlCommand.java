@@ -151,10 +151,7 @@ public final class TikvCtlCommand implements Callable<Integer> {
     return TikvConfig.load(config, items, Machine.current());
   }
 
-  /**
-   * Runs {@code work} on the running store if {@code --host} is given, and otherwise on the stopped
-   * one.
-   */
+  /** Runs {@code work} on the running store at {@code --host}, or else on the stopped one. */
   int withAnyStore(Consumer<? super StoreView> work) {
     return connection.host == null ? withLocalStore(work) : withRemoteStore(work);
   }
@@ -185,7 +182,6 @@ public final class TikvCtlCommand implements Callable<Integer> {
     return 0;
   }
 
-  /** Runs {@code work} with a client of the PD at {@code endpoints}. */
   <T> T withPd(List<String> endpoints, Function<PdClient, T> work) {
     PdEndpoints.requireReachable(endpoints);
     return withChannels(channels -> {

@@ -318,9 +318,7 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
         .exceptionallyCompose(failure -> failAfterPartialWrite(failure, parent));
   }
 
-  /**
-   * Fails a multi-request operation, as undetermined if some of its requests may have taken effect.
-   */
+  /** Fails a multi-request operation, as undetermined if any request may have taken effect. */
   private static CompletableFuture<Void> failAfterPartialWrite(Throwable failure, Backoff parent) {
     if (!parent.isUndetermined()) {
       return failedFuture(failure);

@@ -37,7 +37,6 @@ public final class Backoff {
   private int redirects;
   private volatile boolean undetermined;
 
-  /** Why the latest attempt failed. */
   private volatile String lastReason = "";
 
   private volatile @Nullable Throwable lastCause;
@@ -158,9 +157,7 @@ public final class Backoff {
     return pause(reason, cause, MAX_DELAY_MILLIS);
   }
 
-  /**
-   * Pauses while a user key is locked. If the request times out, the exception reports that key.
-   */
+  /** Pauses while a user key is locked. A timeout reports that key. */
   public CompletableFuture<Void> pauseForLock(String reason, byte[] key) {
     lockedKey = key;
     return pause(reason);
@@ -171,10 +168,7 @@ public final class Backoff {
     return pause(reason, cause, MAX_LEADER_DELAY_MILLIS);
   }
 
-  /**
-   * Retries immediately, because the store has indicated where to send the request. Backs off after
-   * repeated redirects.
-   */
+  /** Retries at once, because the store named a new target. Backs off after repeated redirects. */
   CompletableFuture<Void> redirect(String reason) {
     lastReason = reason;
     return ++redirects <= MAX_IMMEDIATE_REDIRECTS

@@ -131,9 +131,7 @@ public final class Cluster {
     return failedFuture(backoff.failure(kind, "PD: " + pdError.getMessage(), pdError));
   }
 
-  /**
-   * Describes why the PD leader is unreachable, or returns {@code fallback} if no failure is known.
-   */
+  /** Describes why the PD leader is unreachable. Returns {@code fallback} if that is not known. */
   String describePdFailure(String fallback) {
     return pd.leaderFailure()
         .map(failure ->
@@ -162,10 +160,7 @@ public final class Cluster {
     }
   }
 
-  /**
-   * Registers background work, such as committing secondary keys, so that {@link #close} waits for
-   * it.
-   */
+  /** Makes {@link #close} wait for background work, such as committing secondary keys. */
   public void runInBackground(CompletableFuture<?> work) {
     if (!work.isDone()) {
       background.add(work);

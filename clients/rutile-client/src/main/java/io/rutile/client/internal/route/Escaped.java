@@ -14,10 +14,7 @@ public final class Escaped {
 
   private Escaped() {}
 
-  /**
-   * Escapes bytes. Printable UTF-8 is kept, a backslash is doubled, and any other byte becomes
-   * {@code \xNN}.
-   */
+  /** Keeps printable UTF-8, doubles a backslash, and turns any other byte into {@code \xNN}. */
   public static String of(byte[] bytes) {
     StringBuilder text = new StringBuilder(bytes.length);
     CharsetDecoder decoder = UTF_8.newDecoder();

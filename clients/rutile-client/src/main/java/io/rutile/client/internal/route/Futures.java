@@ -29,10 +29,7 @@ public final class Futures {
     return completedFuture(Optional.of(value));
   }
 
-  /**
-   * For a step of {@link #retry}: applies {@code handler} to the response, or retries if there is
-   * none.
-   */
+  /** In a {@link #retry} step, applies {@code handler} to the response, or retries without one. */
   public static <R, T> CompletableFuture<Optional<T>> ifPresent(
       Optional<R> response, Function<R, CompletableFuture<Optional<T>>> handler) {
     return response.isPresent() ? handler.apply(response.get()) : completedFuture(Optional.empty());
@@ -56,10 +53,7 @@ public final class Futures {
     return await(read, RequestException.Kind.INTERRUPTED);
   }
 
-  /**
-   * Blocks for a write. If the thread is interrupted, the write continues and its result is
-   * undetermined.
-   */
+  /** Blocks for a write. After an interrupt, the write continues and its result is undetermined. */
   public static <T> T awaitWrite(CompletableFuture<T> write) {
     return await(write, RequestException.Kind.UNDETERMINED);
   }

@@ -69,9 +69,7 @@ public record Keyspace(APIVersion apiVersion, byte[] prefix, boolean encodedBoun
     return key.substring(prefix.length).toByteArray();
   }
 
-  /**
-   * Converts a key in a store's error to the user's key. The keyspace prefix is removed if present.
-   */
+  /** Converts a key in a store's error to the user's key, removing any keyspace prefix. */
   public byte[] userKey(ByteString key) {
     return key.startsWith(unsafeWrap(prefix)) ? fromResponse(key) : key.toByteArray();
   }
@@ -87,8 +85,7 @@ public record Keyspace(APIVersion apiVersion, byte[] prefix, boolean encodedBoun
   }
 
   /**
-   * Returns the first request key at or after a region bound. The bound need not be a valid encoded
-   * key.
+   * Returns the first request key at or after a region bound, which need not be validly encoded.
    */
   byte[] boundToRequestKey(ByteString bound) {
     return encodedBounds ? MemComparable.ceiling(bound.toByteArray()) : bound.toByteArray();

@@ -63,10 +63,7 @@ public final class RegionCache {
     return floor != null && floor.getValue().contains(key) ? floor.getValue() : null;
   }
 
-  /**
-   * Returns the route to the region that contains the keys just below {@code end}, which must not
-   * be empty.
-   */
+  /** Returns the route to the region with the keys just below a non-empty {@code end}. */
   CompletableFuture<Route> locateBefore(byte[] end, Backoff backoff) {
     Map.Entry<byte[], Route> lower = byStart.lowerEntry(end);
     if (lower != null && lower.getValue().reaches(end)) {
@@ -181,10 +178,7 @@ public final class RegionCache {
     }
   }
 
-  /**
-   * Applies the leader hint of a NotLeader error. Returns false if the hinted leader is known to be
-   * unreachable.
-   */
+  /** Applies a NotLeader error's hint. Returns false if that leader is known to be unreachable. */
   boolean updateLeader(Route route, Peer leader) {
     if (isAvoided(leader)) {
       return false;

@@ -45,7 +45,6 @@ public final class RegionCursor implements Cursor {
    * @param useSharedStream whether the request may use the batch stream that all requests share
    */
   public record Page(ByteString from, ByteString to, int limit, boolean useSharedStream) {
-    /** Returns the variant of the scan RPC to use for this page. */
     public <Q extends MessageLite, R> Rpc<Q, R> selectRpc(Rpc<Q, R> scan) {
       return useSharedStream ? scan : ResponseLimit.withLimit(scan, limit);
     }
@@ -100,10 +99,7 @@ public final class RegionCursor implements Cursor {
     return reverse ? regions.locateBefore(end, backoff) : regions.locate(start, backoff);
   }
 
-  /**
-   * Reads one page from a region. The bounds are clamped, because TiKV rejects bounds outside the
-   * region.
-   */
+  /** Reads one page, clamping its bounds because TiKV rejects bounds outside the region. */
   private CompletableFuture<Optional<List<Entry>>> read(Route route, Backoff backoff) {
     ByteString lower = unsafeWrap(route.contains(start) ? start : route.start());
     ByteString upper = unsafeWrap(Bytes.smallerEnd(end, route.end()));

@@ -33,10 +33,7 @@ public record RegionWalk(RegionSource regions, Clock clock, Duration maxBackoff)
   /** PD's region map. */
   @FunctionalInterface
   public interface RegionSource {
-    /**
-     * Returns up to {@code limit} regions of [start, end), in key order. An empty {@code end} means
-     * unbounded.
-     */
+    /** Returns up to {@code limit} regions of [start, end) in order. An empty end is unbounded. */
     List<RegionInfo> scan(byte[] start, byte[] end, int limit);
   }
 

@@ -32,7 +32,6 @@ public final class RequestException extends RutileException {
     UNDETERMINED(ErrorCategory.RETRY_LATER),
     /** The waiting thread was interrupted. */
     INTERRUPTED(ErrorCategory.RETRY_LATER),
-    /** The client was closed. */
     CLOSED(ErrorCategory.CALLER);
 
     private final ErrorCategory category;
@@ -88,10 +87,7 @@ public final class RequestException extends RutileException {
     return "";
   }
 
-  /**
-   * Creates the failure of a write that had an unanswered attempt, and whose last attempt failed
-   * with kind {@code lastKind}.
-   */
+  /** Creates the failure of a write that had an unanswered attempt. */
   static RequestException undetermined(Kind lastKind, String message, @Nullable Throwable cause) {
     RequestException failure = new RequestException(Kind.UNDETERMINED, message, cause);
     failure.denied = lastKind == Kind.PERMISSION_DENIED;
@@ -116,7 +112,6 @@ public final class RequestException extends RutileException {
     return this;
   }
 
-  /** Sets the token of the undetermined commit. */
   public RequestException withToken(String commitToken) {
     token = commitToken;
     return this;

@@ -37,7 +37,6 @@ public final class Route {
     this.failedAttempts = failedAttempts;
   }
 
-  /** Builds the request context for a peer of a region. */
   public static Context contextOf(Region region, Peer peer) {
     return Context.newBuilder()
         .setRegionId(region.getId())
@@ -78,10 +77,7 @@ public final class Route {
     return end.length == 0 || (bound.length > 0 && Bytes.compare(end, bound) >= 0);
   }
 
-  /**
-   * Returns whether the region holds no keys, which happens if both bounds fall between two encoded
-   * keys.
-   */
+  /** Returns whether the region is empty because both bounds fall between two encoded keys. */
   boolean isEmpty() {
     return !meta.getEndKey().isEmpty() && Bytes.compare(start, end) >= 0;
   }
@@ -106,9 +102,7 @@ public final class Route {
     return withPeer(leader(), failedAttempts + 1);
   }
 
-  /**
-   * Returns whether as many attempts have failed as there are peers, so that it is time to ask PD.
-   */
+  /** Returns whether as many attempts have failed as there are peers, so PD should be asked. */
   boolean isExhausted() {
     return failedAttempts >= meta.getPeersCount();
   }

@@ -2,11 +2,7 @@ package io.rutile.client.internal.route;
 
 import io.rutile.base.bytes.Bytes;
 
-/**
- * The parameters of a scan. It reads the user's keys in [start, end), in either direction.
- *
- * @param end the exclusive upper bound; empty if unbounded
- */
+/** A scan of the user's keys in [start, end), in either direction. An empty end is unbounded. */
 public record ScanSpec(byte[] start, byte[] end, boolean reverse, boolean keysOnly, long limit) {
   public boolean isEmpty() {
     return limit <= 0 || (end.length > 0 && Bytes.compare(start, end) >= 0);

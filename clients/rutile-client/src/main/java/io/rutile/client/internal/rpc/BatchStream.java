@@ -65,8 +65,7 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
   }
 
   /**
-   * Closes the stream as soon as no command is queued or in flight, so that closing it leaves no
-   * command's result undetermined.
+   * Closes the stream once no command is queued or in flight, so no result is left undetermined.
    */
   void retire() {
     retired = true;

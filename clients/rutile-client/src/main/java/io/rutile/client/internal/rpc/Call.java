@@ -13,8 +13,7 @@ public abstract class Call<R> extends CompletableFuture<R> {
   private volatile boolean inFlightWhenStreamEnded;
 
   /**
-   * Returns whether the request was handed to a connection. A call that failed without being sent
-   * had no effect.
+   * Returns whether the request was handed to a connection. If not, a failed call had no effect.
    */
   public final boolean wasSent() {
     return sent;

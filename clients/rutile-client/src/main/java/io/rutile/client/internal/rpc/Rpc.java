@@ -237,12 +237,10 @@ public record Rpc<Q extends MessageLite, R>(
           new BatchCodec<>(Request.Builder::setResolveLock, Response::getResolveLock),
           Resend.SAFE);
 
-  /** Returns this RPC, but never resent. */
   public Rpc<Q, R> atMostOnce() {
     return new Rpc<>(method, regionErrorField, batchCodec, Resend.NEVER, maxResponseBytes);
   }
 
-  /** Returns this RPC as a unary call with a limit on the response size. */
   public Rpc<Q, R> unary(int limitBytes) {
     return new Rpc<>(method, regionErrorField, null, resend, limitBytes);
   }

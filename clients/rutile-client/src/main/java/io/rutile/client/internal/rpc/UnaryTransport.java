@@ -11,10 +11,7 @@ import io.grpc.Status;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.channel.ServerTarget;
 
-/**
- * Sends each request as a separate unary gRPC call. It has no state, so it does not need to be
- * closed.
- */
+/** Sends each request as a separate unary gRPC call. It is stateless, and needs no closing. */
 public record UnaryTransport(ChannelPool channels) implements Transport {
   @Override
   public <Q extends MessageLite, R> Call<R> send(ServerTarget store, Rpc<Q, R> rpc, Q request) {

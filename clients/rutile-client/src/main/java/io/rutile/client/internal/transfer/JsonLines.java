@@ -45,10 +45,7 @@ public final class JsonLines {
     line.append('"');
   }
 
-  /**
-   * Appends text with JSON escapes. Stops and returns false at the first character that is not
-   * printable.
-   */
+  /** Appends text with JSON escapes. Stops and returns false at the first unprintable character. */
   private static boolean appendText(StringBuilder line, String text) {
     int copied = 0;
     for (int i = 0; i < text.length(); ) {
@@ -67,8 +64,6 @@ public final class JsonLines {
   }
 
   /**
-   * Parses a line.
-   *
    * @throws IllegalArgumentException if the line is invalid; the message says why
    */
   public static Entry parse(String line) {

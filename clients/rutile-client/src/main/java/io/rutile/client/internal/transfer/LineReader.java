@@ -37,7 +37,7 @@ public final class LineReader {
   private boolean afterCarriageReturn;
   private long lines;
 
-  /** Creates a reader. The caller remains responsible for closing {@code input}. */
+  /** The caller remains responsible for closing {@code input}. */
   public LineReader(InputStream input) throws IOException {
     PushbackInputStream peekable = new PushbackInputStream(input, 2);
     byte[] first = peekable.readNBytes(2);
@@ -56,10 +56,7 @@ public final class LineReader {
     return lines;
   }
 
-  /**
-   * Returns a checksum of the lines returned so far, independent of their encoding and line
-   * endings.
-   */
+  /** Returns a checksum of the lines returned so far, ignoring encoding and line endings. */
   public long checksum() {
     return checksum.getValue();
   }

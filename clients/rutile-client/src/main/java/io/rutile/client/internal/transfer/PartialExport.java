@@ -71,10 +71,7 @@ public final class PartialExport implements Closeable {
     }
   }
 
-  /**
-   * Truncates the file before its first torn or corrupt line, and returns a summary of the
-   * remaining lines.
-   */
+  /** Truncates the file before its first torn or corrupt line, and summarizes what remains. */
   public RecoveredPrefix recover() throws IOException {
     LineReader lines = new LineReader(Channels.newInputStream(channel));
     long fileBytes = channel.size();

@@ -48,9 +48,7 @@ import org.slf4j.LoggerFactory;
 final class Committer {
   private static final Logger LOG = LoggerFactory.getLogger(Committer.class);
 
-  /**
-   * The timeout of a rollback. It is short, because locks that the rollback misses expire anyway.
-   */
+  /** Short, because locks that a rollback misses expire anyway. */
   private static final Duration ROLLBACK_TIMEOUT = Duration.ofSeconds(2);
 
   private final TxnContext txn;
@@ -137,7 +135,7 @@ final class Committer {
         });
   }
 
-  /** Returns the token that identifies this commit. Thread-safe. */
+  /** Thread-safe. */
   CommitToken token() {
     return CommitToken.of(txn.router(), txn.startTs(), prewriter.primary());
   }
@@ -262,10 +260,7 @@ final class Committer {
     });
   }
 
-  /**
-   * Rolls back if the transaction cannot have committed, and fails with the exception for the
-   * caller.
-   */
+  /** Fails the commit, and rolls back if the transaction cannot have committed. */
   private CompletableFuture<Long> abort(Throwable failure) {
     if (!primaryCommitUndetermined && !prewriter.undetermined()) {
       return failedFuture(rollBackAndTranslate(failure));

@@ -21,10 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class Heartbeat implements Watchdog.Task {
   private static final int BEATS_PER_TTL = 3;
 
-  /**
-   * Heartbeats stop after this long, so that a transaction that the application has leaked does not
-   * hold its locks forever.
-   */
+  /** Keeps a transaction that the application has leaked from holding its locks forever. */
   private static final long MAX_LIFETIME_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final TxnContext txn;

@@ -23,10 +23,7 @@ import java.util.function.Supplier;
  * lock may wait here. Thread-safe.
  */
 final class LockQueues {
-  /**
-   * The maximum number of waiters per key at the store. It is large enough that the store always
-   * has a waiter ready when the lock is released.
-   */
+  /** Large enough that the store always has a waiter ready when a key's lock is released. */
   private static final int MAX_ADMITTED = 4;
 
   private static final class KeyQueue {
@@ -49,9 +46,7 @@ final class LockQueues {
     this.onWait = onWait;
   }
 
-  /**
-   * Runs {@code lock} once the caller is admitted, and frees the caller's slot when it completes.
-   */
+  /** Runs {@code lock} once the caller is admitted, and frees the slot when it completes. */
   CompletableFuture<Void> admit(
       ByteString key, Backoff backoff, Supplier<CompletableFuture<Void>> lock) {
     CompletableFuture<Void> admission = enter(key);

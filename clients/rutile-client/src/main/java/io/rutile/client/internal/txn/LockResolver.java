@@ -32,10 +32,7 @@ public final class LockResolver {
   private final Router router;
   private final StatusCheck statusCheck;
 
-  /**
-   * Maps start ts to commit ts for this client's committed transactions whose secondary keys are
-   * still locked.
-   */
+  /** Maps start ts to commit ts while this client commits a transaction's secondary keys. */
   private final Map<Long, Long> committing = new ConcurrentHashMap<>();
 
   public LockResolver(Router router) {
@@ -80,7 +77,6 @@ public final class LockResolver {
     return resolve(KeyErrors.extractLocks(errors, router.keyspace()), new LockBypass(0), backoff);
   }
 
-  /** Backs off if there are live locks; otherwise completes immediately. */
   CompletableFuture<Void> backOffIfLocked(List<LockInfo> liveLocks, Backoff backoff) {
     return liveLocks.isEmpty()
         ? completedFuture(null)
@@ -98,10 +94,7 @@ public final class LockResolver {
     Async.whenComplete(secondaries, (done, failure) -> committing.remove(startTs));
   }
 
-  /**
-   * Resolves locks or pushes their min_commit_ts where possible, and yields the locks that still
-   * block the caller.
-   */
+  /** Resolves locks or pushes their min_commit_ts, and yields those that still block the caller. */
   CompletableFuture<List<LockInfo>> resolve(
       List<LockInfo> locks, LockBypass bypass, Backoff backoff) {
     Map<Owner, List<LockInfo>> byOwner = new LinkedHashMap<>();

@@ -34,9 +34,7 @@ final class OverlayCursor implements Cursor {
 
   private long remaining;
 
-  /**
-   * The page being merged. It stays set if merging throws, so that a retry does not skip the page.
-   */
+  /** The page being merged. It stays set if merging throws, so that a retry does not skip it. */
   private Optional<List<Entry>> pendingPage = Optional.empty();
 
   private OverlayCursor(
@@ -94,10 +92,7 @@ final class OverlayCursor implements Cursor {
         });
   }
 
-  /**
-   * Merges a page with the buffered writes up to its last key, or with all remaining writes if the
-   * page is empty.
-   */
+  /** Merges a page with the buffered writes up to its last key, or with all if it is empty. */
   private List<Entry> merge(List<Entry> page) {
     NavigableMap<byte[], Optional<byte[]>> covered =
         page.isEmpty()

@@ -55,7 +55,6 @@ final class PessimisticLocks {
   private final Heartbeat heartbeat;
   private final Map<ByteString, Optional<ByteString>> held = new HashMap<>();
 
-  /** The for_update_ts of each held lock. */
   private final Map<ByteString, Long> forUpdateTsByKey = new HashMap<>();
 
   /** Keys whose lock request went unanswered, and which may therefore be locked. */

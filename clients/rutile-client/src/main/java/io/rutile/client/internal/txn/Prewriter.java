@@ -69,9 +69,7 @@ final class Prewriter {
 
   private long tsoNanos;
 
-  /**
-   * An upper bound on the min_commit_ts of any lock that a store wrote before it fell back to 2PC.
-   */
+  /** An upper bound on the min_commit_ts of locks that a store wrote before falling back to 2PC. */
   private long fallbackTs;
 
   /**
@@ -116,9 +114,7 @@ final class Prewriter {
     return onePcCommitTs;
   }
 
-  /**
-   * Returns the commit ts if the successful prewrites have committed the transaction; otherwise 0.
-   */
+  /** Returns the commit ts if the prewrites have committed the transaction; otherwise 0. */
   synchronized long asyncCommitTs() {
     return async ? minCommitTs : 0;
   }

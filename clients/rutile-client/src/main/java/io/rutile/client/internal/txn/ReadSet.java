@@ -71,8 +71,7 @@ final class ReadSet {
   }
 
   /**
-   * Returns the reads that need validation. Written keys are excluded, because the prewrite checks
-   * them.
+   * Returns the reads to validate, without the written keys, which the prewrite checks.
    *
    * @throws RequestException REJECTED if the limit was exceeded
    */

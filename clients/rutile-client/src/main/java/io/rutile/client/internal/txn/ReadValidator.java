@@ -81,10 +81,7 @@ final class ReadValidator {
     this.waitUntilNanos = txn.nowNanos() + LOCK_WAIT_NANOS;
   }
 
-  /**
-   * Fails with CONFLICT if anything that was read has changed. The caller checks the safe point
-   * afterwards.
-   */
+  /** Fails with CONFLICT if anything read has changed. The caller then checks the safe point. */
   CompletableFuture<Void> validate(ReadSet.ReadsToValidate reads) {
     Fanout<ByteString> fanout = Fanout.ofKeys(router);
     return CompletableFuture.allOf(

@@ -33,8 +33,6 @@ record StatusCheck(Router router, boolean ignoresTtls) {
   }
 
   /**
-   * Checks the status of a lock's transaction.
-   *
    * @param readTs the timestamp to push a live transaction past; 0 for a writer
    */
   CompletableFuture<TxnStatus> getStatus(LockInfo lock, long readTs, Backoff backoff) {
@@ -88,10 +86,7 @@ record StatusCheck(Router router, boolean ignoresTtls) {
         : new TxnStatus.Ended(response.getCommitVersion());
   }
 
-  /**
-   * Returns the commit ts of a transaction, or 0 if it has not committed. Does not modify the
-   * transaction.
-   */
+  /** Returns a transaction's commit ts, or 0 if it has not committed. Changes nothing. */
   CompletableFuture<Long> commitTs(ByteString primary, long startTs, Backoff backoff) {
     return send(
             CheckTxnStatusRequest.newBuilder().setPrimaryKey(primary).setLockTs(startTs), backoff)
@@ -164,7 +159,7 @@ record StatusCheck(Router router, boolean ignoresTtls) {
             backoff);
   }
 
-  /** Builds a ResolveLock request. Empty {@code keys} means all keys of the region. */
+  /** Empty {@code keys} means all keys of the region. */
   static ResolveLockRequest resolveRequest(
       Context context, LockInfo lock, long commitTs, List<ByteString> keys) {
     return ResolveLockRequest.newBuilder()

@@ -271,10 +271,7 @@ public final class Txn {
         .whenComplete((commitTs, failure) -> onCommitFinished(failure));
   }
 
-  /**
-   * Returns whether the transaction's writes have taken effect, or may still take effect without a
-   * further call.
-   */
+  /** Returns whether the writes have taken effect, or still may without a further call. */
   public synchronized boolean mayHaveCommitted() {
     return switch (state) {
       case ACTIVE, ROLLED_BACK -> false;

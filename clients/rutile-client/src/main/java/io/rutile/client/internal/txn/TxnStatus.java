@@ -2,11 +2,7 @@ package io.rutile.client.internal.txn;
 
 /** What is known about the transaction that owns a lock. */
 sealed interface TxnStatus {
-  /**
-   * The transaction has committed or rolled back.
-   *
-   * @param commitTs the commit ts, or 0 if it was rolled back
-   */
+  /** The transaction has committed at {@code commitTs}, or has rolled back if that is 0. */
   record Ended(long commitTs) implements TxnStatus {}
 
   /**

@@ -37,9 +37,7 @@ final class WriteBuffer {
 
   private final Keyspace keyspace;
 
-  /**
-   * The first key that was inserted although this transaction had already written a value for it.
-   */
+  /** The first key that was inserted after this transaction had written a value for it. */
   private byte @Nullable [] duplicate;
 
   WriteBuffer(Keyspace keyspace) {

@@ -24,9 +24,7 @@ import java.util.concurrent.CompletableFuture;
 final class AbandonedLocks {
   private static final int PAGE_LOCKS = 256;
 
-  /**
-   * The minimum age of a lock to check. Younger transactions are numerous and almost always alive.
-   */
+  /** The minimum age of a lock to check. Younger transactions are many and almost always alive. */
   private static final long MIN_AGE_MILLIS = 1_000;
 
   private final Router router;
@@ -37,10 +35,7 @@ final class AbandonedLocks {
     this.resolver = resolver;
   }
 
-  /**
-   * Resolves the abandoned locks in [start, end), but only within the region that contains {@code
-   * start}.
-   */
+  /** Resolves the abandoned locks in [start, end), but only in the region of {@code start}. */
   CompletableFuture<Void> resolve(byte[] start, byte[] end, Backoff backoff) {
     return router
         .cluster()
@@ -91,9 +86,7 @@ final class AbandonedLocks {
         });
   }
 
-  /**
-   * Returns whether the lock is for a put or delete. Other locks do not hold back the resolved ts.
-   */
+  /** Returns whether the lock is a put or delete. Other locks do not hold back the resolved ts. */
   private static boolean changesValue(LockInfo lock) {
     return lock.getLockType() == Op.Put || lock.getLockType() == Op.Del;
   }

@@ -32,10 +32,7 @@ public final class ChangeBuffer {
 
   private final NavigableSet<Version> changes = new TreeSet<>(Version.ORDER);
 
-  /**
-   * The commit ts of each change that {@link #pollUnacknowledged} has returned and that has not
-   * been acknowledged yet.
-   */
+  /** The commit ts of each unacknowledged change that {@link #pollUnacknowledged} has returned. */
   private final PriorityQueue<Long> unacknowledged = new PriorityQueue<>();
 
   private final MemoryUse memory;
@@ -46,10 +43,7 @@ public final class ChangeBuffer {
   private long bytes;
   private @Nullable Runnable onReady;
 
-  /**
-   * The latch that consumers wait on. Waiting on the monitor would pin a virtual thread before Java
-   * 24.
-   */
+  /** Consumers wait on this, because the monitor would pin a virtual thread before Java 24. */
   private @Nullable CountDownLatch readySignal;
 
   private @Nullable RuntimeException failure;
@@ -121,10 +115,7 @@ public final class ChangeBuffer {
     wakeConsumer();
   }
 
-  /**
-   * Returns whether every change below the ceiling has arrived, so that the subscriptions are no
-   * longer needed.
-   */
+  /** Returns whether all changes below the ceiling have arrived, so no subscription is needed. */
   synchronized boolean isFull() {
     return resolvedTs >= ceiling.commitTs();
   }
@@ -144,10 +135,7 @@ public final class ChangeBuffer {
     return resolvedTs;
   }
 
-  /**
-   * Fails the buffer. The consumer gets the failure after it has consumed the changes up to the
-   * resolved ts.
-   */
+  /** Fails the buffer. The consumer first gets the changes up to the resolved ts. */
   void fail(RuntimeException cause) {
     synchronized (this) {
       failure = failure == null ? cause : failure;
@@ -241,9 +229,7 @@ public final class ChangeBuffer {
     boolean unused = signal.await(nanos, TimeUnit.NANOSECONDS);
   }
 
-  /**
-   * Runs the callback once, as soon as there is a change, a failure or a close. It must not block.
-   */
+  /** Runs a non-blocking callback once, as soon as there is a change, a failure or a close. */
   void whenReady(Runnable callback) {
     synchronized (this) {
       onReady = callback;

@@ -27,10 +27,7 @@ import java.util.function.Supplier;
  * which ignores the duplicate. Owned by the watch thread.
  */
 public final class RangeWatch implements Subscription.Owner {
-  /**
-   * Regions that are subscribed to together share a request ID, and therefore share resolved ts
-   * events.
-   */
+  /** Regions that are subscribed to together, and so share a request ID and resolved ts events. */
   private record RequestGroup(long id, Set<Long> regions) {}
 
   private final WatchGroup group;
@@ -52,7 +49,7 @@ public final class RangeWatch implements Subscription.Owner {
         new ChangeBuffer(fromTs, memory, () -> group.thread().execute(this::applyBackpressure));
   }
 
-  /** Returns the buffer. Any thread may call this. */
+  /** Any thread may call this. */
   public ChangeBuffer buffer() {
     return buffer;
   }
@@ -210,10 +207,7 @@ public final class RangeWatch implements Subscription.Owner {
     return memory.bytes() - buffer.pinnedBytes();
   }
 
-  /**
-   * Evicts either the buffered prewrites or some of the committed changes, whichever use more
-   * memory.
-   */
+  /** Evicts either the buffered prewrites or some committed changes, whichever use more memory. */
   void shed() {
     if (memory.bytes() - buffer.bytes() >= buffer.bytes() - buffer.pinnedBytes()) {
       subscriptions.values().forEach(Subscription::shed);

@@ -111,10 +111,7 @@ final class RowMatcher {
     }
   }
 
-  /**
-   * Evicts all buffered rows to free memory. The affected changes are read from the store again
-   * later.
-   */
+  /** Evicts all buffered rows. The affected changes are read from the store again later. */
   void shed() {
     lossy |= bytes > 0;
     prewrites.values().forEach(row -> account(-sizeOf(row)));

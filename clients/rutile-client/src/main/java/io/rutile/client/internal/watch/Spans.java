@@ -80,7 +80,6 @@ final class Spans {
     return countByResolvedTs.firstKey();
   }
 
-  /** Returns the spans adjacent to the given span. */
   List<Span> neighbors(Span span) {
     return Stream.of(byStart.lowerEntry(span.start), byStart.higherEntry(span.start))
         .filter(Objects::nonNull)

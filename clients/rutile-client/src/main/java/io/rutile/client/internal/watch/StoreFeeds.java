@@ -59,10 +59,7 @@ final class StoreFeeds implements Feeds {
         });
   }
 
-  /**
-   * Fetches the GC safe point. Calls that are made while a request is in flight share the next
-   * request.
-   */
+  /** Calls that are made while a request is in flight share the next request. */
   @Override
   public CompletableFuture<Long> safePoint() {
     if (nextSafePoint == null) {

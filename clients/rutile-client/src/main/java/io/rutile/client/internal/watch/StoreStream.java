@@ -28,7 +28,7 @@ final class StoreStream {
       Metadata.Key.of("features", Metadata.ASCII_STRING_MARSHALLER);
 
   /**
-   * The header that requests low-latency resolved ts updates. Rutile echoes it and TiKV ignores it.
+   * The header that asks for low-latency resolved ts updates. Rutile echoes it; TiKV ignores it.
    */
   private static final Metadata.Key<String> WATCH =
       Metadata.Key.of("rutile-watch", Metadata.ASCII_STRING_MARSHALLER);

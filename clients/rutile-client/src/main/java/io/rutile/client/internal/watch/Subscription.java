@@ -150,10 +150,7 @@ final class Subscription implements Feeds.Listener {
     owner.onEnded(this, verdict);
   }
 
-  /**
-   * Asks the store to advance the resolved ts to a commit ts, unless an earlier request is still
-   * pending.
-   */
+  /** Asks the store to advance the resolved ts to a commit ts, unless a request is pending. */
   void hurry(long commitTs) {
     if (verified && commitTs > span.resolvedTs() && hurriedTs <= span.resolvedTs()) {
       hurriedTs = commitTs;
