@@ -71,7 +71,6 @@ public interface RaftKv {
    */
   CompletionStage<Applied> propose(RegionContext context, WriteBatchData data, Runnable onProposed);
 
-  /** Proposes a write without an {@code onProposed} callback. */
   default CompletionStage<Applied> propose(RegionContext context, WriteBatchData data) {
     return propose(context, data, () -> {});
   }

@@ -51,10 +51,7 @@ public final class RegionErrors {
     return retryElsewhere("NotLeader", Error.newBuilder().setNotLeader(detail), text);
   }
 
-  /**
-   * Returns NotLeader without a leader hint, which makes every client try another peer after a
-   * short backoff.
-   */
+  /** NotLeader without a leader hint, so every client tries another peer after a short backoff. */
   public static RegionErrorException corruptReplica(long regionId, String cause) {
     return retryElsewhere(
         "NotLeader",

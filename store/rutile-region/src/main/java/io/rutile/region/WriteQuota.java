@@ -25,12 +25,7 @@ public final class WriteQuota implements RaftKv {
     this.timers = timers;
   }
 
-  /**
-   * Sets the rate limit.
-   *
-   * @param bytes the limit in bytes per second; 0 for no limit
-   * @param maxDelayNanos the maximum delay of one write
-   */
+  /** Sets the limit in bytes per second (0 for none), and the maximum delay of one write. */
   public void setLimit(long bytes, long maxDelayNanos) {
     bytesPerSecond = bytes;
     delayLimitNanos = maxDelayNanos;

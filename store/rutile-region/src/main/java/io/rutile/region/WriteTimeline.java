@@ -49,10 +49,7 @@ public final class WriteTimeline {
     return applyStartNanos;
   }
 
-  /**
-   * Time from the proposal until the entry was on the leader's disk; 0 if the followers committed
-   * it before that.
-   */
+  /** Time from proposal until the leader persisted the entry; 0 if followers committed it first. */
   public long persistNanos() {
     return persistNanos;
   }

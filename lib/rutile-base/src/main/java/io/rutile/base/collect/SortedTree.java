@@ -326,9 +326,7 @@ public final class SortedTree<V> {
     return rebalance(successor, node.left, remove(node.right, successor.key));
   }
 
-  /**
-   * Joins two subtrees under the entry of {@code parent}. Their heights must differ by at most two.
-   */
+  /** Joins two subtrees, whose heights must differ by at most two, under {@code parent}'s entry. */
   private static <V> Node<V> rebalance(
       Node<V> parent, @Nullable Node<V> left, @Nullable Node<V> right) {
     if (left != null && left.height > height(right) + 1) {

@@ -114,11 +114,7 @@ public final class ConfigMapper<T extends Record> {
     return toml;
   }
 
-  /**
-   * Parses TOML on top of the defaults.
-   *
-   * @param source the name of the input in error messages
-   */
+  /** Parses TOML on top of the defaults. {@code source} names the input in error messages. */
   public T parse(String source, String toml) {
     List<String> unknown = new ArrayList<>();
     return requireNoUnknownKeys(parse(source, toml, unknown, line -> {}), unknown).config();
@@ -217,11 +213,7 @@ public final class ConfigMapper<T extends Record> {
     return tree(config, ConfigMapper::toDisplayValue);
   }
 
-  /**
-   * The configuration as nested maps, one per section.
-   *
-   * @param formatter converts each value for display
-   */
+  /** The configuration as nested maps, one per section, with each value formatted for display. */
   public Map<String, @Nullable Object> tree(T config, UnaryOperator<@Nullable Object> formatter) {
     Map<String, @Nullable Object> tree = new LinkedHashMap<>();
     values(config)
@@ -271,7 +263,6 @@ public final class ConfigMapper<T extends Record> {
     return values;
   }
 
-  /** Returns the keys whose values differ between the two configurations. */
   public Set<String> changedKeys(T one, T other) {
     Map<String, @Nullable Object> differing = values(one, false);
     Map<String, @Nullable Object> others = values(other, false);

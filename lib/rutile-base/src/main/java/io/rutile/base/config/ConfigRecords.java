@@ -8,7 +8,6 @@ import org.jspecify.annotations.Nullable;
 public final class ConfigRecords {
   private ConfigRecords() {}
 
-  /** An instance with every setting at its default. */
   public static <T extends Record> T defaults(Class<T> type) {
     return create(type, Map.of());
   }

@@ -59,10 +59,7 @@ public final class OtherKeys {
       return type.equals(RENAMED);
     }
 
-    /**
-     * Returns a description of the expected type if the value has a different type, and otherwise
-     * null.
-     */
+    /** Describes the expected type, or returns null if the value has that type. */
     @Nullable String typeMismatch(Object toml) {
       ValueType expected = TYPES.get(type);
       return expected == null || expected.read(toml) != null ? null : expected.description();

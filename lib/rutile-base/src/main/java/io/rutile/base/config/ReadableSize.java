@@ -61,9 +61,7 @@ public record ReadableSize(long bytes) implements Comparable<ReadableSize> {
     return Long.compare(bytes, other.bytes);
   }
 
-  /**
-   * Formats the size in the largest unit that gives an integer, as TiKV does in its configuration.
-   */
+  /** Uses the largest unit that gives an integer, as TiKV does in its configuration. */
   @Override
   public String toString() {
     if (bytes == 0) {

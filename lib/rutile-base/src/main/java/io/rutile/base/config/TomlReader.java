@@ -119,8 +119,7 @@ final class TomlReader {
     } else if (entry.isRejected()) {
       addProblem(position, key + " is not supported and cannot be ignored: " + entry.note());
     } else if (entry.isRenamed()) {
-      // The key is a setting's former name. If the file also has the current name, the current name
-      // wins.
+      // If the file has both the former and the current name, the current name wins.
       readSetting(Objects.requireNonNull(items.get(entry.note())), key, toml, position, renamed);
     } else {
       String expected = entry.typeMismatch(toml);

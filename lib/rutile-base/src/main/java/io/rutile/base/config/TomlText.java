@@ -21,7 +21,6 @@ final class TomlText {
     }
   }
 
-  /** Strips a byte order mark. */
   static String stripBom(String text) {
     return text.startsWith("\uFEFF") ? text.substring(1) : text;
   }

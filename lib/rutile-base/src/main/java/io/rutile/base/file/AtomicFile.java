@@ -18,7 +18,6 @@ public final class AtomicFile {
 
   private AtomicFile() {}
 
-  /** Produces the new contents. */
   @FunctionalInterface
   public interface Contents {
     void writeTo(Path tempFile) throws IOException;

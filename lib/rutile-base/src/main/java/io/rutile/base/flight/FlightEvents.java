@@ -38,7 +38,6 @@ public final class FlightEvents {
     boolean failed;
   }
 
-  /** Records a completed request. */
   public static void recordRequest(String type, long nanos, boolean failed) {
     Request event = new Request();
     if (event.shouldCommit()) {
@@ -65,7 +64,6 @@ public final class FlightEvents {
     long took;
   }
 
-  /** Records a committed proposal. */
   public static void recordRaftCommit(long region, long nanos) {
     RaftCommit event = new RaftCommit();
     if (event.shouldCommit()) {
@@ -126,7 +124,6 @@ public final class FlightEvents {
     long written;
   }
 
-  /** Records a finished compaction. */
   public static void recordCompaction(
       String cf, int fromLevel, int toLevel, long nanos, long read, long written) {
     Compaction event = new Compaction();

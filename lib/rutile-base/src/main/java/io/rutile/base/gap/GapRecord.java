@@ -158,11 +158,7 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
         HEX.formatHex(gap.range().end()));
   }
 
-  /**
-   * Parses a JSON array of records.
-   *
-   * @param source the name of the file or key, for error messages
-   */
+  /** Parses a JSON array of records. {@code source} names the file or key in error messages. */
   public static List<GapRecord> decode(byte[] json, String source) {
     try {
       return Arrays.stream(JSON.readValue(json, Json[].class)).map(GapRecord::of).toList();

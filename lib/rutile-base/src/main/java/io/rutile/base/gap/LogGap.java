@@ -30,9 +30,7 @@ public record LogGap(Kind kind, long beginTs, long endTs, KeyRange range) {
       this.description = description;
     }
 
-    /**
-     * Whether this kind of change removes committed versions, which a later scan then cannot find.
-     */
+    /** Whether the change removes committed versions, so that a later scan cannot find them. */
     public boolean erasesHistory() {
       return this == DELETE_RANGE || this == UNSAFE_RECOVERY || this == UNKNOWN;
     }

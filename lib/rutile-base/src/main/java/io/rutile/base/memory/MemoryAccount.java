@@ -23,10 +23,7 @@ public interface MemoryAccount {
 
   void release(long bytes);
 
-  /**
-   * Replaces an array by a copy of another length. Both exist while the bytes are copied, so both
-   * are reserved meanwhile.
-   */
+  /** Returns a resized copy of the array. Both arrays are reserved while the bytes are copied. */
   default byte[] resize(byte[] array, int length) {
     reserve(length);
     byte[] resized = Arrays.copyOf(array, length);

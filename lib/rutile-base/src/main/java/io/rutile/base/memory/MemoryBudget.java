@@ -131,10 +131,7 @@ public record MemoryBudget(
     return Math.min(heapBytes / 16, 1024 * MIB);
   }
 
-  /**
-   * Returns the budget of one server when {@code servers} servers share this budget evenly. Each
-   * gets small caches.
-   */
+  /** Returns one server's even share of this budget, with small caches. */
   public MemoryBudget sharedBy(int servers) {
     long perServerBytes = memoryBytes / servers;
     return of(perServerBytes, Math.min(heapBytes, Math.max(96 * MIB, perServerBytes / 3)));

@@ -77,7 +77,6 @@ public final class OffHeap {
     return ALL.asSlice(address, length).asByteBuffer();
   }
 
-  /** A copy on the heap. */
   public static byte[] toArray(long address, int length) {
     byte[] bytes = new byte[length];
     copyTo(address, length, bytes, 0);
@@ -121,7 +120,6 @@ public final class OffHeap {
     }
   }
 
-  /** Whether two ranges of the same length are equal. */
   public static boolean equal(long a, long b, int length) {
     if (length < Long.BYTES) {
       for (int i = 0; i < length; i++) {

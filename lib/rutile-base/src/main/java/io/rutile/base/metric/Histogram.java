@@ -95,7 +95,6 @@ public final class Histogram extends MetricFamily<Histogram.Child> {
       observe(value, 1);
     }
 
-    /** Observes the same value {@code times} times. */
     public void observe(double value, int times) {
       int index = Arrays.binarySearch(bounds, value);
       int stripe = ((int) Thread.currentThread().threadId() & (STRIPES - 1)) * stripeLength();
@@ -112,7 +111,6 @@ public final class Histogram extends MetricFamily<Histogram.Child> {
       observe(nanos / NANOS_PER_SECOND, 1);
     }
 
-    /** Observes the same duration {@code times} times. */
     public void observeNanos(long nanos, int times) {
       observe(nanos / NANOS_PER_SECOND, times);
     }

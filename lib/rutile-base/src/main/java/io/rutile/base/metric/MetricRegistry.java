@@ -92,7 +92,6 @@ public final class MetricRegistry {
             .toList());
   }
 
-  /** Returns all metrics in the Prometheus text format 0.0.4. */
   public byte[] scrape() {
     var out = new ByteArrayOutputStream(1 << 16);
     try {

@@ -40,8 +40,7 @@ public final class RateLimiter {
   }
 
   /**
-   * Reserves the bytes, and returns the nanoseconds to wait for this reservation and all earlier
-   * ones.
+   * Reserves the bytes, and returns the nanoseconds until this and all earlier reservations end.
    */
   public synchronized long reserve(long bytes) {
     return reserveOnCredit(bytes) + costNanos(bytes);

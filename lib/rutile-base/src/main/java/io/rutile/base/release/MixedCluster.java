@@ -17,10 +17,7 @@ public final class MixedCluster {
 
   private MixedCluster() {}
 
-  /**
-   * Returns the reason why {@code joining} may not share a cluster with {@code existing}, or empty
-   * if it may.
-   */
+  /** Returns why {@code joining} may not share a cluster with {@code existing}; empty if it may. */
   public static Optional<String> incompatibility(ClusterStore joining, ClusterStore existing) {
     if (joining.program() == StoreProgram.TIKV && existing.program().isRutile()) {
       return incompatibility(existing, joining);

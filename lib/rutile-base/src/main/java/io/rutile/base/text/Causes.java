@@ -20,18 +20,12 @@ import java.nio.file.Path;
 public final class Causes {
   private Causes() {}
 
-  /**
-   * Describes the cause, prefixed with the file if there is one: {@code /data/db: permission
-   * denied}.
-   */
+  /** Describes the cause, after its file if there is one: {@code /data/db: permission denied}. */
   public static String describe(Throwable failure) {
     return describe(failure, "");
   }
 
-  /**
-   * Describes the cause without repeating {@code subject}, which the caller's message already
-   * names.
-   */
+  /** Describes the cause, omitting {@code subject}, which the caller's message already names. */
   public static String describe(Throwable failure, Path subject) {
     return describe(failure, subject.toString());
   }
@@ -48,10 +42,7 @@ public final class Causes {
     };
   }
 
-  /**
-   * Returns the innermost cause that describes a file or connection error, or else the failure
-   * itself.
-   */
+  /** The innermost cause that describes a file or connection error, or else the failure itself. */
   private static Throwable innermostIo(Throwable failure) {
     Throwable found = failure;
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {

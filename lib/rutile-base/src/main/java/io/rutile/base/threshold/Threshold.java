@@ -20,10 +20,7 @@ public final class Threshold {
     return value;
   }
 
-  /**
-   * Returns {@code value}. The code must also be correct for any value from {@code min} to {@code
-   * value}.
-   */
+  /** Returns {@code value}. The code must also be correct for any value down to {@code min}. */
   public static int of(int min, int value) {
     if (min > value) {
       throw new IllegalArgumentException("threshold " + value + " is below its minimum " + min);

@@ -43,10 +43,7 @@ public final class ChannelPool implements AutoCloseable {
    */
   private static final long RECONNECT_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  /**
-   * Wrong-server errors that are closer together than this count as one incident, which is logged
-   * once.
-   */
+  /** Wrong-server errors closer together than this count as one incident, which is logged once. */
   private static final long INCIDENT_GAP_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /**

@@ -30,10 +30,7 @@ final class CopiedFrames extends Http2FrameListenerDecorator {
     }
   }
 
-  /**
-   * Installs the listener once gRPC's handler is in the pipeline, which is before the first call is
-   * sent.
-   */
+  /** Installs the listener once gRPC's handler is in the pipeline, before any call is sent. */
   static final class Installer extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {

@@ -50,9 +50,7 @@ public record Gzip(int minMessageBytes) implements ClientInterceptor, ServerInte
         headers);
   }
 
-  /**
-   * A message that is not a protobuf object, such as a batch of responses, is assumed to be large.
-   */
+  /** A non-protobuf message, such as a batch of responses, is assumed to be large. */
   private boolean shouldCompress(Object message) {
     return !(message instanceof MessageLite proto) || proto.getSerializedSize() >= minMessageBytes;
   }

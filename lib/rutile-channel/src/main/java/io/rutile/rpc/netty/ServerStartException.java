@@ -11,7 +11,6 @@ public final class ServerStartException extends RutileException {
     super(code, ErrorCategory.CALLER, message, cause);
   }
 
-  /** Returns the exception for a failure to bind. */
   public static ServerStartException cannotListen(String host, int port, IOException failure) {
     String address = host + ":" + port;
     String text = rootCauseMessage(failure);

@@ -67,7 +67,6 @@ public final class PeerNames {
     }
   }
 
-  /** Whether the peer's certificate matches the allowed names. */
   public static boolean isAllowed(SSLSession session, AllowedNames allowed) {
     return allowed.isAny() || isAllowed(allNames(session), allowed);
   }

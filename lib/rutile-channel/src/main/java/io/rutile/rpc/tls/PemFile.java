@@ -30,10 +30,7 @@ final class PemFile {
   private static final Pattern BEGIN =
       Pattern.compile("(?m)(?:^[ \\t]*|(?<=-----))-----BEGIN ([A-Z0-9 ]{1,40})-----");
 
-  /**
-   * A PEM block. Its body stays encoded until it is needed, so that unrelated blocks cannot cause
-   * errors.
-   */
+  /** A PEM block. Its body is decoded on demand, so that unrelated blocks cannot cause errors. */
   record Block(String label, String body) {
     @Override
     public String toString() {
@@ -81,10 +78,7 @@ final class PemFile {
     }
   }
 
-  /**
-   * Decodes UTF-8, or UTF-16 with a byte order mark, which Windows PowerShell writes for redirected
-   * output.
-   */
+  /** Decodes UTF-8, or UTF-16 with a BOM, which Windows PowerShell writes for redirected output. */
   private static String text(byte[] bytes) {
     boolean utf16 = bytes.length >= 2 && (bytes[0] & 0xFE) == 0xFE && (bytes[1] & 0xFE) == 0xFE;
     return new String(bytes, utf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
@@ -111,10 +105,7 @@ final class PemFile {
     }
   }
 
-  /**
-   * Returns the error for a file that has no {@code expected} block. The message lists the blocks
-   * that were found instead.
-   */
+  /** Returns the error for a missing block, which lists the blocks that were found instead. */
   TlsException missingBlockError(String expected) {
     if (blocks.isEmpty()) {
       return error(bytes.length == 0 ? "is empty" : "contains no PEM-encoded " + expected);

@@ -100,9 +100,7 @@ final class PrivateKeyFile {
     return block;
   }
 
-  /**
-   * Parses the key block. Returns null if the key cannot be of the same type as {@code publicKey}.
-   */
+  /** Parses the key block, or returns null if it cannot be of {@code publicKey}'s type. */
   private @Nullable PrivateKey parse(PemFile.Block block, PublicKey publicKey) {
     byte[] der = file.decode(block);
     return switch (block.label()) {

@@ -161,10 +161,7 @@ public final class TlsIdentity implements AutoCloseable {
     return List.copyOf(names);
   }
 
-  /**
-   * The context for a new connection to a port that serves both gRPC and HTTP. Requires a client
-   * certificate.
-   */
+  /** The context for a new connection to a port with both gRPC and HTTP. Requires mutual TLS. */
   public SslContext serverContext() {
     return server;
   }

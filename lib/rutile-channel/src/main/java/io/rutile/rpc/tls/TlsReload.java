@@ -55,10 +55,7 @@ final class TlsReload {
     loadedVersions = versions;
   }
 
-  /**
-   * Reloads the files if they have changed. The old certificates stay in use until the new files
-   * load successfully.
-   */
+  /** Reloads changed files. The old certificates stay in use until the new ones have loaded. */
   void reloadIfChanged(Listener listener) {
     try {
       if (!versions().equals(loadedVersions)) {
@@ -82,10 +79,7 @@ final class TlsReload {
     return List.of(version(files.cert()), version(files.key()), version(files.ca()));
   }
 
-  /**
-   * Returns a fingerprint of one file. It is empty if the file is not accessible; the subsequent
-   * read reports the error.
-   */
+  /** One file's fingerprint. Empty if it is inaccessible, which the next read then reports. */
   private static List<Object> version(Path file) {
     try {
       BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);

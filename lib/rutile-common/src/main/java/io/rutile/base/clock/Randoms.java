@@ -11,11 +11,7 @@ import java.util.random.RandomGenerator;
  */
 @FunctionalInterface
 public interface Randoms {
-  /**
-   * Creates a generator.
-   *
-   * @param purpose a stable name, for example {@code region-7-election}
-   */
+  /** Creates a generator for a stable purpose name, such as {@code region-7-election}. */
   RandomGenerator create(String purpose);
 
   /** Unpredictable generators. */

@@ -32,10 +32,7 @@ public final class MemComparable {
     return out;
   }
 
-  /**
-   * Encodes {@code plain[from, from + length)} into {@code out}, starting at index {@code
-   * outOffset}. Returns the index after the encoding.
-   */
+  /** Encodes {@code length} bytes into {@code out}, and returns the index after the encoding. */
   public static int encode(byte[] plain, int from, int length, byte[] out, int outOffset) {
     int source = from;
     int end = from + length;

@@ -21,10 +21,7 @@ public final class Async {
 
   private Async() {}
 
-  /**
-   * Runs the callback on completion. The callback must handle a failure of the stage, which is not
-   * logged.
-   */
+  /** Runs the callback on completion. It must handle the stage's failure, which is not logged. */
   public static <T> void whenComplete(
       CompletionStage<T> stage, BiConsumer<? super T, ? super Throwable> callback) {
     stage.handle((value, failure) -> run(callback, value, failure));

@@ -20,10 +20,7 @@ public interface RecordReader {
   /** Whether the current record is a Put or a Delete, and so hides older versions. */
   boolean changesValue();
 
-  /**
-   * Whether a read at {@code readTs} sees a value, if this record is the newest version visible to
-   * it.
-   */
+  /** Whether a read at {@code readTs} finds a value, if this is the newest record it can see. */
   boolean hasValueAt(long readTs);
 
   /** Whether the value is inlined in the record. */

@@ -88,8 +88,7 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
       if (request.getResolvingPessimisticLock() || !lock.isPessimistic()) {
         throw new TxnError.PrimaryMismatch(LockInfos.of(rawKey, lock)).exception();
       }
-      // A pessimistic lock that names another primary is stale: the transaction has changed its
-      // primary.
+      // A pessimistic lock that names another primary is stale, since the primary has changed.
       WriteResult<CheckTxnStatusResponse> status = statusWithoutLock(changes, reader, null);
       changes.unlock(encodedKey, lock, lock, 0);
       return status;
@@ -98,8 +97,7 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
       return uncommittedResult(changes, lock, Action.NoAction);
     }
     if (lock.isPessimistic() && lock.lockedWithConflict()) {
-      // A lock that was acquired despite a conflict may have been acquired after its transaction
-      // ended.
+      // A lock taken despite a conflict may have been taken after its transaction ended.
       CommitRecord commitRecord = reader.commitRecord(encodedKey, lock.startTs());
       if (commitRecord.committedTs() != 0 || commitRecord.isRolledBack()) {
         changes.unlock(encodedKey, lock, lock, 0);

@@ -77,10 +77,7 @@ public abstract sealed class Command<R extends Message>
     return writeBytes;
   }
 
-  /**
-   * Returns the transaction's start_ts if it sends commands of this kind in parallel batches,
-   * otherwise 0.
-   */
+  /** The transaction's start_ts if it sends such commands in parallel batches, otherwise 0. */
   public long batchStartTs() {
     return 0;
   }
@@ -93,10 +90,7 @@ public abstract sealed class Command<R extends Message>
     return false;
   }
 
-  /**
-   * Whether this is a system command, which finishes other commands' work and always runs at high
-   * priority.
-   */
+  /** Whether the command finishes other commands' work, and so always runs at high priority. */
   public boolean isSystem() {
     return false;
   }
@@ -106,9 +100,7 @@ public abstract sealed class Command<R extends Message>
     return false;
   }
 
-  /**
-   * Whether this is a flashback step, the only kind of command that a region in flashback accepts.
-   */
+  /** Whether this is a flashback step. A region in flashback accepts no other commands. */
   public boolean isFlashback() {
     return false;
   }

@@ -23,7 +23,6 @@ import java.util.List;
  * lock in the range, batch by batch, and continues with {@link FlashbackPrepare}. Needs no latches.
  */
 public final class FlashbackRollbackLocks extends Command<PrepareFlashbackToVersionResponse> {
-  /** The flags of a flashback's entries. */
   static final WriteBatchData.Flags FLAGS = new WriteBatchData.Flags(false, true);
 
   private final PrepareFlashbackToVersionRequest request;

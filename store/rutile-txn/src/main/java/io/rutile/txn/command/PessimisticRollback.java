@@ -32,10 +32,7 @@ public final class PessimisticRollback extends Command<PessimisticRollbackRespon
     this.nextScan = nextScan;
   }
 
-  /**
-   * The command for a request. Without keys, it covers all of the transaction's locks in the
-   * region.
-   */
+  /** A request without keys covers all of the transaction's locks in the region. */
   public static Command<PessimisticRollbackResponse> of(PessimisticRollbackRequest request) {
     return request.getKeysCount() == 0
         ? new PessimisticRollbackScan(request)

@@ -39,10 +39,7 @@ import org.jspecify.annotations.Nullable;
  * together. A retried request succeeds, even after the transaction has committed.
  */
 public final class Prewrite extends Command<PrewriteResponse> {
-  /**
-   * Above this many mutations, it is cheaper to check whether the whole range is empty than to
-   * check each key.
-   */
+  /** Above this many mutations, checking for an empty range is cheaper than checking each key. */
   private static final int SKIP_CHECK_MUTATIONS = Threshold.of(12);
 
   private final PrewriteRequest request;

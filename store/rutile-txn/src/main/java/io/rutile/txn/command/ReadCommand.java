@@ -25,10 +25,7 @@ public interface ReadCommand<R> {
     return 0;
   }
 
-  /**
-   * Whether the result depends on versions that GC removes once the safe point passes {@link
-   * #readTs}.
-   */
+  /** Whether the read needs versions that GC removes once the safe point passes {@link #readTs}. */
   default boolean readsVersions() {
     return readTs() != 0;
   }

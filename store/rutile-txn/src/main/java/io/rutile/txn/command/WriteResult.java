@@ -91,10 +91,7 @@ public record WriteResult<R extends Message>(
       return this;
     }
 
-    /**
-     * Adopts the changes, with the locks that they acquire and release and the guards that they
-     * hold.
-     */
+    /** Adopts the changes, with their acquired and released locks and their guards. */
     public Builder<R> changes(TxnChanges changes) {
       modifies = changes.modifies();
       oldValues = changes.oldValues();

@@ -32,10 +32,7 @@ public interface ConcurrencyView {
    */
   long tsoBound();
 
-  /**
-   * Takes the handle of an encoded key. The caller holds the key's latch, so this does not wait
-   * long.
-   */
+  /** Takes an encoded key's handle. The caller holds its latch, so this does not wait long. */
   Guard lockKey(byte[] encodedKey);
 
   /** Passes the lock published for an encoded key, if any, to {@code visitor}. */

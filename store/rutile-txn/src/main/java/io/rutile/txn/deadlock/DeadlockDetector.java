@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe, with one monitor that is never held during callbacks.
  */
 public final class DeadlockDetector {
-  /** The name of the lock manager's task counter. */
   public static final String TASKS = "tikv_lock_manager_task_counter";
 
   private static final double[] SECONDS = Histogram.exponentialBuckets(0.0001, 2.0, 20);
@@ -70,10 +69,7 @@ public final class DeadlockDetector {
     this.graph = new WaitForGraph(clock, ttl);
   }
 
-  /**
-   * Sets the listener for deadlocks that this store's lock waits cause. Call once, before the first
-   * wait.
-   */
+  /** Sets the listener for deadlocks caused by this store's waits. Call once, before any wait. */
   public synchronized void onDeadlock(Consumer<DeadlockResponse> newListener) {
     listener = newListener;
   }

@@ -45,10 +45,7 @@ final class WaitForGraph {
   /** A step of the search, linked back to its start. */
   private record Step(long txn, @Nullable Step previous, @Nullable Edge via) {}
 
-  /**
-   * A sweep runs after this many bytes of reports, and clears the graph if it is still larger than
-   * this.
-   */
+  /** Bytes of reports between sweeps. A sweep clears the graph if it is still larger than this. */
   static final long SWEEP_BYTES = Math.max(4 << 20, Share.PESSIMISTIC_LOCKS.bytes());
 
   private static final int WAIT_OVERHEAD_BYTES = 512;
@@ -157,7 +154,6 @@ final class WaitForGraph {
     return clock.monotonicNanos() - edge.reportedNanos > ttlNanos;
   }
 
-  /** Removes one wait. */
   void cleanUpWaitFor(long txn, long waitForTxn, long keyHash) {
     Map<Long, Edge> out = edges.get(txn);
     Edge edge = out == null ? null : out.get(waitForTxn);

@@ -57,10 +57,7 @@ public final class LockInfos {
     };
   }
 
-  /**
-   * Estimates the heap size of a lock's contents. A short secondary key takes many times its
-   * encoded size.
-   */
+  /** Estimates a lock's heap size. A short secondary key takes many times its encoded size. */
   public static long heapBytes(LockInfo lock) {
     return lock.getSerializedSize()
         + 48L * lock.getSecondariesCount()

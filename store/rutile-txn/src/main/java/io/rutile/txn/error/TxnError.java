@@ -19,14 +19,12 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface TxnError {
 
-  /** The error code. */
   String code();
 
   default ErrorCategory category() {
     return ErrorCategory.CALLER;
   }
 
-  /** A human-readable message. */
   String text();
 
   /** Another transaction's lock blocks the request. */
@@ -238,7 +236,6 @@ public sealed interface TxnError {
   /** The errors that reach the client as {@code KeyError.abort} text. */
   sealed interface Abort extends TxnError {}
 
-  /** The reason for a {@link PessimisticLockNotFound}. */
   enum LockNotFoundReason {
     LOCK_TS_MISMATCH("LockTsMismatch"),
     LOCK_MISSING_AMEND_FAIL("LockMissingAmendFail"),
@@ -505,7 +502,6 @@ public sealed interface TxnError {
     return Bytes.hex(key);
   }
 
-  /** Wraps the error in an exception. */
   default TxnException exception() {
     return new TxnException(this);
   }

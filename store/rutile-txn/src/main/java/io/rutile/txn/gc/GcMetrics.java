@@ -11,10 +11,7 @@ public final class GcMetrics {
 
   private static final String MODE = "txn";
 
-  /**
-   * The label of tasks that a safe point triggers. An alert fires if there have been none for a
-   * day.
-   */
+  /** The label of tasks that a safe point triggers. An alert fires after a day without any. */
   public static final String GC_TASK = "gc";
 
   final Gauge safePoint;

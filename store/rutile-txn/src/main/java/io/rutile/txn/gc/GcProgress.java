@@ -5,10 +5,7 @@ import java.util.OptionalLong;
 /** Reports an upper bound on how far GC has progressed in a store's data. Thread-safe. */
 @FunctionalInterface
 public interface GcProgress {
-  /**
-   * The highest safe point at which versions may have been removed; empty while unknown. Never
-   * decreases.
-   */
+  /** The highest safe point that GC may have used; empty while unknown. Never decreases. */
   OptionalLong gcSafePoint();
 
   /**

@@ -139,7 +139,6 @@ public final class GcWorker implements GcProgress, AutoCloseable {
         (safePoints, done) -> previous.runRound(safePoints, () -> next.runRound(safePoints, done));
   }
 
-  /** Applies changed settings online. */
   public void setSettings(GcSettings changed) {
     settings = changed;
     deps.threads().resize(changed.threads());

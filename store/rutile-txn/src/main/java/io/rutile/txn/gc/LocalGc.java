@@ -60,10 +60,7 @@ final class LocalGc {
 
   private static final int RECLAIM_RANGES = 256;
 
-  /**
-   * If the scheduler declines a region's compaction as too costly, the region is surveyed again
-   * after this long.
-   */
+  /** How long until a region is surveyed again after its compaction was declined as too costly. */
   private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(5);
 
   /**
@@ -146,10 +143,7 @@ final class LocalGc {
     }
   }
 
-  /**
-   * Compacts ranges with a large share of deleted data, whether RawKV, GC or the removal of a
-   * replica deleted it.
-   */
+  /** Compacts ranges with a large share of data deleted by RawKV, GC or a replica's removal. */
   private void reclaimSpace(int ranges, Runnable done) {
     reclaimedNanos = clock.monotonicNanos();
     Runnable step =
@@ -168,10 +162,7 @@ final class LocalGc {
     guarded(step, e -> LOG.warn("failed to look for deleted data, will retry", e), done).run();
   }
 
-  /**
-   * Returns a task that runs {@code step}, or {@code onAbort} if the step fails or GC has stopped
-   * by then.
-   */
+  /** Wraps a step so that {@code onAbort} runs if the step fails or GC has stopped by then. */
   private Runnable guarded(Runnable step, Consumer<RuntimeException> onError, Runnable onAbort) {
     return () -> {
       try {
@@ -206,10 +197,7 @@ final class LocalGc {
   private record Round(
       Deque<RegionState> due, SafePoints safePoints, boolean usesFilter, Runnable done) {}
 
-  /**
-   * A batch of regions. It scans due regions until enough of them need compaction, and then runs
-   * those compactions.
-   */
+  /** Scans due regions until enough of them need compaction, and then runs those compactions. */
   private final class Batch {
     private final Round round;
     private final CompactionPlan plan = new CompactionPlan(engine);

@@ -54,10 +54,7 @@ public final class LocalRemover {
     return new LocalRemover(engine, threads::onWorker, limiter, timers);
   }
 
-  /**
-   * Runs {@code findGarbage} on a snapshot, and deletes the keys that it returns. Blocks on the
-   * disk.
-   */
+  /** Deletes the keys that {@code findGarbage} finds in a snapshot. Blocks on the disk. */
   public <R extends Removal> R remove(Function<EngineSnapshot, R> findGarbage) {
     AtomicReference<R> result = new AtomicReference<>();
     engine.runWithIngestBlocked(() -> {

@@ -52,8 +52,7 @@ public final class RetentionGuard {
     this.engine = engine;
     this.clock = clock;
     byte[] stored = engine.get(Cf.RAFT, RETENTION_KEY);
-    // In an older data directory, this key may instead hold the scrubber's state, which is a longer
-    // value.
+    // In an older data directory, this key may hold the scrubber's state, a longer value.
     this.saved =
         Duration.ofMillis(
             stored != null && stored.length == Long.BYTES ? Numbers.getLong(stored, 0) : 0);
@@ -99,10 +98,7 @@ public final class RetentionGuard {
     return !cached.safePoints().retention().isZero();
   }
 
-  /**
-   * Whether a request at this timestamp could be rejected, because it is below the highest safe
-   * point.
-   */
+  /** Whether the timestamp is below the highest safe point, so a request could be rejected. */
   public boolean mayReject(long timestamp) {
     return isEnabled() && Long.compareUnsigned(timestamp, cached.safePoints().newest()) < 0;
   }

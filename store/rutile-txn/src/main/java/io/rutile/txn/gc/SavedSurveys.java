@@ -20,10 +20,7 @@ import java.util.function.Consumer;
  * a result costs only one more scan. Owned by: the GC worker.
  */
 final class SavedSurveys {
-  /**
-   * The key prefix, which is followed by the region ID. Neither TiKV nor earlier releases use keys
-   * with this prefix.
-   */
+  /** The key prefix, followed by the region ID. Neither TiKV nor earlier releases use it. */
   private static final byte[] PREFIX = {0x01, 0x7e};
 
   private static final int VALUE_BYTES = 5 * Long.BYTES;

@@ -67,15 +67,10 @@ final class SurveySchedule {
   static final class RegionState {
     private LocalRegion region;
 
-    /**
-     * The result of the last scan, or null if the region must be scanned regardless of the safe
-     * point.
-     */
+    /** The last scan's result; null if the region must be scanned whatever the safe point. */
     @Nullable ScanResult lastScan;
 
-    /**
-     * Whether the compaction filter reported keys in this region that have not been collected yet.
-     */
+    /** Whether keys that the compaction filter reported in this region are still uncollected. */
     boolean missedRows;
 
     /**
@@ -89,10 +84,7 @@ final class SurveySchedule {
      */
     long deletedValues;
 
-    /**
-     * The number of values still in use and the mean size of an obsolete value, from the last
-     * survey.
-     */
+    /** From the last survey: the number of live values, and the mean size of an obsolete one. */
     long liveValues;
 
     long meanValueBytes;
@@ -105,10 +97,7 @@ final class SurveySchedule {
       return region;
     }
 
-    /**
-     * Estimates the garbage in bytes: the values that await a compaction, plus one version per
-     * applied entry.
-     */
+    /** Estimated garbage bytes: values that await compaction, plus a version per applied entry. */
     long expectedGarbage() {
       long entries = region.dataIndex() - (lastScan == null ? 0 : lastScan.index());
       return deletedValues * meanValueBytes + entries * Math.max(meanValueBytes, VERSION_BYTES);
@@ -141,7 +130,6 @@ final class SurveySchedule {
         Cf.WRITE, KeyCodec.dataKey(region.start()), KeyCodec.dataEndKey(region.end()));
   }
 
-  /** Records the result of a finished scan. */
   void onScanned(RegionState state, ScanResult lastScan) {
     state.lastScan = lastScan;
     state.missedRows = false;
@@ -212,10 +200,7 @@ final class SurveySchedule {
     return byStart.navigableKeySet();
   }
 
-  /**
-   * Records that GC deleted the value under this on-disk key. Only a compaction will free its
-   * space.
-   */
+  /** Records that GC deleted the value at this on-disk key. Only a compaction frees its space. */
   void onValueDeleted(byte[] key) {
     Map.Entry<byte[], RegionState> region = byStart.floorEntry(key);
     if (region != null) {

@@ -67,9 +67,7 @@ public final class VersionFilter implements CompactionFilter {
   private volatile RemainingGarbageListener listener = (rows, activeSafePoints) -> {};
   private volatile @Nullable GcMetrics metrics;
 
-  /**
-   * Enables the filter. Rows whose garbage a compaction cannot drop completely go to {@code sink}.
-   */
+  /** Enables the filter. Rows with garbage that a compaction cannot drop go to {@code sink}. */
   void bind(EngineReader reader, RemainingGarbageListener sink, GcMetrics gcMetrics) {
     engine = reader;
     listener = sink;
@@ -101,10 +99,7 @@ public final class VersionFilter implements CompactionFilter {
     return new FilterRun(activeSafePoints, gcMetrics, new LiveRecords(reader));
   }
 
-  /**
-   * Whether a write CF key has the form of an MVCC version, as opposed to a RawKV key that is
-   * stored in that CF.
-   */
+  /** Whether a write CF key has the form of an MVCC version, rather than of a RawKV key. */
   public static boolean isVersion(byte[] key, int rowLength) {
     return rowLength > GROUP_BYTES
         && (rowLength - 1) % GROUP_BYTES == 0
@@ -137,18 +132,12 @@ public final class VersionFilter implements CompactionFilter {
     private long seen;
     private byte[] currentKey = Bytes.EMPTY;
 
-    /**
-     * The row's newest Put or Delete at or below the safe point, unless that record is known to be
-     * deleted.
-     */
+    /** The row's newest Put or Delete at or below the safe point, unless known to be deleted. */
     private byte @Nullable [] newestKey;
 
     private byte[] newestValue = Bytes.EMPTY;
 
-    /**
-     * Whether the record at {@code newestKey} is confirmed to be live, and so hides the row's older
-     * versions.
-     */
+    /** Whether the record at {@code newestKey} is confirmed live, and so hides older versions. */
     private boolean hidden;
 
     private long dropped;

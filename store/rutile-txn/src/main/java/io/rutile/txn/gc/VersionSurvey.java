@@ -122,10 +122,7 @@ final class VersionSurvey {
     return samples == 0 ? 0 : valueCount * (sampledBytes / samples);
   }
 
-  /**
-   * Whether there is garbage that the compaction filter cannot drop, so that the GC worker must
-   * delete it.
-   */
+  /** Whether there is garbage that the filter cannot drop, which the GC worker must delete. */
   boolean hasUnfilterableGarbage() {
     return unfilterable > 0;
   }
@@ -145,7 +142,6 @@ final class VersionSurvey {
     return bytesOf(1);
   }
 
-  /** The number of records scanned. */
   long records() {
     return records;
   }

@@ -118,11 +118,7 @@ public final class ResourceGroups {
     return rate < 0 || rate >= UNLIMITED_RATE ? 0 : rate;
   }
 
-  /**
-   * Adjusts the background quota to the store's load.
-   *
-   * @param load the whole store's CPU utilization, from 0 to 1
-   */
+  /** Adjusts the background quota to the whole store's CPU utilization, from 0 to 1. */
   public void adjust(double load) {
     quota.adjust(load);
   }

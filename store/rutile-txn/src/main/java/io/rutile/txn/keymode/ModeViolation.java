@@ -6,7 +6,6 @@ import io.rutile.proto.kvrpcpb.APIVersion;
 
 /** Why {@link ApiVersionGate} rejects a request. */
 public sealed interface ModeViolation {
-  /** The error code. */
   String code();
 
   /** The error text for raw requests. */

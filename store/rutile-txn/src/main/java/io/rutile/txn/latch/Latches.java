@@ -31,7 +31,6 @@ import org.jspecify.annotations.Nullable;
  * latches.
  */
 public final class Latches {
-  /** The maximum number of slots. */
   public static final int MAX_SLOTS = 1 << 24;
 
   // The special slot values are even, so they differ from every tag.
@@ -74,10 +73,7 @@ public final class Latches {
     return LatchRequest.of(keys, mask, onAcquired);
   }
 
-  /**
-   * Returns whether all latches were acquired. If not, the request's callback runs when they have
-   * been.
-   */
+  /** Returns whether all latches were acquired. If not, the callback runs once they are. */
   public boolean acquire(LatchRequest request) {
     while (!request.isComplete()) {
       if (!acquireLatch(request.nextLatch(), request)) {

@@ -39,10 +39,7 @@ final class LockBudget {
     return storeLimitBytes > 0;
   }
 
-  /**
-   * Reserves memory. Returns false, reserving nothing, if the region or the store would exceed its
-   * limit.
-   */
+  /** Returns false, reserving nothing, if the region or the store would exceed its limit. */
   boolean reserve(long regionBytes, long growth) {
     if (usedBytes.addAndGet(growth) > storeLimitBytes || regionBytes + growth > regionLimitBytes) {
       release(growth);

@@ -51,10 +51,7 @@ public final class LockTable {
     return locks;
   }
 
-  /**
-   * Compares this table's term and epoch version with the given ones. The result is positive if
-   * this table is newer, and zero if they are equal.
-   */
+  /** Compares term, then epoch version: positive if this table is newer, zero if they are equal. */
   int compareWith(long otherTerm, long version) {
     return term != otherTerm
         ? Long.compare(term, otherTerm)

@@ -34,9 +34,7 @@ public final class LockTables {
     disabledTable.discard();
   }
 
-  /**
-   * Sets the memory limits for new locks. With a store limit of 0, all new locks are replicated.
-   */
+  /** Sets the memory limits for new locks. A store limit of 0 replicates all new locks. */
   public void setLimits(long regionBytes, long storeBytes) {
     budget.setLimits(regionBytes, storeBytes);
   }

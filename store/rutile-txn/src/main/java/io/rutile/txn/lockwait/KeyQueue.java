@@ -66,10 +66,7 @@ final class KeyQueue {
     return head;
   }
 
-  /**
-   * Removes all waiters up to and including the first {@linkplain WaitRequest#resumable resumable}
-   * one.
-   */
+  /** Removes all waiters up to and including the first resumable one. */
   List<Waiter> popForDelayedWakeUp() {
     List<Waiter> woken = new ArrayList<>();
     Waiter next = waiters.pollFirst();

@@ -53,10 +53,7 @@ import java.util.function.Function;
  * key's latch.
  */
 public final class LockManager implements LockEvents {
-  /**
-   * Waits for locks up to this size are never rejected, since the request memory quota already
-   * bounds them.
-   */
+  /** Waits for locks up to this size are never rejected: the request memory quota bounds them. */
   private static final int SMALL_LOCK_BYTES = 1 << 10;
 
   private static final double[] SECONDS = Histogram.exponentialBuckets(0.0001, 2.0, 20);
@@ -223,9 +220,7 @@ public final class LockManager implements LockEvents {
     }
   }
 
-  /**
-   * Fails or resumes waiters that have left their queue. Returns whether any got a write conflict.
-   */
+  /** Fails or resumes dequeued waiters. Returns whether any got a write conflict. */
   private boolean wake(KeyQueue queue, List<Waiter> woken, List<Runnable> actions) {
     boolean conflicted = false;
     ReleasedLock release = queue.lastRelease;
@@ -315,10 +310,7 @@ public final class LockManager implements LockEvents {
     timers.after(delayNanos, () -> reportHolder(encodedKey));
   }
 
-  /**
-   * Reports the remaining waiters' edges to the key's new holder, once it has been stable for a
-   * while.
-   */
+  /** Reports the waiters' edges to the key's new holder, once it has held the key for a while. */
   private void reportHolder(byte[] encodedKey) {
     List<WaitForEntry> staleEdges = new ArrayList<>();
     List<WaitForEntry> newEdges = new ArrayList<>();

@@ -57,7 +57,6 @@ public final class PessimisticWaits implements LockWaits<PessimisticLockResponse
     manager.await(request(wait, new ReplyCallback(reply, retry)), wait.lock(), remainingNanos);
   }
 
-  /** Adds the lock wait time to a response. */
   public PessimisticLockResponse withWaitTime(PessimisticLockResponse response) {
     if (waitedNanos == 0) {
       return response;
@@ -136,10 +135,7 @@ public final class PessimisticWaits implements LockWaits<PessimisticLockResponse
       }
     }
 
-    /**
-     * Whether the request acquired the lock. That is so if it has no error, unless
-     * lock_only_if_exists skipped its key.
-     */
+    /** A request without an error holds the lock, unless lock_only_if_exists skipped its key. */
     private boolean holdsLock(PessimisticLockResponse response) {
       return !response.hasRegionError()
           && response.getErrorsCount() == 0

@@ -35,10 +35,7 @@ final class Waiter {
     this.lockUpdatedNanos = nowNanos;
   }
 
-  /**
-   * Returns the waiter's wait-for edges: one to the lock's owner, or one to each holder of a shared
-   * lock.
-   */
+  /** The wait-for edges: one to the lock's owner, or one to each holder of a shared lock. */
   List<WaitForEntry> edges() {
     List<WaitForEntry> edges = new ArrayList<>(1);
     if (lock.getLockType() == Op.SharedLock && lock.getSharedLockInfosCount() > 0) {

@@ -71,13 +71,11 @@ public final class CfStatistics {
     flowBytes += bytes;
   }
 
-  /** Counts one returned entry. */
   public void countProcessed(long bytes) {
     processedKeys++;
     processedBytes += bytes;
   }
 
-  /** Counts several returned entries, with their total size. */
   public void countProcessed(int entries, long bytes) {
     processedKeys += entries;
     processedBytes += bytes;

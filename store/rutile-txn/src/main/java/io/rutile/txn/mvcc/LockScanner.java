@@ -17,20 +17,13 @@ import java.util.function.Predicate;
 public final class LockScanner {
   private static final int BATCH_LOCKS = Threshold.of(256);
 
-  /**
-   * The size limit of a batch. It is needed because a lock may carry a large primary key, or the
-   * secondaries of an async commit.
-   */
+  /** Needed because a lock may carry a large primary key, or an async commit's secondaries. */
   private static final int BATCH_BYTES = Threshold.of(1 << 20);
 
   /** Receives the locks of a scan. */
   @FunctionalInterface
   public interface Visitor {
-    /**
-     * Visits a lock, and returns whether the scan should continue.
-     *
-     * @param bytes the size of the lock's key and record
-     */
+    /** Returns whether to continue. {@code bytes} is the size of the lock's key and record. */
     boolean visit(KeyLock lock, int bytes);
   }
 

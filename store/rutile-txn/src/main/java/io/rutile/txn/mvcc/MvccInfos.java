@@ -116,9 +116,7 @@ public final class MvccInfos {
     return info.build();
   }
 
-  /**
-   * The first encoded key with a write record of the transaction, or null. Scans the whole region.
-   */
+  /** The first encoded key with the transaction's write record, or null. Scans the whole region. */
   public static byte @Nullable [] findKey(
       RegionSnapshot snapshot, long startTs, ReadStatistics statistics) {
     WriteRef write = new WriteRef();

@@ -51,10 +51,8 @@ public final class MvccReader implements AutoCloseable {
   }
 
   /**
-   * Creates a reader for a command with several keys.
-   *
-   * @param keys the number of keys; for a large command, the reader tries stepping from the start
-   *     instead of seeking each key
+   * @param keys the number of keys in the command; with many, the reader tries stepping from the
+   *     start instead of seeking each key
    */
   public MvccReader(RegionSnapshot snapshot, ReadStatistics statistics, int keys) {
     this.nextStepAttempt = keys > SEEKS_BEFORE_STEPPING ? 1 : SEEKS_BEFORE_STEPPING;
@@ -63,7 +61,6 @@ public final class MvccReader implements AutoCloseable {
     this.versions = new Versions(snapshot, statistics);
   }
 
-  /** The lock on a key, or null. */
   public @Nullable LockRecord loadLock(byte[] encodedKey) {
     byte[] record = snapshot.unreplicatedLocks().get(encodedKey);
     if (record == null) {

@@ -43,7 +43,6 @@ public final class PointGetter implements AutoCloseable {
     this.manyKeys = manyKeys;
   }
 
-  /** A getter for one key. */
   public static PointGetter single(EngineReader reader, ReadSpec spec, ReadStatistics statistics) {
     return new PointGetter(reader, spec, statistics, false);
   }

@@ -28,10 +28,7 @@ public final class ReadStatistics {
     write.flowBytes += bytes;
   }
 
-  /**
-   * Converts the counts to a scan detail, in which processed versions are those returned and total
-   * versions are all that were visited.
-   */
+  /** Processed versions are those returned, and total versions are all that were visited. */
   public ScanDetailV2.Builder toScanDetail() {
     return ScanDetailV2.newBuilder()
         .setProcessedVersions(write.processedKeys())

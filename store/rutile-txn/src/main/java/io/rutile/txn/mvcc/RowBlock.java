@@ -164,7 +164,6 @@ public final class RowBlock implements RowSink {
     finishRow(keyLength, valueLength, source.commitTs[row]);
   }
 
-  /** Returns the key array, with room for {@code length} more bytes. */
   private byte[] ensureKeyCapacity(int length) {
     keys = ensureCapacity(keys, keyEnds[size], length);
     return keys;

@@ -71,10 +71,7 @@ final class Versions {
     return write.type().changesValue() ? commitTs : 0;
   }
 
-  /**
-   * The value of the record in {@link #write()}; null unless it is a Put that is visible at {@code
-   * readTs}.
-   */
+  /** The value of {@link #write()}; null unless it is a Put that is visible at {@code readTs}. */
   byte @Nullable [] valueAt(byte[] encodedKey, long readTs) {
     if (write.type() != WriteType.PUT || !write.isUsableAt(readTs)) {
       return null;

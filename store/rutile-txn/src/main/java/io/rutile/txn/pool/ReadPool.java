@@ -335,10 +335,7 @@ final class ReadPool implements TaskPool {
       }
     }
 
-    /**
-     * Finishes the previous job, if any, and waits for the next. Returns null once the pool is
-     * closed.
-     */
+    /** Finishes the previous job, if any, and waits for the next. Null once the pool is closed. */
     private @Nullable Job finishAndTake(@Nullable Job finished) {
       long now = clock.monotonicNanos();
       lock.lock();

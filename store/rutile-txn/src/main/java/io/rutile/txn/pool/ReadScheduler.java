@@ -297,10 +297,7 @@ final class ReadScheduler {
     markSeniors();
   }
 
-  /**
-   * Limits the number of slots that long statements may occupy, except for statements of high
-   * priority.
-   */
+  /** Limits the slots that long statements may occupy, unless they have high priority. */
   void setPacedSlots(int pacedSlots) {
     this.pacedSlots = pacedSlots;
   }
@@ -638,10 +635,7 @@ final class ReadScheduler {
     }
   }
 
-  /**
-   * Moves cancelled tasks ahead of all others, so that they finish promptly, and removes idle
-   * flows.
-   */
+  /** Moves cancelled tasks to the front, so that they finish promptly, and removes idle flows. */
   void sweep() {
     expedite(task -> task.spec.cancelled().getAsBoolean());
     flows.values().removeIf(flow -> flow.tasks == 0 && flow.virtualTime <= flowClock);

@@ -66,17 +66,12 @@ public interface TaskPool extends AutoCloseable {
   /** The number of tasks that are waiting to run. */
   int queued();
 
-  /**
-   * The number of waiting tasks of one kind, or of all kinds if the pool does not distinguish them.
-   */
+  /** The number of waiting tasks of one kind, or of all if the pool does not track kinds. */
   default int queued(TaskSpec.Kind kind) {
     return queued();
   }
 
-  /**
-   * The number of tasks of one kind run so far, or of all kinds if the pool does not distinguish
-   * them.
-   */
+  /** The number of finished tasks of one kind, or of all if the pool does not track kinds. */
   default long handled(TaskSpec.Kind kind) {
     return handled();
   }

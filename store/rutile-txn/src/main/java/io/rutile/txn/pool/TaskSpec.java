@@ -28,10 +28,7 @@ public record TaskSpec(
     QUERY
   }
 
-  /**
-   * Returns the spec for an internal task, which is scheduled as a lookup in the default resource
-   * group.
-   */
+  /** The spec of an internal task, which is scheduled as a lookup in the default resource group. */
   public static TaskSpec of(Priority priority) {
     return new TaskSpec(priority, Share.DEFAULT, Kind.LOOKUP, NO_STATEMENT, () -> false, false);
   }

@@ -49,8 +49,7 @@ public final class BatchedCausalTimestamps implements CausalTimestamps {
   private boolean stalled;
 
   /**
-   * @param oracle requests the given number of consecutive timestamps from the TSO, and returns the
-   *     last
+   * @param oracle fetches that many consecutive timestamps from the TSO, and returns the last
    */
   public BatchedCausalTimestamps(
       IntFunction<CompletionStage<Long>> oracle, Clock clock, Timers timers) {

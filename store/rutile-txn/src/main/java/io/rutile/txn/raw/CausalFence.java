@@ -53,10 +53,7 @@ final class CausalFence {
     return timestamps.next();
   }
 
-  /**
-   * Runs a write that will request a timestamp, and counts it as in flight until its stage
-   * completes.
-   */
+  /** Runs a write that will request a timestamp, counting it as in flight until it completes. */
   <R> CompletionStage<R> track(Supplier<CompletionStage<R>> write) {
     long startFloor = begin();
     try {

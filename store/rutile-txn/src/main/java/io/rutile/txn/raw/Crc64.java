@@ -39,7 +39,6 @@ public final class Crc64 {
     return update(bytes, 0, bytes.length);
   }
 
-  /** Updates the checksum with {@code bytes[from, to)}. */
   public Crc64 update(byte[] bytes, int from, int to) {
     long value = crc;
     int offset = from;

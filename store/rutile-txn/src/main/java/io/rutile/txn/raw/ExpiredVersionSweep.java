@@ -63,10 +63,7 @@ final class ExpiredVersionSweep implements GarbageSweep {
       }
     }
 
-    /**
-     * Scans the versions of a key, newest first. Returns false if its removable versions do not all
-     * fit the batch.
-     */
+    /** Scans a key's versions, newest first. False if the removable ones overflow the batch. */
     private boolean scanVersions(EngineIterator versions, byte[] key) {
       Deque<byte[]> oldestFirst = new ArrayDeque<>();
       long capacity = Math.max(1, (params.maxBytes() - bytes) / versions.key().length);

@@ -39,7 +39,6 @@ public record RawEntries(APIVersion version) {
     return RawFormat.of(version).encodeKey(userKey);
   }
 
-  /** Decodes an encoded key into a user key. */
   public byte[] userKey(byte[] encodedKey) {
     return RawFormat.of(version).decodeKey(encodedKey);
   }

@@ -52,10 +52,7 @@ sealed interface RawFormat permits RawFormatV1, RawFormatV1Ttl, RawFormatV2 {
   /** The value as readers see it at {@code nowSeconds}; null when it is expired or deleted. */
   @Nullable RawValue visible(byte[] stored, long nowSeconds);
 
-  /**
-   * Returns the expiry time of an entry that is written now with {@code ttl}, or 0 if {@code ttl}
-   * is 0.
-   */
+  /** The expiry time of an entry that is written now, or 0 if {@code ttl} is 0. */
   static long expireSeconds(long ttl, long nowSeconds) {
     if (ttl == 0) {
       return 0;

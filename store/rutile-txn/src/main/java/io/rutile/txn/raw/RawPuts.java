@@ -122,9 +122,7 @@ final class RawPuts {
     }
   }
 
-  /**
-   * Whether a single put may have caused the error. Such an error means that nothing was written.
-   */
+  /** Whether a single put may have caused the error, in which case nothing was written. */
   private static boolean mayBeCausedByOnePut(Error error) {
     return error.hasKeyNotInRegion() || error.hasRaftEntryTooLarge();
   }

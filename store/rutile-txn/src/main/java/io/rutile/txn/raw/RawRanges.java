@@ -9,10 +9,7 @@ import java.util.List;
 final class RawRanges {
   private RawRanges() {}
 
-  /**
-   * Fills in each missing end key, except that of the last range, with the start key of the next
-   * range.
-   */
+  /** Fills in each missing end key, except the last range's, with the next range's start key. */
   static List<KeyRange> fillEndKeys(List<KeyRange> ranges) {
     List<KeyRange> resolved = new ArrayList<>(ranges);
     for (int i = 0; i + 1 < resolved.size(); i++) {
@@ -24,9 +21,7 @@ final class RawRanges {
     return resolved;
   }
 
-  /**
-   * Checks that each bounded range has its start before its end, or after it for a reverse scan.
-   */
+  /** Checks that each bounded range starts before its end, or after it for a reverse scan. */
   static void check(List<KeyRange> ranges, boolean reverse) {
     for (KeyRange range : ranges) {
       byte[] end = range.getEndKey().toByteArray();

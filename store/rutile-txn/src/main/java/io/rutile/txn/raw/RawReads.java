@@ -136,10 +136,7 @@ public final class RawReads {
         .shortIf(keys.size() <= Dispatcher.SHORT_KEYS_MAX);
   }
 
-  /**
-   * Looks up the first keys of the list, and returns how many it read; see {@link
-   * RawReader#getAll}.
-   */
+  /** Returns how many of the leading keys it read; see {@link RawReader#getAll}. */
   private static int getAll(RawReader reader, List<byte[]> keys, Consumer<KvPair> sink) {
     List<@Nullable RawValue> values = reader.getAll(keys);
     for (int i = 0; i < values.size(); i++) {

@@ -114,11 +114,7 @@ public final class RawService {
     new RawPuts(this, puts, sink).run();
   }
 
-  /**
-   * Validates a put and returns its change.
-   *
-   * @throws RawException if it is invalid
-   */
+  /** Validates a put and returns its change, or throws {@link RawException}. */
   RawChange change(RawPut put) {
     settings.checkTtl(put.ttl());
     RawException.check(

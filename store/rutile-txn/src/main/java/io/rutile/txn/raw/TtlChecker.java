@@ -99,7 +99,6 @@ public final class TtlChecker implements AutoCloseable {
     scheduleCheck();
   }
 
-  /** Changes the interval between checks. */
   public void setInterval(Duration changed) {
     if (!changed.equals(interval)) {
       interval = changed;

@@ -26,10 +26,7 @@ import java.util.List;
 public final class PairEncoder implements PairSink {
   private static final int FIRST_CHUNK_BYTES = Threshold.of(2 << 10);
 
-  /**
-   * The maximum chunk size, which is below the size that the JVM's garbage collector treats as a
-   * humongous object.
-   */
+  /** The maximum chunk size, below what the JVM's garbage collector treats as humongous. */
   private static final int MAX_CHUNK_BYTES = Threshold.of(2 << 10, 256 << 10);
 
   private final int field;

@@ -59,7 +59,6 @@ public final class ReadExecutor {
    * not always the same one.
    */
   public interface Sink<R> {
-    /** Receives the response of the read at {@code index}. */
     void onResponse(int index, R response);
 
     /** The read at {@code index} failed with an internal error. */

@@ -77,7 +77,6 @@ public record Lock(
     return type == LockType.PESSIMISTIC;
   }
 
-  /** Whether {@code rawKey} is the primary of this lock's transaction. */
   public boolean isPrimary(byte[] rawKey) {
     return Arrays.equals(primary, rawKey);
   }

@@ -103,7 +103,6 @@ public final class WriteRef {
     return LastChange.ofParts(lastChangeTs, lastChangeVersions);
   }
 
-  /** Copies the record into a {@link Write}. */
   public Write toWrite() {
     return new Write(
         type,

@@ -81,10 +81,7 @@ public final class Dispatcher {
     return groups.priorityOf(proto);
   }
 
-  /**
-   * Creates a request's context, and starts its deadline. Must be called on the thread that submits
-   * the request.
-   */
+  /** Creates a request's context and starts its deadline. Call it on the submitting thread. */
   public RequestContext accept(Context proto, TaskPriority priority) {
     return new RequestContext(
         RegionContext.withDeadline(proto, clock), priority, RequestScope.current());

@@ -15,10 +15,7 @@ import java.util.concurrent.TimeUnit;
 public final class InlineLoop {
   private static final long BUDGET_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-  /**
-   * Resetting the budget takes an event loop task, so it is scheduled only once this much has been
-   * spent.
-   */
+  /** A budget reset takes an event loop task, so it is scheduled only after this much is spent. */
   private static final long RENEWAL_NANOS = BUDGET_NANOS / 8;
 
   /**

@@ -36,10 +36,7 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
 
   private static final int FIRST_STEPS = Threshold.of(16);
 
-  /**
-   * If two checkpoints are further apart than this, as when reading from disk, checkpoints become
-   * more frequent.
-   */
+  /** Checkpoints get more frequent if two are further apart than this, as on disk reads. */
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private static final int BUDGET_STEPS = Threshold.of(4096);
@@ -133,10 +130,7 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
     }
   }
 
-  /**
-   * Wraps the snapshot of another region, so that reading it also calls this request's {@link
-   * #checkpoint}.
-   */
+  /** Wraps another region's snapshot, so that reading it calls this request's checkpoint too. */
   public RequestSnapshot forOtherRegion(RegionSnapshot other) {
     return forRead(
         other,

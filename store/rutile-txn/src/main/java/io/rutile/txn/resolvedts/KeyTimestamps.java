@@ -167,10 +167,7 @@ final class KeyTimestamps {
     }
   }
 
-  /**
-   * Allocates {@code length} bytes and returns their position. Pages start small, since most maps
-   * stay small.
-   */
+  /** Returns the position of the allocated bytes. Pages start small, since most maps stay small. */
   private long allocate(int length) {
     if (pages.isEmpty() || pageEnd + length > pages.getLast().length) {
       byte[] page = new byte[Math.max(length, (int) Math.min(pageBytes, MAX_PAGE_BYTES))];

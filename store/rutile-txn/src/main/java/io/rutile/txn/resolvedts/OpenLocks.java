@@ -35,11 +35,7 @@ final class OpenLocks {
 
   private long summaryBytes;
 
-  /**
-   * Adds a lock.
-   *
-   * @param maxKeys the number of keys above which the transaction is summarized
-   */
+  /** Adds a lock. A transaction with more than {@code maxKeys} keys is summarized. */
   void put(byte[] encodedKey, long startTs, int maxKeys) {
     Long owner = startTs;
     byte[] previous = summarized.get(owner);
@@ -69,10 +65,7 @@ final class OpenLocks {
     return summarized.isEmpty();
   }
 
-  /**
-   * Whether the sentinel of any summarized transaction was released, so that it may have no locks
-   * left.
-   */
+  /** Whether any summarized transaction's sentinel was released, so it may have no locks left. */
   boolean anyMayHaveEnded() {
     return sentinels.size() < summarized.size();
   }

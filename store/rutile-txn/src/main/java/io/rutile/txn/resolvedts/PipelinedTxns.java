@@ -35,9 +35,7 @@ public final class PipelinedTxns {
     }
   }
 
-  /**
-   * A timestamp below any possible commit_ts of the transaction; 0 if the status gives no bound.
-   */
+  /** A timestamp below any commit_ts the transaction can get; 0 if the status gives no bound. */
   private static long floorOf(TxnStatus status) {
     if (status.getRolledBack()) {
       return TimeStamp.MAX;

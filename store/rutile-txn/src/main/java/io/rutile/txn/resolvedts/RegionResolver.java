@@ -161,10 +161,7 @@ public final class RegionResolver {
     reset();
   }
 
-  /**
-   * Reads the locks of a snapshot that was requested after {@link #beginScan} returned {@code
-   * scanId}.
-   */
+  /** Reads the locks of a snapshot that was requested after this scan's {@link #beginScan}. */
   public void scanLocks(long scanId, RegionSnapshot snapshot) {
     try (EngineIterator rows =
         snapshot.iterator(Cf.LOCK, snapshot.startKey(), snapshot.endKey(), NO_CACHE)) {

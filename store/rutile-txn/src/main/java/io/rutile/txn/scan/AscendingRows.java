@@ -69,8 +69,7 @@ final class AscendingRows extends NewestRows {
   @Override
   void addInBulk(RowBuffer buffered, RowSink sink, int rows) {
     int maxRows = rows - sink.size() - buffered.size();
-    // A long value is most likely followed by another long value, which would end the bulk read at
-    // once.
+    // A long value is most likely followed by another, which would end the bulk read at once.
     if (!keyHandled || !(keyOnly || plain.isShort()) || maxRows <= 0 || sink.isFull()) {
       return;
     }
@@ -187,10 +186,7 @@ final class AscendingRows extends NewestRows {
     return emitHeld(changeTs);
   }
 
-  /**
-   * Records that the saved key is deleted, and skips any following rows that are known to be
-   * deleted too.
-   */
+  /** Records that the saved key is deleted, and skips any following rows known to be deleted. */
   private void skipDeadRows(long deletedTs) {
     byte[] skipTo = deadRun.add(heldKeyBytes(), deletedTs);
     if (skipTo != null) {

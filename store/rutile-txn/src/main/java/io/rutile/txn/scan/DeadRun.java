@@ -94,10 +94,7 @@ final class DeadRun {
     return end;
   }
 
-  /**
-   * Returns the range around the key that this scan may skip, or null. The range becomes part of
-   * the run.
-   */
+  /** Returns a skippable range around the key, which becomes part of the run, or null. */
   private DeadRanges.@Nullable Range usableAt(byte[] key) {
     DeadRanges.Range range = ranges.rangeContaining(key);
     if (range == null || Long.compareUnsigned(range.deletedTs(), readTs) > 0) {

@@ -41,8 +41,7 @@ public final class DeltaScanner implements AutoCloseable {
   private static final int READ_AHEAD_BYTES = Threshold.of(64 << 10);
 
   /**
-   * If a key has more new records than this, they are read backwards (oldest first), in batches of
-   * this size.
+   * A key with more new records than this is read backwards (oldest first), this many at a time.
    */
   private static final int READ_AHEAD_VERSIONS = Threshold.of(128);
 

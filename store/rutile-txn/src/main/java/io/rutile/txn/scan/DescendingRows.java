@@ -157,10 +157,7 @@ final class DescendingRows extends NewestRows {
     onMoved(writes.seek(KeyCodec.appendTimestamp(key, timestamp)));
   }
 
-  /**
-   * Records that the saved key is deleted, and skips any preceding rows that are known to be
-   * deleted too.
-   */
+  /** Records that the saved key is deleted, and skips any preceding rows known to be deleted. */
   private void skipDeadRows(long deletedTs) {
     byte[] skipTo = deadRun.addBefore(heldKeyBytes(), deletedTs);
     if (skipTo != null && valid) {

@@ -69,7 +69,6 @@ public abstract sealed class NewestRows implements AutoCloseable
   /** Whether the write cursor is on an entry. */
   boolean valid;
 
-  /** See {@link #metNewerData}. */
   boolean metNewerData;
 
   private final WriteRef parsed = new WriteRef();
@@ -104,13 +103,11 @@ public abstract sealed class NewestRows implements AutoCloseable
     this.longValues = new LongValues(reader, range, options, statistics.data());
   }
 
-  /** A forward scan. */
   public static NewestRows ascending(
       EngineReader reader, ReadSpec spec, ScanRange range, ReadStatistics statistics) {
     return new AscendingRows(reader, spec, range, statistics);
   }
 
-  /** A reverse scan. */
   public static NewestRows descending(
       EngineReader reader, ReadSpec spec, ScanRange range, ReadStatistics statistics) {
     return new DescendingRows(reader, spec, range, statistics);
@@ -358,10 +355,7 @@ public abstract sealed class NewestRows implements AutoCloseable
     return LockCheck.check(key, LockCodec.decode(lock), spec) == LockCheck.Verdict.READ_THROUGH;
   }
 
-  /**
-   * Makes the value in the saved key's lock the current row. Returns false if the lock is for a
-   * deletion.
-   */
+  /** Makes the value in the saved key's lock the current row. Returns false for a deletion. */
   final boolean emitLocked(byte[] record) {
     if (!(LockCodec.decode(record) instanceof Lock lock) || lock.type() != LockType.PUT) {
       return false;

@@ -91,10 +91,7 @@ public final class RowBlocks implements BlockScanner {
     return true;
   }
 
-  /**
-   * Returns a getter for the key. A getter serves keys in ascending order only, so a smaller key
-   * needs a new one.
-   */
+  /** A getter serves keys in ascending order only, so a smaller key needs a new one. */
   private PointGetter getterFor(byte[] encodedKey) {
     PointGetter current = getter;
     if (current == null || Bytes.compare(lastPoint, encodedKey) > 0) {

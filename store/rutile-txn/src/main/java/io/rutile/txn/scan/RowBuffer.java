@@ -18,7 +18,6 @@ final class RowBuffer implements AutoCloseable {
   private final OffHeapBuffer copies = new OffHeapBuffer();
   private final RowsInPlace rows = new RowsInPlace();
 
-  /** The number of buffered rows. */
   int size() {
     return rows.size();
   }

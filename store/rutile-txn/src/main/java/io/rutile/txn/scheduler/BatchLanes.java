@@ -19,10 +19,7 @@ final class BatchLanes {
   /** Half the size at which TiKV's clients split a transaction into batches. */
   static final int LARGE_BYTES = Threshold.of(8 << 10);
 
-  /**
-   * The number of lanes per scheduler thread: enough to keep the thread busy while earlier batches
-   * are replicated.
-   */
+  /** Lanes per scheduler thread: enough to keep it busy while earlier batches are replicated. */
   static final int LANES_PER_THREAD = 8;
 
   private final AtomicInteger next = new AtomicInteger();

@@ -138,7 +138,6 @@ final class CommandRun<R extends Message> {
         });
   }
 
-  /** Fails a command that is still waiting for its latches. */
   private void rejectWhileWaiting(RegionErrorException error) {
     if (claimed.compareAndSet(false, true)) {
       deadline.cancel();

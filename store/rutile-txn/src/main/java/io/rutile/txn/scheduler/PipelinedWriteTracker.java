@@ -38,10 +38,7 @@ final class PipelinedWriteTracker {
         });
   }
 
-  /**
-   * Completes when all of the region's writes that have been acknowledged so far are applied or
-   * lost.
-   */
+  /** Completes when all writes acknowledged so far in the region are applied or lost. */
   CompletionStage<Void> whenAllDone(long regionId) {
     Set<CompletableFuture<Void>> pending = byRegion.get(regionId);
     return pending == null

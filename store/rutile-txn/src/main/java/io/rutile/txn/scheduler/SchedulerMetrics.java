@@ -83,17 +83,14 @@ public final class SchedulerMetrics {
             "tikv_scheduler_kv_command_key_write", "Keys written by a command", KEYS, "type");
   }
 
-  /** Counts a received request. */
   public void recordRequest(String tag) {
     kind(tag).requests.increment();
   }
 
-  /** Counts requests that were received together. */
   public void recordRequests(String tag, int count) {
     kind(tag).requests.add(count);
   }
 
-  /** Counts a started command. */
   void recordStarted(Priority priority) {
     Objects.requireNonNull(priorities.get(priority)).increment();
   }
@@ -156,12 +153,10 @@ public final class SchedulerMetrics {
       data.add(statistics.data());
     }
 
-    /** Counts a failure to get a snapshot. */
     void recordSnapshotFailed() {
       snapshotFailed.increment();
     }
 
-    /** Counts a command that failed during processing. */
     void recordProcessingFailed() {
       processingFailed.increment();
     }

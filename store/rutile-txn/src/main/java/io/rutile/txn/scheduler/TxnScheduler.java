@@ -78,7 +78,6 @@ public final class TxnScheduler {
         new AdmissionControl(deps.flow(), limits.pendingWriteThreshold(), limits.memoryQuota());
   }
 
-  /** Updates the dynamic limits. */
   public void setLimits(long pendingWriteThreshold, long memoryQuota) {
     admission.setLimits(pendingWriteThreshold, memoryQuota);
   }

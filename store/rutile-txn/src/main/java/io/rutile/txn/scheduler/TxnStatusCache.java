@@ -41,7 +41,6 @@ public final class TxnStatusCache implements TxnStatusView {
     }
   }
 
-  /** Remembers that the transaction {@code start} committed at {@code commit}. */
   public void recordCommit(long start, long commit) {
     if (start == 0 || commit == 0) {
       return;

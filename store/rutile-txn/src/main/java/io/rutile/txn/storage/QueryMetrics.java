@@ -101,7 +101,6 @@ final class QueryMetrics {
         : kind;
   }
 
-  /** Counts a query that failed with a region error. */
   void regionError(Error error) {
     String reason =
         error.getAllFields().keySet().stream()
@@ -149,7 +148,6 @@ final class QueryMetrics {
       duration.observeNanos(nanos);
     }
 
-    /** Records a completed read. */
     void read(long waitedNanos, long handledNanos, int bytes, ReadStatistics statistics) {
       wait.observeNanos(waitedNanos);
       handle.observeNanos(handledNanos);

@@ -45,10 +45,7 @@ public interface RawKv {
 
   CompletionStage<RawPutResponse> put(RawPutRequest request);
 
-  /**
-   * Serves a batch of puts, with one write per region. {@code sink} is called as in {@link
-   * #getAll}.
-   */
+  /** Serves puts with one write per region. {@code sink} is called as in {@link #getAll}. */
   void putAll(List<RawPut> requests, BatchSink<RawPutResponse> sink);
 
   CompletionStage<RawBatchPutResponse> batchPut(RawBatchPutRequest request);

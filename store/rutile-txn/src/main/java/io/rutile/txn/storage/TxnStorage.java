@@ -493,7 +493,6 @@ public final class TxnStorage implements AutoCloseable {
     lockManager.cancelRegion(regionId, RegionErrors.notLeader(regionId, null));
   }
 
-  /** Updates the scheduler's dynamic limits. */
   public void setWriteLimits(long pendingWriteThreshold, long memoryQuota) {
     scheduler.setLimits(pendingWriteThreshold, memoryQuota);
   }
@@ -503,13 +502,11 @@ public final class TxnStorage implements AutoCloseable {
     clientWrites.setLimit(quota.writeBytesPerSecond(), quota.maxDelay().toNanos());
   }
 
-  /** Resizes the pools. */
   public void setThreads(StorageOptions.Reads reads, int writers) {
     readPool.resize(reads.threads(), reads.maxTasksPerThread());
     schedulerPool.resize(writers, Integer.MAX_VALUE / writers);
   }
 
-  /** Applies changed pessimistic lock settings. */
   public void setLocks(StorageOptions.Locks changed) {
     scheduler.setPipelined(changed.pipelined());
     lockTables.setLimits(

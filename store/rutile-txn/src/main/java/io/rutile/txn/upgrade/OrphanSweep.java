@@ -232,9 +232,7 @@ public final class OrphanSweep {
     return first;
   }
 
-  /**
-   * Frees the space deleted since the last checkpoint, if worthwhile, and writes a new checkpoint.
-   */
+  /** If worthwhile, frees the space deleted since the last checkpoint. Then writes a new one. */
   private void advance(Checkpoint last) {
     GcSettings.CompactionThresholds thresholds = settings.get().compactAt();
     if (thresholds.isReachedByBytes(deletedBytes, readBytes)) {

@@ -42,10 +42,7 @@ public final class Tracker {
   /** Set while the request is processing. */
   private @Nullable CpuMeter meter;
 
-  /**
-   * The thread's read counters at the start of processing; after processing, the request's share of
-   * them.
-   */
+  /** The thread's read counters when processing starts; afterwards, the request's share of them. */
   private ReadCounters counters = ReadCounters.NONE;
 
   Tracker(
@@ -58,7 +55,6 @@ public final class Tracker {
     this.arrivedNanos = clock.monotonicNanos();
   }
 
-  /** The request's read statistics. */
   public ReadStatistics statistics() {
     return statistics;
   }

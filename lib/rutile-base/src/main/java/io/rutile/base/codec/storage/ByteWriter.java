@@ -90,11 +90,7 @@ public final class ByteWriter {
     return this;
   }
 
-  /**
-   * Reserves {@code length} bytes for the caller to fill through {@link #array()}.
-   *
-   * @return their offset
-   */
+  /** Reserves bytes for the caller to fill through {@link #array()}, and returns their offset. */
   public int reserve(int length) {
     ensureRemaining(length);
     int start = size;

@@ -19,7 +19,6 @@ public final class BytesHash {
     return of(bytes, 0, bytes.length);
   }
 
-  /** The hash of bytes [from, to). */
   public static long of(byte[] bytes, int from, int to) {
     long hash = MULTIPLIER * (to - from + 1L);
     int offset = from;

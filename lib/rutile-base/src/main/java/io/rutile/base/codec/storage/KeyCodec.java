@@ -98,10 +98,8 @@ public final class KeyCodec {
   }
 
   /**
-   * Decodes an off-heap {@code MCE(K)} into an array.
-   *
-   * @param out must have room for {@link #decodedLength} bytes starting at {@code outOffset}
-   * @return the index after the key
+   * Decodes an off-heap {@code MCE(K)} into {@code out}, which needs room for {@link
+   * #decodedLength} bytes at {@code outOffset}. Returns the index after the key.
    */
   public static int decode(long address, int length, byte[] out, int outOffset) {
     int end = outOffset + decodedLength(address, length);
@@ -135,7 +133,6 @@ public final class KeyCodec {
     return ~Numbers.getLong(versionedKey, versionedKey.length - TIMESTAMP_LENGTH);
   }
 
-  /** The encoded key without its timestamp. */
   public static byte[] truncateTimestamp(byte[] versionedKey) {
     checkVersioned(versionedKey.length);
     return Arrays.copyOf(versionedKey, versionedKey.length - TIMESTAMP_LENGTH);

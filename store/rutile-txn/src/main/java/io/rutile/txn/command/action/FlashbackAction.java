@@ -22,10 +22,7 @@ import org.jspecify.annotations.Nullable;
  * The first key of the range stays locked throughout, and is committed last.
  */
 public final class FlashbackAction {
-  /**
-   * The size limit of a batch, far below that of a Raft entry. A larger value is written in a batch
-   * of its own.
-   */
+  /** A batch's size limit, far below a Raft entry's. A larger value gets a batch of its own. */
   private static final int BATCH_BYTES = Threshold.of(256 << 10);
 
   private FlashbackAction() {}

@@ -14,10 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class LastChanges {
   private LastChanges() {}
 
-  /**
-   * Returns the hint for a new record that directly follows {@code newest}, which is the key's
-   * newest record or null.
-   */
+  /** The hint for a record that directly follows the key's newest record, which may be null. */
   static LastChange above(@Nullable VersionedWrite newest) {
     if (newest == null) {
       return LastChange.NOT_EXIST;

@@ -9,10 +9,7 @@ import org.jspecify.annotations.Nullable;
 public final class Locks {
   private Locks() {}
 
-  /**
-   * Returns the lock of transaction {@code startTs}: either the record itself, or one member of a
-   * shared lock. Returns null if there is none.
-   */
+  /** Returns the transaction's lock, which may be a member of a shared lock, or null. */
   public static @Nullable Lock ownedBy(@Nullable LockRecord record, long startTs) {
     return switch (record) {
       case null -> null;

@@ -122,10 +122,7 @@ public final class PessimisticLockAction {
     return shared.shrinkOnly() ? new Held(shared) : new Shrinking(shared.withShrinkOnly());
   }
 
-  /**
-   * Refreshes a lock that the transaction already holds, and returns the same result as for a new
-   * lock.
-   */
+  /** Refreshes a lock that the transaction holds, with the same result as for a new lock. */
   private Result reacquire(Key key, Lock lock, @Nullable SharedLocks container) {
     if (!lock.isPessimistic()) {
       throw new TxnError.LockTypeNotMatch(spec.startTs(), key.rawKey(), false).exception();

@@ -119,10 +119,7 @@ public final class PrewriteAction {
       }
     }
 
-    /**
-     * The transaction holds a pessimistic lock. If it is shared, {@code container} is the shared
-     * lock that contains it.
-     */
+    /** The transaction holds a pessimistic lock, which is in {@code container} if it is shared. */
     record Pessimistic(Lock lock, @Nullable SharedLocks container) implements LockStatus {
       @Override
       public LastChange lastChange() {
@@ -270,10 +267,7 @@ public final class PrewriteAction {
     }
   }
 
-  /**
-   * Checks one record for a conflict. Returns false if the record is inconclusive, and an older
-   * record must be read.
-   */
+  /** Checks one record for a conflict. Returns false if an older record must be read to decide. */
   private boolean checkVersion(PrewriteMutation mutation, VersionedWrite version) {
     boolean isRollback = version.write().type() == WriteType.ROLLBACK;
     if (version.commitTs() == txn.startTs()
@@ -323,8 +317,7 @@ public final class PrewriteAction {
       return;
     }
     if (skipsConstraintCheck(mutation)) {
-      // Prefer reporting a write conflict or an existing key, which would explain the failed
-      // assertion.
+      // Prefer to report a write conflict or an existing key, which would explain the failure.
       checkNewerVersions(mutation);
     }
     throw failure.exception();

@@ -59,7 +59,6 @@ public final class PrewriteLockWriter {
     return kind != CommitKind.TWO_PHASES;
   }
 
-  /** Whether old values are being recorded. */
   boolean recordsOldValues() {
     return changes.recordsOldValues();
   }
@@ -68,9 +67,7 @@ public final class PrewriteLockWriter {
     changes.addOldValue(oldValue);
   }
 
-  /**
-   * Writes the lock and returns its min_commit_ts; 0 for 2PC, or if it would exceed max_commit_ts.
-   */
+  /** Writes the lock and returns its min_commit_ts, or 0 for 2PC or if it exceeds max_commit_ts. */
   long write(
       PrewriteMutation mutation, LockType lockType, LockStatus status, LastChange lastChange) {
     Lock.Builder lock = newLock(mutation, lockType, status, lastChange);
@@ -137,9 +134,7 @@ public final class PrewriteLockWriter {
     return lock;
   }
 
-  /**
-   * Publishes the memory lock. Returns null if no commit_ts up to max_commit_ts is above all reads.
-   */
+  /** Publishes the memory lock. Null if no commit_ts up to max_commit_ts is above all reads. */
   private @Nullable Lock publish(PrewriteMutation mutation, Lock.Builder lock) {
     lock.useOnePc(kind == CommitKind.ONE_PHASE);
     Lock requested = lock.build();
@@ -197,7 +192,6 @@ public final class PrewriteLockWriter {
     onePhaseLocks.clear();
   }
 
-  /** Discards the collected 1PC locks. */
   void clear() {
     onePhaseLocks.clear();
   }

@@ -15,7 +15,6 @@ import java.util.List;
 public final class Requests {
   private Requests() {}
 
-  /** Rejects a start_ts of 0. */
   public static void checkStartTs(long startTs) {
     if (startTs == 0) {
       throw badRequest("start_ts must not be 0");
@@ -29,7 +28,6 @@ public final class Requests {
     }
   }
 
-  /** Rejects a commit_ts that is not above start_ts. */
   public static void checkCommitTs(long startTs, long commitTs) {
     if (Long.compareUnsigned(commitTs, startTs) <= 0) {
       throw new TxnError.InvalidTxnTso(startTs, commitTs).exception();
@@ -62,7 +60,6 @@ public final class Requests {
     return encode(Lists.transform(mutations, Mutation::getKey));
   }
 
-  /** The total size of the mutations' values. */
   public static long valueBytes(List<Mutation> mutations) {
     long bytes = 0;
     for (Mutation mutation : mutations) {

@@ -37,8 +37,7 @@ public final class TxnChanges {
   }
 
   /**
-   * @param recordOldValues whether to record old values
-   * @param memory the memory account for new locks, each of which repeats the primary key
+   * @param memory the account for new locks, each of which repeats the primary key
    */
   public TxnChanges(boolean recordOldValues, MemoryAccount memory) {
     this.memory = memory;
@@ -116,7 +115,6 @@ public final class TxnChanges {
     return recordOldValues;
   }
 
-  /** Records the old value of a prewritten key. */
   void addOldValue(OldValue oldValue) {
     oldValues.add(oldValue);
   }
