@@ -91,18 +91,12 @@ public final class CatchUpCheck {
     return caughtUp && store.quarantine().isEmpty() && !isOutdated();
   }
 
-  /**
-   * Whether corruption has been added to or released from the quarantine since this check began.
-   * Thread-safe.
-   */
+  /** Whether corruption has entered or left the quarantine since this check began. Thread-safe. */
   public boolean isOutdated() {
     return store.quarantine().version() != quarantineVersion;
   }
 
-  /**
-   * Advances the check without blocking. Returns whether to call it again; if not, the store has
-   * caught up.
-   */
+  /** Advances the check without blocking. Returns true to be called again, false if caught up. */
   public boolean poll(Missing missing) {
     long now = clock.monotonicNanos();
     collectResponses(now);

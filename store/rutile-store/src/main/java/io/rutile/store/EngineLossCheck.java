@@ -46,8 +46,7 @@ final class EngineLossCheck {
       }
     } else if (firstIndex > InitialStates.LOG_INDEX + 1
         && LocalRecords.regionState(engine, regionId) == null) {
-      // A log that is still at the initial index is fine, because replaying the split will create
-      // the region.
+      // A log still at the initial index is fine: replaying the split will create the region.
       throw dataLoss(start + ", but the engine does not have the region");
     }
   }

@@ -23,7 +23,6 @@ final class LocalReads {
   private final StoreContext store;
   private final @Nullable CachedRows rowCache;
 
-  /** Creates the reader. {@code rowCache} is the row cache, or null if there is none. */
   LocalReads(StoreContext store, @Nullable CachedRows rowCache) {
     this.store = store;
     this.rowCache = rowCache;

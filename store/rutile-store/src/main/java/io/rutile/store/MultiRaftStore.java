@@ -62,10 +62,7 @@ import org.jspecify.annotations.Nullable;
  * thread) that owns the region, and serves lease reads on the caller's thread. Thread-safe.
  */
 final class MultiRaftStore implements Store {
-  /**
-   * The extra mailbox capacity per region, for a burst in which all regions wake up or hold
-   * elections.
-   */
+  /** Extra mailbox capacity per region, for when all regions wake up or hold elections at once. */
   private static final long QUEUED_MESSAGES_PER_REGION = 4;
 
   private final StoreContext store;
@@ -78,7 +75,6 @@ final class MultiRaftStore implements Store {
   private final ReadProgress readProgress;
   private final LocalReads localReads;
 
-  /** Creates the store. {@code rowCache} is the engine's row cache, or null if it has none. */
   MultiRaftStore(
       StoreContext store, StoreAgents agents, long clusterId, @Nullable CachedRows rowCache) {
     this.store = store;
@@ -373,9 +369,7 @@ final class MultiRaftStore implements Store {
     }
   }
 
-  /**
-   * Whether the message carries entries for a loop that is too far behind. The leader resends them.
-   */
+  /** Whether the message has entries for a loop that is too far behind. The leader resends them. */
   private boolean exceedsAppendBacklog(RaftMessage message) {
     Message inner = message.getMessage();
     long regionId = message.getRegionId();

@@ -79,19 +79,12 @@ public interface Store extends RaftKv, AutoCloseable {
 
   SnapshotThrottle snapshotThrottle();
 
-  /**
-   * Delivers a liveness heartbeat from another store. It may be dropped, since the next one
-   * supersedes it.
-   */
+  /** Delivers another store's liveness heartbeat. It may be dropped, as the next supersedes it. */
   void onHeartbeat(Heartbeat heartbeat);
 
-  /**
-   * Returns the liveness service, which tracks which other stores are alive and whether this one
-   * may lead.
-   */
+  /** The service that tracks which other stores are alive and whether this one may lead. */
   StoreLiveness liveness();
 
-  /** Reports that another store is unreachable. */
   void onStoreUnreachable(long storeId);
 
   /**
@@ -149,10 +142,7 @@ public interface Store extends RaftKv, AutoCloseable {
   /** Every initialized region of this store, in key order. */
   List<RegionStatus> regions();
 
-  /**
-   * The regions that overlap the encoded range [start, end), in key order. An empty end is
-   * unbounded.
-   */
+  /** The regions that overlap the encoded [start, end), in key order. An empty end is unbounded. */
   List<Region> overlapping(byte[] start, byte[] end);
 
   /** Every region with a peer here, including peers that have no data yet. */
@@ -161,9 +151,7 @@ public interface Store extends RaftKv, AutoCloseable {
   /** The initialized regions whose local peer has no known leader. */
   List<Long> leaderlessRegions();
 
-  /**
-   * The highest region, peer or store ID in any region that this store has held since it started.
-   */
+  /** The highest region, peer or store ID in any region that this store has held since startup. */
   long highestId();
 
   /** The corruption that this store has found and not yet repaired. */

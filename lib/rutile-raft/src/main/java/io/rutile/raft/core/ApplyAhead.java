@@ -17,10 +17,7 @@ final class ApplyAhead {
   private long firstBarrier;
   private long lastBarrier;
 
-  /**
-   * Creates the state for a new leader, whose last index at its election was {@code
-   * lastIndexAtElection}.
-   */
+  /** Creates the state for a newly elected leader. */
   ApplyAhead(long lastIndexAtElection) {
     this.lastBarrier = lastIndexAtElection;
   }

@@ -25,9 +25,7 @@ public final class ApplyControl {
     }
   }
 
-  /**
-   * Marks the last proposed entry as a barrier, which is applied only once it is durable locally.
-   */
+  /** Makes the last proposed entry a barrier, which is applied only once it is durable locally. */
   public void markBarrier() {
     if (peer.role instanceof Leader leader) {
       leader.applyAhead.addBarrier(peer.log.lastIndex(), peer.log.persisted());

@@ -69,10 +69,7 @@ public final class Elections {
     peer.campaignsSuspended = suspended;
   }
 
-  /**
-   * Returns the remaining ticks of the vote embargo, assuming that no further leader message
-   * arrives.
-   */
+  /** The remaining ticks of the vote embargo, if no further leader message arrives. */
   public int embargoTicks() {
     return peer.embargoTicks;
   }
@@ -116,7 +113,6 @@ public final class Elections {
     }
   }
 
-  /** Whether {@link #excludeLostVoters} has excluded voters from the quorum. */
   public boolean hasLostVoters() {
     return !peer.lostVoters.isEmpty();
   }
@@ -422,10 +418,7 @@ public final class Elections {
     return isPreVote ? MessageType.MsgRequestPreVoteResponse : MessageType.MsgRequestVoteResponse;
   }
 
-  /**
-   * Counts a vote or pre-vote response, unless this peer is no longer in the role that requested
-   * it.
-   */
+  /** Counts a vote or pre-vote response, unless this peer has left the role that requested it. */
   void onVoteResponse(Message response) {
     boolean isPreVote = response.getMsgType() == MessageType.MsgRequestPreVoteResponse;
     if (isPreVote && peer.role instanceof Role.PreCandidate preCandidate) {

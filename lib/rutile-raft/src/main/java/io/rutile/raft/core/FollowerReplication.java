@@ -76,9 +76,7 @@ final class FollowerReplication {
             .build());
   }
 
-  /**
-   * Rejects with a hint of the last index that may match, so that the leader probes once per term.
-   */
+  /** Rejects with a hint of the last index that may match, so the leader probes once per term. */
   private void reject(Message append) {
     long hint =
         peer.log.lastIndexWithTermUpTo(

@@ -4,9 +4,7 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 
-/**
- * Thrown when a proposal was definitely not appended. That is routine, so it has no stack trace.
- */
+/** Thrown when a proposal was definitely not appended. It is routine, and has no stack trace. */
 public final class ProposalDroppedException extends RutileException {
   public enum Reason {
     NOT_LEADER,

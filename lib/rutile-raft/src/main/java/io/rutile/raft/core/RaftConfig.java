@@ -113,9 +113,7 @@ public record RaftConfig(
       return this;
     }
 
-    /**
-     * Sets the upper bound of the randomized election timeout; 0 means twice {@code electionTicks}.
-     */
+    /** Sets the randomized election timeout's upper bound; 0 means twice {@code electionTicks}. */
     public Builder maxElectionTicks(int ticks) {
       this.maxElectionTicks = ticks;
       return this;

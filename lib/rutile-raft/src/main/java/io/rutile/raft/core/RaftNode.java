@@ -253,10 +253,7 @@ public final class RaftNode {
     assembler.onPersisted(readyNumber);
   }
 
-  /**
-   * Reports the applied index. It must not decrease, or pass the entries that Readys have
-   * delivered.
-   */
+  /** Reports the applied index. It must not decrease, or pass the entries delivered in Readys. */
   public void advanceApplied(long index) {
     peer.log.appliedTo(index);
     if (peer.role instanceof Leader leader) {

@@ -41,10 +41,7 @@ final class Reads {
     }
   }
 
-  /**
-   * Broadcasts heartbeats if they are due. Returns the number of the new round, or 0 if none was
-   * started.
-   */
+  /** Broadcasts heartbeats if they are due. Returns the new round's number, or 0 if none began. */
   long sendHeartbeatsIfDue(Leader leader) {
     if (!leader.heartbeatDue) {
       return 0;

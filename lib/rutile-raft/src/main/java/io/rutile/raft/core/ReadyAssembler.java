@@ -24,8 +24,8 @@ final class ReadyAssembler {
   private long commit;
 
   /**
-   * The number of the Ready that carries {@link #vote}, or 0 once it is durable. Older votes no
-   * longer matter.
+   * The number of the Ready that carries {@link #vote}, or 0 once that vote is durable. Older votes
+   * no longer matter.
    */
   private long voteReadyNumber;
 

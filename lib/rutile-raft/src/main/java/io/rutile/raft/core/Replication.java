@@ -67,7 +67,7 @@ public final class Replication {
     return index <= peer.log.committed() && peer.log.matches(index, term);
   }
 
-  /** Last index whose durability has been reported. */
+  /** The last index that has been reported as durable. */
   public long persistedIndex() {
     return peer.log.persisted();
   }
@@ -76,9 +76,7 @@ public final class Replication {
     return peer.log.lastTerm();
   }
 
-  /**
-   * Whether an entry of the current term is committed. Until then a leader must not serve reads.
-   */
+  /** Whether an entry of this term is committed. Until then, a leader must not serve reads. */
   public boolean commitToCurrentTerm() {
     return peer.commitToCurrentTerm();
   }
@@ -97,10 +95,7 @@ public final class Replication {
     return lowest;
   }
 
-  /**
-   * Whether this peer is the leader, and has neither entries nor a snapshot left to send to {@code
-   * peerId}.
-   */
+  /** Whether this peer leads, and has no entries or snapshot left to send to {@code peerId}. */
   public boolean isCaughtUp(long peerId) {
     Progress progress = peer.progressOf(peerId);
     return progress != null && progress.isCaughtUp(peer.log.lastIndex());

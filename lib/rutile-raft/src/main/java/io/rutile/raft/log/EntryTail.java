@@ -56,9 +56,7 @@ final class EntryTail {
     head = 0;
   }
 
-  /**
-   * Drops the entries from {@code index} on. An index below the first becomes the new first index.
-   */
+  /** Drops the entries from {@code index} on. An index below the first becomes the new first. */
   void truncateFrom(long index) {
     if (index <= firstIndex) {
       reset(index);

@@ -37,9 +37,7 @@ public final class RaftLogView {
   private final RaftStorage storage;
   private final EntryTail tail;
 
-  /**
-   * The writes in flight. There is usually one, so a linked list touches less memory than a queue.
-   */
+  /** The writes in flight, usually one, so a linked list touches less memory than a queue. */
   private @Nullable PendingWrite firstWrite;
 
   private @Nullable PendingWrite lastWrite;
@@ -133,7 +131,7 @@ public final class RaftLogView {
    * Returns the entries from {@code low}, limited to {@code maxBytes} but at least one if any
    * exist.
    *
-   * @throws CompactedException when {@code low} is before the first index
+   * @throws CompactedException if {@code low} is before the first index
    */
   public List<Entry> entries(long low, long maxBytes) {
     return slice(low, lastIndex() + 1, maxBytes);
@@ -154,8 +152,7 @@ public final class RaftLogView {
     if (pendingSnapshot != null) {
       throw new CompactedException("entry " + low + " is covered by a snapshot");
     }
-    // A slice stops at the boundary between storage and tail, and the caller asks again for the
-    // rest.
+    // A slice stops at the boundary between storage and tail; the caller asks again for the rest.
     return storage.entries(low, Math.min(high, tail.firstIndex()), maxBytes);
   }
 
@@ -281,10 +278,7 @@ public final class RaftLogView {
         : tail.slice(nextToHandOver, lastIndex() + 1, Long.MAX_VALUE);
   }
 
-  /**
-   * Records that the Ready with this number includes all unwritten entries and any unwritten
-   * snapshot.
-   */
+  /** Records that this Ready includes all unwritten entries and any unwritten snapshot. */
   public void markHandedOver(long number) {
     Snapshot snapshot = snapshotToWrite();
     boolean hasEntries = nextToHandOver <= lastIndex();
@@ -301,9 +295,7 @@ public final class RaftLogView {
     }
   }
 
-  /**
-   * Marks all Readys up to this number as durable, and returns whether the persisted index changed.
-   */
+  /** Marks the Readys up to this number as durable. Returns whether the persisted index changed. */
   public boolean onPersisted(long number) {
     long before = persisted();
     PendingWrite write = firstWrite;
@@ -330,7 +322,6 @@ public final class RaftLogView {
     return pendingSnapshot != null || applyPaused ? handedToApply : Math.min(committed, last);
   }
 
-  /** Pauses or resumes the delivery of committed entries for apply. */
   public void pauseApply(boolean paused) {
     applyPaused = paused;
   }

@@ -22,10 +22,7 @@ public final class CommitGroups {
     this.groups = groups;
   }
 
-  /**
-   * Creates the assignment from a map of member ID to group ID. Group IDs are positive, or 0 if
-   * unknown.
-   */
+  /** Creates the assignment from member IDs to group IDs, which are positive, or 0 if unknown. */
   public static CommitGroups of(Map<Long, Long> groupOfMember) {
     long[] ids = groupOfMember.keySet().stream().mapToLong(Long::longValue).sorted().toArray();
     return new CommitGroups(ids, Arrays.stream(ids).map(groupOfMember::get).toArray());

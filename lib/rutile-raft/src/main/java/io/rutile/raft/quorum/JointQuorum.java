@@ -13,10 +13,7 @@ public record JointQuorum(Majority incoming, Majority outgoing) {
     return !outgoing.isEmpty();
   }
 
-  /**
-   * Removes voters from both halves. A half that becomes empty no longer restricts votes or
-   * commits.
-   */
+  /** Removes voters from both halves. An emptied half no longer restricts votes or commits. */
   public JointQuorum without(Majority voters) {
     return new JointQuorum(incoming.without(voters), outgoing.without(voters));
   }

@@ -30,7 +30,7 @@ public final class Majority {
     return ids.length == 0;
   }
 
-  /** The id at a position in ascending order. */
+  /** The ID at a position in ascending order. */
   public long id(int position) {
     return ids[position];
   }
@@ -130,10 +130,7 @@ public final class Majority {
     return count;
   }
 
-  /**
-   * Tallies the votes. An election is won once a quorum has granted its vote, and lost once that is
-   * impossible.
-   */
+  /** Tallies the votes. An election is won once a quorum has voted yes, and lost once it cannot. */
   public VoteResult vote(VoteLookup votes) {
     int yes = 0;
     int missing = 0;

@@ -2,9 +2,7 @@ package io.rutile.raft.quorum;
 
 import java.util.Arrays;
 
-/**
- * The votes of one election. Only the first vote of each member counts. Owned by the node's thread.
- */
+/** The votes of one election. Only a member's first vote counts. Owned by the node's thread. */
 public final class VoteTally implements VoteLookup {
   private long[] ids = new long[4];
   private boolean[] granted = new boolean[4];

@@ -13,10 +13,7 @@ import org.jspecify.annotations.Nullable;
  * that an earlier leader acknowledged.
  */
 public final class ReadIndexQueue {
-  /**
-   * The maximum number of requests waiting for the term's first commit. Further requests are
-   * dropped.
-   */
+  /** The most requests that may wait for the term's first commit. Further ones are dropped. */
   public static final int MAX_DEFERRED = 4096;
 
   /** The maximum number of requests waiting for a heartbeat round. Further requests are dropped. */

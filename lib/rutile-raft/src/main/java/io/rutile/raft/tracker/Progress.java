@@ -94,7 +94,6 @@ public final class Progress {
     return requestedSnapshot;
   }
 
-  /** Marks the peer as active. */
   public void markActive(long nowTick) {
     lastResponseTick = nowTick;
     hasResponded = true;
@@ -165,10 +164,7 @@ public final class Progress {
     requestedSnapshot = 0;
   }
 
-  /**
-   * Returns to probing, which resumes when the peer acknowledges the snapshot or answers a
-   * heartbeat.
-   */
+  /** Returns to probing, paused until the peer acknowledges the snapshot or answers a heartbeat. */
   public void onSnapshotReported(boolean ok) {
     long from = ok ? Math.max(match, pendingSnapshot) : match;
     become(ProgressState.PROBE, from + 1);

@@ -5,8 +5,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The progress of every member, in ascending order of ids. Lookups are linear: groups are small,
- * and nothing is boxed.
+ * The progress of every member, in ascending ID order. Lookups are linear: groups are small, and
+ * nothing is boxed.
  */
 public final class ProgressTable {
   private long[] ids = new long[0];

@@ -23,8 +23,8 @@ public interface Agent extends AutoCloseable {
   boolean runOnce();
 
   /**
-   * Monotonic time at which the next iteration is due even without new commands; Long.MAX_VALUE for
-   * never.
+   * The monotonic time at which an iteration is due even without new commands, or {@code
+   * Long.MAX_VALUE} for never.
    */
   default long nextRunNanos() {
     return Long.MAX_VALUE;

@@ -128,10 +128,7 @@ public final class AgentPool {
       return !taken.get() && taken.compareAndSet(false, true);
     }
 
-    /**
-     * Releases the slot and rechecks for work, since a command offered while it was held woke no
-     * thread.
-     */
+    /** Releases the slot and rechecks for work: a command offered meanwhile woke no thread. */
     void release(long now) {
       taken.set(false);
       if (stopped || hasWork(now)) {
@@ -213,9 +210,7 @@ public final class AgentPool {
       return slot;
     }
 
-    /**
-     * Picks the slot to run next, and wakes other threads for the remaining agents that have work.
-     */
+    /** Picks the slot to run next, and wakes other threads for any other agents that have work. */
     private Slot nextSlot(Slot last) {
       long now = clock.monotonicNanos();
       Slot next =

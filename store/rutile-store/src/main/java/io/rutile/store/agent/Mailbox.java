@@ -26,11 +26,7 @@ public final class Mailbox<T> {
     this(_ -> 0);
   }
 
-  /**
-   * Creates a mailbox that tracks payload size.
-   *
-   * @param weigher returns a command's payload size in bytes
-   */
+  /** Creates a mailbox that tracks payload size, in bytes as measured by {@code weigher}. */
   public Mailbox(ToLongFunction<T> weigher) {
     this(weigher, _ -> 0);
   }

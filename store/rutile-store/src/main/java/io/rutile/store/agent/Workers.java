@@ -44,7 +44,6 @@ public final class Workers {
   private final Pool fetches = new Pool("log-fetch", FETCHERS);
   private final Pool scans = new Pool("scan", SCANNERS);
 
-  /** Creates the pools, with {@code builders} threads for building snapshots. */
   public Workers(int builders) {
     this.builds = new Pool("snap-generator", builders);
   }
@@ -54,12 +53,10 @@ public final class Workers {
     background.run(task);
   }
 
-  /** Builds a snapshot. */
   public void build(Runnable task) {
     builds.run(task);
   }
 
-  /** Installs a snapshot. */
   public void install(Runnable task) {
     installs.run(task);
   }

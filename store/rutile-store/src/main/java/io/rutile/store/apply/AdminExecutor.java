@@ -224,9 +224,7 @@ final class AdminExecutor {
         entry.getIndex(), entry.getTerm(), plan, region.image(), List.copyOf(created));
   }
 
-  /**
-   * Creates the peer of a split region, unless a newer peer of that region is or was on this store.
-   */
+  /** Creates the peer of a split region, unless this store has or had a newer peer of it. */
   private boolean tryCreatePeer(Region splitRegion, RegionImage parent) {
     Peer peer = peerOnStore(splitRegion, parent.self().getStoreId());
     if (peer == null

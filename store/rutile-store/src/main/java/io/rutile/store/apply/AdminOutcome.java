@@ -70,9 +70,7 @@ public sealed interface AdminOutcome {
    */
   record HashRequested(long index, long term, ByteString context) implements AdminOutcome {}
 
-  /**
-   * VerifyHash was applied, with the leader's hash of the region's data as of {@code hashedIndex}.
-   */
+  /** VerifyHash was applied, with the leader's hash of the data as of {@code hashedIndex}. */
   record HashReceived(long index, long term, long hashedIndex, byte[] hash)
       implements AdminOutcome {}
 

@@ -172,9 +172,7 @@ final class AppliedRegion implements EntryReader.Visitor {
     }
   }
 
-  /**
-   * Starts hashing the region's data as of this entry, so that all replicas hash the same state.
-   */
+  /** Starts hashing the region's data as of this entry, so all replicas hash the same state. */
   private void computeHash(ByteString method) {
     touch();
     context.flush();
@@ -280,10 +278,7 @@ final class AppliedRegion implements EntryReader.Visitor {
     apply(deferred);
   }
 
-  /**
-   * Adds the apply state to the batch, so that it is written atomically with the changes that it
-   * covers.
-   */
+  /** Adds the apply state to the batch, so it is written atomically with the changes it covers. */
   void putApplyState(WriteBatch batch) {
     RaftApplyState state = ApplyStates.of(appliedIndex, appliedTerm, truncated, durableIndex);
     batch.put(Cf.RAFT, LocalKeys.applyState(image.id()), state.toByteArray());

@@ -55,10 +55,7 @@ public sealed interface ApplyCommand {
   /** Runs {@code done} on the worker after all earlier commands and an engine write. */
   record Probe(long regionId, Runnable done) implements ApplyCommand {}
 
-  /**
-   * Unregisters the region once all earlier commands are applied, then runs {@code done} on the
-   * worker.
-   */
+  /** Unregisters the region after all earlier commands, then runs {@code done} on the worker. */
   record Remove(long regionId, long peerId, Runnable done) implements ApplyCommand {}
 
   /**
@@ -70,11 +67,7 @@ public sealed interface ApplyCommand {
   /** The task that replaces the region's data is done. */
   record Replaced(long regionId) implements ApplyCommand {}
 
-  /**
-   * The region's SST ingestion has finished, so its apply can resume.
-   *
-   * @param done false if a file is missing
-   */
+  /** The region's SST ingestion has finished; {@code done} is false if a file is missing. */
   record Ingested(long regionId, boolean done) implements ApplyCommand {}
 
   /** The merge source that {@code regionId} is waiting for has caught up and stopped. */

@@ -29,10 +29,7 @@ public interface ApplyListener {
    */
   void dataMissing(long regionId);
 
-  /**
-   * Reports a failed read of the region. Returns true if the cause is corruption, which will be
-   * repaired.
-   */
+  /** Reports a failed read. Returns true if the cause is corruption, which will be repaired. */
   default boolean readFailed(long regionId, RuntimeException failure) {
     return false;
   }

@@ -63,10 +63,7 @@ public final class EntryEncoder {
     return command.build().toByteArray();
   }
 
-  /**
-   * Builds a complete command from a header and encoded requests, whose total length is {@code
-   * totalBytes}.
-   */
+  /** Builds a command from a header and encoded requests that total {@code totalBytes}. */
   public static ByteString command(RaftRequestHeader header, List<byte[]> runs, int totalBytes) {
     int headerSize = header.getSerializedSize();
     int prefix = 1 + CodedOutputStream.computeUInt32SizeNoTag(headerSize) + headerSize;

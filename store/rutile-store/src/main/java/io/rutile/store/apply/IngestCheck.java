@@ -42,10 +42,7 @@ final class IngestCheck {
     return epoch.getVersion() == image.version() && epoch.getConfVer() == image.confVer();
   }
 
-  /**
-   * Returns an error if the region cannot ingest the file, otherwise null. Does not check the
-   * epoch.
-   */
+  /** Returns an error if the region cannot ingest the file, or null. Does not check the epoch. */
   static @Nullable RegionErrorException validate(SSTMeta file, RegionImage image) {
     if (file.getUuid().size() != UUID_BYTES) {
       return invalid("invalid SST UUID length: " + file.getUuid().size() + " bytes");

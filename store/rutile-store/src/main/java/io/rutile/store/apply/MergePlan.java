@@ -5,9 +5,7 @@ import io.rutile.base.error.ErrorCodes;
 import io.rutile.proto.metapb.Region;
 import io.rutile.region.RegionErrors;
 
-/**
- * Computes the region metadata at each step of a merge. Pure, so every peer gets the same result.
- */
+/** Computes the region metadata at each step of a merge. Pure, so all peers get the same result. */
 public final class MergePlan {
   private MergePlan() {}
 

@@ -72,9 +72,7 @@ final class MvccHash {
     return context.asReadOnlyByteBuffer().order(ByteOrder.LITTLE_ENDIAN).getLong(1);
   }
 
-  /**
-   * The hash, or null where TiKV computes none: without a safe point, or for unreadable records.
-   */
+  /** The hash, or null where TiKV computes none: with no safe point, or for unreadable records. */
   static @Nullable RegionHash of(
       EngineReader data, Region region, long safePoint, RecordReader records) {
     if (Long.compareUnsigned(safePoint, TimeStamp.compose(WINDOW_MILLIS, 0)) <= 0) {

@@ -81,7 +81,6 @@ public final class PeerChanges {
         .build();
   }
 
-  /** Whether the region is in the joint state. */
   public static boolean isJoint(Region region) {
     for (Peer peer : region.getPeersList()) {
       if (peer.getRole() == PeerRole.IncomingVoter || peer.getRole() == PeerRole.DemotingVoter) {

@@ -11,7 +11,6 @@ import java.util.List;
  * oldest operation reveals it. Thread-safe; never waits for the disk.
  */
 public final class DiskActivity {
-  /** The kind of an operation. */
   public enum Io {
     /** A write and sync of the Raft log. */
     LOG,
@@ -27,10 +26,7 @@ public final class DiskActivity {
   /** When the operations in flight began, oldest first, for each kind. */
   private final List<ArrayDeque<Long>> inFlight = new ArrayList<>();
 
-  /**
-   * Creates a tracker in which log writes that take at least {@code slowThreshold} raise the slow
-   * score.
-   */
+  /** Creates a tracker. Log writes of at least {@code slowThreshold} raise the slow score. */
   public DiskActivity(Clock clock, Duration slowThreshold) {
     this.clock = clock;
     this.slowScore = new SlowScore(slowThreshold.toNanos(), clock.monotonicNanos());
@@ -69,9 +65,7 @@ public final class DiskActivity {
     return oldest == null ? 0 : clock.monotonicNanos() - oldest;
   }
 
-  /**
-   * Age of the oldest write in flight to the Raft log or the data engine, or 0 if there is none.
-   */
+  /** Age of the oldest write in flight to the Raft log or the data engine, 0 if there is none. */
   public long pendingWriteNanos() {
     return Math.max(pendingNanos(Io.LOG), pendingNanos(Io.DATA));
   }

@@ -29,12 +29,7 @@ final class SlowScore {
   private long slowWrites;
   private long updatedNanos;
 
-  /**
-   * Creates a healthy score.
-   *
-   * @param slowNanos the duration from which a write counts as slow
-   * @param nowNanos the current monotonic time
-   */
+  /** Creates a healthy score. Writes of at least {@code slowNanos} count as slow. */
   SlowScore(long slowNanos, long nowNanos) {
     this.slowNanos = slowNanos;
     this.updatedNanos = nowNanos;

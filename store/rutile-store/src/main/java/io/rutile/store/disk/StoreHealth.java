@@ -15,10 +15,7 @@ public final class StoreHealth {
     RECOVERING,
     /** PD is unreachable, so leaders are transferred to stores that can reach it. */
     WITHOUT_PD,
-    /**
-     * A disk write has exceeded the stall timeout, so the leaders of active regions are transferred
-     * away.
-     */
+    /** A disk write has exceeded the stall timeout, so active regions' leaders are transferred. */
     STALLED,
     /**
      * The disk has not responded for several stall timeouts, so all leaders are transferred away.

@@ -383,8 +383,9 @@ public final class Healer implements Agent {
   }
 
   /**
-   * Whether the store has no peers, and no data of removed peers. Data can pass from a peer to a
-   * remnant and back, so the region directory is checked both before and after the remnants.
+   * Whether the store has no peers and no remnants (data of removed peers). Data can pass from a
+   * peer to a remnant and back, so the region directory is checked both before and after the
+   * remnants.
    */
   private boolean holdsNoRows() {
     return deps.directory().isFree(Bytes.EMPTY, Bytes.EMPTY)
@@ -457,10 +458,7 @@ public final class Healer implements Agent {
     }
   }
 
-  /**
-   * Compacts the range, because blob GC fails on a corrupt value until a compaction has dropped its
-   * key.
-   */
+  /** Compacts the range, since blob GC fails on a corrupt value until compaction drops its key. */
   private void compact(KeyRange range) {
     try {
       for (Cf cf : Cf.data()) {

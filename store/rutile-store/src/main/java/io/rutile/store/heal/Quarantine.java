@@ -93,10 +93,7 @@ public final class Quarantine {
     }
   }
 
-  /**
-   * Records that the local replica has differed from the majority twice, most recently at {@code
-   * index}.
-   */
+  /** Records that this replica has differed from the majority twice, last at {@code index}. */
   public void onDiverged(RegionImage image, long index) {
     divergedReplicas.add(
         new Corruption.Diverged(
@@ -222,10 +219,7 @@ public final class Quarantine {
     return corruptions.isEmpty();
   }
 
-  /**
-   * Returns a counter that increases just before a corruption is added to or removed from the
-   * quarantine.
-   */
+  /** A counter that increases just before a corruption enters or leaves the quarantine. */
   public long version() {
     return version.get();
   }
@@ -240,9 +234,7 @@ public final class Quarantine {
     return reopen.minimalCompletionStage();
   }
 
-  /**
-   * Describes any corruption in the store's own records, which only a rebuild of the store repairs.
-   */
+  /** Describes any corruption in the store's own records. Only a store rebuild repairs it. */
   public Optional<String> corruptMetadata() {
     return corruptions.stream()
         .filter(Corruption.MetadataSst.class::isInstance)

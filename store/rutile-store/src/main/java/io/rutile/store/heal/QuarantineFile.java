@@ -60,9 +60,7 @@ final class QuarantineFile {
     this.path = directory.resolve(NAME);
   }
 
-  /**
-   * Loads the file, and returns whether it lists anything. A read failure does not prevent startup.
-   */
+  /** Loads the file and returns whether it lists anything. A read error does not stop startup. */
   boolean load() {
     try {
       stored = new TreeSet<>(new String(Files.readAllBytes(path), US_ASCII).lines().toList());
@@ -113,8 +111,8 @@ final class QuarantineFile {
   }
 
   /**
-   * Rewrites the file if the list has changed. A failure does not block the repair; the next call
-   * retries.
+   * Rewrites the file if the list has changed. If that fails, the repair continues and the next
+   * call retries.
    */
   void save(List<Corruption> corruptions, RegionDirectory directory) {
     replicaLines.keySet().retainAll(corruptions);

@@ -56,10 +56,7 @@ public final class Scrubber implements Agent {
    */
   private static final long MIN_STEP_BYTES = 1 << 20;
 
-  /**
-   * Orders file names by number. Length comes first, because numbers are zero-padded only to six
-   * digits.
-   */
+  /** Orders file names by number. Length comes first, as numbers are padded only to six digits. */
   private static final Comparator<String> FILE_ORDER =
       Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder());
 

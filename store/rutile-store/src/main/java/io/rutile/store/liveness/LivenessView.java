@@ -20,10 +20,7 @@ public final class LivenessView {
   public enum State {
     /** The neighbor is newly discovered, and has not had time to respond. */
     PENDING,
-    /**
-     * The neighbor does not use store liveness: it is TiKV, an earlier release, or has liveness
-     * turned off.
-     */
+    /** The neighbor does not use store liveness: it is TiKV, an earlier release, or has it off. */
     LEGACY,
     /** The neighbor supports this store. */
     SUPPORTING,

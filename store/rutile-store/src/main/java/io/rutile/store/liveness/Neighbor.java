@@ -110,10 +110,7 @@ final class Neighbor {
     return held.epoch() != 0 && !legacy;
   }
 
-  /**
-   * The age of the last answered request. Unlike {@link RunningTime}, it includes this store's
-   * pauses.
-   */
+  /** The age of the last answered request. Unlike {@link RunningTime}, it counts local pauses. */
   long silenceNanos() {
     return clock.monotonicNanos() - lastAnsweredRequestNanos;
   }
@@ -132,9 +129,7 @@ final class Neighbor {
     return time.hasPassed(renewedAt, timeoutNanos) ? State.DOWN : State.PENDING;
   }
 
-  /**
-   * Whether the neighbor is healthy and responsive, and so could take over this store's leaders.
-   */
+  /** Whether the neighbor is healthy and responsive, so it could take over this store's leaders. */
   boolean isFit() {
     return !unfit && !time.hasPassed(lastHeartbeatAt, timeoutNanos);
   }

@@ -37,8 +37,7 @@ public final class StoreLiveness implements Agent {
   private static final Logger LOG = LoggerFactory.getLogger(StoreLiveness.class);
 
   /**
-   * Three consecutive heartbeats may be lost before leases lapse, and four before support is
-   * withdrawn.
+   * Three heartbeats in a row may be lost before leases lapse, four before support is withdrawn.
    */
   private static final int HEARTBEATS_PER_TIMEOUT = 5;
 
@@ -105,10 +104,7 @@ public final class StoreLiveness implements Agent {
     this.view = new LivenessView(self.incarnation(), newStatusMap(), false);
   }
 
-  /**
-   * Sets the callbacks into the rest of the store, which is built later. Call before the first
-   * iteration.
-   */
+  /** Sets the callbacks into the store, which is built later. Call before the first iteration. */
   public void attach(Host store) {
     host = store;
   }

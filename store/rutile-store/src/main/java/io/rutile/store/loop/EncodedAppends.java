@@ -42,10 +42,7 @@ public record EncodedAppends(
         }
       };
 
-  /**
-   * Encodes pending appends from the front of the list, until the batch is large enough for one
-   * write.
-   */
+  /** Encodes appends from the front of the list until the batch is large enough for one write. */
   static EncodedAppends encodeNextBatch(List<LogAppend> pending, RaftLog log) {
     List<LogAppend> appends = new ArrayList<>(pending.size());
     long bytes = 0;

@@ -26,10 +26,7 @@ final class LogPurger {
   private static final Logger LOG = LoggerFactory.getLogger(LogPurger.class);
   private static final int PURGE_INTERVAL_TICKS = 2;
 
-  /**
-   * A forced compaction takes a few ticks to free any space, so it is repeated no more often than
-   * this.
-   */
+  /** The minimum interval between forced compactions, which take a few ticks to free any space. */
   private static final int FORCE_INTERVAL_TICKS = 10;
 
   private final StoreContext store;
@@ -38,11 +35,7 @@ final class LogPurger {
   private List<LogCommand.Compact> pending = new ArrayList<>();
   private int ticks;
 
-  /**
-   * Creates the purger.
-   *
-   * @param forceCompact makes a region compact its log, if this store leads it
-   */
+  /** {@code forceCompact} makes a region compact its log, if this store leads it. */
   LogPurger(StoreContext store, Mailbox<LogCommand> logWriter, LongConsumer forceCompact) {
     this.store = store;
     this.logWriter = logWriter;

@@ -106,10 +106,7 @@ final class MessageFilter {
     return Epochs.isStale(localEpoch, message.getRegionEpoch()) ? Action.DESTROY : Action.DROP;
   }
 
-  /**
-   * Whether the sender is not a member of the local configuration, which is newer than the
-   * sender's.
-   */
+  /** Whether the local configuration is newer than the sender's, and excludes the sender. */
   private static boolean isSenderRemoved(Peer peer, RaftMessage message) {
     RegionImage image = peer.image();
     return message.getRegionEpoch().getConfVer() < image.confVer()
@@ -188,7 +185,7 @@ final class MessageFilter {
     return reply.build();
   }
 
-  /** Adds the epoch at which the local peer was removed, and its merge target if it had one. */
+  /** Adds the epoch at which the local peer was removed, and its merge target, if any. */
   private void fillFromTombstone(long regionId, RaftMessage.Builder reply) {
     RegionLocalState tombstone = readRegionState(regionId);
     if (tombstone == null) {

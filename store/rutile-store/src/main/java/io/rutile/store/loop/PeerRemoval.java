@@ -76,8 +76,7 @@ public final class PeerRemoval {
   }
 
   /**
-   * Reserves the peer's range at once; returns the task that writes its tombstone and frees the
-   * range.
+   * Reserves the peer's range at once. The returned task writes its tombstone and frees the range.
    */
   static Runnable prepare(StoreContext store, RegionImage image, DataPolicy policy) {
     if (!image.initialized()) {

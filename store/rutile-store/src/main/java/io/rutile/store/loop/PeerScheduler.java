@@ -27,10 +27,7 @@ final class PeerScheduler {
   /** The pause between two batches of a sweep that sends messages to other servers. */
   private static final long PACE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
-  /**
-   * The pause between two batches if the recipient has just started, and its code is not
-   * JIT-compiled yet.
-   */
+  /** The pause between batches if the recipient has just started and is not JIT-compiled yet. */
   private static final long WAKE_PACE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final StoreContext store;
@@ -42,11 +39,7 @@ final class PeerScheduler {
   private final UnfitStoreDrain unfitDrain;
   private int ticksSincePatrol;
 
-  /**
-   * Creates the scheduler.
-   *
-   * @param runOnPeer runs an action on a peer, unless the peer has been destroyed
-   */
+  /** {@code runOnPeer} runs an action on a peer, unless the peer has been destroyed. */
   PeerScheduler(
       StoreContext store, Collection<Peer> peers, BiConsumer<Peer, Consumer<Peer>> runOnPeer) {
     this.store = store;

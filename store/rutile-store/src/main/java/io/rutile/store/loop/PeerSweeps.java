@@ -17,10 +17,7 @@ import java.util.function.Consumer;
 final class PeerSweeps<P> {
   static final int BATCH_SIZE = 256;
 
-  /**
-   * A sweep that has fallen behind catches up by at most one extra batch for each such interval of
-   * delay.
-   */
+  /** A late sweep catches up by at most one extra batch for each such interval of delay. */
   private static final long CATCH_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final class Sweep {

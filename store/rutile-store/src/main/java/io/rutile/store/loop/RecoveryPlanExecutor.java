@@ -58,11 +58,7 @@ final class RecoveryPlanExecutor {
   private @Nullable RecoveryPlan latestPlan;
   private boolean running;
 
-  /**
-   * Creates the executor.
-   *
-   * @param report receives each report, on any thread
-   */
+  /** {@code report} receives each report, on any thread. */
   RecoveryPlanExecutor(
       StoreContext store,
       List<Mailbox<StoreCommand>> loops,

@@ -80,10 +80,7 @@ final class SnapshotOverlaps {
     return pendingByRegion.containsKey(regionId);
   }
 
-  /**
-   * Records a response. Returns the pending snapshot once all regions have responded, otherwise
-   * null.
-   */
+  /** Records a response. Returns the pending snapshot once all have responded, otherwise null. */
   @Nullable PendingSnapshot onResponse(StoreCommand.RangeYielded response) {
     PendingSnapshot pending = pendingByRegion.get(response.regionId());
     if (pending == null || !pending.awaitedRegionIds.remove(response.sourceId())) {

@@ -54,10 +54,7 @@ public record StopRecord(Duration promise, Set<Long> peerIds) {
     return record;
   }
 
-  /**
-   * Writes the record. Call only after the store has stopped sending Raft responses and liveness
-   * heartbeats.
-   */
+  /** Writes the record. Call only once Raft responses and liveness heartbeats have stopped. */
   void write(DataFiles files, Path snapshotDirectory) {
     ByteBuffer bytes = ByteBuffer.allocate((peerIds.size() + 2) * Long.BYTES);
     bytes.putLong(promise.toNanos());

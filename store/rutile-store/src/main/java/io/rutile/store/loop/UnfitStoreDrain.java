@@ -31,11 +31,7 @@ final class UnfitStoreDrain {
     this.store = store;
   }
 
-  /**
-   * Transfers leaders as the store's condition requires.
-   *
-   * @param active supplies the peers that are not hibernated
-   */
+  /** Transfers leaders as the store's condition requires. {@code active} lists the awake peers. */
   void sweep(Collection<Peer> peers, Supplier<List<Peer>> active) {
     Condition condition = store.health().condition();
     if (condition.isDiskStalled()) {

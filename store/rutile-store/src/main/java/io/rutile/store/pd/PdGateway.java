@@ -39,7 +39,7 @@ public interface PdGateway {
   /** Registers the store, and returns the replication mode. */
   CompletionStage<ReplicationStatus> putStore(Store store);
 
-  /** The store's metadata; tombstones included. */
+  /** A store's metadata, even if the store is a tombstone. */
   CompletionStage<Store> store(long storeId);
 
   /**
@@ -61,10 +61,7 @@ public interface PdGateway {
   /** Reports a region's buckets and their statistics; may be lost. */
   void reportBuckets(RegionEpoch epoch, Buckets buckets);
 
-  /**
-   * Sets the listener for PD's operators on this store's regions. Called once, before the first
-   * heartbeat.
-   */
+  /** Sets the listener for PD's operator steps. Called once, before the first heartbeat. */
   void setOperatorListener(Consumer<RegionHeartbeatResponse> listener);
 
   /**
@@ -83,6 +80,5 @@ public interface PdGateway {
   /** PD's view of the region that contains an encoded key. */
   CompletionStage<Optional<Region>> regionByKey(byte[] key);
 
-  /** Fetches one timestamp from the TSO. */
   CompletionStage<Long> tso();
 }

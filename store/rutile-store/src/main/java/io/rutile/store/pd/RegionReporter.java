@@ -48,8 +48,7 @@ public final class RegionReporter {
   private long writtenKeysAtBase;
 
   /**
-   * Whether the size has been measured. Until then, it covers only writes since the peer was
-   * loaded.
+   * Whether the size has been measured. Until then, it covers only writes since the peer loaded.
    */
   private boolean measured;
 

@@ -87,9 +87,7 @@ public final class Peer {
     leadership.publishView();
   }
 
-  /**
-   * Whether no leader's lease relies on this peer once its store's liveness promises have expired.
-   */
+  /** Whether no lease relies on this peer once its store's liveness promises have expired. */
   public boolean owesOnlySupport() {
     return leadership.failover().owesOnlySupport();
   }
@@ -504,9 +502,7 @@ public final class Peer {
     return leadership.failover().schedule(changedNanos, requests.hasWritesInFlight());
   }
 
-  /**
-   * Campaigns if the region still needs it. Returns when to try again, or {@link Failover#NEVER}.
-   */
+  /** Campaigns if the region still needs it. Returns when to retry, or {@link Failover#NEVER}. */
   public long attemptFailover() {
     long next = leadership.failover().attempt();
     if (next == Failover.NEVER
@@ -571,9 +567,7 @@ public final class Peer {
     leadership.failover().inheritEmbargo(uninitialized.leadership.failover());
   }
 
-  /**
-   * Applies this merge source's whole log and then stops the peer, at the merge target's request.
-   */
+  /** Applies this merge source's whole log and then stops the peer, as the target requested. */
   public void catchUp(StoreCommand.CatchUp request) {
     pollProgress();
     admin.merge().onCatchUp(request);
@@ -591,17 +585,12 @@ public final class Peer {
     log.setReplacedRegions(regions);
   }
 
-  /**
-   * Whether the peer must not be removed yet, because it is being merged or is restoring a
-   * snapshot.
-   */
+  /** Whether removal must wait, because the peer is being merged or is restoring a snapshot. */
   public boolean deferRemoval() {
     return admin.merge().isHandedOver() || log.deferRemoval();
   }
 
-  /**
-   * Stops the peer and fails all its pending requests. The store loop is responsible for its data.
-   */
+  /** Stops the peer and fails its pending requests. The store loop is responsible for its data. */
   public void destroy() {
     destroyed = true;
     handle().publish(null);

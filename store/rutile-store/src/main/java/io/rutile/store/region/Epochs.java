@@ -66,9 +66,7 @@ public final class Epochs {
     return version == current.version();
   }
 
-  /**
-   * Whether an admin command with epoch {@code requested} may run on a region at {@code current}.
-   */
+  /** Whether an admin command with epoch {@code requested} may run at epoch {@code current}. */
   public static boolean admits(Rule rule, RegionEpoch requested, RegionEpoch current) {
     return (!rule.checksVersion() || requested.getVersion() == current.getVersion())
         && (!rule.checksConfVer() || requested.getConfVer() == current.getConfVer());

@@ -40,9 +40,7 @@ public final class LocalKeys {
     return new byte[] {LOCAL, 0x7f};
   }
 
-  /**
-   * The progress of the background scrub for corruption. TiKV uses no key with this second byte.
-   */
+  /** The progress of the background corruption scrub. TiKV uses no key with this second byte. */
   public static byte[] scrub() {
     return new byte[] {LOCAL, 0x7b};
   }

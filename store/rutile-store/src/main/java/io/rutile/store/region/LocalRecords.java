@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class LocalRecords {
   private LocalRecords() {}
 
-  /** The stored states of all regions, tombstones included, ordered by region id. */
+  /** The stored states of all regions, tombstones included, ordered by region ID. */
   public static List<RegionLocalState> regionStates(EngineReader engine) {
     List<RegionLocalState> states = new ArrayList<>();
     try (EngineIterator it =

@@ -119,7 +119,7 @@ public final class RegionDirectory {
     splitClaims.remove(regionId);
   }
 
-  /** Removes the handle, if it is still the one that serves its region id. */
+  /** Removes the handle, if it is still the one that serves its region ID. */
   public void remove(RegionHandle handle) {
     byId.remove(handle.regionId(), handle);
   }
@@ -147,9 +147,7 @@ public final class RegionDirectory {
     return true;
   }
 
-  /**
-   * Whether a reserved range is ready for its snapshot, now that other regions have been removed.
-   */
+  /** Whether a reserved range is ready for its snapshot, now that the other regions are removed. */
   public synchronized boolean isVacant(RegionImage image) {
     return isVacant(image, List.of(image));
   }
@@ -198,10 +196,7 @@ public final class RegionDirectory {
     clearing.remove(image);
   }
 
-  /**
-   * Rejects snapshots in these ranges, since dropping a corrupt file would delete the snapshots'
-   * data too.
-   */
+  /** Rejects snapshots in these ranges, since dropping a corrupt file would delete their data. */
   public synchronized void setQuarantined(List<KeyRange> ranges) {
     quarantined = List.copyOf(ranges);
   }

@@ -35,7 +35,6 @@ public final class RegionHandle {
     return peerId;
   }
 
-  /** Which store loop owns the peer. */
   public int loopIndex() {
     return loopIndex;
   }
@@ -138,7 +137,6 @@ public final class RegionHandle {
     buckets = newBuckets;
   }
 
-  /** The peer's read and write statistics. */
   public RegionLoad load() {
     return load;
   }

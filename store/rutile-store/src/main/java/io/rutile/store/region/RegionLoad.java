@@ -28,7 +28,6 @@ public final class RegionLoad {
       long writtenBytes) {
     public static final Totals ZERO = new Totals(0, 0, 0, 0, 0, 0, 0);
 
-    /** The increase since {@code earlier}. */
     public Totals since(Totals earlier) {
       return new Totals(
           gets - earlier.gets,
@@ -134,7 +133,6 @@ public final class RegionLoad {
     }
   }
 
-  /** Returns and clears the samples. */
   public List<ReadRange> takeSamples() {
     synchronized (samples) {
       List<ReadRange> taken = List.copyOf(samples);

@@ -17,11 +17,7 @@ public final class SafeTs {
   private @Nullable Announcement newest;
   private volatile Announcement effective = new Announcement(0, 0, 0);
 
-  /**
-   * Creates a safe ts of 0.
-   *
-   * @param appliedIndex supplies the replica's published applied index
-   */
+  /** Creates a safe ts of 0. {@code appliedIndex} supplies the published applied index. */
   public SafeTs(LongSupplier appliedIndex) {
     this.appliedIndex = appliedIndex;
   }

@@ -24,10 +24,7 @@ public final class SplitKeyChoice {
 
   private SplitKeyChoice() {}
 
-  /**
-   * Returns the best split key, or null if none is good enough, such as when all reads hit the same
-   * key.
-   */
+  /** Returns the best split key, or null if none is good enough, as when all reads hit one key. */
   public static byte @Nullable [] choose(List<ReadRange> reads, RaftstoreConfig.LoadSplit config) {
     if (reads.size() < config.sampleThreshold()) {
       return null;

@@ -49,11 +49,7 @@ public final class SplitScan {
         config.regionSplitKeys());
   }
 
-  /**
-   * Runs a split check.
-   *
-   * @param force whether to split in half regardless of size
-   */
+  /** Runs a split check. With {@code force}, splits the region in half regardless of size. */
   public static Result run(
       KvEngine engine, RegionImage image, RaftstoreConfig.Split config, boolean force) {
     byte[] start = DataKeys.of(image.start());
@@ -149,9 +145,7 @@ public final class SplitScan {
     private final List<byte[]> found = new ArrayList<>();
     private int limit = Integer.MAX_VALUE;
 
-    /**
-     * The size that the last two pieces must reach together, so that the last piece is never tiny.
-     */
+    /** The size that the last two pieces must reach together, so that the last is never tiny. */
     private long maxBytes;
 
     private long maxKeys;
@@ -209,11 +203,7 @@ public final class SplitScan {
   private static final class HalfSplitter {
     private static final int MAX_CANDIDATES = 1024;
 
-    /**
-     * A candidate split key.
-     *
-     * @param bytesBefore the region's bytes before the key
-     */
+    /** A candidate split key, and the size of the region's data before it. */
     private record Candidate(byte[] key, long bytesBefore) {}
 
     private final RegionImage image;

@@ -123,7 +123,6 @@ public final class LoopMetrics {
     }
   }
 
-  /** Counts the contents of a Ready. */
   public void recordReady(Ready ready) {
     readies.increment();
     messages.add(ready.messages().size() + ready.persistedMessages().size());
@@ -132,7 +131,7 @@ public final class LoopMetrics {
     snapshots.add(ready.snapshot() == null ? 0 : 1);
   }
 
-  /** Counts a received message that was dropped because its peer is not here or a queue is full. */
+  /** Counts a received message that was dropped because its peer is absent or a queue is full. */
   public void recordDroppedMessage(String reason) {
     dropped.labels(reason).increment();
   }
@@ -142,7 +141,6 @@ public final class LoopMetrics {
     peers.observe(count);
   }
 
-  /** Records the number of entries that a region proposes in one batch. */
   public void recordProposalBatch(int entries) {
     proposalBatchSize.observe(entries);
   }
@@ -157,21 +155,15 @@ public final class LoopMetrics {
     proposals.labels(kind).increment();
   }
 
-  /** Records how long entries waited for the log writer. */
   public void recordLogWait(long nanos) {
     logWait.observeNanos(nanos);
   }
 
-  /** Records how long the log writer took to build a batch. */
   public void recordLogBatchBuild(long nanos) {
     logBatchBuild.observeNanos(nanos);
   }
 
-  /**
-   * Samples the key and value size of a put.
-   *
-   * @param count how many puts the worker has applied before
-   */
+  /** Samples a put's key and value size. {@code count} is the worker's number of earlier puts. */
   public void recordPut(long count, int keySize, int valueSize) {
     if ((count & SIZE_SAMPLE_INTERVAL - 1) == 0) {
       keyBytes.observe(keySize, SIZE_SAMPLE_INTERVAL);
@@ -179,7 +171,6 @@ public final class LoopMetrics {
     }
   }
 
-  /** Records a split check. */
   public void recordSplitCheck(long nanos) {
     splitCheck.observeNanos(nanos);
     splitChecks.labels("success").increment();

@@ -510,14 +510,11 @@ public record RaftstoreConfig(
     return log.appendBacklogBytes() / pools.storeLoops();
   }
 
-  /**
-   * A copy with one setting changed, given by its full key, such as {@code raftstore.cmd-batch}.
-   */
+  /** A copy with one setting changed, by its full key, such as {@code raftstore.cmd-batch}. */
   public RaftstoreConfig with(String key, Object value) {
     return with(Map.of(key, value));
   }
 
-  /** A copy with several settings changed. */
   public RaftstoreConfig with(Map<String, ?> settings) {
     return ConfigRecords.with(this, settings);
   }

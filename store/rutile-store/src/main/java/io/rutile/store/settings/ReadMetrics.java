@@ -51,7 +51,6 @@ public final class ReadMetrics {
     local.increment();
   }
 
-  /** Counts a ReadIndex request. */
   public void recordReadIndex() {
     indexes.increment();
   }
@@ -62,7 +61,6 @@ public final class ReadMetrics {
     staleExecuted.add(served ? 1 : 0);
   }
 
-  /** Counts a follower read. */
   public void recordFollowerReadReceived() {
     followerReceived.increment();
   }

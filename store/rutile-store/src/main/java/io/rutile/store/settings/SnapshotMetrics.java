@@ -75,7 +75,6 @@ public final class SnapshotMetrics {
     received = tasks.labels("recv");
   }
 
-  /** Records how long a snapshot request waited for generation to start. */
   public void recordGenerationWait(long waitedNanos) {
     generateWait.observeNanos(waitedNanos);
   }
@@ -102,7 +101,6 @@ public final class SnapshotMetrics {
     sent.increment();
   }
 
-  /** Sets the number of snapshots in each stage. */
   public void setInFlight(int sendingNow, int receivingNow, int applyingNow) {
     inFlight.labels("sending").set(sendingNow);
     inFlight.labels("receiving").set(receivingNow);

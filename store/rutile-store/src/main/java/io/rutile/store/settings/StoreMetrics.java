@@ -291,7 +291,6 @@ public final class StoreMetrics {
     return reads;
   }
 
-  /** Records a Raft log write. */
   public void recordAppendLog(long nanos, long bytes) {
     appendLog.observeNanos(nanos);
     engineWrite.observeNanos(nanos);
@@ -303,12 +302,10 @@ public final class StoreMetrics {
     storeIteration.observeNanos(nanos);
   }
 
-  /** Records the time that a store loop spent handling its peers' Readys. */
   public void recordReadyDuration(long nanos) {
     ready.observeNanos(nanos);
   }
 
-  /** Records the time that a store loop spent ticking its peers. */
   public void recordTickDuration(long nanos) {
     tick.observeNanos(nanos);
   }
@@ -332,7 +329,6 @@ public final class StoreMetrics {
     logLag.observe(entries);
   }
 
-  /** Records a finished write. */
   public void recordWrite(long nanos, int requests, @Nullable Throwable failure) {
     if (failure == null) {
       asyncWrite.observeNanos(nanos, requests);
@@ -378,26 +374,21 @@ public final class StoreMetrics {
     adminCommands.labels(name, "all").increment();
   }
 
-  /** Records a region's read load. */
   public void recordRegionLoad(double readsPerSecond, double bytesPerSecond) {
     regionLoad.labels("qps").observe(readsPerSecond);
     regionLoad.labels("bytes_kib").observe(bytesPerSecond / BYTES_PER_KIB);
   }
 
-  /** Sets the slow score that is reported to PD. */
   public void setSlowScore(long score) {
     slowScore.set(score);
   }
 
-  /** Sets the number of regions without a known leader. */
   public void setLeaderlessCount(int count) {
     leaderless.set(count);
   }
 
   /**
-   * Records the time from proposal to commit.
-   *
-   * @param durable whether the entry was already durable in the local log
+   * Records the time from proposal to commit, and whether the entry was locally durable by then.
    */
   public void recordCommitLog(long nanos, boolean durable) {
     commitLog.observeNanos(nanos);
@@ -427,7 +418,6 @@ public final class StoreMetrics {
     hibernated.set(sleepingPeers);
   }
 
-  /** Sets the total number of buckets, and the number of regions in flashback. */
   public void setBucketAndFlashbackCounts(int bucketCount, int flashbackCount) {
     buckets.set(bucketCount);
     flashbacks.set(flashbackCount);

@@ -26,7 +26,7 @@ final class PlainFile {
   private PlainFile() {}
 
   /**
-   * Writes the iterator's remaining entries. Creates no file, and returns false, if there are none.
+   * Writes the iterator's remaining entries. If there are none, creates no file and returns false.
    */
   static boolean write(DataFiles files, Path file, EngineIterator it) {
     if (!it.valid()) {
@@ -52,9 +52,7 @@ final class PlainFile {
     }
   }
 
-  /**
-   * Whether a file has this format rather than being an SST, judging by its first and last bytes.
-   */
+  /** Whether a file has this format and is not an SST, judging by its first and last bytes. */
   static boolean isPlain(DataFiles files, Path file) {
     try (InputStream end = files.read(file);
         InputStream in = files.read(file)) {

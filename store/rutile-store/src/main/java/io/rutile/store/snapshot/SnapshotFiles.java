@@ -297,9 +297,7 @@ public final class SnapshotFiles {
     return found;
   }
 
-  /**
-   * Deletes all files of a snapshot. Any that cannot be deleted now are deleted at the next start.
-   */
+  /** Deletes a snapshot's files. Any that cannot be deleted now are deleted at the next start. */
   public static void delete(Path directory, Kind kind, String key) {
     for (Path file : list(directory, kind.prefix + "_" + key + "_")) {
       try {
@@ -319,7 +317,6 @@ public final class SnapshotFiles {
     }
   }
 
-  /** Whether a file of that name belongs to a snapshot. */
   public static boolean isSnapshotFile(String name) {
     return NAME.matcher(name).matches();
   }

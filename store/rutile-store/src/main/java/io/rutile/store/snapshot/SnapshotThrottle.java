@@ -77,10 +77,7 @@ public final class SnapshotThrottle {
     urgentUntilNanos = clock.monotonicNanos() + URGENT_NANOS;
   }
 
-  /**
-   * Acquires a slot in the builders' queues for the region. Returns false if the caller must retry
-   * later.
-   */
+  /** Acquires a slot in the builders' queues. Returns false if the caller must retry later. */
   public synchronized boolean tryAcquireSlot(long regionId) {
     long now = clock.monotonicNanos();
     slots.values().removeIf(slot -> now - slot.renewedNanos() >= SLOT_TTL_NANOS);

@@ -30,11 +30,7 @@ public final class GlobalReplicationState {
     return view;
   }
 
-  /**
-   * Applies a status from PD.
-   *
-   * @param onChange runs after each change of the view, on any thread
-   */
+  /** Applies a status from PD. {@code onChange} runs after each view change, on any thread. */
   public void onStatus(ReplicationStatus status, Runnable onChange) {
     update(current -> current.with(status), onChange);
     if (status.getMode() == ReplicationMode.DR_AUTO_SYNC) {

@@ -89,7 +89,6 @@ public final class GrpcRaftTransport implements RaftTransport {
     connections = count;
   }
 
-  /** Changes the maximum number of messages per frame. */
   public void setMaxFrameMessages(int limit) {
     maxFrameMessages = limit;
   }

@@ -7,19 +7,12 @@ import io.rutile.proto.livenesspb.LivenessGrpc;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The stream of liveness heartbeats to one store. It has no queue: a heartbeat replaces an unsent
- * one.
- */
+/** The stream of liveness heartbeats to one store. A heartbeat replaces any unsent one. */
 final class HeartbeatLink extends StoreStream<Heartbeat, Closed> {
   private final LongConsumer onUnsupported;
   private @Nullable Heartbeat unsent;
 
-  /**
-   * Creates the link.
-   *
-   * @param onUnsupported receives the store's ID whenever it rejects the stream as unimplemented
-   */
+  /** {@code onUnsupported} gets the store's ID whenever it rejects the stream as unimplemented. */
   HeartbeatLink(long storeId, Dialer dialer, LongConsumer onUnsupported) {
     super(storeId, 0, dialer, LivenessGrpc.getHeartbeatsMethod());
     this.onUnsupported = onUnsupported;

@@ -125,11 +125,7 @@ public record ReadIndexContext(
     return (int) (idBytes.asReadOnlyByteBuffer().getLong() >>> READ_NUMBER_SHIFT);
   }
 
-  /**
-   * Encodes a request.
-   *
-   * @param reads the reads that the leader must check for memory locks
-   */
+  /** Encodes a request. The leader must check {@code reads} for memory locks. */
   public static ByteString encodeRequest(long peerId, long id, List<ReadGuard.Replica> reads) {
     RaftCmdRequest.Builder body = RaftCmdRequest.newBuilder();
     for (ReadGuard.Replica read : reads) {

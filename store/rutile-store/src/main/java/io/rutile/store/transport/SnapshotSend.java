@@ -35,11 +35,7 @@ final class SnapshotSend {
   private final RateLimiter rate;
   private final Timers timers;
 
-  /**
-   * Creates a sender.
-   *
-   * @param rate the rate limiter shared by all snapshots that this store sends
-   */
+  /** {@code rate} is shared by all snapshots that this store sends. */
   SnapshotSend(StoreLink link, RateLimiter rate, Timers timers) {
     this.link = link;
     this.rate = rate;

@@ -33,9 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the type of the response that ends the stream
  */
 abstract class StoreStream<F extends MessageLite, R> {
-  /**
-   * The unit of backoff, and also how long a stream must stay open for an outage to count as over.
-   */
+  /** The unit of backoff, and how long a stream must stay open for an outage to count as over. */
   private static final long STEP_NANOS = 200_000_000L;
 
   /** Kept low, because finding a store at a new IP address takes two attempts. */
@@ -64,11 +62,7 @@ abstract class StoreStream<F extends MessageLite, R> {
 
   private volatile int stepsLeft;
 
-  /**
-   * Creates an idle stream.
-   *
-   * @param number distinguishes streams of the same method to the same store
-   */
+  /** {@code number} distinguishes streams of the same method to the same store. */
   StoreStream(long storeId, int number, Dialer dialer, MethodDescriptor<F, R> method) {
     this.connection = method.getFullMethodName() + "#" + number;
     this.storeId = storeId;
@@ -85,11 +79,7 @@ abstract class StoreStream<F extends MessageLite, R> {
   /** Drops what has not been sent. Called under the lock. */
   abstract void discard();
 
-  /**
-   * The stream could not be opened, or broke.
-   *
-   * @param first whether this failure begins an outage
-   */
+  /** The stream broke or could not be opened. {@code first} is true if this begins an outage. */
   abstract void onFailed(Status status, boolean first);
 
   /** An outage is over. */

@@ -38,7 +38,7 @@ final class BucketKeeper {
     return config().enabled() && replica.handle().buckets() == null;
   }
 
-  /** Takes the boundaries between buckets from a split check. */
+  /** Adopts the bucket boundaries that a split check found. */
   void onScanned(List<byte[]> innerBounds) {
     if (!config().enabled() || !leadership.isLeading()) {
       return;

@@ -127,7 +127,7 @@ public final class ConfChanges {
     advance();
   }
 
-  /** Proposes the pending change once it has proved safe. Called for each reply from a follower. */
+  /** Proposes the pending change once it has proved safe. Called for each follower response. */
   public void advance() {
     Probe pending = currentProbe();
     if (pending == null) {
@@ -161,8 +161,7 @@ public final class ConfChanges {
   }
 
   /**
-   * Returns the pending probe, or null. Drops a probe that has expired or belongs to another term
-   * or epoch.
+   * Returns the pending probe, or null. Drops it if it has expired or the term or epoch changed.
    */
   private @Nullable Probe currentProbe() {
     Probe pending = probe;

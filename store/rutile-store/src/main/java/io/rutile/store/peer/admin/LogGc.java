@@ -39,7 +39,7 @@ final class LogGc {
     this.disks = disks;
   }
 
-  /** Compacts to free disk space, even entries that a follower lacks. */
+  /** Compacts to free disk space, including entries that a follower lacks. */
   void force() {
     if (replica.node().isLeader()) {
       compact(true);
@@ -139,8 +139,8 @@ final class LogGc {
   }
 
   /**
-   * The peers whose stores are down, if some live peer is short of disk space. No entries are kept
-   * for them.
+   * The peers for which no entries are kept: those whose stores are down, if some live peer is
+   * short of disk space.
    */
   private Set<Long> ignoredDownPeers() {
     var lowSpacePeers = disks.lowSpacePeers();

@@ -41,9 +41,7 @@ final class MergeChecks {
 
   private MergeChecks() {}
 
-  /**
-   * Returns the reason why the region cannot be merged into {@code target} now, or null if it can.
-   */
+  /** Returns why the region cannot be merged into {@code target} now, or null if it can. */
   static @Nullable String rejectionReason(Replica replica, Region target) {
     RaftNode node = replica.node();
     Region region = replica.image().region();

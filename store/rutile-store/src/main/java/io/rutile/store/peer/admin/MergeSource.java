@@ -508,7 +508,7 @@ public final class MergeSource {
     if (localView != null) {
       return localView.image().version() < version;
     }
-    // A peer has no {@code ReadView} while a split is creating it or while it restores a snapshot.
+    // A peer has no ReadView while a split is creating it or while it restores a snapshot.
     RegionLocalState stored = LocalRecords.regionState(replica.store().engine(), region.getId());
     return stored != null
         && stored.getState() != PeerState.Tombstone

@@ -27,10 +27,7 @@ public final class RegionLookup {
     askPd(replica);
   }
 
-  /**
-   * Asks the other members whether this peer is still a member, and whether its region still
-   * exists.
-   */
+  /** Asks the other members whether this peer is still a member and its region still exists. */
   public static void askMembers(Replica replica) {
     ExtraMessage request =
         ExtraMessage.newBuilder().setType(ExtraMessageType.MsgCheckStalePeer).build();

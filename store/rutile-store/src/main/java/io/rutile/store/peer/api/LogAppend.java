@@ -86,10 +86,7 @@ public final class LogAppend {
     return restartAt;
   }
 
-  /**
-   * Makes the log restart at this index. Must be called before the append is handed to the log
-   * writer.
-   */
+  /** Makes the log restart at this index. Call before the append is handed to the log writer. */
   public void restartAt(long index) {
     restartAt = index;
   }
@@ -125,7 +122,7 @@ public final class LogAppend {
     next = later;
   }
 
-  /** Attaches a later Ready that has nothing to write, and so is durable together with this one. */
+  /** Attaches a later Ready that has nothing to write, and so becomes durable with this one. */
   public void join(long laterNumber, List<RaftMessage> laterMessages) {
     readyNumber = laterNumber;
     if (!laterMessages.isEmpty()) {

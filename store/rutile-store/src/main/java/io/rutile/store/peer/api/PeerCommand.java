@@ -64,13 +64,9 @@ public sealed interface PeerCommand extends StoreCommand {
     }
   }
 
-  /**
-   * max_ts has been raised to a fresh timestamp; {@code round} identifies the TSO request. Never
-   * lost.
-   */
+  /** max_ts has been raised to the timestamp from TSO request {@code round}. Never lost. */
   record MaxTsSynced(long regionId, long round) implements ForLeadership {}
 
-  /** Splits the region at the given keys. */
   record Split(
       long regionId, RegionEpoch epoch, List<byte[]> keys, CompletableFuture<List<Region>> done)
       implements ForAdmin {
@@ -166,10 +162,7 @@ public sealed interface PeerCommand extends StoreCommand {
   /** Asks the region's leader to transfer leadership to this peer. May be lost. */
   record RequestLeadership(long regionId) implements ForLeadership {}
 
-  /**
-   * The merge target for which this source peer had stopped is gone, so the peer resumes. Never
-   * lost.
-   */
+  /** The merge target that this source peer had stopped for is gone, so it resumes. Never lost. */
   record Unfreeze(long regionId) implements ForAdmin {}
 
   /**
@@ -194,9 +187,7 @@ public sealed interface PeerCommand extends StoreCommand {
    */
   record RegionLookedUp(long regionId, List<Region> regions) implements ForRepair {}
 
-  /**
-   * The region's oldest entries keep the Raft log from freeing files. May be lost: it is repeated.
-   */
+  /** The region's oldest entries keep the Raft log from freeing files. May be lost; it repeats. */
   record ForceLogGc(long regionId) implements ForAdmin {}
 
   /**
@@ -273,9 +264,7 @@ public sealed interface PeerCommand extends StoreCommand {
   }
 
   /**
-   * Transfers leadership away, since the store is stopping.
-   *
-   * @param onNoTarget runs if no other peer could lead
+   * Transfers leadership away for shutdown. {@code onNoTarget} runs if no other peer could lead.
    */
   record DrainLeader(long regionId, Runnable onNoTarget) implements ForLeadership {
     @Override

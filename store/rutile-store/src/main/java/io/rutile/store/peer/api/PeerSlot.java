@@ -30,9 +30,7 @@ public abstract class PeerSlot {
     markDirty();
   }
 
-  /**
-   * Whether the peer may have pending work. Most peers do not, and can skip checking their queues.
-   */
+  /** Whether the peer may have pending work. Most do not, and can skip checking their queues. */
   public final boolean isAwaited() {
     return awaited;
   }

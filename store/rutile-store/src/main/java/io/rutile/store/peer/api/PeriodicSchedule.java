@@ -24,9 +24,7 @@ public final class PeriodicSchedule {
     nowNanos = nanos;
   }
 
-  /**
-   * Whether a period of this length ended between the last two times given to {@link #advanceTo}.
-   */
+  /** Whether a period of this length ended between the last two {@link #advanceTo} times. */
   public boolean isDue(Duration period) {
     long nanos = Math.max(1, TimeUnit.NANOSECONDS.convert(period));
     long offset = RegionSpread.offsetOf(regionId, nanos);

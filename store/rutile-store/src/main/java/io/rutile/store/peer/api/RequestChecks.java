@@ -9,10 +9,7 @@ import io.rutile.region.RegionErrors;
 import io.rutile.store.region.RegionImage;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Validates a request's context against a region, in the order in which TiKV reports errors.
- * Stateless.
- */
+/** Validates a request's context against a region, in TiKV's order of errors. Stateless. */
 public final class RequestChecks {
   private RequestChecks() {}
 

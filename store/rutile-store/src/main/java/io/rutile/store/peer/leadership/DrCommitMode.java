@@ -32,10 +32,7 @@ import java.util.Set;
  * centre has caught up.
  */
 public final class DrCommitMode {
-  /**
-   * The maximum number of entries that the other data centre may lack when commits begin to wait
-   * for it.
-   */
+  /** The most entries that the other data centre may lack when commits begin to wait for it. */
   private static final long MAX_CATCH_UP_LAG = 50;
 
   private final Replica replica;

@@ -51,9 +51,7 @@ public final class Failover {
   private final LeaseKeeper lease;
   private LeaderStamp stamp = new LeaderStamp();
 
-  /**
-   * The time until which a leader may rely on what this peer acknowledged before it was restarted.
-   */
+  /** Until when a leader may rely on what this peer acknowledged before it was restarted. */
   private long restartEmbargoNanos;
 
   private @Nullable RegionImage watched;
@@ -302,9 +300,7 @@ public final class Failover {
     return released;
   }
 
-  /**
-   * Whether this store has withdrawn its support from the last leader, if that was another peer.
-   */
+  /** Whether this store has withdrawn support from the last leader, if that was another peer. */
   private boolean isSupportWithdrawn(LivenessView view) {
     return !node.isLeader() && stamp.term() > lease.term() && stamp.isWithdrawn(view);
   }
@@ -345,8 +341,8 @@ public final class Failover {
   }
 
   /**
-   * Whether the region may have no leader: it stepped down, a candidate failed in mid-election, or
-   * this peer has heard of none since it started.
+   * Whether the region may have no leader: its leader stepped down, a candidate failed in
+   * mid-election, or this peer has heard of no leader since it started.
    */
   private boolean isLeaderless(LivenessView view) {
     return node.leaderId() == 0

@@ -130,10 +130,7 @@ public final class Leadership {
     transferTarget.onLocksApplied(offered);
   }
 
-  /**
-   * Handles a request that a client sent to this follower, which suggests that the leader may have
-   * failed.
-   */
+  /** Handles a client request sent to this follower, a hint that the leader may have failed. */
   public void onMisdirectedRequest() {
     failover.onMisdirectedRequest();
     watchdog.onMisdirectedRequest();
@@ -194,9 +191,7 @@ public final class Leadership {
     return maxTsSynced;
   }
 
-  /**
-   * Marks a leader's max_ts as unsynced until it has been raised to a newly requested timestamp.
-   */
+  /** Marks a leader's max_ts as unsynced until it is raised to a newly requested timestamp. */
   public void resyncMaxTs() {
     if (isLeading()) {
       maxTsSynced = false;
@@ -227,10 +222,7 @@ public final class Leadership {
         });
   }
 
-  /**
-   * Publishes the {@link ReadView} for local reads, unless a snapshot is replacing the region's
-   * data.
-   */
+  /** Publishes the {@link ReadView} for local reads, unless a snapshot is replacing the data. */
   public void publishView() {
     publishedLeader = node.leaderId();
     publishedRangeChanging = isRangeChanging();

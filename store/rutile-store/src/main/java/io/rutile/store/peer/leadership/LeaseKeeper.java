@@ -132,9 +132,7 @@ public final class LeaseKeeper {
     lease.onRoundSent(number, replica.host().iterationNanos());
   }
 
-  /**
-   * Extends the lease by the confirmed heartbeat rounds, or revokes it during a leader transfer.
-   */
+  /** Extends the lease by confirmed heartbeat rounds, or revokes it during a leader transfer. */
   public void onProgress() {
     if (leading) {
       lease.onProgress(replica.node(), replica.host().iterationNanos());

@@ -44,10 +44,7 @@ public final class PeerLog {
   private final SnapshotReceiver receiver;
   private final ApplyWindow window;
 
-  /**
-   * The appends that have not been reported to the Raft node as durable, as a linked list, oldest
-   * first.
-   */
+  /** A linked list, oldest first, of the appends not yet reported to the Raft node as durable. */
   private @Nullable LogAppend oldest;
 
   private @Nullable LogAppend newest;
@@ -238,9 +235,7 @@ public final class PeerLog {
     replica.restart(replica.image().with(region), index, term);
   }
 
-  /**
-   * Reports a durable append to the Raft node. If it has a snapshot, {@link #restore} comes first.
-   */
+  /** Reports a durable append to the Raft node. For a snapshot, call {@link #restore} first. */
   public void onPersisted(LogAppend durable) {
     boolean restored = durable.snapshot() != null;
     if (restored) {
@@ -274,9 +269,7 @@ public final class PeerLog {
     return receiver.deferRemoval();
   }
 
-  /**
-   * Subscribes to the appends in flight, since the Raft node's next step may depend only on them.
-   */
+  /** Subscribes to the appends in flight, as the Raft node's next step may depend only on them. */
   public void awaitLog() {
     for (LogAppend append = oldest; append != null; append = append.next()) {
       append.requestNotification();

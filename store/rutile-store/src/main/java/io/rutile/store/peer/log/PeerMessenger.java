@@ -43,8 +43,7 @@ public final class PeerMessenger {
       nonMembers.put(previous.getId(), previous);
     }
     if (previous == null || previous.getId() != sender.getId()) {
-      // Keep the region's own Peer object: retaining each message's copy would add garbage
-      // collection work.
+      // Keep the region's own Peer object: retaining each message's copy would add GC work.
       Peer member = replica.image().peer(sender.getId());
       lastSender = member != null ? member : sender;
     }

@@ -30,9 +30,7 @@ import org.jspecify.annotations.Nullable;
  * Owned by: store loop.
  */
 public final class Replica {
-  /**
-   * Full-size appends in flight to one follower: enough for any link, at a bounded cost in memory.
-   */
+  /** Full-size appends in flight to a follower: enough for any link, at a bounded memory cost. */
   private static final long MAX_INFLIGHT_FULL_APPENDS = 32;
 
   /** How many entries of the maximum size may be uncommitted before writes are rejected. */
@@ -129,7 +127,6 @@ public final class Replica {
         .build();
   }
 
-  /** Passes changed settings on to the Raft node. */
   void reloadConfig() {
     RaftstoreConfig.Log log = store.config().log();
     long messageBytes = log.maxSizePerMessageBytes();

@@ -65,7 +65,6 @@ final class SnapshotReceiver {
             }));
   }
 
-  /** Defers an append if a snapshot is being installed, and returns whether it was deferred. */
   boolean deferIfInstalling(LogAppend append) {
     return installing != null && deferredAppends.add(append);
   }

@@ -61,9 +61,7 @@ final class SnapshotSender {
     this.replica = replica;
   }
 
-  /**
-   * Implements {@code RaftStorage.snapshot}. Throws until a recent enough snapshot has been built.
-   */
+  /** Implements {@code RaftStorage.snapshot}. Throws until a recent enough snapshot is built. */
   Snapshot snapshot(long requestIndex, long truncatedIndex, long to) {
     Snapshot ready = built;
     if (ready != null) {
@@ -156,7 +154,6 @@ final class SnapshotSender {
     }
   }
 
-  /** Handles the receiver's response to a precheck. */
   void onPrecheck(long from, boolean passed) {
     if (from != precheckPeerId) {
       return;

@@ -65,9 +65,7 @@ final class ForcedLeadership {
         (long) STEP_ELECTION_TIMEOUTS * replica.store().config().election().electionTicks();
   }
 
-  /**
-   * Whether the peer leads without the lost voters, and has applied all entries of earlier terms.
-   */
+  /** Whether the peer leads without the lost voters, and has applied earlier terms' entries. */
   boolean isForceLeader() {
     RaftNode node = replica.node();
     return replica.isRecovering() && node.isLeader() && replica.appliedTerm() == node.term();

@@ -126,7 +126,7 @@ final class HashVotes {
     }
   }
 
-  /** Whether the member is a learner that has never sent a hash, as is the case with TiFlash. */
+  /** Whether the member is a learner that has never sent a hash, such as TiFlash. */
   private boolean isSilentLearner(Peer member) {
     return member.getRole() == PeerRole.Learner && !votes.containsKey(member.getId());
   }

@@ -19,12 +19,10 @@ final class RecoveryReport {
   private RecoveryReport() {}
 
   /**
-   * Builds the report. PD ranks the survivors by term, then by index, so the reported term is that
-   * of the last entry. The current term would favor a lagging peer that has merely seen a new
-   * leader's term.
+   * PD ranks the survivors by term, then by index, so the reported term is that of the last entry.
+   * The current term would favor a lagging peer that has merely seen a new leader's term.
    *
-   * @param isForceLeader whether the peer is a force leader
-   * @param isEpochChanging whether it has proposed an epoch change that is not applied yet
+   * @param isEpochChanging whether the peer has proposed an epoch change that is not applied yet
    */
   static PeerReport of(Replica replica, boolean isForceLeader, boolean isEpochChanging) {
     RaftStatus status = replica.node().status();

@@ -198,9 +198,7 @@ public final class PeerRequests {
     return replica.notLeader();
   }
 
-  /**
-   * Completes a read with an engine snapshot. Its lease, safe ts or read index has been checked.
-   */
+  /** Serves a read from an engine snapshot, once its lease, safe ts or read index is checked. */
   private void serve(ReadRequest request) {
     RegionErrorException error = replica.check(request.context());
     ReadView view = replica.handle().view();
@@ -387,9 +385,7 @@ public final class PeerRequests {
     }
   }
 
-  /**
-   * Fails the proposed writes as undetermined: they may still commit, but this peer will not know.
-   */
+  /** Fails the proposed writes as undetermined: they may commit, but this peer will not know. */
   public void abandonWrites() {
     writes.abandonInFlight();
   }

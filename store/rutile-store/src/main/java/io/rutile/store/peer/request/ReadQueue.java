@@ -70,8 +70,7 @@ final class ReadQueue {
   ReadQueue(Replica replica) {
     this.replica = replica;
     this.retryTicks = replica.store().config().election().readIndexRetryTicks();
-    // Start from the clock, so that a late response to a request from before a restart matches no
-    // ID.
+    // Start from the clock, so that no ID matches a late response from before a restart.
     this.nextId = replica.store().clock().wallMillis() << 20;
   }
 
