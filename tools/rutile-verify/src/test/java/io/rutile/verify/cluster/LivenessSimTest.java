@@ -47,6 +47,12 @@ class LivenessSimTest {
     System.out.printf("RESULT LivenessSim seeds=%d violations=0%n", seeds);
   }
 
+  /** The leader's heartbeats arrive between a candidate's pre-votes and its votes. */
+  @Test
+  void aLeaderThatResumesDuringAnElectionDoesNotDelayTheNext() {
+    LivenessSim.run(127, 0);
+  }
+
   @Test
   void noLeaseOutlivesItsTerm() {
     LivenessSim.run(FirstSeed.get(), EPISODES / 2);

@@ -169,7 +169,11 @@ public final class Failover {
     boolean released = tryLiftEmbargo(stamp.isResignedBy(request) || isSupportWithdrawn(view()));
     node.step(request);
     if (!node.elections().outranks(request)) {
-      waitFor(staggerNanos());
+      // The last leader does not wait for a pre-vote, which its followers may be ignoring until it
+      // campaigns itself.
+      if (request.getMsgType() == MessageType.MsgRequestVote || lease.term() <= stamp.term()) {
+        waitFor(staggerNanos());
+      }
     } else if ((released || rank() >= 0) && now() - contestedUntilNanos >= 0) {
       // Campaign even during a backoff: this candidate may be the voter that earlier campaigns
       // lacked.
