@@ -150,9 +150,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
         .setSource(byRegion::size);
   }
 
-  /**
-   * @param wake called when the connection has a message; must not block
-   */
+  /** Opens a connection. {@code wake} is called when it has a message, and must not block. */
   public Connection connect(Connection.Kind kind, Runnable wake) {
     Connection connection =
         new Connection(connectionCount.incrementAndGet(), this, memory.openAccount(), kind, wake);
@@ -169,7 +167,6 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     connections.remove(connection);
   }
 
-  /** Returns whether the region has a subscription. */
   public boolean hasSubscriptions(long regionId) {
     return byRegion.containsKey(regionId);
   }
@@ -249,10 +246,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     return null;
   }
 
-  /**
-   * Returns the decoder for the request, or null if the store does not have the requested kind of
-   * data.
-   */
+  /** Returns the request's decoder, or null if the store does not have that kind of data. */
   private static @Nullable RowDecoder decoder(
       Dependencies deps, Connection.Kind kind, ChangeDataRequest request, KeyRange range) {
     long checkpointTs = request.getCheckpointTs();
@@ -267,10 +261,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
         : null;
   }
 
-  /**
-   * Estimates a subscription's memory. Its bounds are held twice, as encoded keys and as engine
-   * keys.
-   */
+  /** Estimates a subscription's memory. Its bounds are held twice, as encoded and engine keys. */
   private static long sizeOf(Subscription subscription) {
     KeyRange range = subscription.range();
     return SUBSCRIPTION_BYTES + 2L * range.start().length + 2L * range.end().length;
@@ -392,7 +383,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     }
   }
 
-  /** Sends the clients to look for a new leader, whose changes would never arrive here. */
+  /** Makes the clients look for a new leader, whose changes would never arrive here. */
   @Override
   public void onLeaderSuspended(Region region) {
     endAll(region.getId(), CdcErrors.notLeader(region.getId()));

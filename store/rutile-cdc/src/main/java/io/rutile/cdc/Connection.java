@@ -18,7 +18,6 @@ import org.slf4j.LoggerFactory;
 public final class Connection {
   private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
 
-  /** The type of stream. */
   public enum Kind {
     /** {@code EventFeed}: one subscription for each region. */
     SINGLE,
@@ -72,10 +71,7 @@ public final class Connection {
     }
   }
 
-  /**
-   * Returns the subscriptions with the request's ID in the request's region, or in all regions if
-   * the region ID is 0.
-   */
+  /** Returns the subscriptions with the request's ID in its region; region 0 means all regions. */
   private List<Subscription> matchingSubscriptions(ChangeDataRequest request) {
     long requestId = request.getRequestId();
     long regionId = request.getRegionId();

@@ -20,7 +20,7 @@ final class EventSink {
   private static final int MAX_MESSAGE_REGIONS = 1024;
   private static final int MAX_MESSAGE_EVENTS = 64;
 
-  /** This is small because the transport buffers one message per connection outside the quota. */
+  /** Small, because the transport buffers one message per connection outside the quota. */
   private static final long MAX_MESSAGE_BYTES = 1 << 20;
 
   private static final int MAX_ERRORS = 256;
@@ -33,10 +33,7 @@ final class EventSink {
      */
     record Queued(@Nullable Subscription owner, Event event, long bytes) implements Entry {}
 
-    /**
-     * A queued resolved ts. It is updated in place until the subscription queues another event
-     * behind it.
-     */
+    /** A queued resolved ts, updated in place until its subscription queues another event. */
     final class Resolved implements Entry {
       private final Subscription owner;
       private long timestamp;
@@ -119,18 +116,12 @@ final class EventSink {
     return !entries.isEmpty();
   }
 
-  /**
-   * Errors are not charged to the quota. Their number is bounded instead by pausing the reading of
-   * requests.
-   */
+  /** Errors are not charged to the quota. Instead, too many of them pause reading requests. */
   synchronized boolean isFullOfErrors() {
     return errors >= MAX_ERRORS;
   }
 
-  /**
-   * Counts a tick, and returns for how many ticks rows have been waiting without the client reading
-   * any.
-   */
+  /** Counts a tick, and returns for how many ticks rows have waited with none being read. */
   synchronized int tick() {
     unreadTicks = bytes == 0 ? 0 : unreadTicks + 1;
     return unreadTicks;

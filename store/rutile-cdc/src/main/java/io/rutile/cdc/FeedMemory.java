@@ -40,9 +40,7 @@ final class FeedMemory {
   private long backlogBytes;
   private long rowBytes;
 
-  /**
-   * @param wakeUpExecutor runs the callbacks of paused producers later, on another stack
-   */
+  /** The {@code wakeUpExecutor} runs the callbacks of paused producers later, on another stack. */
   FeedMemory(long limitBytes, Executor wakeUpExecutor) {
     this.limitBytes = limitBytes;
     this.wakeUpExecutor = wakeUpExecutor;

@@ -59,9 +59,7 @@ final class IncrementalScan {
     return subscription;
   }
 
-  /**
-   * @param onClosed called once, when the scan no longer holds a snapshot
-   */
+  /** Starts the scan. {@code onClosed} is called once, when the scan no longer holds a snapshot. */
   void start(Runnable onClosed) {
     releaseSlot = onClosed;
     submit(this::takeSnapshot);

@@ -10,10 +10,7 @@ import java.util.List;
  * time.
  */
 final class OldValueHints {
-  /**
-   * The maximum number of hints to search. Beyond this, reading the value from the engine is
-   * cheaper.
-   */
+  /** Beyond this many hints, reading the value from the engine is cheaper than searching. */
   private static final int MAX_STEPS = 64;
 
   private final List<OldValue> hints;

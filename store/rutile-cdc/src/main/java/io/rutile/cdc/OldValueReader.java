@@ -34,9 +34,7 @@ final class OldValueReader implements AutoCloseable {
   /** The previous seek target; the cursor is at or after it. */
   private byte @Nullable [] lastTarget;
 
-  /**
-   * @param range the encoded keys that will be looked up
-   */
+  /** The {@code range} holds the encoded keys that will be looked up. */
   OldValueReader(KvEngine engine, KeyRange range) {
     this.engine = engine;
     this.lower = KeyCodec.dataKey(range.start());

@@ -5,11 +5,7 @@ import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 import io.rutile.proto.cdcpb.Event.Row;
 import java.util.function.Supplier;
 
-/**
- * A row whose values have not been read yet.
- *
- * @param bytes the memory that the row will take
- */
+/** A row whose values have not been read yet, and the memory in bytes that it will take. */
 record PendingRow(long bytes, Supplier<Row> reader) {
   /** The heap that a row takes in addition to its key and values. */
   private static final int OVERHEAD_BYTES = 160;

@@ -110,7 +110,7 @@ final class RawRowDecoder implements RowDecoder {
     /** The key of the current version; null before the first. */
     private byte @Nullable [] position;
 
-    /** Whether the cursor is on the current version. False after the cursor has been reopened. */
+    /** Whether the cursor is on the current version. False after the cursor is reopened. */
     private boolean positioned;
 
     Scan(RegionSnapshot snapshot) {

@@ -13,16 +13,13 @@ final class RowBatcher {
   private static final int MAX_ROWS = 256;
   private static final long MAX_BYTES = 1 << 20;
 
-  /** Why {@link #fill} stopped. */
   enum StopReason {
     END_OF_ROWS,
     BATCH_FULL,
     NO_MEMORY
   }
 
-  /**
-   * @param bytes the memory reserved for the rows; the holder of the batch must release them
-   */
+  /** Rows and the bytes reserved for them, which the holder of the batch must release. */
   record Batch(List<Row> rows, long bytes) {}
 
   private final FeedMemory.Account memory;
@@ -38,10 +35,7 @@ final class RowBatcher {
     this.producer = producer;
   }
 
-  /**
-   * Adds rows from the cursor. It must be called with the same cursor until it reports the end of
-   * the rows.
-   */
+  /** Adds rows from the cursor. Callers must pass the same cursor until its rows have ended. */
   StopReason fill(RowCursor cursor) {
     while (rows.size() < MAX_ROWS && bytes < MAX_BYTES) {
       PendingRow row = pending != null ? pending : cursor.next();

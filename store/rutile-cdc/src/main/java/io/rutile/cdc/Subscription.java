@@ -168,9 +168,7 @@ final class Subscription {
     return phase == Phase.ENDED;
   }
 
-  /**
-   * Returns whether the subscription's scan is running or it has entries that are not decoded yet.
-   */
+  /** Returns whether the scan is running or some entries are not decoded yet. */
   synchronized boolean isBehind() {
     return phase == Phase.BUFFERING || phase == Phase.CATCHING_UP || backlogBytes > 0;
   }
@@ -257,15 +255,13 @@ final class Subscription {
     return bytes;
   }
 
-  /**
-   * Called when a commit or rollback record with this timestamp is written in the range of a watch.
-   */
+  /** Called when a commit or rollback record at this timestamp is written in a watch's range. */
   synchronized void onLockReleased(long timestamp) {
     // Even a rollback at an old timestamp can unblock commits that the client is holding back.
     awaitResolved(Math.max(timestamp, resolvedTs + 1), WatchRounds.ATTEMPTS);
   }
 
-  /** If this is a watch, has the resolved ts advanced on demand until it reaches the timestamp. */
+  /** For a watch, requests on-demand rounds until the resolved ts reaches the timestamp. */
   synchronized void awaitResolved(long timestamp, int attempts) {
     if (isWatch()) {
       awaitedTs = Math.max(awaitedTs, timestamp);

@@ -28,10 +28,7 @@ final class WatchRounds {
    */
   static final int ATTEMPTS = 50;
 
-  /**
-   * The timeout of a round, so that a region that has lost its quorum does not delay the next round
-   * for other regions.
-   */
+  /** Limits a round, so that a region without a quorum does not delay other regions' next round. */
   private static final long MAX_ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final OnDemandResolver resolver;

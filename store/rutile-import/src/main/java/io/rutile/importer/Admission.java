@@ -53,10 +53,8 @@ public final class Admission {
   }
 
   /**
-   * Suspends ingests.
-   *
-   * @param seconds 0 to resume
-   * @return whether they were already suspended
+   * Suspends ingests, or resumes them if {@code seconds} is 0. Returns whether they were already
+   * suspended.
    */
   public synchronized boolean suspend(long seconds) {
     if (Long.compareUnsigned(seconds, MAX_SUSPENSION.toSeconds()) > 0) {
@@ -100,10 +98,7 @@ public final class Admission {
     files.forEach(file -> inFlight.remove(key(file)));
   }
 
-  /**
-   * Returns a unique key for a file. It includes the CF, because files of different CFs share a
-   * UUID.
-   */
+  /** Returns a file's unique key. It includes the CF, as files of different CFs share a UUID. */
   private static ByteString key(SSTMeta file) {
     return file.getUuid().concat(file.getCfNameBytes());
   }

@@ -106,10 +106,7 @@ final class Download {
         .orElse(in);
   }
 
-  /**
-   * Returns the range of the file's entries if they are all inside the requested range, otherwise
-   * null.
-   */
+  /** Returns the range of the file's entries, or null unless all are in the requested range. */
   private static @Nullable Range rangeIfContained(EngineIterator entries, KeyRewrite rewrite) {
     if (!entries.seekToFirst()) {
       return null;

@@ -148,10 +148,7 @@ public final class DuplicateScan implements AutoCloseable {
     pending.add(older);
   }
 
-  /**
-   * Returns whether the GC fence shows that the value was already replaced at {@code
-   * min_commit_ts}.
-   */
+  /** Returns whether the GC fence shows the value as already replaced at {@code min_commit_ts}. */
   private boolean isFenced(Write write) {
     Long fence = write.gcFence();
     return fence != null && fence != 0 && Long.compareUnsigned(fence, minCommitTs) <= 0;

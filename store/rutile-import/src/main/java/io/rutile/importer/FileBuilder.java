@@ -21,9 +21,7 @@ final class FileBuilder implements AutoCloseable {
   private long entries;
   private long bytes;
 
-  /**
-   * @param meta determines the file's name and CF
-   */
+  /** The {@code meta} determines the file's name and CF. */
   FileBuilder(KvEngine engine, ImportFolder folder, SSTMeta meta) {
     this.engine = engine;
     this.folder = folder;

@@ -3,10 +3,7 @@ package io.rutile.importer;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
-/**
- * A failed import request. The message starts with the name of TiKV's error, which clients match
- * on.
- */
+/** A failed import request. The message starts with TiKV's error name, which clients match on. */
 public final class ImportException extends RutileException {
   private static final long serialVersionUID = 1;
 
@@ -43,7 +40,7 @@ public final class ImportException extends RutileException {
         "InvalidChunk", ErrorCategory.CALLER, "the first chunk must contain the SST meta");
   }
 
-  /** The file already exists. A caller that only needs the file to exist treats this as success. */
+  /** The file already exists. A caller that only needs it to exist treats this as success. */
   static ImportException fileExists(String file) {
     return new ImportException("FileExists", ErrorCategory.CALLER, file);
   }

@@ -98,7 +98,6 @@ final class ImportFolder {
     return Files.exists(file(meta));
   }
 
-  /** Returns a new path for a temporary file. */
   Path newTempFile() {
     return tempDir.resolve(nextFileId.getAndIncrement() + ".sst");
   }

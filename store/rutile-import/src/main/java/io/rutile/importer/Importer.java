@@ -122,9 +122,7 @@ public final class Importer {
     scans.setLimit(concurrency(SCAN_BYTES));
   }
 
-  /**
-   * Returns the configured concurrency, capped so that the tasks fit into half of the memory quota.
-   */
+  /** Returns the configured concurrency, capped so that the tasks fit in half the memory quota. */
   private int concurrency(long bytesPerTask) {
     return Math.clamp(deps.memory().limitBytes() / 2 / bytesPerTask, 1, settings.maxDownloads());
   }

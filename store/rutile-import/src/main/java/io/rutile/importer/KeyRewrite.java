@@ -124,10 +124,7 @@ final class KeyRewrite {
         : KeyCodec.appendTimestamp(KeyCodec.truncateTimestamp(result), rule.getNewTimestamp());
   }
 
-  /**
-   * Returns the value for the new key. A write record contains its start_ts, which is rewritten
-   * too.
-   */
+  /** Returns the value for the new key. The start_ts in a write record is rewritten too. */
   byte[] value(byte[] value) {
     if (rule.getNewTimestamp() == 0 || cf != Cf.WRITE) {
       return value;

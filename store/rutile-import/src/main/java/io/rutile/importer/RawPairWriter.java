@@ -14,10 +14,7 @@ import io.rutile.txn.raw.RawEntries;
 import io.rutile.txn.raw.TtlClock;
 import java.util.List;
 
-/**
- * Writes RawKV pairs in the format of the store's API version. A delete becomes an engine
- * tombstone.
- */
+/** Writes RawKV pairs in the store's API version format. A delete becomes an engine tombstone. */
 final class RawPairWriter implements PairWriter<RawWriteBatch> {
   private final RawEntries format;
   private final Clock clock;

@@ -7,8 +7,6 @@ import java.util.concurrent.CompletionStage;
 /** Copies SST files to the other replicas of a region. Thread-safe. */
 @FunctionalInterface
 public interface ReplicaFiles {
-  /**
-   * Ensures that a store has a file, sending it if necessary. Fails if the store is unreachable.
-   */
+  /** Ensures that a store has a file, sending it if needed. Fails if the store is unreachable. */
   CompletionStage<Void> ensure(long storeId, SSTMeta meta, Path file);
 }

@@ -11,9 +11,7 @@ import java.util.concurrent.TimeUnit;
  * whole store. Thread-safe.
  */
 public final class SpeedLimits {
-  /**
-   * @param expiryNanos the time at which the limit expires, if {@code expires} is set
-   */
+  /** {@code expiryNanos} applies only if {@code expires} is set. */
   private record Limit(long bytesPerSecond, boolean expires, long expiryNanos) {}
 
   private final Clock clock;

@@ -38,10 +38,7 @@ public final class StoredFiles implements ImportedFiles {
     this.folder = new ImportFolder(directory);
   }
 
-  /**
-   * Returns whether a file of that name in the import directory is an SST that waits to be
-   * ingested.
-   */
+  /** Returns whether this name in the import directory is that of an SST awaiting its ingest. */
   public static boolean isImportFile(String name) {
     return ImportFolder.isImportFile(name);
   }

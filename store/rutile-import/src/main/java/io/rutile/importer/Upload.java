@@ -20,9 +20,7 @@ public final class Upload implements AutoCloseable {
   private final OutputStream out;
   private final CRC32 crc = new CRC32();
 
-  /**
-   * @param files writes the file in the engine's on-disk form
-   */
+  /** {@code files} writes the file in the engine's on-disk form. */
   Upload(DataFiles files, ImportFolder folder, SSTMeta meta) {
     if (folder.has(meta)) {
       throw ImportException.fileExists(folder.file(meta).getFileName().toString());

@@ -30,10 +30,7 @@ record Backup(
     }
   }
 
-  /**
-   * Returns the backup's key range, or all keys if none is recorded, as in BR's transactional
-   * backups.
-   */
+  /** Returns the backup's key range; all keys if it records none, as in BR's txn backups. */
   static KeyRange span(BackupMeta meta) {
     List<RawRange> ranges = meta.getRawRangesList();
     return ranges.isEmpty()

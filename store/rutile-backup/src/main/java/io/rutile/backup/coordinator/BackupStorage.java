@@ -96,7 +96,7 @@ final class BackupStorage {
     }
   }
 
-  /** Returns an empty list for API V1, and for backups taken by BR or by releases up to 0.5.0. */
+  /** Returns an empty list for API V1, and for backups by BR or by releases up to 0.5.0. */
   List<KeyspaceMeta> readKeyspaces() {
     return storage.exists(KEYSPACES)
         ? KeyspaceFile.decode(readPlain(KEYSPACES)).orElseThrow(() -> unreadable(KEYSPACES))
@@ -123,7 +123,7 @@ final class BackupStorage {
     storage.write(META, encrypt(meta.toByteArray()));
   }
 
-  /** Reads the metadata of a complete backup, and flattens BR's file index into the file list. */
+  /** Reads a complete backup's metadata, and flattens BR's file index into the file list. */
   BackupMeta readMeta() {
     if (!storage.exists(META)) {
       throw new BackupException(

@@ -24,15 +24,11 @@ public final class BackupVerifier {
     this.context = context;
   }
 
-  /**
-   * Reads every file and compares its size and SHA-256.
-   *
-   * @return the number of files
-   */
+  /** Checks the size and SHA-256 of every file, and returns the number of files. */
   public int verify(StorageBackend backend, CipherInfo cipher) {
     Backup backup = Backup.read(context.storages(), backend, cipher);
     if (backup.isRaw() || backup.meta().getIsTxnKv()) {
-      List<FileGroup> unused = backup.groups(); // checks the key ranges
+      List<FileGroup> unused = backup.groups(); // Checks the key ranges.
     }
     verify(backup, true);
     return backup.meta().getFilesCount();
@@ -55,10 +51,7 @@ public final class BackupVerifier {
     }
   }
 
-  /**
-   * Describes the file's defect as a phrase that follows the file name in a message. Empty if the
-   * file is intact.
-   */
+  /** Returns the file's defect as a phrase to follow its name in a message; empty if intact. */
   static Optional<String> findDefect(ObjectStorage storage, File file, boolean checkContents) {
     try {
       long size = storage.size(file.getName());

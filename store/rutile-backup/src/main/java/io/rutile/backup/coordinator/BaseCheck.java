@@ -82,10 +82,7 @@ record BaseCheck(ClusterClient cluster, CoordinatorContext context, Backup base)
     requireOnlyIngests();
   }
 
-  /**
-   * Throws if there is a gap that an incremental backup cannot represent, and otherwise returns the
-   * remaining gaps.
-   */
+  /** Throws if there is a gap that an incremental backup cannot represent; returns the others. */
   private List<LogGap> requireOnlyIngests() {
     List<LogGap> gaps =
         cluster.gapsSince(base.backupTs()).stream()

@@ -82,10 +82,7 @@ public interface ClusterClient {
 
   DownloadResponse download(long storeId, DownloadRequest request);
 
-  /**
-   * Ingests SSTs on the peer in the request's context. Returns the region error, or empty on
-   * success.
-   */
+  /** Ingests SSTs on the peer in the request's context. Returns the region error, if any. */
   Optional<io.rutile.proto.errorpb.Error> ingest(MultiIngestRequest request);
 
   /**

@@ -30,7 +30,6 @@ public record CoordinatorContext(
     Randoms randoms,
     ProgressListener listener) {
 
-  /** Returns a context with real storage, the system clock and system randomness. */
   public static CoordinatorContext system(Executor executor, ProgressListener listener) {
     return new CoordinatorContext(
         StorageOpener.REAL, Clock.system(), executor, Randoms.system(), listener);

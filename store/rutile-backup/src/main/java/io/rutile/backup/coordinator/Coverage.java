@@ -12,10 +12,7 @@ import java.util.TreeMap;
 final class Coverage {
   private final TreeMap<byte[], KeyRange> missing = new TreeMap<>(Bytes.ORDER);
 
-  /**
-   * @param spans disjoint ranges; adjacent ones are not merged, so that no response crosses their
-   *     boundary
-   */
+  /** The spans must be disjoint. Adjacent ones stay separate, so no response spans two of them. */
   Coverage(List<KeyRange> spans) {
     spans.forEach(this::add);
   }
@@ -24,7 +21,7 @@ final class Coverage {
     missing.put(span.start(), span);
   }
 
-  /** Marks a span as covered. Returns false, and changes nothing, unless all of it was missing. */
+  /** Marks a span as covered. Returns false, and does nothing, unless all of it was missing. */
   boolean cover(KeyRange span) {
     Map.Entry<byte[], KeyRange> entry = missing.floorEntry(span.start());
     if (entry == null || span.isEmpty() || !span.equals(span.intersection(entry.getValue()))) {

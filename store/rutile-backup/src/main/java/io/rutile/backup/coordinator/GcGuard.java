@@ -12,9 +12,7 @@ final class GcGuard {
   private final long timestamp;
   private final String hint;
 
-  /**
-   * @param hint tells the user what to do when GC has passed the timestamp
-   */
+  /** The {@code hint} tells the user what to do when GC has passed the timestamp. */
   GcGuard(ClusterClient cluster, String serviceId, KeyRange span, long timestamp, String hint) {
     this.cluster = cluster;
     this.serviceId = serviceId;

@@ -9,10 +9,7 @@ record KeyFormat(boolean raw, APIVersion version) {
   /** The format of transactional keys, which is the same in every API version. */
   static final KeyFormat TXN = new KeyFormat(false, APIVersion.V1);
 
-  /**
-   * Returns whether keys are stored unencoded and without a timestamp, as raw keys are before API
-   * V2.
-   */
+  /** Returns whether keys are stored with no encoding or timestamp, like raw keys before API V2. */
   private boolean isUnencoded() {
     return raw && version != APIVersion.V2;
   }

@@ -36,10 +36,7 @@ final class KeyspaceRestore {
   private final RestorePlan plan;
   private final boolean raw;
 
-  /**
-   * The keyspaces that the backups or the log record, limited to those that overlap the restored
-   * keys.
-   */
+  /** The keyspaces recorded by the backups or the log that overlap the restored keys. */
   private final SortedMap<Integer, KeyspaceMeta> recorded = new TreeMap<>();
 
   KeyspaceRestore(ClusterClient cluster, RangeInspector inspector, RestorePlan plan) {

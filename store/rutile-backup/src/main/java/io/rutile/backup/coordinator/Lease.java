@@ -35,7 +35,7 @@ final class Lease implements AutoCloseable {
     this.release = release;
   }
 
-  /** Runs {@code renew} once, propagating any failure, and then periodically in the background. */
+  /** Runs {@code renew} once, throwing on failure, and then periodically in the background. */
   static Lease acquire(String name, CoordinatorContext context, Runnable renew, Runnable release) {
     renew.run();
     Lease lease = new Lease(name, context.clock(), renew, release);
@@ -64,9 +64,7 @@ final class Lease implements AutoCloseable {
     }
   }
 
-  /**
-   * Only logs a failure: a lease survives one missed renewal, and expires if it is not released.
-   */
+  /** Only logs a failure: a lease survives one missed renewal, and expires if not released. */
   private void runAndLogFailure(String operation, Runnable action) {
     try {
       action.run();

@@ -29,10 +29,7 @@ record LogPlan(
     LogArchive.Window files,
     List<KeyspaceMeta> keyspaces) {
 
-  /**
-   * Plans the replay, after checking that the log holds every change from the backup ts to the
-   * restore point.
-   */
+  /** Plans the replay. Throws unless the log has every change from backup ts to restore point. */
   static LogPlan of(RestoreSpec.Log source, Backup base, StorageOpener storages) {
     try (ObjectStorage storage = storages.open(source.storage())) {
       LogArchive log = LogArchive.open(storage);

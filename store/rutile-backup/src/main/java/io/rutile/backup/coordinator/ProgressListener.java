@@ -13,7 +13,6 @@ public interface ProgressListener {
    */
   Phase begin(String name, long total);
 
-  /** A running phase. */
   @FunctionalInterface
   interface Phase extends AutoCloseable {
     /** May be called by any thread. */

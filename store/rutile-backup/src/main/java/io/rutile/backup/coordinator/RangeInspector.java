@@ -56,10 +56,7 @@ final class RangeInspector {
                 File::getStartKey, ByteString.unsignedLexicographicalComparator()));
   }
 
-  /**
-   * Returns the backup's file groups whose checksums differ from those of the same keys and
-   * timestamps in the cluster.
-   */
+  /** Returns the file groups whose checksum differs in the cluster, at the same timestamps. */
   List<Difference> differences(Backup backup) {
     List<FileGroup> groups = backup.groups();
     NavigableMap<byte[], Checksum> found = new TreeMap<>(Bytes.ORDER);

@@ -39,7 +39,6 @@ final class RangeScan {
   private final List<BackupRange> completed = new ArrayList<>();
   private final List<Long> resolvedLocks = new ArrayList<>();
 
-  /** The locks and errors of one round. */
   private record RoundErrors(Queue<KeyError> locks, Queue<String> errors) {}
 
   RangeScan(

@@ -13,10 +13,7 @@ import java.util.Optional;
 
 /** Checks that a cluster is a valid restore target, without changing it. Immutable. */
 final class RestoreTarget {
-  /**
-   * How far PD's clock may lag behind the source cluster's for a restore to wait instead of
-   * failing.
-   */
+  /** A restore waits if PD's clock lags the source cluster's by up to this, and fails if more. */
   private static final Duration MAX_CLOCK_SKEW = Duration.ofSeconds(30);
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);

@@ -81,10 +81,7 @@ final class SstRestore {
     }
   }
 
-  /**
-   * Downloads a file to a peer. A transient failure is returned in the response, and a permanent
-   * failure is thrown.
-   */
+  /** Downloads a file to a peer. Returns a transient failure, and throws a permanent one. */
   private DownloadResponse download(Peer peer, DownloadRequest request) {
     DownloadResponse response;
     try {

@@ -25,7 +25,7 @@ final class StoreErrors {
     return PERMANENT.stream().anyMatch(message::contains);
   }
 
-  /** Returns the message of a transient failure, and throws any other. */
+  /** Returns the message of a transient failure, and rethrows any other failure. */
   static String transientMessage(RutileException failure) {
     if (!failure.category().isTransient()) {
       throw failure;

@@ -8,10 +8,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * The SST files for one key range of a region, one for each CF that has entries. Owned by one
- * thread.
- */
+/** The SST files for one key range of a region, one per CF with entries. Owned by one thread. */
 final class FileSet implements AutoCloseable {
   private final BackupTask task;
   private final Map<Cf, TableFile> files = new EnumMap<>(Cf.class);

@@ -13,10 +13,7 @@ import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.raw.RawEntries;
 
-/**
- * Converts keys between their forms in a backup request, in regions and in the backup files.
- * Immutable.
- */
+/** Converts keys between their forms in a backup request, regions and backup files. Immutable. */
 final class Format {
   private final BackupRequest request;
   private final RawEntries entries;
@@ -38,10 +35,7 @@ final class Format {
     }
   }
 
-  /**
-   * Returns the CF of a raw backup. API V2 has only the default CF, but BR still names it in the
-   * request.
-   */
+  /** Returns the CF of a raw backup. API V2 has only the default CF, but BR still names it. */
   private Cf rawCf() {
     boolean isV2Default = entries.version() == APIVersion.V2 && request.getCf().equals("default");
     return isV2Default ? Cf.DEFAULT : entries.resolveCf(request.getCf());
@@ -65,10 +59,7 @@ final class Format {
     return unencoded ? bound : KeyCodec.decodeBound(bound);
   }
 
-  /**
-   * Returns whether a range can contain a user key. Some cannot, because region boundaries are
-   * arbitrary bytes.
-   */
+  /** Returns false if no user key is in the range, as region boundaries are arbitrary bytes. */
   boolean canHoldUserKey(KeyRange range) {
     return range.end().length == 0
         || Bytes.compare(userKey(range.start()), userKey(range.end())) < 0;
@@ -79,9 +70,7 @@ final class Format {
     return convert ? RawRows.addV2Prefix(userKey) : userKey;
   }
 
-  /**
-   * Returns the row's key, encoded like a region boundary, for use as the start of the next file.
-   */
+  /** Returns the row's key, encoded like a region boundary, as the start of the next file. */
   byte[] boundary(Row row) {
     byte[] key = row.entries().getLast().key();
     if (!request.getIsRawKv()) {

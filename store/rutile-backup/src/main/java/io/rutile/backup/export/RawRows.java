@@ -20,10 +20,7 @@ final class RawRows implements Rows {
   private static final byte[] V2_PREFIX = {'r', 0, 0, 0};
   private static final long FIRST_VERSION = 1;
 
-  /**
-   * Each value is in memory up to three times: as stored, as the user sees it, and converted for
-   * API V2.
-   */
+  /** A value has up to three copies in memory: as stored, as the user sees it, and for API V2. */
   private static final long COPIES = 3;
 
   private final RawEntries entries;
@@ -59,7 +56,6 @@ final class RawRows implements Rows {
     this.memory = memory;
   }
 
-  /** Adds the API V2 prefix to a user key. */
   static byte[] addV2Prefix(byte[] userKey) {
     return Bytes.concat(V2_PREFIX, userKey);
   }

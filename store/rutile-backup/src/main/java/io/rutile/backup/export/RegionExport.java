@@ -193,10 +193,7 @@ final class RegionExport {
     }
   }
 
-  /**
-   * Returns a file name. It is never parsed, and only has to be unique for each attempt and each
-   * store.
-   */
+  /** Returns a file name. It is never parsed, and need only be unique per attempt and store. */
   private String name(byte[] start, long storeId, long nowMillis) {
     char separator =
         switch (task.request().getStorageBackend().getBackendCase()) {

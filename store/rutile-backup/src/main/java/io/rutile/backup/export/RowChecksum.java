@@ -21,7 +21,6 @@ final class RowChecksum {
     return bytes;
   }
 
-  /** Returns file metadata with the counts and the checksum set. */
   File.Builder toFileBuilder() {
     return File.newBuilder().setTotalKvs(keys).setTotalBytes(bytes).setCrc64Xor(crc64Xor);
   }

@@ -17,7 +17,7 @@ interface Rows extends AutoCloseable {
    */
   List<Row> next();
 
-  /** Closes the cursors and may be called more than once. */
+  /** Closes the cursors. Idempotent. */
   @Override
   void close();
 }

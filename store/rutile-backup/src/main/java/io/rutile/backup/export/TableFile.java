@@ -59,11 +59,7 @@ final class TableFile implements AutoCloseable {
     writer.close();
   }
 
-  /**
-   * Uploads the finished file.
-   *
-   * @param name the file name without the CF and the extension
-   */
+  /** Uploads the finished file under {@code name}, with the CF and the extension appended. */
   File save(String name) throws IOException {
     byte[] iv = new byte[FileCipher.IV_BYTES];
     Randoms.secure().nextBytes(iv);

@@ -68,10 +68,7 @@ final class TxnRows implements Rows {
     return new Row(userKey, value, List.of(new Row.Entry(Cf.DEFAULT, valueKey, value), write));
   }
 
-  /**
-   * Returns the write record without its GC fence, which points to a newer version that is not in
-   * the backup.
-   */
+  /** Drops the record's GC fence, which points to a newer version that is not in the backup. */
   private static byte[] withoutGcFence(Change.Commit commit) {
     Write write = commit.write();
     Long fence = write.gcFence();

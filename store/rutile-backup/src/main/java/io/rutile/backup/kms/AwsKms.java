@@ -38,10 +38,7 @@ record AwsKms(MasterKeySettings settings, AwsCredentialsProvider machineCredenti
   private static final Set<String> WRONG_KEY =
       Set.of("IncorrectKeyException", "AccessDeniedException");
 
-  /**
-   * How often to try finding credentials. The backoff between attempts totals at most 13 s, well
-   * within the deadline of a call.
-   */
+  /** The backoff between these attempts totals at most 13 s, well within a call's deadline. */
   private static final int CREDENTIAL_LOOKUPS = 7;
 
   AwsKms(MasterKeySettings settings) {

@@ -62,10 +62,7 @@ public final class CloudKms implements Kms {
     return call("decrypt", () -> service.unwrap(key));
   }
 
-  /**
-   * Runs the request on a virtual thread, because interrupting a virtual thread also aborts its
-   * blocking socket I/O.
-   */
+  /** Runs the request on a virtual thread, where an interrupt also aborts blocking socket I/O. */
   private <T> T call(String operation, Callable<T> request) {
     FutureTask<T> task = new FutureTask<>(request);
     Thread.ofVirtual().name("kms-call").start(task);
@@ -105,10 +102,7 @@ public final class CloudKms implements Kms {
         kind, name + outcome + operation + " with key " + settings.keyId() + ": " + redact(reason));
   }
 
-  /**
-   * Masks secrets and keeps only the first line, because services echo the signed request in later
-   * lines.
-   */
+  /** Masks secrets and keeps only the first line, as later lines may echo the signed request. */
   private String redact(String reason) {
     String masked =
         Secrets.mask(

@@ -33,7 +33,7 @@ final class FlushIndex {
         .forEach(paths::add);
   }
 
-  /** Returns the metadata files. */
+  /** Returns the paths of the metadata files. */
   NavigableSet<String> paths() {
     return paths;
   }

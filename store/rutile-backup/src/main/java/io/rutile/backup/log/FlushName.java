@@ -32,9 +32,7 @@ record FlushName(long flushTs, long storeId, long minBeginTs, long minTs, long m
     return Long.parseUnsignedLong(name.group(group), 16);
   }
 
-  /**
-   * Returns whether the flush with this metadata file may contain a timestamp in [fromTs, toTs].
-   */
+  /** Returns whether the flush at this metadata path may have a timestamp in [fromTs, toTs]. */
   static boolean mayOverlap(String path, long fromTs, long toTs) {
     return parse(path).map(name -> name.maxTs >= fromTs && name.minTs <= toTs).orElse(true);
   }

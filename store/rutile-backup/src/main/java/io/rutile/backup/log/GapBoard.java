@@ -167,10 +167,7 @@ public record GapBoard(TaskBoard board) {
     storage.write(LogLayout.gapFile(now), GapRecord.encode(records));
   }
 
-  /**
-   * Atomically replaces the records. Returns false, and changes nothing, if any of them has
-   * changed.
-   */
+  /** Atomically replaces the records, unless any has changed. Returns whether it did so. */
   private boolean replace(List<Stored> records, List<Edit> replacement) {
     List<Edit> edits = new ArrayList<>(replacement);
     records.forEach(one -> edits.add(new Delete(one.key())));

@@ -129,9 +129,7 @@ public final class LogApply {
         Arrays.copyOfRange(key, oldPrefix.length, key.length));
   }
 
-  /**
-   * Returns the write record marked as restored, or an empty array if the record changes no value.
-   */
+  /** Returns the write record marked as restored; empty if the record changes no value. */
   private static byte[] markRestored(byte[] record) {
     Write write = WriteCodec.decode(record);
     return write.type().changesValue()

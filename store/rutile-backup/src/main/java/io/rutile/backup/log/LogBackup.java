@@ -77,9 +77,7 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
     deps.executor().execute(newWatcher::run);
   }
 
-  /**
-   * Ends the current session, and registers the regions that the store leads with the next session.
-   */
+  /** Ends the current session, and registers this store's leader regions with the next one. */
   private synchronized void switchTo(@Nullable TaskContext next) {
     TaskContext previous = current;
     if (previous != null) {

@@ -40,10 +40,7 @@ final class LogCatchUp {
     this.executor = executor;
   }
 
-  /**
-   * Starts or joins an attempt to advance the checkpoint, and returns when it has ended or timed
-   * out.
-   */
+  /** Starts or joins an attempt to advance the checkpoint, and waits until it ends or times out. */
   void run(LogTask task) {
     Attempt attempt = startOrJoin(task);
     boolean waiting = true;

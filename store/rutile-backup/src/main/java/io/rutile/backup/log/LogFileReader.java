@@ -43,9 +43,7 @@ final class LogFileReader {
     long run(InputStream plain) throws IOException;
   }
 
-  /**
-   * @param request the restore request, which carries the decryption keys
-   */
+  /** The {@code request} carries the decryption keys. */
   LogFileReader(ObjectStorage storage, KVMeta meta, ApplyRequest request, SealedKeys sealer) {
     this.storage = storage;
     this.meta = meta;
@@ -58,10 +56,7 @@ final class LogFileReader {
     return Zstd.compress(plain);
   }
 
-  /**
-   * @throws CorruptionException if the file's length or checksum does not match, or it cannot be
-   *     decompressed
-   */
+  /** Throws {@link CorruptionException} on a wrong length or checksum, or failed decompression. */
   void forEach(Consumer<LogEvent> visitor) {
     try {
       long length = read(this::keepHead);

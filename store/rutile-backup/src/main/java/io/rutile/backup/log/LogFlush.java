@@ -71,9 +71,7 @@ final class LogFlush {
     this.flushTs = flushTs;
   }
 
-  /**
-   * @param regions the regions to flush; must not be empty
-   */
+  /** Flushes the regions, of which there must be at least one. */
   void write(List<RegionLog.FlushBatch> regions) {
     checkpoint =
         regions.stream().mapToLong(RegionLog.FlushBatch::newCheckpoint).min().orElseThrow();
@@ -92,10 +90,7 @@ final class LogFlush {
     writeMetadata();
   }
 
-  /**
-   * Returns the file that a change belongs in, or null for RawKV data of API V1, since the log
-   * holds only transactions.
-   */
+  /** Returns a change's file; null for API V1 RawKV data, as the log holds only transactions. */
   private static @Nullable FileKey fileKey(Region region, LogChange change) {
     byte[] userKey;
     try {

@@ -65,10 +65,7 @@ final class LogLayout {
         index);
   }
 
-  /**
-   * Returns the timestamp of the flush that wrote a data object, or empty if the name is not that
-   * of a data object.
-   */
+  /** Returns the ts of the flush that wrote a data object; empty for any other object. */
   static OptionalLong parseFlushTs(String object) {
     Matcher name = DATA_OBJECT.matcher(object);
     return name.matches()
@@ -105,9 +102,7 @@ final class LogLayout {
     }
   }
 
-  /**
-   * Overwrites an object. Returns false if the storage rejects the write with a permanent error.
-   */
+  /** Overwrites an object. Returns false if the storage rejects that with a permanent error. */
   private static boolean tryOverwrite(ObjectStorage storage, String name, byte[] content) {
     try {
       storage.write(name, content);
@@ -120,10 +115,7 @@ final class LogLayout {
     }
   }
 
-  /**
-   * Returns the name of a write-once checkpoint. The names sort by checkpoint, and after the
-   * advancers' own files.
-   */
+  /** Names a write-once checkpoint. These sort by checkpoint, after the advancers' own files. */
   private static String writeOnceCheckpoint(long checkpoint) {
     return WRITE_ONCE_CHECKPOINTS + Texts.format("%016X.ts", checkpoint);
   }

@@ -24,10 +24,7 @@ final class LogMemory {
     return QUOTA_FACTOR * limitBytes;
   }
 
-  /**
-   * Reserves memory if it fits the quota. A single oversized change is accepted when no memory is
-   * in use.
-   */
+  /** Reserves memory if it fits the quota, or for a single change when no memory is in use. */
   boolean tryReserve(long bytes, boolean isSingleChange) {
     long quota = quotaBytes(limitBytes.getAsLong());
     for (long before = held.get(); ; before = held.get()) {

@@ -36,9 +36,7 @@ public record LogSettings(
 
   private static final Duration LAG_MARGIN = Duration.ofSeconds(5);
 
-  /**
-   * Returns the checkpoint lag beyond which the flush and resolve intervals cannot be the cause.
-   */
+  /** Returns the largest checkpoint lag that the flush and resolve intervals can explain. */
   public Duration lagLimit() {
     return flushInterval.plus(resolveInterval).multipliedBy(2).plus(LAG_MARGIN);
   }

@@ -49,9 +49,7 @@ public record LogTask(
     return Math.max(info.getStartTs(), globalCheckpoint);
   }
 
-  /**
-   * Returns the errors that are newer than the checkpoint, or all of them once the task has failed.
-   */
+  /** Returns the errors newer than the checkpoint, or all errors once the task has failed. */
   public List<StreamBackupError> currentErrors() {
     long checkpointMillis = TimeStamp.physicalMillis(storageCheckpoint);
     return errors.stream()

@@ -43,10 +43,7 @@ public final class LogTruncation {
     this.index = new FlushIndex(storage, log.truncatedTs());
   }
 
-  /**
-   * Truncates the log. It still supports restores from every backup taken at or after {@code
-   * untilTs}.
-   */
+  /** Truncates the log, keeping what restores from backups at or after {@code untilTs} need. */
   public static Result run(ObjectStorage storage, long untilTs) {
     LogArchive log = LogArchive.open(storage);
     if (Long.compareUnsigned(untilTs, log.checkpoint()) > 0) {
@@ -149,10 +146,7 @@ public final class LogTruncation {
     }
   }
 
-  /**
-   * Keeps the last keyspace file before the truncation point, because it is still current at that
-   * point.
-   */
+  /** Keeps the last keyspace file before the truncation point, since it is still current then. */
   private void deleteKeyspaces(long untilTs) {
     new TreeSet<>(storage.list(LogLayout.KEYSPACES))
         .headSet(LogLayout.keyspaceFile(untilTs)).reversed().stream()

@@ -37,7 +37,7 @@ final class ObservedRegions {
 
   private final Map<Long, RegionLog> logs = new ConcurrentHashMap<>();
 
-  /** The regions that may need a scan, so that the scanner does not have to visit idle regions. */
+  /** The regions that may need a scan, so that the scanner need not visit idle regions. */
   private final Set<Long> unscanned = ConcurrentHashMap.newKeySet();
 
   private final LogTask task;
@@ -69,10 +69,7 @@ final class ObservedRegions {
     }
   }
 
-  /**
-   * Handles a region change. A split or merge restarts the region's observation, while a membership
-   * change keeps it.
-   */
+  /** Restarts the region's observation after a split or merge, but not a membership change. */
   void update(Region region, long checkpoint) {
     RegionLog log = logs.get(region.getId());
     if (log != null && log.hasRangeOf(region)) {
@@ -172,10 +169,7 @@ final class ObservedRegions {
     return record.length > 0 && (record[0] == 'P' || record[0] == 'D');
   }
 
-  /**
-   * Returns the start timestamps of the pipelined transactions in a Raft entry, which may hold
-   * several transactions.
-   */
+  /** Returns the start ts of each pipelined transaction in a Raft entry, which may hold several. */
   private static Set<Long> pipelinedTransactions(AppliedBatch batch) {
     Set<Long> found = new HashSet<>();
     for (Modify modify : batch.modifies()) {

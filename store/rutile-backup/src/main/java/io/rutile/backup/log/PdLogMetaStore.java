@@ -38,10 +38,7 @@ public record PdLogMetaStore(PdClient pd) implements TaskBoard {
     return entries;
   }
 
-  /**
-   * Returns all keyspaces as of one revision, ordered by ID. TiKV's PD stores them under the same
-   * keys.
-   */
+  /** Returns all keyspaces at one revision, ordered by ID. TiKV's PD uses the same keys. */
   public List<KeyspaceMeta> keyspaces() {
     List<KeyspaceMeta> keyspaces = new ArrayList<>();
     get("/pd/" + Long.toUnsignedString(pd.clusterId()) + "/keyspaces/meta/")

@@ -172,10 +172,7 @@ final class RegionLog {
     return Math.max(resolvedTs, checkpoint);
   }
 
-  /**
-   * Returns the time at which the next scan may start. The region that has been due longest is
-   * scanned first.
-   */
+  /** Returns when the next scan may start. The region that has been due longest goes first. */
   synchronized long scanDueNanos() {
     return scanDueNanos;
   }
@@ -229,10 +226,7 @@ final class RegionLog {
       }
     }
 
-    /**
-     * Called when the initial scan skips a pipelined value, whose commit may already have been
-     * observed.
-     */
+    /** Called when the initial scan skips a pipelined value whose commit may have been observed. */
     void onPipelinedLock(byte[] key, long startTs) {
       synchronized (RegionLog.this) {
         pipelinedTs = Math.max(pipelinedTs, startTs);

@@ -31,9 +31,7 @@ public final class RemoteLogCluster implements LogCluster {
   private final Router router;
   private final LockResolver resolver;
 
-  /**
-   * @param api the API version to send in lock resolution requests
-   */
+  /** Lock resolution requests are sent with the API version {@code api}. */
   public RemoteLogCluster(PdClient pd, ChannelPool channels, APIVersion api, Clock clock) {
     this.pd = pd;
     this.stores = new BulkClient(channels, pd);

@@ -55,7 +55,7 @@ final class SafePointKeeper {
     cluster.setServiceSafePoint(serviceId(task), 0, 0);
   }
 
-  /** Includes the start ts, so that a late release cannot remove the safe point of a later task. */
+  /** Includes the start ts, so that a late release cannot remove a later task's safe point. */
   private static String serviceId(StreamBackupTaskInfo task) {
     return "backup-stream-" + task.getName() + "-" + Long.toUnsignedString(task.getStartTs());
   }

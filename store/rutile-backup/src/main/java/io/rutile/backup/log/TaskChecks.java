@@ -5,10 +5,7 @@ import io.rutile.proto.backup.StreamBackupTaskInfo;
 import java.util.Locale;
 import java.util.Set;
 
-/**
- * Rejects tasks whose log could not be restored. Stores run these checks too, because BR does not.
- * Stateless.
- */
+/** Rejects tasks whose log could not be restored. Stores check too, as BR does not. Stateless. */
 final class TaskChecks {
   /** The offline tiers of Azure and S3. The archive class of GCS is readable at once. */
   private static final Set<String> OFFLINE_CLASSES = Set.of("ARCHIVE", "GLACIER", "DEEP_ARCHIVE");

@@ -21,9 +21,7 @@ final class TaskHealth {
   private static final Logger LOG = LoggerFactory.getLogger(TaskHealth.class);
   private static final long REPEAT_MILLIS = 30_000;
 
-  /**
-   * The background jobs of a {@link LogSession}, in the order in which their errors are reported.
-   */
+  /** The background jobs of a {@link LogSession}, in the order that their errors are reported. */
   enum Job {
     FLUSH("flush", "KV:BackupStream:Flush"),
     SCAN("initial scan", "KV:LogBackup:RaftStore"),
@@ -39,9 +37,7 @@ final class TaskHealth {
     }
   }
 
-  /**
-   * @param failure false if the job has not failed but is waiting for something
-   */
+  /** {@code failure} is false if the job has not failed but is waiting for something. */
   private record Problem(String message, boolean failure, long sinceMillis) {}
 
   private final Map<Job, Problem> problems = new EnumMap<>(Job.class);
@@ -109,10 +105,7 @@ final class TaskHealth {
     problems.remove(job);
   }
 
-  /**
-   * Records an error after which the log can no longer be made complete, so that the task has to
-   * stop.
-   */
+  /** Records an error after which the log can never be complete, so the task has to stop. */
   void onFatal(LogBackupException error) {
     LOG.atError()
         .addKeyValue("task", task.name())

@@ -47,9 +47,7 @@ public interface UnloggedWrites {
   /** Like {@link #run}, on the caller's thread. */
   void runBlocking(LogGap.Kind kind, KeyRange range, Runnable write);
 
-  /**
-   * Returns the cluster's gaps that end after the timestamp, from one read of PD. Does not block.
-   */
+  /** Returns the cluster's gaps that end after the timestamp, in one PD read. Does not block. */
   CompletionStage<List<LogGap>> since(long timestamp);
 
   /**

@@ -24,9 +24,7 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
   private final BackupMetrics metrics;
   private final Executor executor;
 
-  /**
-   * @param executor runs blocking work
-   */
+  /** The {@code executor} runs blocking work. */
   public BackupService(
       BackupEndpoint backups, VolumeSnapshots volumes, BackupMetrics metrics, Executor executor) {
     this.metrics = metrics;

@@ -40,10 +40,7 @@ public final class VolumeSnapshots {
     this.streams = streams;
   }
 
-  /**
-   * Starts a preparation stream and cancels the previous one, because two clients would end each
-   * other's lease.
-   */
+  /** Starts a stream and cancels the previous one, as two clients would end each other's lease. */
   StreamObserver<PrepareSnapshotBackupRequest> prepare(
       StreamObserver<PrepareSnapshotBackupResponse> call) {
     Preparation preparation = new Preparation(call);
@@ -124,9 +121,7 @@ public final class VolumeSnapshots {
       }
     }
 
-    /**
-     * @param status the status to close the stream with, or null if the client has disconnected
-     */
+    /** Closes the stream with the status, which is null if the client has disconnected. */
     private synchronized void end(@Nullable Status status) {
       if (closed) {
         return;

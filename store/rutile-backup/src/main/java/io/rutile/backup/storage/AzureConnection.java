@@ -29,10 +29,7 @@ import org.jspecify.annotations.Nullable;
  * never leave this class, not even as a cause. Thread-safe.
  */
 final class AzureConnection {
-  /**
-   * This version has every feature used here. The SDK's default is too new for some regions and
-   * emulators.
-   */
+  /** Has every feature used here. The SDK's default is too new for some regions and emulators. */
   private static final BlobServiceVersion VERSION = BlobServiceVersion.V2023_11_03;
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
@@ -47,10 +44,7 @@ final class AzureConnection {
     T send(BlobContainerClient container) throws IOException;
   }
 
-  /**
-   * One HTTP client for the whole process, since the SDK offers no way to close a client and its
-   * thread.
-   */
+  /** One HTTP client per process, since the SDK cannot close a client and its thread. */
   static final class SharedHttp {
     static final HttpClient CLIENT =
         new JdkHttpClientBuilder()
@@ -130,9 +124,6 @@ final class AzureConnection {
     return builder.buildClient().getBlobContainerClient(azure.getBucket());
   }
 
-  /**
-   * @param errorPrefix the prefix of the error message
-   */
   <T> T call(String errorPrefix, Request<T> request) {
     try {
       return request.send(container);
@@ -141,10 +132,7 @@ final class AzureConnection {
     }
   }
 
-  /**
-   * Converts an SDK failure. It searches the cause chain, because the SDK's wrapping differs
-   * between code paths.
-   */
+  /** Converts an SDK failure. Searches the causes, as the SDK's wrapping varies by code path. */
   private StorageException translate(String errorPrefix, Exception failure) {
     IOException cause = Secrets.withoutMessage(failure);
     boolean isNetworkError = false;
@@ -169,10 +157,7 @@ final class AzureConnection {
         : StorageException.failed(text, cause);
   }
 
-  /**
-   * Describes an error response without the details in its body, which repeat the signed parts of
-   * the request.
-   */
+  /** Describes an error response. Omits the details, which repeat the request's signed parts. */
   private static String describe(BlobStorageException serviceError) {
     Matcher message = MESSAGE.matcher(String.valueOf(serviceError.getMessage()));
     return "status "

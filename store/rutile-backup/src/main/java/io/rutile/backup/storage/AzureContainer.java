@@ -121,7 +121,7 @@ final class AzureContainer implements ObjectStorage {
         container -> blob(container, name).commitBlockListWithResponse(commit, null, Context.NONE));
   }
 
-  /** Returns the block's ID, which is random so that concurrent uploads cannot mix their blocks. */
+  /** Returns the block's ID, which is random so that concurrent uploads cannot mix blocks. */
   private String stage(String name, byte[] bytes) {
     byte[] random = new byte[BLOCK_ID_BYTES];
     Randoms.secure().nextBytes(random);

@@ -23,10 +23,7 @@ import reactor.core.publisher.Mono;
  * runs a developer's tools. Thread-safe.
  */
 final class AzureIdentity implements TokenCredential {
-  /**
-   * Carries an error through the SDK. It has no cause, because the SDK would unwrap the cause and
-   * retry.
-   */
+  /** Carries an error through the SDK. It has no cause, which the SDK would unwrap and retry. */
   static final class Failure extends RuntimeException {
     final StorageException error;
 

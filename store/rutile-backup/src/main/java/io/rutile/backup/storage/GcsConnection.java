@@ -46,9 +46,7 @@ final class GcsConnection {
     credentials = new GcsCredentials(gcs, root.startsWith("https:"), transport, System.getenv());
   }
 
-  /**
-   * @param errorPrefix the prefix of the error message
-   */
+  /** Sends a request with retries. The message of a failure starts with {@code errorPrefix}. */
   <T extends @Nullable Object> T call(String errorPrefix, Request<T> request) {
     for (int attempt = 1; ; attempt++) {
       try {

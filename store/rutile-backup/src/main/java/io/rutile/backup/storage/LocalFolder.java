@@ -43,10 +43,7 @@ public final class LocalFolder implements ObjectStorage {
     requireRoot();
   }
 
-  /**
-   * An unmounted or moved root directory must not look like an empty storage, and must not be
-   * recreated.
-   */
+  /** An unmounted or moved root must not look like an empty storage, and must not be recreated. */
   private void requireRoot() {
     if (!Files.isDirectory(root)) {
       throw noDirectory(root);
@@ -102,7 +99,6 @@ public final class LocalFolder implements ObjectStorage {
     throw StorageException.invalidPath(name);
   }
 
-  /** A file operation that may fail. */
   @FunctionalInterface
   private interface FileOperation<T> {
     T run(Path object) throws IOException;

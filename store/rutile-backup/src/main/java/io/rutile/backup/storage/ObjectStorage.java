@@ -17,9 +17,7 @@ public interface ObjectStorage extends AutoCloseable {
   /** Opens an object at {@code offset}. The caller closes the stream. */
   InputStream read(String name, long offset);
 
-  /**
-   * Opens a range of at most {@code length} bytes at {@code offset}. The caller closes the stream.
-   */
+  /** Opens at most {@code length} bytes at {@code offset}. The caller closes the stream. */
   default InputStream read(String name, long offset, long length) {
     return new LimitedInputStream(read(name, offset), length);
   }

@@ -17,15 +17,12 @@ public record Retries(
   public static final Retries DEFAULT =
       new Retries(10, Duration.ofMillis(200), Duration.ofSeconds(18), Duration.ofSeconds(60));
 
-  /**
-   * Returns the backoff limit for network errors. It is short, so that a wrong endpoint is reported
-   * within seconds.
-   */
+  /** The backoff limit for network errors, short so that a wrong endpoint fails within seconds. */
   Duration networkBackoff() {
     return firstBackoff.multipliedBy(4);
   }
 
-  /** Waits after a failed attempt, counted from 1. Returns false if the thread was interrupted. */
+  /** Waits after a failed attempt, counted from 1. Returns false if interrupted. */
   public boolean backOff(int attempt) {
     return backOff(attempt, maxBackoff);
   }

@@ -42,10 +42,7 @@ final class S3Connection implements AutoCloseable {
   private final @Nullable URI endpoint;
   private final S3Credentials credentials;
 
-  /**
-   * The last client is the current one. Earlier clients are kept because they may still have
-   * requests in flight.
-   */
+  /** The last client is the current one. Earlier clients may still have requests in flight. */
   private final List<S3Client> clients = new CopyOnWriteArrayList<>();
 
   S3Connection(S3 s3, Retries retries) {
@@ -85,10 +82,7 @@ final class S3Connection implements AutoCloseable {
     return (endpoint == null ? builder : builder.endpointOverride(endpoint)).build();
   }
 
-  /**
-   * Uses Amazon's STS, or the one that {@code AWS_ENDPOINT_URL_STS} names, but never the bucket's
-   * endpoint.
-   */
+  /** Uses Amazon's STS or {@code AWS_ENDPOINT_URL_STS}, but never the bucket's endpoint. */
   private static StsClientBuilder tokenService(Region region) {
     return StsClient.builder().httpClientBuilder(http()).region(region);
   }
@@ -113,11 +107,7 @@ final class S3Connection implements AutoCloseable {
     return BackoffStrategy.exponentialDelayHalfJitter(retries.firstBackoff(), limit);
   }
 
-  /**
-   * Sends a request that is safe to retry.
-   *
-   * @param errorPrefix the prefix of the error message
-   */
+  /** Sends a request that is safe to retry. Error messages start with {@code errorPrefix}. */
   <T> T call(String errorPrefix, Function<S3Client, T> request) {
     try {
       S3Client client = clients.getLast();
@@ -131,10 +121,7 @@ final class S3Connection implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns a client for the bucket's region if the request failed because it was sent to the wrong
-   * region.
-   */
+  /** Returns a client for the bucket's region, if the failed request went to the wrong region. */
   private Optional<S3Client> clientForBucketRegion(
       S3Client failedClient, AwsServiceException failure) {
     // Other providers may report a region that they do not accept.

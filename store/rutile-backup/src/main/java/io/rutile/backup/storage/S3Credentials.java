@@ -29,9 +29,7 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
   private final @Nullable StsClient stsClient;
   private volatile @Nullable AwsCredentials lastResolved;
 
-  /**
-   * @param tokenService used only to assume a role
-   */
+  /** The {@code tokenService} is used only to assume a role. */
   S3Credentials(S3 s3, Supplier<StsClientBuilder> tokenService) {
     this.s3 = s3;
     base = base(s3);

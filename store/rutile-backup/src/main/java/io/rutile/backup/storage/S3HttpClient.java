@@ -8,10 +8,7 @@ import software.amazon.awssdk.http.HttpExecuteRequest;
 import software.amazon.awssdk.http.HttpExecuteResponse;
 import software.amazon.awssdk.http.SdkHttpClient;
 
-/**
- * Monitors each upload attempt with an {@link UploadWatchdog}, so that the SDK can retry an upload
- * that stalls.
- */
+/** Runs each upload attempt under an {@link UploadWatchdog}, so the SDK can retry if it stalls. */
 record S3HttpClient(SdkHttpClient delegate, Duration stallTimeout) implements SdkHttpClient {
   @Override
   public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {

@@ -99,10 +99,7 @@ final class S3Options {
     }
   }
 
-  /**
-   * Returns whether to use path-style addressing, which is the default except on clouds that use
-   * virtual-hosted style.
-   */
+  /** Path-style addressing is the default, except on clouds that use the virtual-hosted style. */
   private boolean usesPathStyle() {
     if (VIRTUAL_HOST_PROVIDERS.contains(text("provider"))
         || flag("use-accelerate-endpoint", false)) {

@@ -23,10 +23,7 @@ public final class Secrets {
     return TOKEN.matcher(masked).replaceAll(MASK);
   }
 
-  /**
-   * Returns a substitute cause for a library's exception, with its class name and stack trace but
-   * not its message.
-   */
+  /** Returns a stand-in for a library's exception, with its class name and stack but no message. */
   static IOException withoutMessage(Exception failure) {
     IOException cause = new IOException(failure.getClass().getName());
     cause.setStackTrace(failure.getStackTrace());

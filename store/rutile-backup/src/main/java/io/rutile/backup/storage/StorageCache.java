@@ -33,17 +33,13 @@ public final class StorageCache implements StorageOpener {
     return client;
   }
 
-  /**
-   * Drops the clients and their credentials. A client that is in use is closed by its last user.
-   */
+  /** Drops the clients and their credentials. A client in use is closed by its last user. */
   public synchronized void clear() {
     clients.values().forEach(SharedStorage::close);
     clients.clear();
   }
 
-  /**
-   * A reference-counted storage, which each user closes once. The cache holds the first reference.
-   */
+  /** A reference-counted storage that each user closes once. The cache holds one reference. */
   private static final class SharedStorage implements ObjectStorage {
     private final ObjectStorage storage;
     private final AtomicInteger refCount = new AtomicInteger(1);

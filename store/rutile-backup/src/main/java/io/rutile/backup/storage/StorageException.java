@@ -23,9 +23,7 @@ public final class StorageException extends RutileException {
   private final String description;
   private final boolean notFound;
 
-  /**
-   * @param format the message format that BR expects
-   */
+  /** The {@code format} is the message format that BR expects. */
   private StorageException(
       ErrorCategory category, String format, String description, Throwable cause) {
     super("KV:Io:Io", category, String.format(Locale.ROOT, format, description), cause);
@@ -66,7 +64,6 @@ public final class StorageException extends RutileException {
     return new StorageException(ErrorCategory.CALLER, "Io(\"%s\")", description, cause);
   }
 
-  /** A transient failure. */
   public static StorageException transientFailure(String description, Throwable cause) {
     return new StorageException(
         ErrorCategory.RETRY_LATER, "Io(\"error during dispatch: %s\")", description, cause);
@@ -98,7 +95,6 @@ public final class StorageException extends RutileException {
     return transientFailure("failed to get object " + name + ": " + cause.getMessage(), cause);
   }
 
-  /** An invalid request. */
   public static StorageException invalidRequest(String reason) {
     return new StorageException(reason);
   }

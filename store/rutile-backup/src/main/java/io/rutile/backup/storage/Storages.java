@@ -3,10 +3,7 @@ package io.rutile.backup.storage;
 import io.rutile.proto.backup.StorageBackend;
 import java.nio.file.Path;
 
-/**
- * Opens the storage backend that a request names. A cloud's library is loaded on first use.
- * Stateless.
- */
+/** Opens the storage that a request names. A cloud's library loads on first use. Stateless. */
 public final class Storages {
   /** S3's minimum part size. */
   public static final long PART_BYTES = 5 << 20;
@@ -29,9 +26,7 @@ public final class Storages {
     return open(backend, PART_BYTES);
   }
 
-  /**
-   * @param partBytes see {@code backup.s3-multi-part-size}
-   */
+  /** For {@code partBytes}, see {@code backup.s3-multi-part-size}. */
   public static ObjectStorage open(StorageBackend backend, long partBytes) {
     return open(backend, partBytes, Retries.DEFAULT);
   }

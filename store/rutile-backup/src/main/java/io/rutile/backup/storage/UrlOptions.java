@@ -44,10 +44,7 @@ final class UrlOptions {
     return values.getOrDefault(name, "");
   }
 
-  /**
-   * Returns the option's value, falling back to an environment variable and then to the empty
-   * string.
-   */
+  /** Returns the option's value, or else the environment variable's, or else an empty string. */
   String text(String name, Map<String, String> environment, String variable) {
     return text(name).isEmpty() ? environment.getOrDefault(variable, "") : text(name);
   }

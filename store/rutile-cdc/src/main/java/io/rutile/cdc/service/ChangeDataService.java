@@ -53,9 +53,7 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
   private final Executor executor;
   private final OpenStreams streams;
 
-  /**
-   * @param executor writes to clients
-   */
+  /** The {@code executor} writes to clients. */
   public ChangeDataService(ChangeFeeds feeds, Executor executor, OpenStreams streams) {
     this.feeds = feeds;
     this.executor = executor;

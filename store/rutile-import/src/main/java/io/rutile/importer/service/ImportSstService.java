@@ -82,9 +82,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
   private final Importer importer;
   private final Executor executor;
 
-  /**
-   * @param executor runs work that blocks on the disk
-   */
+  /** The {@code executor} runs work that blocks on the disk. */
   public ImportSstService(Importer importer, Executor executor) {
     this.importer = importer;
     this.executor = executor;
@@ -129,10 +127,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
         });
   }
 
-  /**
-   * Builds SST files from a stream. The first message has their metadata, and the rest have
-   * key-value pairs.
-   */
+  /** Builds SST files from a stream: first a message with their metadata, then key-value pairs. */
   private abstract static class PairSink<Q, B, R> implements ChunkStream.Sink<Q, R> {
     private @Nullable PairWriter<B> writer;
 

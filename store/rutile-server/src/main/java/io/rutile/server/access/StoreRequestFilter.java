@@ -58,9 +58,7 @@ public final class StoreRequestFilter implements RequestFilter {
   private final TenantScans scans;
   private final TenantLocks locks;
 
-  /**
-   * @param regions this store's regions by id
-   */
+  /** {@code regions} looks up this store's regions by ID. */
   public StoreRequestFilter(Transactions transactions, LongFunction<Optional<Region>> regions) {
     this.scans = new TenantScans(regions);
     this.locks = new TenantLocks(transactions);

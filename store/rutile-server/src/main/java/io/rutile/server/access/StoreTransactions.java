@@ -16,10 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The {@link Transactions} of a running store. It resolves locks by sending requests to the cluster
- * like any client.
- */
+/** The {@link Transactions} of a running store. It resolves locks with ordinary client requests. */
 public final class StoreTransactions implements Transactions {
   private static final Logger LOG = LoggerFactory.getLogger(StoreTransactions.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -27,10 +24,7 @@ public final class StoreTransactions implements Transactions {
   /** Requests beyond this limit are dropped, and their readers retry. */
   private static final int MAX_IN_FLIGHT = 64;
 
-  /**
-   * A TTL that never expires, so that a primary whose prewrite is still in flight is not rolled
-   * back.
-   */
+  /** Never expires, so that a primary whose prewrite is still in flight is not rolled back. */
   private static final long UNEXPIRED_TTL_MILLIS = Long.MAX_VALUE / 2;
 
   public record Dependencies(ConcurrencyManager concurrency, Cluster cluster) {}
@@ -38,9 +32,7 @@ public final class StoreTransactions implements Transactions {
   private final Set<LockInfo> inFlight = ConcurrentHashMap.newKeySet();
   private final Supplier<@Nullable Dependencies> dependencies;
 
-  /**
-   * @param dependencies supplies the dependencies, or null while the store is starting
-   */
+  /** The supplier returns null while the store is starting. */
   public StoreTransactions(Supplier<@Nullable Dependencies> dependencies) {
     this.dependencies = dependencies;
   }

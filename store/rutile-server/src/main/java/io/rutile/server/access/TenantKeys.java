@@ -30,10 +30,7 @@ public record TenantKeys(Caller tenant, KeySet allowed, String operation) {
     return new TenantKeys(tenant, tenant.privileges().related(), "check the transaction on");
   }
 
-  /**
-   * Rejects any CF but default, because the others hold MVCC records that a raw request could
-   * forge.
-   */
+  /** Rejects any CF but default, as the others hold MVCC records that a raw request could forge. */
   public TenantKeys inColumnFamily(String name) {
     if (!name.isEmpty() && !name.equals("default")) {
       throw tenant.deny("use a column family other than default");
@@ -75,10 +72,7 @@ public record TenantKeys(Caller tenant, KeySet allowed, String operation) {
     return tenant.deny(operation + " the range [" + start + ", " + end + ")" + advice);
   }
 
-  /**
-   * Formats a key for an error. A long key is truncated, because the error is logged and sent in a
-   * gRPC trailer.
-   */
+  /** Formats a key for an error. Truncates it, as errors are logged and sent in a gRPC trailer. */
   private static String formatKey(byte[] key) {
     return key.length <= MAX_LOGGED_KEY_BYTES
         ? Redaction.key(key)

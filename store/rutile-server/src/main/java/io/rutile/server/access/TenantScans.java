@@ -67,9 +67,7 @@ final class TenantScans {
     return scan.toBuilder().setStartKey(allowed.start).setEndKey(allowed.end).build();
   }
 
-  /**
-   * @param encoded whether the region's boundaries are encoded keys
-   */
+  /** {@code encoded} tells whether the region's boundaries are encoded keys. */
   private Bounds narrow(TenantKeys keys, Bounds requested, Context context, boolean encoded) {
     KeyRange range = requested.range();
     if (keys.allowed().contains(range)) {

@@ -86,10 +86,7 @@ public final class LiveConfig implements OnlineConfig {
     return mapper.values(mapper.defaults());
   }
 
-  /**
-   * Adds a listener, which receives the whole configuration after each change, on the thread that
-   * made the change.
-   */
+  /** Adds a listener, which gets the whole configuration after a change, on the changing thread. */
   public void onChange(Consumer<TikvConfig> listener) {
     listeners.add(listener);
   }
@@ -188,10 +185,7 @@ public final class LiveConfig implements OnlineConfig {
     log(before, current, true);
   }
 
-  /**
-   * Notifies all listeners. If a listener rejects the change, all listeners are given the previous
-   * configuration again.
-   */
+  /** Notifies all listeners. If one rejects the change, all get the previous configuration back. */
   private void publish(TikvConfig changed) {
     RegionLimits.checkSplitWithinMax(changed.raftstore().split());
     TikvConfig before = current;

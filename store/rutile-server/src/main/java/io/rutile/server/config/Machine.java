@@ -21,7 +21,6 @@ public record Machine(int cores, long memoryBytes, long heapBytes) {
     return MemoryBudget.of(memoryBytes, heapBytes);
   }
 
-  /** The machine that this process runs on. */
   public static Machine current() {
     Runtime runtime = Runtime.getRuntime();
     long memory =

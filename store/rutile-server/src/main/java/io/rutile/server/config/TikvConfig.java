@@ -281,7 +281,6 @@ public record TikvConfig(
             flowControl.enabled()));
   }
 
-  /** Settings of the transaction layer. */
   public StorageOptions.Settings storageSettings() {
     return new StorageOptions.Settings(storage.api(), reads, writes, locks, maxTs);
   }

@@ -141,10 +141,7 @@ final class Backend {
       finish(serving, "it is starting or stopping");
     }
 
-    /**
-     * A store that is busy or rejects the gateway counts as up, because it can report those errors
-     * to callers itself.
-     */
+    /** A store that is busy or rejects the gateway counts as up: it can report that to callers. */
     @Override
     public void onError(Throwable failure) {
       Status.Code code = Status.fromThrowable(failure).getCode();
@@ -199,10 +196,7 @@ final class Backend {
       };
     }
 
-    /**
-     * Rewords gRPC's error descriptions, which would otherwise appear to be about the caller's own
-     * connection.
-     */
+    /** Rewords gRPC's errors, which would otherwise seem to concern the caller's connection. */
     private Status clarifyStatus(Status status) {
       String text = String.valueOf(status.getDescription());
       if (text.contains("gRPC message exceeds maximum size")) {

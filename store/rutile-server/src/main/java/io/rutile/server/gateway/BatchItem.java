@@ -36,10 +36,7 @@ record BatchItem(long id, int command, long storeId, ByteString encoded, @Nullab
   private static final int ID_TAG = 2 << 3 | WireFormat.WIRETYPE_VARINT;
   private static final int PACKED_IDS_TAG = 2 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
-  /**
-   * Splits a frame into items. Each item is a copy, so that a queued item does not keep the whole
-   * frame in memory.
-   */
+  /** Splits a frame. Items are copies, so that a queued item does not retain the whole frame. */
   static List<BatchItem> split(byte[] frame) throws IOException {
     List<Long> ids = ids(frame);
     List<BatchItem> items = new ArrayList<>(ids.size());

@@ -277,9 +277,7 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
     @Override
     public void sendHeaders(Metadata storeHeaders) {}
 
-    /**
-     * Sends inline where possible, because the proxy then checks whether the client is still ready.
-     */
+    /** Sends inline where possible, as the proxy then checks whether the client is still ready. */
     @Override
     public void sendMessage(byte[] frame) {
       if (!Thread.currentThread().equals(loopThread)) {

@@ -62,10 +62,7 @@ final class Topology {
     return topology;
   }
 
-  /**
-   * Returns the PD leader. During an election this is the previous leader, whose error makes
-   * clients retry.
-   */
+  /** Returns the PD leader. In an election it is the old one, whose error makes clients retry. */
   synchronized Backend pdLeader() {
     String address = pd.leaderAddress();
     if (!address.isEmpty() && !address.equals(leader.target.address())) {

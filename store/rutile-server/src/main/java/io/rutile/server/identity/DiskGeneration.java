@@ -80,10 +80,7 @@ public final class DiskGeneration {
   private final Clock clock;
   private final String key;
 
-  /**
-   * The last generation that PD is known to have recorded. The disk has this generation or the
-   * next.
-   */
+  /** The last generation that PD is known to have recorded. The disk has this or the next one. */
   private long confirmed;
 
   private @Nullable String recorded;

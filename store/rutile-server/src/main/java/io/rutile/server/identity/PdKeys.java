@@ -9,10 +9,6 @@ import org.jspecify.annotations.Nullable;
 public interface PdKeys {
   @Nullable String get(String key);
 
-  /**
-   * Returns whether the value was replaced.
-   *
-   * @param expected null if the key must be absent
-   */
+  /** Returns whether the value was replaced. A null {@code expected} requires an absent key. */
   boolean compareAndSet(String key, @Nullable String expected, String value);
 }

@@ -76,9 +76,7 @@ public final class StartStamps {
         .orElse(0L);
   }
 
-  /**
-   * Writes the next stamp to all directories. Call once the store has loaded its peers from them.
-   */
+  /** Writes the next stamp to all directories. Call it once the store has loaded its peers. */
   public void advance() throws IOException {
     long next = read(dataDirectory).map(Stamp::start).orElse(0L) + 1;
     for (Path directory : otherDirectories) {

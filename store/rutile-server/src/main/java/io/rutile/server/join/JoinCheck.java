@@ -34,10 +34,7 @@ public final class JoinCheck {
   private final List<String> unreachable = new ArrayList<>();
   private @Nullable Map<Long, TikvSettings> tikvSettings;
 
-  /**
-   * @param stores all stores that PD lists
-   * @param tls the client identity, or null without TLS
-   */
+  /** Takes all stores that PD lists, and the client identity, which is null without TLS. */
   public JoinCheck(List<Store> stores, @Nullable TlsIdentity tls) {
     this.stores =
         stores.stream().filter(store -> store.getState() != StoreState.Tombstone).toList();
@@ -151,10 +148,7 @@ public final class JoinCheck {
     return fewest == null ? List.of() : fewest;
   }
 
-  /**
-   * Returns all incompatibilities that prevent joining, as messages for the administrator. Queries
-   * each TiKV store.
-   */
+  /** Queries each TiKV store, and returns what prevents joining, as administrator messages. */
   public List<String> incompatibilities(SharedSettings localSettings) {
     ClusterStore joining =
         new ClusterStore("this store", StoreProgram.RUTILE, ReleaseVersion.CURRENT.toString());

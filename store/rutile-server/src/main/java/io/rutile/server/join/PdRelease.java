@@ -11,10 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 
-/**
- * Determines PD's release. Newer members report it in {@code GetMembers}; up to 8.5, only the HTTP
- * API has it.
- */
+/** Determines PD's release: from {@code GetMembers}, or up to 8.5 only from the HTTP API. */
 public final class PdRelease {
   private static final Logger LOG = LoggerFactory.getLogger(PdRelease.class);
   private static final String MEMBERS_PATH = "/pd/api/v1/members";

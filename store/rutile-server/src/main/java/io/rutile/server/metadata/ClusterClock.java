@@ -24,7 +24,6 @@ public final class ClusterClock implements TtlClock {
     this.local = local;
   }
 
-  /** Records PD's current time. */
   public void onPdTime(long pdMillis) {
     last = new Sample(pdMillis, local.monotonicNanos());
   }

@@ -64,10 +64,7 @@ public final class LocalPdMetadata {
     this.lastSyncNanos = clock.monotonicNanos();
   }
 
-  /**
-   * Loads the copy. A missing or corrupt file yields an empty copy, which is filled at the next
-   * contact with PD.
-   */
+  /** Loads the copy. A missing or corrupt file yields an empty copy, for the next sync to fill. */
   public static LocalPdMetadata load(Path dataDirectory, Clock clock) {
     LocalPdMetadata metadata = new LocalPdMetadata(dataDirectory.resolve(FILE), clock);
     try {
@@ -118,9 +115,7 @@ public final class LocalPdMetadata {
     this.highestReadMillis = highestReadMillis;
   }
 
-  /**
-   * Returns the policy to enforce, which is PD's policy unless the store has seen a newer version.
-   */
+  /** Returns the policy to enforce: PD's, unless the store has seen a newer version. */
   public synchronized Policy onPolicy(Policy fromPd) {
     if (fromPd.getVersion() >= policy.getVersion()) {
       policy = fromPd;
@@ -132,9 +127,7 @@ public final class LocalPdMetadata {
     return policy;
   }
 
-  /**
-   * Records the safe points that GC uses, which are the {@link SafePoints#exclusive} form of PD's.
-   */
+  /** Records the safe points that GC uses: the {@link SafePoints#exclusive} form of PD's. */
   public synchronized SafePoints onSafePoints(SafePoints effective) {
     raiseSafePoint(MetadataCopy.CLUSTER_SCOPE, effective.cluster());
     effective.keyspaces().forEach(this::raiseSafePoint);

@@ -86,12 +86,10 @@ public final class PdMetrics {
     return result;
   }
 
-  /** Records a reconnection of the heartbeat stream to PD. */
   public void recordReconnect() {
     reconnections.increment();
   }
 
-  /** Sets the source of the number of pending heartbeats. */
   public void setPendingHeartbeatsSource(DoubleSupplier count) {
     pendingHeartbeats.setSource(count);
   }

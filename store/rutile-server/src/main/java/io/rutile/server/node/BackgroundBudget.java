@@ -30,9 +30,7 @@ final class BackgroundBudget {
   private static final double MIN_CPU_SHARE = 1 / 16.0;
   private static final double INCREASE_FACTOR = 1.2;
 
-  /**
-   * The factor by which the baseline drifts per second. It doubles the baseline in four minutes.
-   */
+  /** The baseline's drift factor per second, which doubles the baseline in four minutes. */
   private static final double BASELINE_DRIFT = 1.003;
 
   /** The factor per second for lowering a baseline that is far too high, as after a cold start. */

@@ -41,9 +41,7 @@ final class BackgroundPacing {
   private final Gauge snapshotGauge;
   private long[] previousCounts = {};
 
-  /**
-   * @param durations the request latency histogram, labelled by request type
-   */
+  /** {@code durations} is the request latency histogram, labelled by request type. */
   BackgroundPacing(NodeContext context, Histogram durations, KvEngine engine, StoreLayers layers) {
     this.context = context;
     this.durations = durations;

@@ -92,10 +92,7 @@ final class CatchUpPoller implements AutoCloseable {
     }
   }
 
-  /**
-   * Fetches the number of missing replicas from PD. TiKV's PD and older releases always report
-   * none.
-   */
+  /** Asks PD how many replicas are missing. TiKV's PD and older releases always report none. */
   private void fetchMissingReplicas() {
     try {
       JsonNode counts =

@@ -187,10 +187,7 @@ final class ClusterMembership {
     }
   }
 
-  /**
-   * Attaches the running store, so that it can supply a restored PD with the metadata that PD has
-   * lost.
-   */
+  /** Attaches the running store, so that it can give a restored PD the metadata that PD lost. */
   void bind(Store store, TxnStorage storage) {
     pdMetadata.bind(store, storage, () -> registerAgain(store.storeId()));
   }

@@ -33,9 +33,7 @@ final class CorruptFiles {
     return config.raftLogDir().resolve(DIRECTORY);
   }
 
-  /**
-   * Returns the reason for not rebuilding the store if the files of an earlier rebuild still exist.
-   */
+  /** Returns why the store must not be rebuilt, if files of an earlier rebuild still exist. */
   static Optional<String> reasonNotToRebuild(TikvConfig config) {
     if (!EngineDirectory.exists(engineDir(config))) {
       return Optional.empty();
@@ -77,10 +75,7 @@ final class CorruptFiles {
     move(engine, EngineDirectory.CURRENT::equals);
   }
 
-  /**
-   * Whether the file belongs to the engine. This includes the info log, which describes the
-   * corruption.
-   */
+  /** Whether the file is the engine's. That includes its log, which describes the corruption. */
   private static boolean isEngineFile(String name) {
     return EngineDirectory.isEncryptable(name)
         || name.startsWith("LOG")

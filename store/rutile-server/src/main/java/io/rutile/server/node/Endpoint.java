@@ -11,9 +11,7 @@ import io.rutile.base.config.WildcardHost;
  *     advertise the listen address
  */
 record Endpoint(String host, int port, String advertised) {
-  /**
-   * @param address a validated {@code host:port}
-   */
+  /** Parses an already validated {@code host:port}. */
   static Endpoint of(String address, String advertised) {
     int colon = address.lastIndexOf(':');
     String host = address.substring(0, colon);

@@ -32,10 +32,7 @@ final class FileDiskSpace implements DiskSpace {
 
   private record Reading(long capacity, long available, long used, Usage usage) {}
 
-  /**
-   * This is not a {@code FileStore}, because that has to find the mount point, which a chroot
-   * hides.
-   */
+  /** Not a {@code FileStore}, because that has to find the mount point, which a chroot hides. */
   private final File directory;
 
   private final long configuredCapacity;
@@ -86,11 +83,7 @@ final class FileDiskSpace implements DiskSpace {
     return reading.usage;
   }
 
-  /**
-   * Refreshes the usage every second.
-   *
-   * @param timers timers whose thread may block on the disk
-   */
+  /** Refreshes the usage every second, on timers whose thread may block on the disk. */
   void refreshPeriodically(Timers timers) {
     timers.after(REFRESH_NANOS, () -> refresh(timers));
   }

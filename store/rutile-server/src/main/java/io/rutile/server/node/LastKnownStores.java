@@ -22,9 +22,7 @@ final class LastKnownStores {
   /** There is at most one request for each store, however often a broken connection is retried. */
   private final Map<Long, CompletableFuture<Store>> inFlight = new ConcurrentHashMap<>();
 
-  /**
-   * @param timeout how long a lookup of a known store waits for PD
-   */
+  /** A lookup of a known store waits for PD for at most {@code timeout}. */
   LastKnownStores(LongFunction<CompletableFuture<Store>> pd, Duration timeout) {
     this.pd = pd;
     this.timeout = timeout;

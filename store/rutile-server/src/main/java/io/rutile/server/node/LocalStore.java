@@ -51,10 +51,7 @@ public final class LocalStore {
     return TikvConfig.load(null, items, Machine.current());
   }
 
-  /**
-   * Keeps stores from interfering with how this process exits, unless a store is still open at
-   * shutdown.
-   */
+  /** Keeps stores from affecting how this process exits, unless one is still open at shutdown. */
   public static void leaveExitToHost() {
     ExitHandler.markEmbedded();
   }

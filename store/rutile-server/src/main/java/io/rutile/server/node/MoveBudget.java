@@ -23,10 +23,7 @@ final class MoveBudget {
   /** The share of the tolerable p99 at which the budget stops growing. */
   private static final double GROWTH_THRESHOLD = 0.75;
 
-  /**
-   * The factor by which the budget decays per second without moves, since later moves may run under
-   * a different load.
-   */
+  /** The budget's decay factor per second without moves, as the load may change meanwhile. */
   private static final double DECAY = 0.95;
 
   /**
@@ -49,10 +46,7 @@ final class MoveBudget {
 
   private static final int PAUSE_SECONDS = 5;
 
-  /**
-   * The first second of a pause that is sampled. By then, every store has been paused for a whole
-   * second.
-   */
+  /** The first sampled second of a pause. By then, every store has paused for a whole second. */
   private static final int FIRST_QUIET_SECOND = 2;
 
   /** The number of quiet p99 samples to keep, which covers three pauses. */

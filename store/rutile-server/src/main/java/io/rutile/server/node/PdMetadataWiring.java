@@ -88,9 +88,7 @@ final class PdMetadataWiring implements AutoCloseable {
             });
   }
 
-  /**
-   * @param register registers the store with PD again
-   */
+  /** Attaches the running store. {@code register} registers it with PD again. */
   void bind(Store store, TxnStorage storage, Runnable register) {
     metadata.bind(
         store.storeId(),

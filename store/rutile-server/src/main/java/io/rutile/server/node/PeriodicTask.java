@@ -21,9 +21,7 @@ final class PeriodicTask implements AutoCloseable {
   private static final Duration LAST_STEP_TIMEOUT = Duration.ofSeconds(1);
 
   interface Step {
-    /**
-     * @param last whether the store is stopping
-     */
+    /** Runs the step. {@code last} is true if the store is stopping. */
     void run(boolean last) throws IOException;
   }
 
@@ -33,9 +31,7 @@ final class PeriodicTask implements AutoCloseable {
   private final CountDownLatch closing = new CountDownLatch(1);
   private final Thread thread;
 
-  /**
-   * @param failureMessage the log message for a step that fails
-   */
+  /** {@code failureMessage} is logged when a step fails. */
   PeriodicTask(String name, String failureMessage, Duration interval, Clock clock, Step step) {
     this.failureMessage = failureMessage;
     this.step = step;

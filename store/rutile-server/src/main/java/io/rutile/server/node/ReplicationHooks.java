@@ -40,9 +40,7 @@ public final class ReplicationHooks implements TxnHooks {
   private volatile LongFunction<CompletionStage<?>> lockReplicator =
       TxnHooks.NONE::replicatePessimisticLocks;
 
-  /**
-   * @param readAboveSafeTsListener runs for each read above the safe ts
-   */
+  /** The listener runs for each read above the safe ts. */
   public ReplicationHooks(APIVersion api, Runnable readAboveSafeTsListener) {
     this.api = api;
     this.readAboveSafeTsListener = readAboveSafeTsListener;

@@ -18,9 +18,7 @@ final class StartupTask<T> implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StartupTask.class);
 
   interface Step<T> {
-    /**
-     * @param owner receives each resource as soon as it is open
-     */
+    /** Runs the step. {@code owner} receives each resource as soon as it is open. */
     T open(Consumer<AutoCloseable> owner) throws IOException;
   }
 

@@ -6,10 +6,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/**
- * A cache of other stores' peer addresses from PD. An entry is dropped when a call to it fails.
- * Thread-safe.
- */
+/** Caches other stores' peer addresses from PD. A failed call drops the entry. Thread-safe. */
 final class StoreAddresses {
   private final PdGateway pd;
   private final Map<Long, ServerTarget> cache = new ConcurrentHashMap<>();

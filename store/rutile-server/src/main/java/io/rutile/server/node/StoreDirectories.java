@@ -66,10 +66,8 @@ final class StoreDirectories {
   }
 
   /**
-   * Checks that the store has not joined a cluster yet, since only a new store may create a Raft
-   * log.
-   *
-   * @throws StoreIdentityException if this store has joined a cluster
+   * Throws {@link StoreIdentityException} if the store has joined a cluster, since only a new store
+   * may create a Raft log.
    */
   static void requireNewStore(TikvConfig config, KvEngine engine) {
     if (Store.isMember(engine)) {

@@ -27,11 +27,7 @@ record StoreLayers(
     Store store,
     TxnStorage storage,
     DataMovement movement) {
-  /**
-   * Opens the layers in order.
-   *
-   * @param links notified of failed connections to other stores
-   */
+  /** Opens the layers in order. {@code links} is notified of failed connections to other stores. */
   static StoreLayers open(
       NodeContext context,
       StoreNetwork network,

@@ -139,10 +139,7 @@ public final class StoreNode implements AutoCloseable {
     return ports.statusAddress();
   }
 
-  /**
-   * Completes when a repair of corrupt data can only finish by closing this store and starting it
-   * again.
-   */
+  /** Completes when a repair of corrupt data can only finish by restarting this store. */
   public CompletionStage<Void> restartNeeded() {
     return store.quarantine().reopenNeeded();
   }

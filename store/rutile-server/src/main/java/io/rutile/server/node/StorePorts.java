@@ -208,9 +208,7 @@ final class StorePorts {
     readiness.require("store_serving", () -> true);
   }
 
-  /**
-   * Fails {@code /ready}, so that no other store is stopped while this one transfers its leaders.
-   */
+  /** Fails {@code /ready}, so that no other store is stopped while this one transfers leaders. */
   void reportStopping() {
     readiness.require("store_serving", () -> false);
   }

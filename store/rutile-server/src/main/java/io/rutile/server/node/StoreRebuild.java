@@ -54,10 +54,7 @@ public final class StoreRebuild {
     this.corruption = corruption;
   }
 
-  /**
-   * Like {@link StoreNode#start}, but may wait for as long as a region of a corrupt store has no
-   * quorum.
-   */
+  /** Like {@link StoreNode#start}, but a corrupt store may wait while a region has no quorum. */
   public static StoreNode startOrRebuild(LiveConfig live, Fatal fatal) {
     try {
       return StoreNode.start(live, fatal);
@@ -74,10 +71,7 @@ public final class StoreRebuild {
     }
   }
 
-  /**
-   * Restarts a store that was closed because it {@linkplain StoreNode#restartNeeded needed a
-   * restart}.
-   */
+  /** Restarts a store that was closed {@linkplain StoreNode#restartNeeded for that purpose}. */
   public static StoreNode restart(StoreNode closed, Fatal fatal) {
     LiveConfig live = closed.config().withoutListeners();
     return closed

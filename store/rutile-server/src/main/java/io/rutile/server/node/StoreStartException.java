@@ -8,10 +8,7 @@ import io.rutile.base.text.Causes;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/**
- * Thrown when a store cannot start from its data directory. The message is written for the
- * administrator.
- */
+/** Thrown when a store cannot start from its data directory. The message is for administrators. */
 public final class StoreStartException extends RutileException {
   static final String REPLACE_STORE_HINT =
       "If the data is lost and every region has a majority without this store, run `rutile pd-ctl store"

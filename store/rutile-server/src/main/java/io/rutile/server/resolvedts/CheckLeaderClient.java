@@ -7,9 +7,6 @@ import java.util.concurrent.CompletionStage;
 /** Sends CheckLeader requests to other stores. */
 @FunctionalInterface
 public interface CheckLeaderClient {
-  /**
-   * Asks a store to confirm that its peers still follow the given leaders. Times out after a few
-   * seconds.
-   */
+  /** Asks a store whether its peers still follow these leaders. Times out after a few seconds. */
   CompletionStage<CheckLeaderResponse> checkLeader(long storeId, CheckLeaderRequest request);
 }

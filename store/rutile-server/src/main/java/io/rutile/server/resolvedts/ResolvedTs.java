@@ -182,10 +182,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     }
   }
 
-  /**
-   * Called when one of the {@link ResolvedTsSubscribers} subscribes to a region that had no
-   * subscriber.
-   */
+  /** Called when a region gets its first subscriber among the {@link ResolvedTsSubscribers}. */
   public void onSubscribed() {
     RoundScheduler rounds = scheduler;
     if (rounds != null) {
@@ -248,10 +245,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
         .start();
   }
 
-  /**
-   * Schedules an early round for the region. If it fails for any reason, the periodic rounds take
-   * over.
-   */
+  /** Schedules an early round for the region. If it fails, the periodic rounds take over. */
   private void scheduleFirstRound(long regionId) {
     Dependencies deps = dependencies;
     if (deps == null
@@ -312,9 +306,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
         : timestamp;
   }
 
-  /**
-   * Returns whether the region's locks are known. Starts a scan for a later round if one is needed.
-   */
+  /** Returns whether the region's locks are known. Starts a scan for a later round if needed. */
   private boolean prepare(Dependencies deps, LedRegion region) {
     boolean ready = region.resolver().isReady();
     if (region.resolver().isOverQuota() && Objects.requireNonNull(quotaWarnings).record() > 0) {
@@ -347,10 +339,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
             task -> deps.worker().resume(Priority.NORMAL, task));
   }
 
-  /**
-   * Runs an extra round for CDC watches, independent of the periodic rounds; see {@link
-   * OnDemandResolver}.
-   */
+  /** Runs an extra, independent round for CDC watches; see {@link OnDemandResolver}. */
   public CompletionStage<Void> resolveNow(
       Set<Long> regionIds, BiConsumer<Region, ToLongFunction<KeyRange>> onResolved) {
     Dependencies deps = Objects.requireNonNull(dependencies);

@@ -25,7 +25,6 @@ final class RoundScheduler implements AutoCloseable {
   private long nextNanos;
   private boolean closed;
 
-  /** Whether the current round is for all regions. */
   private boolean isFullRound;
 
   /** End of the last round for all regions, and when the next one is due. */
@@ -76,19 +75,13 @@ final class RoundScheduler implements AutoCloseable {
         : wait;
   }
 
-  /**
-   * Starts a round, and returns true if it is for all regions, or false if it is only for
-   * subscribed regions.
-   */
+  /** Starts a round. Returns true if it is for all regions, false if only for subscribed ones. */
   synchronized boolean beginRound() {
     isFullRound = settings.get().enabled() && clock.monotonicNanos() - dueNanos >= 0;
     return isFullRound;
   }
 
-  /**
-   * Called when a read arrives above a safe ts. The next round then starts at most 5 s after the
-   * last one.
-   */
+  /** Called for a read above a safe ts. The next round then starts within 5 s of the last one. */
   synchronized void requestEarlyRound() {
     long earlyDueNanos = endedNanos + EARLY_ROUND_NANOS;
     if (earlyDueNanos - dueNanos < 0) {

@@ -133,10 +133,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     }
   }
 
-  /**
-   * Receives a frame directly, bypassing gRPC, which still handles backpressure and malformed
-   * frames.
-   */
+  /** Receives a frame directly. Backpressure and malformed frames are still left to gRPC. */
   private boolean receive(byte[] message) {
     if (failed || halfClosed || paused.get() || !hasCapacity(MAX_IN_FLIGHT / 2)) {
       return false;
@@ -258,9 +255,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     }
   }
 
-  /**
-   * A frame being served. Used by the thread that read it, but responses may arrive on any thread.
-   */
+  /** A frame being served. Used by the thread that read it; responses may come from any thread. */
   private final class Frame {
     private final BatchFrame frame;
     private final Thread eventLoop = Thread.currentThread();
@@ -434,10 +429,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       }
     }
 
-    /**
-     * Submits the batched requests. Puts go first, so that their log sync overlaps the gets that
-     * run inline.
-     */
+    /** Submits the batched requests. Puts go first, so that their log sync overlaps inline gets. */
     void submitPointBatches() {
       if (rawPuts != null) {
         outstanding.addAndGet(rawPuts.requests.size());
@@ -492,9 +484,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     private final List<Q> requests;
     private final long[] ids;
 
-    /**
-     * @param field the responses' field number in {@link Response}
-     */
+    /** {@code field} is the responses' field number in {@link Response}. */
     PointBatch(Command<?, R> command, int field, Frame frame) {
       int capacity = frame.frame.count();
       this.command = command;

@@ -91,9 +91,7 @@ final class BatchWriter {
   /** Bytes of the responses handed to the transport since it was last ready. */
   private long unsentBytes;
 
-  /**
-   * @param writeListener receives the number of responses that each flush removed from the queue
-   */
+  /** {@code writeListener} receives the number of responses that each flush took from the queue. */
   BatchWriter(
       ServerCallStreamObserver<BatchResponse> call,
       @Nullable DirectStream direct,

@@ -143,10 +143,7 @@ final class Command<Q extends Message, R> {
         : format.toItem().apply(Objects.requireNonNull(responseItem), response);
   }
 
-  /**
-   * Returns the status that replaces the response to an undetermined write, or null for any other
-   * response.
-   */
+  /** Returns the status that replaces the response to an undetermined write; null for others. */
   @Nullable Status transportError(R response) {
     Error responseError = error != null && response instanceof Message ? error.get(response) : null;
     return responseError != null && responseError.hasUndeterminedResult()

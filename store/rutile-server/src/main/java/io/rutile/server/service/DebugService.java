@@ -94,9 +94,7 @@ final class DebugService extends DebugGrpc.DebugImplBase {
   /** The store's data, and the memory quota for reading it. */
   record Data(KvEngine engine, RaftLog log, MemoryQuota quota) {}
 
-  /**
-   * @param executor runs requests, which block
-   */
+  /** The {@code executor} runs the requests, which block. */
   DebugService(
       Store store,
       Data data,

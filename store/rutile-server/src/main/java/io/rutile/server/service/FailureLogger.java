@@ -25,11 +25,7 @@ final class FailureLogger {
     this.lastLogged = new AtomicLong(clock.monotonicNanos() - LOG_INTERVAL_NANOS);
   }
 
-  /**
-   * Logs the failure if it indicates corruption or a bug.
-   *
-   * @param type the request type
-   */
+  /** Logs the failure of a request of this type, if it indicates corruption or a bug. */
   void log(String type, Throwable failure) {
     Throwable cause = failure;
     while (cause instanceof CompletionException && cause.getCause() != null) {

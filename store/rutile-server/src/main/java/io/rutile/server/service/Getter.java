@@ -4,15 +4,11 @@ import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 
-/**
- * Reads a message field through its generated getter, which is cheaper than protobuf's reflection.
- */
+/** Reads a message field through its generated getter, which is cheaper than reflection. */
 final class Getter<T> {
   private final MethodHandle handle;
 
-  /**
-   * @param name the field's name in camel case, as in its getter
-   */
+  /** {@code name} is the field's name in camel case, as in its getter. */
   Getter(Class<?> message, String name, Class<? extends T> type) {
     try {
       handle =

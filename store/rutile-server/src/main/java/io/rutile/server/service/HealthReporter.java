@@ -16,9 +16,7 @@ final class HealthReporter {
   private final IntSupplier slowScore;
   private final AtomicLong sequence = new AtomicLong();
 
-  /**
-   * @param slowScore 1 (healthy) to 100
-   */
+  /** The slow score ranges from 1 (healthy) to 100. */
   HealthReporter(long storeId, IntSupplier slowScore) {
     this.storeId = storeId;
     this.slowScore = slowScore;

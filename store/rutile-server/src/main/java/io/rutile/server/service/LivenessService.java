@@ -29,9 +29,7 @@ final class LivenessService extends LivenessGrpc.LivenessImplBase {
     return new Heartbeats(call);
   }
 
-  /**
-   * A heartbeat for another store ends the stream, so that the sender looks the address up again.
-   */
+  /** A heartbeat for another store ends the stream, so the sender looks up the address again. */
   private final class Heartbeats extends StoreMessages<Heartbeat, Closed> {
     Heartbeats(LongLivedCall<Closed> call) {
       super(call, Closed.getDefaultInstance());

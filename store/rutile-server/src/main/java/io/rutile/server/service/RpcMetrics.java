@@ -16,10 +16,7 @@ final class RpcMetrics {
   private static final double[] DURATION_BUCKETS = Histogram.exponentialBuckets(0.00005, 2, 22);
   private static final double[] GET_BATCH_BUCKETS = {1, 2, 4, 8, 12, 16, 20, 24, 28, 32, 64};
 
-  /**
-   * Clients choose these label values, so their number is capped. Further values are counted as
-   * "others".
-   */
+  /** Clients choose these label values, so their number is capped. The rest count as "others". */
   private static final int MAX_LABEL_VALUES = 200;
 
   private static final int MAX_LABEL_LENGTH = 256;
@@ -94,7 +91,6 @@ final class RpcMetrics {
     return durations;
   }
 
-  /** Counts a request by its source and resource group. */
   void countBySourceAndGroup(Context context) {
     String source = context.getRequestSource();
     if (!source.isEmpty()) {
@@ -118,7 +114,6 @@ final class RpcMetrics {
             factory);
   }
 
-  /** Records the size of a batch of gets. */
   void recordGetBatch(int count) {
     gets.observe(count);
   }

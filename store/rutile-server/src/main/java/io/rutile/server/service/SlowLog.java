@@ -43,10 +43,7 @@ public final class SlowLog {
     this.windowStartNanos = clock.monotonicNanos();
   }
 
-  /**
-   * Sets the thresholds for requests and for coprocessor queries, in nanoseconds. A threshold of 0
-   * disables that log.
-   */
+  /** Sets the request and coprocessor query thresholds, in nanoseconds; 0 disables that log. */
   public void setThresholds(long requests, long queries) {
     requestThresholdNanos = requests;
     queryThresholdNanos = queries;
@@ -57,7 +54,6 @@ public final class SlowLog {
     return List.copyOf(recent);
   }
 
-  /** Records a completed request if it was slow. */
   void recordIfSlow(String type, long nanos, Context context) {
     long threshold = type.equals(QUERY) ? queryThresholdNanos : requestThresholdNanos;
     if (threshold > 0 && nanos >= threshold) {

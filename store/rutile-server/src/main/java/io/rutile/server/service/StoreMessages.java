@@ -21,9 +21,7 @@ abstract class StoreMessages<M, R> implements StreamObserver<M> {
   private final R done;
   private final @Nullable DirectStream direct = DirectStream.ofCurrentCall();
 
-  /**
-   * @param done the response to a sender that ends the stream
-   */
+  /** {@code done} is the response to a sender that ends the stream. */
   StoreMessages(LongLivedCall<R> call, R done) {
     this.call = call;
     this.done = done;
@@ -46,7 +44,7 @@ abstract class StoreMessages<M, R> implements StreamObserver<M> {
     }
   }
 
-  /** Receives a message directly. Returns false for a malformed message, which is left to gRPC. */
+  /** Receives a message directly. Returns false for a malformed one, which is left to gRPC. */
   private boolean receive(byte[] message) {
     try {
       if (call.isOpen()) {

@@ -54,9 +54,7 @@ public final class StoreServices implements AutoCloseable {
 
   private final ExecutorService blocking;
 
-  /**
-   * Platform threads, since manual compactions can pin all the carrier threads of virtual threads.
-   */
+  /** Platform threads, since manual compactions can pin all of the virtual threads' carriers. */
   private final ExecutorService regionScanPool =
       Executors.newFixedThreadPool(
           2, Thread.ofPlatform().name("check-leader-", 0).daemon().factory());

@@ -18,9 +18,7 @@ final class TopSqlService extends ResourceMeteringPubSubGrpc.ResourceMeteringPub
   private final Executor executor;
   private final OpenStreams streams;
 
-  /**
-   * @param executor writes to collectors
-   */
+  /** The {@code executor} writes to collectors. */
   TopSqlService(TopSql topSql, Executor executor, OpenStreams streams) {
     this.topSql = topSql;
     this.executor = executor;

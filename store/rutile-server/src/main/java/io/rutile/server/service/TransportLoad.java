@@ -26,9 +26,7 @@ final class TransportLoad implements LongSupplier {
   private volatile long measuredNanos;
   private long lastCpuNanos;
 
-  /**
-   * @param threadPrefix the name prefix of the transport's threads
-   */
+  /** {@code threadPrefix} is the name prefix of the transport's threads. */
   TransportLoad(String threadPrefix, Clock clock) {
     this.threadPrefix = threadPrefix;
     this.clock = clock;

@@ -16,7 +16,6 @@ public interface OnlineConfig {
   /** The values of all settings by key; null if unset. */
   Map<String, @Nullable Object> values();
 
-  /** The default values by key. */
   Map<String, @Nullable Object> defaults();
 
   /**

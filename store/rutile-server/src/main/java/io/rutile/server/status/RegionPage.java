@@ -8,9 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Renders {@code /region/{id}} in TiKV's format, in which keys are lists of byte values. Stateless.
- */
+/** Renders {@code /region/{id}} in TiKV's format, where keys are lists of bytes. Stateless. */
 final class RegionPage {
   private RegionPage() {}
 

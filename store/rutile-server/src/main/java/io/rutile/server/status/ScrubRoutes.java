@@ -16,9 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class ScrubRoutes {
   private final Supplier<@Nullable Store> store;
 
-  /**
-   * @param store supplies the store, or null until it is serving
-   */
+  /** The supplier returns null until the store is serving. */
   public ScrubRoutes(Supplier<@Nullable Store> store) {
     this.store = store;
   }
