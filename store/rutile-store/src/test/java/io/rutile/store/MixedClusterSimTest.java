@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.RaftLog;
 import io.rutile.proto.eraftpb.ConfChangeType;
+import io.rutile.proto.eraftpb.ConfChangeV2;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.eraftpb.EntryType;
 import io.rutile.proto.metapb.Peer;
@@ -206,6 +207,40 @@ class MixedClusterSimTest {
       assertThat(prepared).isCompleted();
       assertThat(ReplicationTest.locate(cluster, "a").getRegion().getId()).isEqualTo(target);
       assertTikvAccepts(commands(cluster));
+    }
+  }
+
+  @Test
+  void tikvAndRutileAgreeOnUnsafeRecoveryDuringAFlashback() throws Exception {
+    try (SimCluster cluster = new SimCluster(10, 3, RaftstoreConfig.defaults(), directory)) {
+      new SimClient(cluster).put("a", "1");
+      ReplicationTest.replicate(cluster, "a");
+      var _ = setFlashback(cluster, 100);
+      cluster.runNanos(SECOND);
+      Region region = ReplicationTest.locate(cluster, "a").getRegion();
+      cluster.crash(1);
+      cluster.crash(2);
+      cluster.runNanos(60 * SECOND);
+
+      UnsafeRecoveryTest.runPlan(
+          cluster, 0, UnsafeRecoveryTest.forceLeaderPlan(cluster, region.getId(), 1, 2));
+      RaftLog log = cluster.log(0);
+      long index = log.lastIndex(region.getId()) + 1;
+      cluster
+          .pd()
+          .setRecoveryPlan(
+              cluster.storeId(0),
+              UnsafeRecoveryTest.demotePlan(cluster, region, 1, 2).setStep(2).build());
+      assertThat(cluster.runUntil(() -> log.lastIndex(region.getId()) >= index, 60 * SECOND))
+          .isTrue();
+
+      Entry entry = Entry.parseFrom(log.entry(region.getId(), index));
+      RaftCmdRequest demotion =
+          RaftCmdRequest.parseFrom(ConfChangeV2.parseFrom(entry.getData()).getContext());
+      assertThat(demotion.getAdminRequest().getCmdType()).isEqualTo(AdminCmdType.ChangePeerV2);
+      assertThat(demotion.getHeader().getFlags())
+          .as("Rutile rejects the conf change, and TiKV does so only without the flashback flag")
+          .isZero();
     }
   }
 

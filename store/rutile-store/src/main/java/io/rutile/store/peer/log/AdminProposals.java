@@ -65,6 +65,9 @@ public final class AdminProposals {
 
   private ByteString encode(AdminRequest command) {
     RegionImage image = replica.image();
+    // Unsafe recovery may propose a blocked command. TiKV would apply it if it had the flag.
+    boolean flashback =
+        image.region().getIsInFlashback() && !Epochs.isBlockedByFlashback(command.getCmdType());
     return RaftCmdRequest.newBuilder()
         .setHeader(
             RaftRequestHeader.newBuilder()
@@ -72,7 +75,7 @@ public final class AdminProposals {
                 .setPeer(image.self())
                 .setRegionEpoch(image.epoch())
                 .setTerm(replica.node().term())
-                .setFlags(image.region().getIsInFlashback() ? WriteFlags.FLASHBACK : 0))
+                .setFlags(flashback ? WriteFlags.FLASHBACK : 0))
         .setAdminRequest(command)
         .build()
         .toByteString();
