@@ -109,6 +109,10 @@ public final class StoreRegistry {
       ClusterImage image = loop.image();
       StoreInfo known = image.store(store.getId());
       checkState(store, known);
+      if (known != null && isSameRutileProcess(store, known.meta())) {
+        // The store repeats its version from startup, but the reported version may have changed.
+        store = store.toBuilder().setVersion(known.meta().getVersion()).build();
+      }
       checkVersion(store, image);
       if (known == null) {
         checkCompatibility(store, image);
@@ -184,6 +188,11 @@ public final class StoreRegistry {
           Texts.format(
               "store is tombstone, store_id:%d, address:%s", store.getId(), store.getAddress()));
     }
+  }
+
+  private static boolean isSameRutileProcess(Store store, Store known) {
+    return describe(store).program() == StoreProgram.RUTILE
+        && store.getStartTimestamp() == known.getStartTimestamp();
   }
 
   private static void checkVersion(Store store, ClusterImage image) {

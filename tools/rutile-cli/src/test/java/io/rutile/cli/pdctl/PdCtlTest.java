@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
+import io.rutile.base.release.Build;
 import io.rutile.base.testing.Seeds;
 import io.rutile.cli.CommandRun;
 import io.rutile.pd.PdServer;
@@ -14,7 +15,9 @@ import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.pdpb.BootstrapRequest;
 import io.rutile.proto.pdpb.PDGrpc;
+import io.rutile.proto.pdpb.PutStoreRequest;
 import io.rutile.proto.pdpb.RequestHeader;
+import io.rutile.proto.pdpb.ResponseHeader;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import java.io.ByteArrayInputStream;
@@ -46,6 +49,14 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** Runs pd-ctl against an in-process PD member, from the command line and the shell. */
 class PdCtlTest {
+  private static final Store STORE =
+      Store.newBuilder()
+          .setId(1)
+          .setAddress("127.0.0.1:20160")
+          .setVersion("8.5.0")
+          .setGitHash(Build.GIT_HASH)
+          .build();
+
   @TempDir static Path directory;
   private static PdServer pd;
 
@@ -57,8 +68,7 @@ class PdCtlTest {
           .bootstrap(
               BootstrapRequest.newBuilder()
                   .setHeader(RequestHeader.newBuilder().setClusterId(pd.clusterId()))
-                  .setStore(
-                      Store.newBuilder().setId(1).setAddress("127.0.0.1:20160").setVersion("8.5.0"))
+                  .setStore(STORE)
                   .setRegion(
                       Region.newBuilder()
                           .setId(2)
@@ -83,10 +93,25 @@ class PdCtlTest {
     return JsonMapper.shared().readTree(run(line));
   }
 
+  /** Repeats the store's first registration, as a running store does after PD is rebuilt. */
+  private static void registerAgain() {
+    try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
+      PutStoreRequest request =
+          PutStoreRequest.newBuilder()
+              .setHeader(RequestHeader.newBuilder().setClusterId(pd.clusterId()))
+              .setStore(STORE)
+              .build();
+      ResponseHeader header =
+          PDGrpc.newBlockingStub(channels.channel(pd.clientUrl())).putStore(request).getHeader();
+      assertThat(header.getError().getMessage()).isEmpty();
+    }
+  }
+
   @Test
   void pdAndItsStoresReportTheClusterVersionThatIsSet() {
     for (String version : List.of("7.5.3", "9.0.0", "8.5.0")) {
       run("config set cluster-version v" + version);
+      registerAgain();
       assertThat(json("config show cluster-version").asString()).isEqualTo(version);
       assertThat(json("store 1").at("/store/version").asString()).isEqualTo(version);
       assertThat(json("member").at("/members/0/binary_version").asString())
