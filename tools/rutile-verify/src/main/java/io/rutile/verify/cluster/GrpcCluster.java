@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
 /** A cluster of real servers, whose external storage is a local directory. */
 final class GrpcCluster extends TableCluster {
   /**
-   * The model assumes that a raw write or a bulk change does not take effect after its retry, so a
-   * client outwaits a paused store.
+   * The model assumes that a raw write or a bulk change does not take effect after its retry, so
+   * this timeout is long enough for a paused store to resume.
    */
   private static final Duration CALL_TIMEOUT = Duration.ofMinutes(2);
 
@@ -71,7 +71,7 @@ final class GrpcCluster extends TableCluster {
     return world.askPd(pd -> pd.getAllStores(true)).stream().map(Store::getId).toList();
   }
 
-  /** A real client finds out only by trying. */
+  /** Always true: a real client learns that a store is down only by calling it. */
   @Override
   boolean isReachable(long storeId) {
     return true;
@@ -161,7 +161,7 @@ final class GrpcCluster extends TableCluster {
                 StorageOpener.REAL)));
   }
 
-  /** Each run of a tool opens its own connections, as a command does. */
+  /** Runs a tool on its own connections, as if it were a separate process. */
   private <T> T withChannels(Function<ChannelPool, T> tool) {
     return world.offload(() -> {
       try (ChannelPool channels = new ChannelPool(endpoints.transport())) {

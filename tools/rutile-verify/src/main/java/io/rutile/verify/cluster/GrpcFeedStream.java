@@ -14,7 +14,10 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
-/** A CDC stream to a real store. A consumer that stops polling soon exerts backpressure. */
+/**
+ * A CDC stream to a real store. Its buffer is small, so a consumer that stops polling soon causes
+ * backpressure.
+ */
 final class GrpcFeedStream extends ClientCall.Listener<ChangeDataEvent> implements FeedStream {
   private static final int BUFFERED_MESSAGES = 256;
 

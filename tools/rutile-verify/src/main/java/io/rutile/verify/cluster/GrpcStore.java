@@ -66,14 +66,17 @@ record GrpcStore(Channel channel, Duration timeout) implements StoreApi {
     return service(RawKv.class);
   }
 
-  /** Implements the methods that take one request, by sending it to its RPC. */
+  /**
+   * Returns a proxy for a service interface. Each method sends its one argument to the RPC for that
+   * request type.
+   */
   private <S> S service(Class<S> type) {
     return type.cast(
         Proxy.newProxyInstance(
             type.getClassLoader(), new Class<?>[] {type}, (_, _, arguments) -> send(arguments[0])));
   }
 
-  @SuppressWarnings("unchecked") // The request's class determines the response's.
+  @SuppressWarnings("unchecked") // The request type determines the response type.
   private <Q, A> CompletionStage<A> send(Q request) {
     var method = (MethodDescriptor<Q, A>) Objects.requireNonNull(METHODS.get(request.getClass()));
     return CompletableFuture.completedFuture(
@@ -137,7 +140,7 @@ record GrpcStore(Channel channel, Duration timeout) implements StoreApi {
     }
   }
 
-  /** A replica refuses an upload while it has another epoch or a full disk. */
+  /** A replica rejects an upload if its region epoch differs or its disk is full. */
   private static void requireAccepted(boolean hasError, Message response) {
     if (hasError) {
       throw Status.ABORTED.withDescription(response.toString()).asRuntimeException();
@@ -154,7 +157,7 @@ record GrpcStore(Channel channel, Duration timeout) implements StoreApi {
             .hasError());
   }
 
-  /** Compacts the write CF over a table, which runs GC's compaction filter. */
+  /** Compacts a table's range of the write CF, which runs the GC compaction filter. */
   void compact(Table table) {
     CompactRequest request =
         CompactRequest.newBuilder()

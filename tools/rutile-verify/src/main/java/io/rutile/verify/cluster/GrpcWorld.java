@@ -26,12 +26,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs clients on real time, against real servers. They still run one at a time, so they share the
- * model without locks, and interleave only where they do in the simulation. While PD is
- * unavailable, they all wait.
+ * Runs clients in real time, against real servers. As in the simulation, only one client runs at a
+ * time and they yield at the same points, so they share the model without locks. While PD is
+ * unavailable, all clients wait.
  */
 final class GrpcWorld extends World {
-  /** A transaction's requests are idempotent, so a client soon tries another store. */
+  /**
+   * Transactional requests are idempotent, so a client can time out early and try another store.
+   */
   private static final Duration TXN_TIMEOUT = Duration.ofSeconds(5);
 
   private static final long PD_RETRY_NANOS = 100 * MILLI;
@@ -140,7 +142,7 @@ final class GrpcWorld extends World {
     try {
       Fiber.current().await(task::isDone);
     } finally {
-      thread.interrupt(); // This ends the work of an abandoned fiber.
+      thread.interrupt(); // Cancels the work if the fiber was abandoned.
     }
     if (task.state() == Future.State.SUCCESS) {
       return task.resultNow();

@@ -18,9 +18,7 @@ final class Phase {
     return endNanos - world.now();
   }
 
-  /**
-   * Suspends the calling fiber, but not past the end. Returns whether the phase is still active.
-   */
+  /** Sleeps, but not past the end of the phase. Returns whether the phase is still active. */
   boolean sleep(long nanos) {
     Fiber.current().await(() -> !isActive(), Math.min(world.now() + nanos, endNanos));
     return isActive();

@@ -15,7 +15,7 @@ import io.rutile.txn.storage.TxnKv;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** The RPCs of one store that the clients of tables use. */
+/** The RPCs of one store that the clients of a {@link TableWorkload} use. */
 interface StoreApi {
   TxnKv txn();
 

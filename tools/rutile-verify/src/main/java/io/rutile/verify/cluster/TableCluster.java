@@ -39,7 +39,10 @@ abstract class TableCluster {
   final Coverage coverage;
   final SimGarbage garbage;
 
-  /** Unsafe recovery can bring back locks that then commit below a resolved ts. */
+  /**
+   * Whether stores were lost. Unsafe recovery can bring back locks that then commit below a
+   * resolved ts.
+   */
   boolean hasLostStores;
 
   /** The start timestamps of transactions whose locks a range deletion may have erased. */
@@ -73,10 +76,16 @@ abstract class TableCluster {
 
   abstract FeedStream openFeed(long storeId, Connection.Kind kind);
 
-  /** A folder in the external storage, which a restore's source and target share. */
+  /**
+   * Returns the location of a folder in the external storage, which the source and target clusters
+   * of a restore share.
+   */
   abstract StorageBackend location(String folder);
 
-  /** Reads a file of the external storage without faults. Returns null if it does not exist. */
+  /**
+   * Reads a file from the external storage, bypassing fault injection. Returns null if the file
+   * does not exist.
+   */
   abstract byte @Nullable [] peek(String path);
 
   /** Runs a backup or restore tool against this cluster. */
@@ -119,9 +128,8 @@ abstract class TableCluster {
   }
 
   /**
-   * Runs a step on each region of a table, retrying until it returns true.
-   *
-   * @param step may throw {@link SimRpc.Unavailable}
+   * Runs a step on each region of a table, retrying until it returns true. The step may throw
+   * {@link SimRpc.Unavailable}.
    */
   void forEachRegion(Table table, Predicate<Slice> step) {
     forEachRegion(table, Long.MAX_VALUE, step);
@@ -159,22 +167,23 @@ abstract class TableCluster {
     }
   }
 
-  /** A client's call to the leader of a slice's region. */
   <A> A callLeader(Slice slice, Function<StoreApi, CompletionStage<A>> request) {
     return callStore(slice.region().leaderStoreId(), request);
   }
 
-  /** A client's call to a store. */
   <A> A callStore(long storeId, Function<StoreApi, CompletionStage<A>> request) {
     return call(storeId, store -> store.join(request.apply(store)));
   }
 
-  /** Resolves a lock as a client does; false while its transaction is alive. Any fiber may call. */
+  /**
+   * Resolves a lock as a client does. Returns false if the lock's transaction is still alive. May
+   * be called on any fiber.
+   */
   boolean resolve(LockInfo lock) {
     return onLock(calls -> calls.resolve(lock, world().now() + CALL_NANOS));
   }
 
-  /** See {@link TxnCalls#push}. */
+  /** Tries to push the lock's min_commit_ts past {@code readTs}. See {@link TxnCalls#push}. */
   boolean push(LockInfo lock, long readTs) {
     return onLock(calls -> calls.push(lock, readTs, world().now() + CALL_NANOS));
   }

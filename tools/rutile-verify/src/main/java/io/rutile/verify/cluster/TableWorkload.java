@@ -17,9 +17,10 @@ import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 
 /**
- * The clients that combine every way to change data with every way to see it. Writers record the
- * {@link History}. Readers, feeds, watches and restores report what they see to the {@link Judge},
- * which checks it against the {@link PairTable}. Owned by the thread that runs the {@link World}.
+ * A workload that combines every kind of data change with every way to read data. Writers record
+ * their changes in the {@link History}. Readers, change feeds, watches and restores report their
+ * results to the {@link Judge}, which checks them against the {@link PairTable}. Owned by the
+ * thread that runs the {@link World}.
  */
 final class TableWorkload {
   private static final int WRITERS = 4;
@@ -42,7 +43,8 @@ final class TableWorkload {
   private long lossTs;
 
   /**
-   * @param logCheckpoint the largest checkpoint in the log backup's storage, or 0
+   * @param logCheckpoint supplies the largest checkpoint in the log backup's storage, or 0 if there
+   *     is none
    */
   TableWorkload(TableCluster source, LongSupplier logCheckpoint, SplittableRandom random) {
     this.source = source;
@@ -82,7 +84,6 @@ final class TableWorkload {
     reader.start(phase);
   }
 
-  /** Starts one more reader. */
   void startReader(Phase phase) {
     reader.start(phase);
   }
@@ -97,7 +98,7 @@ final class TableWorkload {
     watchers.start();
   }
 
-  /** Starts backups, changes of whole tables, and GC. The cluster must be healthy. */
+  /** Starts backups, whole-table operations and GC. The cluster must be healthy. */
   void startOperators(Phase phase) {
     source.run("the first backup", _ -> backups.begin());
     backups.start(phase);
@@ -108,7 +109,7 @@ final class TableWorkload {
   }
 
   /**
-   * Destroys a table, if there is one. The clients must have finished.
+   * Destroys a transactional table, if there is one. The clients must have finished.
    *
    * @param awaitReplicas waits until no replica lags
    */
@@ -132,8 +133,8 @@ final class TableWorkload {
   }
 
   /**
-   * After unsafe recovery, each key may have any earlier value, or none. The first read determines
-   * which value it has, and every other view must agree with that read.
+   * Checks the data after unsafe recovery, when each key may have any earlier value, or none. The
+   * first read determines which value a key has, and every other way to read it must agree.
    */
   void afterLoss() {
     drain();
@@ -147,7 +148,7 @@ final class TableWorkload {
         });
   }
 
-  /** Records the surviving values in the history. No lock may be left. */
+  /** Records the surviving values in the history. All locks must have been resolved. */
   private void recordSurvivingValues() {
     for (Table table : layout.tables()) {
       long readTs = world.timestamp();
@@ -190,7 +191,7 @@ final class TableWorkload {
     source.run("settling", _ -> writers.drainAll());
   }
 
-  /** Requests the views that the cluster must refuse. */
+  /** Checks that the cluster refuses the backups, feeds and reads that it must not serve. */
   void checkRefusals() {
     if (!source.coverage.hasRefusals()) {
       return;
@@ -227,10 +228,10 @@ final class TableWorkload {
     feed.close();
   }
 
-  /** Waits until the log, the feeds and the watches have caught up. */
+  /** Waits until the log backup, the change feeds and the watches have caught up. */
   void catchUp() {
     if (layout.hasTransactions()) {
-      // Clients and GC have stopped, so log backup itself must resolve this lock.
+      // Leave a lock behind. Clients and GC have stopped, so log backup itself must resolve it.
       source.run(
           "the last client",
           self -> {
@@ -255,9 +256,10 @@ final class TableWorkload {
   }
 
   /**
-   * Restores into an empty cluster, and reads it. Runs on a fiber, after {@link #catchUp}.
+   * Restores into an empty cluster, and verifies the result. Must run on a fiber, after {@link
+   * #catchUp}.
    *
-   * @param sourceTs the source's last timestamp, which the target's oracle must have passed
+   * @param sourceTs the source's last timestamp, which the target's TSO must have passed
    */
   void restoreInto(TableCluster target, long sourceTs) {
     new RestoreCheck(target, backups, history, judge, random.split(), sourceTs).run();

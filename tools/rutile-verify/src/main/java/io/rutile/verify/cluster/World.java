@@ -14,8 +14,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clients of a cluster, which run on {@link Fiber}s, and their access to time and PD. A fiber
- * yields while it calls a store, but not while it asks for a timestamp or a region.
+ * The environment in which a cluster's clients run: it schedules their {@link Fiber}s, and gives
+ * them access to time and PD. A fiber yields while it calls a store, but not while it asks for a
+ * timestamp or a region.
  */
 abstract class World {
   static final long MILLI = 1_000_000L;
@@ -23,7 +24,7 @@ abstract class World {
 
   final Probes probes;
 
-  /** The threads of all clients, on true time. */
+  /** The fibers of all clients. Their clock has no drift. */
   final Fibers clients;
 
   final SplittableRandom random;
@@ -79,7 +80,6 @@ abstract class World {
     daemons.start(name, body);
   }
 
-  /** Runs until {@code untilNanos}. */
   void run(long untilNanos) {
     while (now() < untilNanos) {
       stepOnce(untilNanos);
@@ -99,7 +99,10 @@ abstract class World {
     return random.nextInt(oneIn) == 0;
   }
 
-  /** A request's context. In API V2, only the keys of keyspaces are sent with that version. */
+  /**
+   * Builds a request context. In an API V2 cluster, only requests for keys within a keyspace are
+   * marked as V2.
+   */
   Context context(RegionInfo region, Peer peer, byte[] key) {
     boolean inKeyspace = api() == APIVersion.V2 && (key[0] == 'x' || key[0] == 'r');
     return Context.newBuilder()

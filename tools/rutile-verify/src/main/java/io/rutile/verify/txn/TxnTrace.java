@@ -119,7 +119,7 @@ final class TxnTrace {
         plan.primary);
   }
 
-  /** Fixes the set of writes that the transaction will commit. */
+  /** Sets the final set of writes that the transaction will commit. */
   void onIntent(TxnHistory.Intent intent) {
     Plan plan = plan(intent.startTs());
     plan.known = true;
@@ -318,7 +318,7 @@ final class TxnTrace {
   private void undo(String key, long startTs, boolean isProtected) {
     touch(startTs, key);
     if (!plan(startTs).keys.contains(key)) {
-      return; // an existence check takes no lock
+      return; // An existence check takes no lock.
     }
     step("undo", "key", key, "txn", new Time(startTs), "stays", isProtected);
   }

@@ -27,14 +27,14 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * An operator's view of a cluster, and its admin requests. Any request may fail under faults.
- * Thread-safe.
+ * An administrator's client for a cluster's status and admin APIs. Any request may fail under
+ * faults. Thread-safe.
  */
 final class Admin implements AutoCloseable {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  /** Longer than for PD, since there is no other member to try. */
+  /** Longer than the timeout for PD, since there is no other server to try. */
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(30);
 
   private final Cluster cluster;
@@ -47,7 +47,7 @@ final class Admin implements AutoCloseable {
     this.http = cluster.security.newHttpClient();
   }
 
-  /** The body of a successful response. */
+  /** Sends a request, and returns the response body, or empty if the request failed. */
   private Optional<String> send(int port, String method, String path, String body) {
     return exchange(port, method, path, body)
         .filter(response -> response.statusCode() / 100 == 2)
@@ -72,12 +72,12 @@ final class Admin implements AutoCloseable {
     return send(store.secondPort, method, path, "");
   }
 
-  /** After a failure, the next request goes to another member. */
+  /** Sends a request to PD's HTTP API. After a failure, the next request goes to another member. */
   Optional<String> pd(String method, String path, Map<String, ?> body) {
     return sendToPd(method, "/pd/api/v1/" + path, body.isEmpty() ? null : body);
   }
 
-  /** Sends a tool's request, which fails with a transient error unless PD accepts it. */
+  /** Sends a request for a tool, and throws a transient error unless PD accepts it. */
   void requirePd(String method, String path, @Nullable Object body) {
     if (sendToPd(method, path, body).isEmpty()) {
       throw new PdException(
@@ -113,8 +113,8 @@ final class Admin implements AutoCloseable {
   }
 
   /**
-   * Pauses balancing but not repairs; a duration of zero resumes balancing. Returns whether PD
-   * answered.
+   * Pauses balancing but not replica repair; a duration of zero resumes balancing. Returns whether
+   * PD accepted the request.
    */
   boolean pauseSchedulers(Duration time) {
     return pd("POST", "schedulers/all", Map.of("delay", time.toSeconds())).isPresent();
@@ -163,7 +163,10 @@ final class Admin implements AutoCloseable {
     return server.isAlive() && (server.isPd ? isVotingMember(server) : isServing(server));
   }
 
-  /** Full readiness can take minutes on a store that has returned with removed replicas. */
+  /**
+   * Checks only part of readiness, because full readiness can take minutes on a store that has
+   * restarted with removed replicas.
+   */
   private boolean isServing(Server store) {
     if (store.isTikv) {
       return status(store, "GET", "/status").isPresent();

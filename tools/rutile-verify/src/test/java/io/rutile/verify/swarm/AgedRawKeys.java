@@ -18,10 +18,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
 /**
- * Runs of raw keys that were overwritten and deleted hundreds of times, and whose last values may
- * have expired above older ones without a TTL. Every way to read them must agree with the model.
+ * A RawKV workload that overwrites and deletes ranges of keys hundreds of times ("ages" them). A
+ * key's last value may have expired, above older values that have no TTL. Every way to read the
+ * keys must agree with the model.
  *
- * <p>A raw write with an unknown outcome can still arrive at any time, so its run is abandoned.
+ * <p>A raw write with an unknown outcome can still arrive at any time, so its range is abandoned.
  * Owned by: one client thread, then the verifier.
  */
 final class AgedRawKeys implements Workload {
@@ -52,7 +53,7 @@ final class AgedRawKeys implements Workload {
   private final List<Aged> aged = new ArrayList<>();
   private final AtomicLong checks = new AtomicLong();
 
-  // The expected contents of the run that is currently being aged.
+  // The expected contents of the range that is currently being aged.
   private final Map<Bytes, Bytes> model = new HashMap<>();
   private int runNumber;
   private int generation;
@@ -64,7 +65,7 @@ final class AgedRawKeys implements Workload {
     random = new SplittableRandom(bed.plan().seed());
   }
 
-  /** Ages one run before the faults, with its first values in the last level. */
+  /** Ages one range before the faults start, and compacts its first values into the last level. */
   AgedRawKeys preload() {
     while (aged.isEmpty()) {
       Testbed.retry(this::age);
@@ -152,7 +153,7 @@ final class AgedRawKeys implements Workload {
     model.clear();
   }
 
-  /** The read checks; empty until the short TTLs have expired. */
+  /** Returns the read checks, or an empty list until the short TTLs have expired. */
   private List<Runnable> reads(Aged keys) {
     if (System.nanoTime() - keys.expiredNanos() < 0) {
       return List.of();

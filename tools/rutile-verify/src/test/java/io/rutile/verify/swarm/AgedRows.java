@@ -25,9 +25,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
 /**
- * A table whose rows pile up hundreds of versions, Lock records and Rollback records. GC may
- * collect the older half of its history. Every way to read it must agree with the model, now and at
- * earlier timestamps. Owned by: one client thread, then the verifier.
+ * A workload on a table whose rows accumulate hundreds of versions, Lock records and Rollback
+ * records. Each transaction that updates the table is one generation. GC may collect the older half
+ * of the history. Every way to read the table must agree with the model, now and at earlier
+ * timestamps. Owned by: one client thread, then the verifier.
  */
 final class AgedRows implements Workload {
   /** What each generation does to a row. Adjacent rows have different fates. */
@@ -73,7 +74,7 @@ final class AgedRows implements Workload {
     random = new SplittableRandom(bed.plan().seed());
   }
 
-  /** Puts the first generations into the last level. */
+  /** Writes the first generations, and compacts them into the last level. */
   AgedRows preload() {
     Testbed.retry(() -> ageTo(PRELOADED_GENERATIONS));
     Testbed.retry(table::compact);
@@ -269,7 +270,7 @@ final class AgedRows implements Workload {
     Testbed.retry(() -> reads(history.getLast()).forEach(Runnable::run));
     Testbed.retry(table::compact);
     Testbed.retry(() -> reads(history.get(oldestKept())).forEach(Runnable::run));
-    // In API V1, CDC is for clusters without raw data.
+    // In API V1, CDC supports only clusters without raw data.
     if (bed.api() == Api.V2 || !bed.plan().isRaw()) {
       Testbed.retry(this::checkChanges);
     }

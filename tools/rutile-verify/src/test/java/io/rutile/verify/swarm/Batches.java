@@ -16,9 +16,9 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Writes batches of new rows and reads earlier ones back. An acknowledged batch must be complete, a
- * deleted batch must be gone, and a transaction must be atomic. A key only ever has one value, so a
- * late retry does no harm. Owned by: one client thread, then the verifier.
+ * A workload that writes batches of new rows and reads earlier batches back. An acknowledged batch
+ * must be complete, a deleted batch must be gone, and a transaction must be atomic. A key only ever
+ * has one value, so a late retry does no harm. Owned by: one client thread, then the verifier.
  */
 final class Batches implements Workload {
   enum Method {
@@ -30,7 +30,7 @@ final class Batches implements Workload {
   }
 
   /**
-   * @param stepsPerBatch keeps the write rate of large batches down
+   * @param stepsPerBatch one batch is written every this many steps, to limit the write rate
    */
   record Shape(String name, Method method, int rows, int valueBytes, int stepsPerBatch) {
     boolean isRaw() {
@@ -115,7 +115,7 @@ final class Batches implements Workload {
     NavigableMap<Bytes, Bytes> rows = shape.contents(batch);
     switch (shape.method()) {
       case RAW -> bed.connections().raw().putAll(rows);
-      // An atomic write is never resent, so no copy can arrive after the deletion.
+      // An atomic write is never resent, so no duplicate can arrive after the deletion.
       case RAW_THEN_DELETE -> bed.connections().raw().atomic().putAll(rows);
       case ONE_PHASE -> commit(rows, true);
       case TWO_PHASE -> commit(rows, false);

@@ -19,7 +19,7 @@ final class ChangeFeed implements Workload {
   private final Testbed bed;
   private final ClusterFollower follower;
 
-  // Owned by the client that resolves locks, and after it has ended, by the verification.
+  // Owned by the client that resolves locks, and after it has ended, by the verifier.
   private long lastResolved;
   private long advancedNanos = System.nanoTime();
 

@@ -18,14 +18,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
 /**
- * The servers of one run, with their disks and the proxies between them. Changed by the test thread
- * only.
+ * The servers of one run, with their disks and the proxies between them. Only the test thread
+ * modifies it.
  */
 final class Cluster implements AutoCloseable {
   final Links links = new Links();
   final Security security;
 
-  /** The initial members, and then any that joins later. */
+  /** The initial PD members, followed by any that join later. */
   final List<Server> pds = new CopyOnWriteArrayList<>();
 
   /**
@@ -101,8 +101,8 @@ final class Cluster implements AutoCloseable {
 
   /** The settings on which Rutile's and TiKV's stores must agree. */
   private String sharedConfig() {
-    // The scrub does not compare replicas with TiKV's. The raw method does, but needs replicas that
-    // neither GC nor TTLs compact.
+    // Rutile's scrub does not compare its replicas with TiKV's. The raw consistency check does, but
+    // only works if neither GC nor TTL compaction removes data.
     boolean compares =
         plan.hasTikv() && plan.api() == Api.V1 && !plan.loads().contains(Plan.Load.TABLES);
     return plan.api().config()
@@ -126,8 +126,8 @@ final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Only network partitions need a connection's owner, and looking it up costs tens of milliseconds
-   * for each connection.
+   * Returns the name of the server that opened a connection from this port. The lookup takes tens
+   * of milliseconds, so it is skipped unless the plan has a network partition.
    */
   private String ownerOf(int port) {
     return plan.has(Plan.Kind.PARTITION) ? ServerProcess.ownerOf(port, all()) : "";
@@ -142,7 +142,7 @@ final class Cluster implements AutoCloseable {
         pdEndpoints(), security.channelOptions(), security.secure(plan.api().clientOptions()));
   }
 
-  /** The flags with which a command reaches this cluster. */
+  /** Returns the command-line flags that connect a tool to this cluster. */
   List<String> flags(String caFlag) {
     return Stream.concat(
             Stream.of("--pd=" + String.join(",", pdEndpoints())), security.flags(caFlag).stream())

@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * procedure.
  */
 final class Corruption implements Fault {
-  /** The time that the automatic repair gets before the operator steps in. */
+  /** How long the automatic repair gets before the simulated administrator intervenes. */
   private static final Duration OPERATOR_DELAY = Duration.ofSeconds(10);
 
   private final Testbed bed;
@@ -25,7 +25,7 @@ final class Corruption implements Fault {
   private final boolean blocks;
   private final SplittableRandom random;
 
-  /** Corruption that an operator can undo, because the server was not running. */
+  /** Corruption that an administrator can undo, because the server was not running. */
   private Optional<FileDamage.Hit> reversible = Optional.empty();
 
   private boolean needsRestart;
@@ -52,7 +52,7 @@ final class Corruption implements Fault {
     bed.supervisor()
         .allow(Duration.ofSeconds(3), () -> stores.stream().noneMatch(bed.admin()::isIntact));
     if (random.nextBoolean()) {
-      // Lets the repair make substantial progress before the next step.
+      // Let the repair make substantial progress before the next step.
       bed.supervisor()
           .allow(Duration.ofSeconds(20), () -> victims.stream().allMatch(this::hasSettled));
     }

@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the machine and the command line provide.
+ * What the machine and the command line provide for a run.
  *
- * @param launcher runs the servers in place of this build
+ * @param launcher a launcher that runs the servers instead of this build
  * @param previous the release that an upgrade starts from
- * @param tikv TiKV's {@code tikv-server}, with which odd seeds migrate from TiKV and back
+ * @param tikv TiKV's {@code tikv-server}; if present, odd seeds migrate from TiKV and back
  * @param extraConfig a line of TOML for every store
  */
 record Environment(

@@ -3,8 +3,8 @@ package io.rutile.verify.swarm;
 import java.io.IOException;
 
 /**
- * One fault of a round. Other faults are active during {@link #inject} and {@link #heal}, so these
- * methods must not depend on a working cluster.
+ * One fault of a {@link Round}. Other faults are active during {@link #inject} and {@link #heal},
+ * so these methods must not depend on a working cluster.
  */
 interface Fault {
   /** Runs before the round, on a healthy cluster. */
@@ -19,7 +19,7 @@ interface Fault {
 
   /**
    * Polled once all faults are healed, until it returns true. Performs any remaining steps that an
-   * operator would take.
+   * administrator would take.
    */
   default boolean finish() throws IOException {
     return true;

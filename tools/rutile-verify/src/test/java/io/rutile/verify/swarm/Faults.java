@@ -84,7 +84,7 @@ final class Faults {
     }
   }
 
-  /** The disk hangs repeatedly, mostly for less than the stall timeout. */
+  /** Returns a fault that hangs the disk repeatedly, mostly for less than the stall timeout. */
   private Fault slowDisk() {
     return new Fault() {
       @Override
@@ -104,7 +104,7 @@ final class Faults {
     };
   }
 
-  /** Clients still reach every server, so a deposed leader gets requests. */
+  /** Partitions the servers. Clients still reach all of them, so a deposed leader gets requests. */
   private void partition() throws IOException {
     Cluster cluster = bed.cluster();
     Cut cut = Cut.values()[random.nextInt(Cut.values().length)];
@@ -135,8 +135,8 @@ final class Faults {
   }
 
   /**
-   * Two pods get each other's IP address. When DNS catches up, the connections to the wrong pod
-   * stay open.
+   * Simulates two pods that get each other's IP address. When DNS catches up, the connections to
+   * the wrong pod stay open.
    */
   private void swapAddresses() {
     victim.resolveTo(victims.getLast());
@@ -203,7 +203,7 @@ final class Faults {
       @Override
       public boolean finish() {
         if (!bed.admin().stateOf(id).equals("Tombstone")) {
-          // PD may have been down, or short of stores.
+          // Retry, because PD may have been down or had too few stores.
           bed.admin().pd("DELETE", path, Map.of());
           return false;
         }

@@ -81,7 +81,7 @@ final class FileDamage {
     DELETE
   }
 
-  /** A file that was corrupted, and what it held. */
+  /** A corruption that was injected into a file, with the file's original contents. */
   record Hit(Mode mode, Path file, int offset, ByteString original) {
     @Override
     public String toString() {
@@ -91,7 +91,10 @@ final class FileDamage {
 
   private FileDamage() {}
 
-  /** Empty if the server has deleted the files meanwhile. */
+  /**
+   * Corrupts a random file of the given kind. Returns empty if the server has deleted all those
+   * files meanwhile.
+   */
   static Optional<Hit> anywhere(Path data, Target target, SplittableRandom random)
       throws IOException {
     Mode mode = Mode.values()[random.nextInt(Mode.values().length)];
@@ -130,7 +133,7 @@ final class FileDamage {
         }
         return Optional.of(new Hit(mode, path, offset, ByteString.copyFrom(contents)));
       } catch (NoSuchFileException e) {
-        // A compaction has deleted it.
+        // A compaction has deleted the file.
       }
     }
     return Optional.empty();

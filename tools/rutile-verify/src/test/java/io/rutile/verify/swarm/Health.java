@@ -24,7 +24,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
 
-/** The checks of availability and of recovery. Owned by: the test thread. */
+/**
+ * Checks that the cluster stays available under faults and recovers from them. Owned by: the test
+ * thread.
+ */
 final class Health {
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(20);
 
@@ -42,8 +45,8 @@ final class Health {
   }
 
   /**
-   * Every range must accept a write, unless the impaired servers may leave its region or PD without
-   * a majority.
+   * Waits until every key range accepts a write, unless the impaired servers may leave the range's
+   * region or PD without a majority.
    */
   void awaitService(Set<Server> impaired) throws IOException {
     List<Server> pds = bed.cluster().memberPds();
@@ -109,7 +112,7 @@ final class Health {
     return region.getPeersList().stream().filter(peer -> peer.getRole() == role).count();
   }
 
-  /** No region may have been shrunk so that it depends on a store that was already dead. */
+  /** Checks that no region has shrunk so that its majority depends on an already dead store. */
   void checkNoRegionDependsOn(Set<Server> dead) {
     for (RegionInfo info : bed.regions()) {
       List<Peer> voters =
@@ -158,7 +161,9 @@ final class Health {
   }
 
   /**
-   * @param seenWhole the regions that were fully replicated at an earlier poll; updated by this one
+   * Returns why the cluster has not recovered yet, or empty if it has.
+   *
+   * @param seenWhole the regions that were fully replicated at an earlier poll; updated in place
    */
   private Optional<String> problem(Set<Long> seenWhole) {
     for (Server server : bed.cluster().all()) {

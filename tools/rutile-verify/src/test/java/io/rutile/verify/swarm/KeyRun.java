@@ -24,10 +24,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Adjacent keys with no others between them, and the ways to read them. Each check throws {@link
- * UnavailableException} if a fault gets in its way.
+ * A range of adjacent keys, with checks that read them in various ways and compare the results with
+ * a model. Each check throws {@link UnavailableException} if a fault prevents the read.
  *
- * @param keys the keys in ascending order
+ * @param keys all keys of the range, in ascending order
  */
 record KeyRun(Testbed bed, boolean raw, List<Bytes> keys) {
   /** The keys that one region holds, and the route to its leader. */
@@ -133,7 +133,7 @@ record KeyRun(Testbed bed, boolean raw, List<Bytes> keys) {
   }
 
   /**
-   * @param timestamp 0 for raw keys
+   * Checks the row count and checksum of a backup at {@code timestamp}, which is 0 for raw keys.
    */
   void checkBackup(long timestamp, Map<Bytes, Bytes> model) {
     for (Slice slice : slices()) {

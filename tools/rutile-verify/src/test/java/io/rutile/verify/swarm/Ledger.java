@@ -37,9 +37,9 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Writes and deletes single rows during the loss of a majority, and tracks which of them the
- * recovery must restore ("owes"). It reads the survivors' engines through the debug service, and so
- * does not rely on what they report to PD. Thread-safe.
+ * Writes and deletes single rows during the loss of a majority, and tracks which rows unsafe
+ * recovery is required to preserve. It reads the surviving stores' engines through the debug
+ * service, and so does not rely on what they report to PD. Thread-safe.
  */
 final class Ledger {
   /** The number of key prefixes. Regions split between them. */
@@ -131,7 +131,7 @@ final class Ledger {
     return KeyCodec.encode(sent, commit(txn -> txn.put(key, key)));
   }
 
-  /** An atomic write is never resent, so no copy can arrive after a deletion. */
+  /** An atomic write is never resent, so no duplicate can arrive after a deletion. */
   private RawKv rawKv() {
     return bed.connections().raw().atomic().withTimeout(TIMEOUT);
   }
@@ -152,8 +152,8 @@ final class Ledger {
   }
 
   /**
-   * Marks the rows that the store's peers hold as owed. Rows that a peer left behind before the
-   * loss may be deleted at any time.
+   * Requires the rows that the store's peers hold to survive. Rows that a peer left behind before
+   * the loss are not included, because they may be deleted at any time.
    */
   void oweRowsOfPeers(Server store) {
     List<Region> regions = new ArrayList<>();
@@ -186,7 +186,7 @@ final class Ledger {
     }
   }
 
-  /** Marks all rows in the store's engine as owed, whether or not a peer has them. */
+  /** Requires all rows in the store's engine to survive, whether or not a peer has them. */
   void oweAllRows(Server store) {
     owe(store, _ -> true);
   }

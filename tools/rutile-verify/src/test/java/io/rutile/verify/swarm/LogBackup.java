@@ -77,7 +77,10 @@ final class LogBackup implements Workload {
     return rutile(bed.cluster().flags("--ca"), words);
   }
 
-  /** Returns a command's output. Repeating a command resumes it, if PD was too slow for it. */
+  /**
+   * Runs a command and returns its output. If PD was too slow, runs the command again, which
+   * resumes it.
+   */
   private static String rutile(List<String> flags, String... words) {
     for (int attempt = 1; ; attempt++) {
       Command command = Command.run(flags, words);

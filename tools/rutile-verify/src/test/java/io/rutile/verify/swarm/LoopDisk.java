@@ -66,7 +66,10 @@ final class LoopDisk implements AutoCloseable {
     mounted = true;
   }
 
-  /** Guards the operations that would otherwise hit the machine's own disk. */
+  /**
+   * Returns the mount point after checking that the loop disk is mounted, so that no operation hits
+   * the machine's own disk.
+   */
   private Path ownFileSystem() throws IOException {
     if (!mounted
         || Files.getAttribute(mountPoint, "unix:dev")
@@ -127,7 +130,9 @@ final class LoopDisk implements AutoCloseable {
     }
   }
 
-  /** Writes to a frozen disk hang, and not even SIGKILL ends the writer. */
+  /**
+   * Freezes or thaws the disk. Writes to a frozen disk hang, and not even SIGKILL ends the writer.
+   */
   synchronized void setFrozen(boolean freeze) throws IOException {
     if (frozen != freeze && !released) {
       run("fsfreeze", freeze ? "-f" : "-u", ownFileSystem());

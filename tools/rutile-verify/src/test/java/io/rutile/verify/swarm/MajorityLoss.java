@@ -23,13 +23,13 @@ import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Permanently loses two or more stores at a random point of a split, merge or move, and runs {@code
- * pd-ctl unsafe remove-failed-stores}. That one command must show its plan, and restore every row
- * that a survivor had. With new stores, every region must then get all its replicas back, and they
- * must be equal.
+ * Permanently loses two or more stores at a random point of a split, merge or replica move, and
+ * runs {@code pd-ctl unsafe remove-failed-stores}. That one command must show its plan, and restore
+ * every row that a surviving store had. Once new stores have joined, every region must become fully
+ * replicated again, with identical replicas.
  *
- * <p>Such a loss may break transactions, so it follows the checks of the workloads and has its own
- * {@link Ledger}. Owned by: the test thread.
+ * <p>Such a loss may break transactions, so this runs after the workloads have been verified, and
+ * tracks its own rows in a {@link Ledger}. Owned by: the test thread.
  */
 final class MajorityLoss {
   private static final String RECOVER = "unsafe remove-failed-stores ";
@@ -116,8 +116,8 @@ final class MajorityLoss {
   }
 
   private void lose() throws IOException {
-    // The churn's changes stay in flight, but it must stop so that it cannot cancel the last
-    // change, which is requested below.
+    // Stop the churn, so that it cannot cancel the change that is requested below. The changes that
+    // it has already requested stay in flight.
     supervisor.complete("the churn ends", churn::end);
     RegionChurn last = new RegionChurn(bed, ledger.splitKeys(), random.split());
     // With a store down, PD may refuse every merge or move.
@@ -170,7 +170,10 @@ final class MajorityLoss {
     run(ids, "Unsafe recovery finished");
   }
 
-  /** Runs the command once. As the manual says, it is run again if PD's leader has changed. */
+  /**
+   * Runs the command and waits for it to succeed. As the manual says, it is run again only if PD's
+   * leader has changed.
+   */
   private void run(String arguments, String success) throws IOException {
     begin(arguments);
     supervisor.await(

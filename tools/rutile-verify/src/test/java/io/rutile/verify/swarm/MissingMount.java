@@ -49,7 +49,8 @@ final class MissingMount implements Fault {
     }
     store.start();
     bed.supervisor().await(store + " serves", () -> bed.admin().isReady(store));
-    // The fault model excludes a copy from a store's last generation.
+    // The fault model excludes a copy from the store's latest generation, so wait for the
+    // generation file to advance.
     Set<String> generations = new HashSet<>();
     bed.supervisor()
         .await(
@@ -71,7 +72,10 @@ final class MissingMount implements Fault {
     store.start();
   }
 
-  /** The store may need PD to decide, so the directory returns only after the other faults. */
+  /**
+   * The store may need PD to decide whether to exit, so the directory is put back only after the
+   * other faults have healed.
+   */
   @Override
   public boolean finish() throws IOException {
     if (!mounted) {

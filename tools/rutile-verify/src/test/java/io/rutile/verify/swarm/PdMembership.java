@@ -11,7 +11,8 @@ import java.util.stream.Stream;
 /**
  * Adds, removes or replaces a PD member, following the manual. The departing member may already be
  * dead. Alternatively, another member is down throughout, and returns just as an initial member
- * dies. The majority then needs both the returning member and a new member that it has never seen.
+ * dies. The majority then needs both the returning member and a new member that the returning one
+ * has never seen.
  *
  * <p>No other fault of the round hits PD, so PD keeps a majority and every step must succeed.
  */
@@ -23,8 +24,8 @@ final class PdMembership implements Fault {
   private final boolean leavesDead;
 
   /**
-   * @param victims the member that joins, the one that leaves and the one that is down, where they
-   *     apply
+   * @param victims the joining member, the leaving member and the member that is down, in that
+   *     order; roles that do not apply are omitted
    */
   PdMembership(Testbed bed, Plan.Kind kind, List<Server> victims, SplittableRandom random) {
     this.bed = bed;

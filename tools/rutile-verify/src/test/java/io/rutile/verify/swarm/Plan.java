@@ -9,13 +9,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Everything that a seed decides. It does not depend on the machine, but the timing of a run does.
+ * The cluster, workloads and faults of one run, as generated from a seed. The plan does not depend
+ * on the machine, but the timing of a run does.
  *
  * @param tikvStores the stores that run TiKV, including those that join later
- * @param coverage what the {@link Tables} may do
- * @param rounds the cluster recovers completely after each
+ * @param coverage the operations that the {@link Tables} workload may use
+ * @param rounds the rounds of faults; the cluster recovers completely after each round
  * @param destroysTable whether one of the {@link Tables} is destroyed after the last round
- * @param loss ends the run, once the workloads have been verified
+ * @param loss the majority loss that ends the run, after the workloads have been verified
  */
 record Plan(
     long seed,
@@ -79,7 +80,7 @@ record Plan(
     BAD_BLOCK,
     CORRUPT_FILE,
     UPGRADE,
-    /** Replaces the first half of its stores with the second half. */
+    /** Replaces the first half of the event's stores with the second half. */
     MIGRATE;
 
     boolean needsLoopDisk() {
@@ -128,8 +129,8 @@ record Plan(
   /**
    * The permanent loss of two or more stores.
    *
-   * @param lagging a survivor that is down while the regions change
-   * @param during the change that is requested just before the loss
+   * @param lagging a surviving store that is down while the regions change
+   * @param during the region change that is requested just before the loss
    */
   record Loss(
       List<Integer> stores,

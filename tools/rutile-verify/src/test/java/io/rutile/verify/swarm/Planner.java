@@ -13,9 +13,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Draws a {@link Plan} that stays within {@code docs/fault-model.md}. Any number of servers may be
- * unavailable at once, but no region loses data on two replicas: only the last round corrupts
- * files, and only with one fault. After that, some plans lose a majority permanently.
+ * Generates a random {@link Plan} that stays within {@code docs/fault-model.md}. Any number of
+ * servers may be unavailable at once, but no region loses data on two replicas: only the last round
+ * corrupts files, and only with one fault. After that, some plans lose a majority permanently.
  */
 final class Planner {
 
@@ -24,8 +24,8 @@ final class Planner {
   private static final int MAX_STORES = 9;
 
   /**
-   * The loads that can share a cluster with the tables, which run their own GC and log backup. The
-   * others read old versions, or make bulk changes that the model of the tables does not have.
+   * The workloads that can share a cluster with {@link Tables}, which runs its own GC and log
+   * backup. The others read old versions, or make bulk changes that its model does not cover.
    */
   private static final Set<Plan.Load> BESIDE_TABLES =
       EnumSet.of(Plan.Load.ONE_PHASE, Plan.Load.LONG_VALUES, Plan.Load.LARGE_TRANSACTIONS);
@@ -54,7 +54,7 @@ final class Planner {
 
   private int nextStore;
 
-  /** The stores that no fault of this round has taken, in random order. */
+  /** The stores that no fault of this round targets yet, in random order. */
   private final List<Integer> free = new ArrayList<>();
 
   private boolean pdFree;
@@ -92,7 +92,7 @@ final class Planner {
     return new Planner(seed, false).plan(seed);
   }
 
-  /** Draws a plan that starts on TiKV's stores, moves to Rutile's in two rounds, and moves back. */
+  /** Generates a plan that starts on TiKV stores, moves to Rutile in two rounds, and moves back. */
   static Plan drawMigration(long seed) {
     return new Planner(seed, true).migration(seed);
   }
@@ -144,7 +144,7 @@ final class Planner {
     return loads;
   }
 
-  /** A round that replaces the oldest stores, beside one or two faults. */
+  /** Returns a round that replaces the oldest stores while one or two faults are active. */
   private List<Plan.Step> replaceOldest(int count) {
     startRound();
     List<Plan.Event> events = new ArrayList<>();
@@ -177,7 +177,8 @@ final class Planner {
     }
     boolean hasTables = loads.contains(Plan.Load.TABLES);
     boolean loses = chance(hasTables ? 30 : 20);
-    // A loss takes about as long as two rounds, and so do the final checks of the tables.
+    // A majority loss takes about as long as two rounds. The final checks of the tables take that
+    // long too.
     List<List<Plan.Step>> rounds = rounds(loses || hasTables ? 1 : pick(List.of(1, 1, 1, 2, 2, 3)));
     return new Plan(
         seed,
@@ -228,10 +229,11 @@ final class Planner {
     if (api == Api.V1TTL) {
       loads.removeIf(load -> !load.isRaw());
     } else if (raw && api == Api.V1) {
-      // In API V1, CDC and log backup are for clusters without raw data.
+      // In API V1, CDC and log backup support only clusters without raw data.
       loads.removeAll(List.of(Plan.Load.CDC, Plan.Load.LOG_BACKUP));
     }
-    // A restore refuses to cross an ingest, and the list checker reads old versions.
+    // A point-in-time restore refuses to cross an SST ingest, and the list-append checker reads old
+    // versions.
     keepOne(loads, List.of(Plan.Load.INGEST, Plan.Load.LOG_BACKUP));
     keepOne(loads, List.of(Plan.Load.LIST_APPEND, Plan.Load.GC));
     if (chance(50)) {
@@ -274,7 +276,7 @@ final class Planner {
     return rounds;
   }
 
-  /** An upgrade restarts every server, so only the network is left for another fault. */
+  /** An upgrade restarts every server, so the only fault that can overlap it is a network fault. */
   private List<Plan.Event> upgrade() {
     return List.of(
         event(Plan.Kind.UPGRADE, List.copyOf(free), List.of()),
@@ -284,7 +286,7 @@ final class Planner {
   private List<Plan.Event> faults(boolean corrupts) {
     List<Plan.Event> events = new ArrayList<>();
     if (corrupts) {
-      // A block is found by its contents, which encryption hides.
+      // The block to corrupt is found by its contents, which encryption hides.
       boolean block = !settings.contains(Setting.ENCRYPTION) && chance(45);
       events.add(fault(block ? Plan.Kind.BAD_BLOCK : Plan.Kind.CORRUPT_FILE).orElseThrow());
     }
@@ -300,7 +302,7 @@ final class Planner {
     return events;
   }
 
-  /** Draws the targets of a fault. Empty if the round has no server left for it. */
+  /** Picks the targets of a fault. Returns empty if the round has no server left for it. */
   private Optional<Plan.Event> fault(Plan.Kind kind) {
     return switch (kind) {
       case KILL, POWER_CUT, PAUSE ->
@@ -325,7 +327,10 @@ final class Planner {
     };
   }
 
-  /** Lists the member that joins, the one that leaves, and one that is down meanwhile. */
+  /**
+   * Plans a PD membership change. Its targets are the joining member, the leaving member, and a
+   * member that is down meanwhile.
+   */
   private Optional<Plan.Event> changePds(Plan.Kind kind) {
     int leaving = kind == Plan.Kind.PD_ADD ? 0 : 1;
     if (!pdFree || pdsChanged || pds == leaving) {
@@ -362,7 +367,7 @@ final class Planner {
         : Optional.of(event(kind, takeStores(count), List.of()));
   }
 
-  /** Mostly as many stores as a region can do without, and sometimes one more. */
+  /** Usually targets as many stores as a region can lose, and sometimes one more. */
   private Optional<Plan.Event> onMinority(Plan.Kind kind) {
     return onStores(kind, Math.max(1, (topology.voters() - 1) / 2) + (chance(20) ? 1 : 0));
   }

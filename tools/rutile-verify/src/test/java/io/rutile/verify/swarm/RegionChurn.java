@@ -25,7 +25,7 @@ final class RegionChurn {
     MERGE,
     TRANSFER,
     MOVE,
-    /** Redraws all voters, which is one joint change if PD may make those. */
+    /** Picks a new random set of voters, in one step if joint consensus is enabled. */
     RECONFIGURE
   }
 
@@ -43,7 +43,7 @@ final class RegionChurn {
   private final SplittableRandom random;
 
   /**
-   * @param splitKeys request keys
+   * @param splitKeys the candidate split keys, as they appear in requests
    */
   RegionChurn(Testbed bed, List<ByteString> splitKeys, SplittableRandom random) {
     this.bed = bed;
@@ -51,7 +51,7 @@ final class RegionChurn {
     this.random = random;
   }
 
-  /** Splits among the keys of the workloads. */
+  /** Returns an instance that splits among the keys of the workloads. */
   static RegionChurn ofWorkloads(Testbed bed) {
     List<ByteString> keys = new ArrayList<>();
     for (int i = 0; i < 16; i++) {
@@ -125,7 +125,7 @@ final class RegionChurn {
     };
   }
 
-  /** PD then adds the learners back. */
+  /** Moves the region's voters to random stores. PD then adds the learners back. */
   private boolean reconfigure(Region region) {
     List<Long> stores =
         new ArrayList<>(
@@ -196,7 +196,10 @@ final class RegionChurn {
         });
   }
 
-  /** Bounds are always encoded, since raw and transactional keys share regions in API V1. */
+  /**
+   * Encodes a key as a region boundary. Raw keys are encoded too, since raw and transactional keys
+   * share regions in API V1.
+   */
   private static byte[] bound(ByteString key) {
     return KeyCodec.encode(key.toByteArray());
   }

@@ -11,8 +11,8 @@ import java.util.SplittableRandom;
 
 /**
  * Upgrades PD and some stores, leaves the versions mixed during the round, and then upgrades the
- * rest. Half of the servers are killed, so that the new release replays the old one's Raft log and
- * WAL.
+ * rest. About half of the servers are killed, so that the new release replays the old release's
+ * Raft log and WAL.
  */
 final class RollingUpgrade implements Fault {
 

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** A store or PD member, with the state that the swarm's faults keep about it. */
+/** A store or PD member process, with the state that fault injection needs. */
 final class Server extends ServerProcess {
   /** Decides whether an exit that the harness did not request is acceptable. */
   interface ExitPolicy {
@@ -24,7 +24,6 @@ final class Server extends ServerProcess {
   Optional<LoopDisk> disk = Optional.empty();
   ExitPolicy exitPolicy = ExitPolicy.NEVER;
 
-  /** Whether it runs TiKV's binary. */
   boolean isTikv;
 
   /** False before a server is added and after it is removed. */

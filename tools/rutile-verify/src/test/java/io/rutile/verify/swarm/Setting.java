@@ -6,7 +6,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A non-default store setting. Each seed draws a subset. */
+/** A non-default store setting. Each seed selects a random subset. */
 enum Setting {
   TINY_MEMTABLES(
       60,
@@ -99,7 +99,10 @@ enum Setting {
       log-backup.min-ts-interval = "500ms"
       """;
 
-  /** The same timers within TiKV's bounds, and less memory and fewer files than its defaults. */
+  /**
+   * The configuration of TiKV stores: the same short timers as far as TiKV allows, and less memory
+   * and fewer open files than its defaults.
+   */
   private static final String TIKV =
       """
       memory-usage-limit = "2GB"
@@ -121,14 +124,14 @@ enum Setting {
       raftdb.max-open-files = 100
       """;
 
-  /** A store of either kind exits if one of its replicas differs from the leader. */
+  /** Makes a Rutile or TiKV store exit if one of its replicas differs from the leader. */
   static final String CONSISTENCY_CHECKS =
       """
       raftstore.consistency-check-interval = "2s"
       coprocessor.consistency-check-method = "raw"
       """;
 
-  /** The percentage of seeds that draw this setting. */
+  /** The percentage of seeds that select this setting. */
   final int percent;
 
   private final String toml;
@@ -150,7 +153,10 @@ enum Setting {
             .replace("MASTER_KEY", masterKey.toString());
   }
 
-  /** Of the drawn settings, TiKV gets those that make it split, send snapshots and compact. */
+  /**
+   * Returns TiKV's configuration. Of the selected settings, it includes those that make TiKV split,
+   * send snapshots and compact.
+   */
   static String tikvConfig(Set<Setting> drawn) {
     return Stream.of(TINY_MEMTABLES, TINY_REGIONS, TINY_LOGS, NO_HIBERNATION)
         .filter(drawn::contains)

@@ -15,8 +15,8 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Does all the waiting of a run, and meanwhile watches for exits and failed checks. Owned by: the
- * test thread.
+ * Performs all waits of a run, and meanwhile watches for server exits and failed checks. Owned by:
+ * the test thread.
  */
 final class Supervisor {
   /** Recovery takes only seconds. The rest of the timeout allows for slow machines. */

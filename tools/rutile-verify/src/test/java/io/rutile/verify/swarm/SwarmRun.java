@@ -11,11 +11,11 @@ import java.util.Map;
 import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 
-/** Runs one plan, from empty directories to the verdict. */
+/** Runs one {@link Plan}: starts a new cluster, injects the faults and verifies the results. */
 final class SwarmRun {
   private SwarmRun() {}
 
-  /** Returns the pairs of a change and a view that the run has reached. */
+  /** Returns the combinations of a data change and a read path that the run has covered. */
   static PairCounts run(Plan plan, Environment environment, Path directory) throws IOException {
     try (Cluster cluster = new Cluster(plan, directory);
         Admin admin = new Admin(cluster)) {
@@ -67,7 +67,7 @@ final class SwarmRun {
       for (List<Plan.Step> steps : bed.plan().rounds()) {
         rounds.add(new Round(bed, health, environment, steps));
         rounds.getLast().play(workloads);
-        // A scrub does not compare replicas with TiKV's.
+        // A scrub does not compare Rutile's replicas with TiKV's.
         if (rounds.size() == bed.plan().rounds().size() && !bed.plan().hasTikv()) {
           health.awaitCleanScrub(rounds.getLast()::finish);
         }
@@ -82,7 +82,7 @@ final class SwarmRun {
     }
   }
 
-  /** Makes the plan's final, destructive change, and verifies the tables across it. */
+  /** Runs the plan's final majority loss or table destruction, if any, and verifies the tables. */
   private static PairCounts finish(Testbed bed, Health health, Optional<Tables> tables)
       throws IOException {
     Optional<MajorityLoss> loss =
@@ -101,7 +101,7 @@ final class SwarmRun {
     return tables.get().verify();
   }
 
-  /** Gives a corruption some SST files to hit, whatever the size of the memtables. */
+  /** Ensures that there are SST files to corrupt, whatever the size of the memtables. */
   private static void flushColdRows(Testbed bed) throws IOException {
     if (bed.plan().events().anyMatch(event -> event.kind().corrupts())) {
       for (Server store : bed.cluster().memberStores()) {

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("night")
 @Tag("alone")
 class SwarmTest {
-  /** A run of this length must reach every pair of a change and a view. */
+  /** A run of this length must cover every combination of a data change and a read path. */
   private static final Duration LONG_RUN = Duration.ofHours(2);
 
   /** The largest cluster that CI's brief run starts. */
@@ -67,7 +67,10 @@ class SwarmTest {
     }
   }
 
-  /** A brief run takes the next seed whose cluster is small enough. */
+  /**
+   * Generates the plan for a seed. A brief run skips to the next seed whose cluster is small
+   * enough.
+   */
   private static Plan draw(long seed, Environment environment) {
     int maxStores =
         SeedRange.isReplay()
@@ -84,7 +87,7 @@ class SwarmTest {
   }
 
   /**
-   * Runs only seeds with tables, for up to {@link #LONG_RUN}, until every pair has been reached.
+   * Runs only seeds with tables, for up to {@link #LONG_RUN}, until every combination is covered.
    */
   private void reachRemainingPairs(long firstSeed, Environment environment) {
     long deadline = System.nanoTime() + LONG_RUN.toNanos();

@@ -41,7 +41,7 @@ record TableReads(KeyRun rows, long timestamp, Map<Bytes, Bytes> model) {
             .toByteArray());
   }
 
-  /** A table scan, the point ranges of an index lookup, and a checksum. */
+  /** Checks a table scan, the point ranges of an index lookup, and a checksum. */
   void check() {
     DAGRequest.Builder query = DAGRequest.newBuilder().addOutputOffsets(0);
     query

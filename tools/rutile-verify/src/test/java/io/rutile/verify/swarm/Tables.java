@@ -21,15 +21,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Combines every way to change data with every way to see it, with the clients and the model of
- * {@code DataMovementSim}. It outlives the other workloads, because it also checks the loss of a
- * majority. Owned by: the test thread.
+ * A workload that combines every kind of data change with every way to read data, using the clients
+ * and the model of {@code DataMovementSim}. It outlives the other workloads, because it also checks
+ * the loss of a majority. Owned by: the test thread.
  */
 final class Tables implements AutoCloseable {
   /** A cluster can be restored only once, so each restore has its own target. */
   private static final int RESTORES = 3;
 
-  /** Long enough for a few backups, changes of whole tables and rounds of GC, except in CI. */
+  /** Long enough for a few backups, whole-table operations and GC rounds, except in CI. */
   private static final Duration MIN_RUN_TIME = Duration.ofSeconds(Nightly.rounds(0, 60));
 
   private final Testbed bed;
@@ -92,7 +92,7 @@ final class Tables implements AutoCloseable {
     supervisor.complete("the tables have only values that were committed", tables::afterLoss);
   }
 
-  /** Returns the pairs that the run has reached. */
+  /** Returns the combinations of a data change and a read path that the run has covered. */
   PairCounts verify() throws IOException {
     if (bed.api() != Api.V1TTL) {
       supervisor.complete("the locks of other workloads are resolved", this::resolveForeignLocks);

@@ -44,7 +44,7 @@ record Testbed(
     return plan.api();
   }
 
-  /** PD's view of the regions; empty if it does not answer. */
+  /** Returns PD's view of the regions, or an empty list if PD does not respond. */
   List<RegionInfo> regions() {
     return connections
         .pd()

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The replicas of each region, and where they may be.
+ * The number and placement of each region's replicas.
  *
  * @param zones the number of zones over which stores and replicas are spread; 1 for no labels
  * @param jointConsensus whether PD changes several peers in one step

@@ -21,9 +21,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * The clients of a plan. They run at full speed for the times that the plan gives, and slowly while
- * the harness waits. That leaves the CPU to recovering servers, and keeps a slow machine from
- * piling up data. Owned by: the test thread.
+ * Runs the workloads of a plan. Their clients run at full speed for the times that the plan gives,
+ * and slowly while the harness waits. That leaves the CPU to recovering servers, and keeps a slow
+ * machine from piling up data. Owned by: the test thread.
  */
 final class Workloads implements AutoCloseable {
   private static final Duration PAUSE = Duration.ofMillis(40);
@@ -36,7 +36,7 @@ final class Workloads implements AutoCloseable {
   private final Optional<Tables> tables;
   private volatile boolean fullSpeed;
 
-  /** Whether the cluster is recovering from a round, for which its regions must hold still. */
+  /** Whether the cluster is recovering from a round of faults, during which region churn pauses. */
   volatile boolean settling;
 
   Workloads(Testbed bed) {
@@ -187,7 +187,10 @@ final class Workloads implements AutoCloseable {
             }));
   }
 
-  /** Runs only at full speed, so that the cluster can settle in between. */
+  /**
+   * Starts a client that runs only during the full-speed periods, so that the cluster can settle in
+   * between.
+   */
   private void occasionally(String name, Runnable step) {
     clients.start(
         name,
@@ -218,7 +221,7 @@ final class Workloads implements AutoCloseable {
     return progress;
   }
 
-  /** Runs the clients until each workload has been served again. */
+  /** Runs the clients until every workload has made progress. */
   void awaitProgress() throws IOException {
     settling = false;
     Map<Plan.Load, Long> before = progress();
