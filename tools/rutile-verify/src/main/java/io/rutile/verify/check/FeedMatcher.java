@@ -48,8 +48,8 @@ public final class FeedMatcher {
   }
 
   /**
-   * @param mayBeErased whether a range deletion may have erased the locks with a start ts, whose
-   *     prewrites are then never matched
+   * @param mayBeErased tests whether a range deletion may have erased the locks of a given start
+   *     ts; the prewrites of such a transaction need not be matched
    */
   public FeedMatcher(
       long checkpointTs,

@@ -22,8 +22,8 @@ public final class ListAppendChecker {
   /**
    * One transaction.
    *
-   * @param element the element that it appended to each list in {@code appended}
-   * @param reads the lists that it read before appending
+   * @param element the element that the transaction appended to each list in {@code appended}
+   * @param reads the lists that the transaction read before appending
    */
   public record Attempt(
       String element, Map<String, List<String>> reads, Set<String> appended, boolean committed) {}

@@ -29,9 +29,9 @@ import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 
 /**
- * Runs the source cluster's backups with the production tools. It starts a log backup, takes full
- * and incremental backups, and in some runs truncates the log, stops it, or lets its GC hold
- * expire.
+ * Runs the source cluster's backups with the production tools. It starts a log backup, and takes
+ * full and incremental backups. In some runs it also truncates the log, stops the log backup, or
+ * lets the service safe points expire.
  */
 final class BackupOperator {
   static final String LOG_FOLDER = "log";
@@ -49,7 +49,7 @@ final class BackupOperator {
    */
   record Taken(StorageBackend location, Sight sight) {}
 
-  /** A full backup and the incremental ones on top of it. */
+  /** A full backup and the incremental backups on top of it. */
   record Chain(List<Taken> backups) {
     long backupTs() {
       return backups.getLast().sight().readTs();
@@ -168,8 +168,8 @@ final class BackupOperator {
           });
     } catch (BackupException e) {
       if (e.kind() == BackupException.Kind.GC_SAFE_POINT_EXCEEDED) {
-        // There is no GC life time here, so GC can pass a base backup, or one that waits to be
-        // resumed.
+        // There is no GC life time here, so the safe point can pass a base backup, or a backup that
+        // is waiting to be resumed.
         require(source.announcedSafePoint() > baseTs, "backup refused before GC: " + e);
         checker.refused(Change.GC_PAST_READER, view);
       } else {

@@ -57,8 +57,8 @@ final class BankCommit {
   private static final int ASSUME_SPLIT_ONE_IN = 3;
 
   /**
-   * One in this many commits sets a max_commit_ts, at most {@link #MAX_COMMIT_TS_SLACK} above its
-   * floor.
+   * One in this many commits sets a max_commit_ts, at most {@link #MAX_COMMIT_TS_SLACK} above
+   * {@link #floorTs}.
    */
   private static final int MAX_COMMIT_TS_ONE_IN = 5;
 

@@ -32,18 +32,18 @@ import org.jspecify.annotations.Nullable;
  * recover, and checks the result.
  *
  * <p>The stores are the production classes of rutile-store and rutile-txn, on crashable in-memory
- * engines, and PD is that of rutile-pd ({@link SimPlacement}). The network, disks and clocks are
- * simulated. A seed reproduces its run exactly, as {@link Outcome#traceHash} shows.
+ * engines, and PD runs the classes of rutile-pd ({@link SimPlacement}). The network, disks and
+ * clocks are simulated. A seed reproduces its run exactly, as {@link Outcome#traceHash} shows.
  *
  * <p>The invariants:
  *
  * <ul>
- *   <li>a region has at most one valid lease at any true time;
+ *   <li>a region has at most one valid lease at any instant;
  *   <li>raw keys are linearizable, so no acknowledged write is lost;
  *   <li>transactions have snapshot isolation, and the sum of all accounts is constant at every
  *       timestamp from the safe point on;
- *   <li>after recovery the regions cover the key space, replicas are equal except for garbage, and
- *       the cluster accepts writes.
+ *   <li>after recovery the regions cover the key space, replicas are equal except for versions that
+ *       GC may remove, and the cluster accepts writes.
  * </ul>
  */
 public final class ClusterSim {
@@ -79,7 +79,7 @@ public final class ClusterSim {
 
   private enum FaultMode {
     STANDARD,
-    /** The same faults, on a drawn {@link ReplicaLayout}. */
+    /** The same faults, on a random {@link ReplicaLayout}. */
     LAYOUTS,
     ACCIDENTS,
     OVERLAPS

@@ -105,7 +105,9 @@ public final class ClusterSteps {
     }
   }
 
-  /** Listens to resolved timestamps as a change feed does, without triggering extra rounds. */
+  /**
+   * Listens to resolved timestamps as a change feed does, without making them advance more often.
+   */
   private final class Listener implements ResolvedTsSubscribers {
     @Override
     public boolean isEmpty() {

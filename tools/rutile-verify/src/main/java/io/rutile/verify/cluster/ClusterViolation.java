@@ -6,7 +6,6 @@ public final class ClusterViolation extends RuntimeException {
     super(message);
   }
 
-  /** Throws a violation with the message if the condition is false. */
   static void require(boolean condition, String message) {
     if (!condition) {
       throw new ClusterViolation(message);

@@ -3,10 +3,11 @@ package io.rutile.verify.cluster;
 import io.rutile.proto.kvrpcpb.APIVersion;
 
 /**
- * The part of the {@link io.rutile.verify.pairs.PairTable} that a run may use. TiKV's stores refuse
- * none of the pairs that Rutile's refuse, and keep no record of changes that streams cannot
- * deliver. So beside them a run has either streams or changes of whole tables, GC never passes a
- * reader, and API V1 does not mix raw and transactional keys.
+ * The subset of the {@link io.rutile.verify.pairs.PairTable} (combinations of a data change and a
+ * read path) that a run may use. TiKV stores do not reject the unsupported combinations that Rutile
+ * rejects, and keep no record of changes that streams cannot deliver. So a run with TiKV stores has
+ * either change streams or whole-table operations, never lets GC pass a reader, and does not mix
+ * raw and transactional keys in API V1.
  */
 public enum Coverage {
   ALL,

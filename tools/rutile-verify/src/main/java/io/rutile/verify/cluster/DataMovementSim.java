@@ -173,11 +173,11 @@ public final class DataMovementSim {
 
   private void awaitEqualReplicas() {
     source.runUntil(source.checker::replicasEqual, source.checker::firstDifference);
-    // Stores destroy a range one after another.
+    // Stores destroy a range one after another, so the replicas will differ for a while.
     world.cluster.allowDifferentReplicas();
   }
 
-  /** The loss comes right after some writes, which a survivor may have missed. */
+  /** Loses stores right after some writes, which a surviving store may have missed. */
   private void loseStores() {
     int survivor = random.nextInt(STORES);
     if (random.nextBoolean()) {
@@ -190,7 +190,7 @@ public final class DataMovementSim {
     workload.afterLoss();
   }
 
-  /** Returns the trace hash of the target cluster. */
+  /** Restores into a new cluster, and returns that cluster's trace hash. */
   private long restore(long sourceTs) {
     try (MovementCluster target =
         new MovementCluster(

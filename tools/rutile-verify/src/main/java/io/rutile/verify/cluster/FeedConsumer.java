@@ -32,10 +32,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Subscribes to all keys as TiCDC does: one stream per store, one subscription per region, a new
- * subscription from the last resolved ts after any error, and a GC hold at its checkpoint. It
- * occasionally stalls or drops a stream. {@link FeedMatcher} checks the protocol, and the {@link
- * Judge} the content.
+ * A CDC consumer that subscribes to all keys as TiCDC does: it opens one stream per store and one
+ * subscription per region, resubscribes from the last resolved ts after any error, and holds GC
+ * back at its checkpoint. It occasionally stalls or drops a stream. {@link FeedMatcher} checks the
+ * protocol, and the {@link Judge} checks the content.
  */
 final class FeedConsumer {
   private static final long POLL_NANOS_MAX = 400 * World.MILLI;
@@ -279,7 +279,10 @@ final class FeedConsumer {
     return Optional.ofNullable(refusal);
   }
 
-  /** Waits for every change up to a timestamp, and reports them. No lock may be left. */
+  /**
+   * Waits for every change up to a timestamp, and reports the changes for checking. All locks must
+   * have been resolved.
+   */
   void catchUp(long timestamp) {
     cluster.runUntil(
         () -> refusal != null || resolvedTs() >= timestamp,

@@ -33,7 +33,7 @@ final class Fibers implements Executor, Clock {
   /** Runs each runnable fiber once, and returns whether any ran. */
   boolean runOnce() {
     boolean ran = false;
-    for (int i = 0; i < fibers.size(); i++) { // a fiber may start others
+    for (int i = 0; i < fibers.size(); i++) { // A running fiber may start others.
       ran |= fibers.get(i).run();
     }
     fibers.removeIf(Fiber::finished);

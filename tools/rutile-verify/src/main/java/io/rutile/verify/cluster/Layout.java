@@ -11,7 +11,8 @@ import java.util.stream.Stream;
 
 /**
  * A cluster's API version and its tables. API V1 keeps raw and transactional keys under different
- * prefixes, and V1TTL has only raw keys. API V2 has TiDB's keys beside those of two keyspaces.
+ * prefixes, and V1TTL has only raw keys. API V2 has TiDB's keys as well as the keys of two
+ * keyspaces.
  */
 record Layout(APIVersion api, List<Table> txnTables, List<Table> rawTables) {
   /** The keyspace that is registered in PD by name, under API V2. */

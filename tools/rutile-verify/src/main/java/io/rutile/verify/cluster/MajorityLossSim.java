@@ -42,14 +42,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Simulates the permanent loss of some of three to five stores, at a random point of a split, merge
- * or move, while others are down or lagging. PD keeps scheduling for a while. Then an operator runs
- * unsafe recovery, again if PD's leader changes, while survivors crash. Snapshots may arrive a
- * minute late, and one survivor may have a corrupt file or an almost full disk.
+ * or replica move, while other stores are down or lagging. PD keeps scheduling for a while. Then an
+ * administrator runs unsafe recovery, and runs it again if PD's leader changes, while surviving
+ * stores crash. Snapshots may arrive a minute late, and one survivor may have a corrupt file or an
+ * almost full disk.
  *
- * <p>Afterwards the cluster must have every key that a survivor's readable peer had at the loss,
- * and every write acknowledged since. If only one store was lost, it must have all acknowledged
- * writes. No deleted key may reappear next to a write that followed its deletion. With new stores,
- * all regions must be fully replicated and all remnants deleted.
+ * <p>Afterwards the cluster must have every key that a survivor's readable peer had at the time of
+ * the loss, and every write acknowledged since. If only one store was lost, it must have all
+ * acknowledged writes. No deleted key may reappear next to a write that followed its deletion. Once
+ * new stores have joined, all regions must be fully replicated, and all remnants (data of removed
+ * peers) deleted.
  */
 public final class MajorityLossSim {
   /** Probes that take a few dozen runs to hit. */

@@ -20,7 +20,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A simulated cluster whose stores also run CDC, log backup, backup and import. */
+/**
+ * The cluster of a {@link DataMovementSim}, whose stores also run CDC, log backup, backup and
+ * import.
+ */
 final class MovementCluster extends TableCluster implements AutoCloseable {
   private static final double DRIFT_MAX = 0.02;
   private static final long OUTAGE_NANOS = 30 * World.SECOND;
@@ -127,7 +130,7 @@ final class MovementCluster extends TableCluster implements AutoCloseable {
     }
   }
 
-  /** A client's call to a store, with a handler that may block. */
+  /** Calls a store as a client, with a handler that may block. */
   <A> A runOn(long storeId, Function<MovementStore, A> handler) {
     return rpc.call(SimRpc.CLIENT, storeId, CALL_NANOS, handler);
   }

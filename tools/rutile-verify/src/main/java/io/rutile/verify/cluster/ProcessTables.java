@@ -18,13 +18,13 @@ import java.util.stream.Stream;
 
 /**
  * Runs a {@link TableWorkload} on real servers, in the background. Call the methods in the order of
- * their declaration. Each blocks until its step is done, and throws if a check has failed.
+ * their declaration. Each method blocks until its step is done, and throws if a check has failed.
  */
 public final class ProcessTables implements AutoCloseable {
   /** Keys at which regions must start, so that a flashback does not stop other workloads. */
   public static final List<ByteString> BORDERS = Latin1.wire(List.of("t\200", "u", "x\0\0\1"));
 
-  /** Real time is scarce, so more clients read than in the simulation. */
+  /** A run in real time performs fewer operations, so it has more readers than the simulation. */
   private static final int EXTRA_READERS = 3;
 
   private static final long IDLE_NANOS = 100 * World.MILLI;
@@ -61,7 +61,7 @@ public final class ProcessTables implements AutoCloseable {
     phase = new Phase(world, Long.MAX_VALUE);
   }
 
-  /** Keys at and right after the keys of the tables. */
+  /** Returns candidate split keys: each key of the tables, and its immediate successor. */
   public List<ByteString> splitKeys() {
     return Latin1.wire(
         source.layout.keys().stream().flatMap(key -> Stream.of(key, key + '\0')).toList());
@@ -106,7 +106,7 @@ public final class ProcessTables implements AutoCloseable {
       }
     } catch (RuntimeException | AssertionError e) {
       failure.completeExceptionally(e);
-      Thread.interrupted(); // After close(), which must not cut the unwinding short.
+      Thread.interrupted(); // Clear any interrupt from close(), so that the fibers can unwind.
       world.abandon();
     }
   }
@@ -136,7 +136,7 @@ public final class ProcessTables implements AutoCloseable {
         });
   }
 
-  /** A key's first version, if it is garbage and only GC can have removed it. */
+  /** Returns a key's first version, if GC may remove it and nothing else can have removed it. */
   private Optional<Version> oldestGarbage(String key) {
     var collectable = workload.history.versions(key).headMap(source.garbage.safePoint(), true);
     return collectable.values().stream()
@@ -175,7 +175,7 @@ public final class ProcessTables implements AutoCloseable {
   }
 
   /**
-   * Lets the writers, readers and operators finish. Feeds and watches continue.
+   * Lets the writers, readers and admin tasks finish. Feeds and watches continue.
    *
    * @param minRunTime how long they must have run since {@link #start}
    */
@@ -200,7 +200,10 @@ public final class ProcessTables implements AutoCloseable {
                         .forEach(table -> source.forEachRegion(table, this::hasCaughtUp)))));
   }
 
-  /** A replica read waits until the replica has applied all committed entries. */
+  /**
+   * Whether every replica serves a replica read, which waits until the replica has applied all
+   * committed entries.
+   */
   private boolean hasCaughtUp(Slice slice) {
     return slice.region().peers().stream()
         .allMatch(peer -> {
@@ -216,18 +219,18 @@ public final class ProcessTables implements AutoCloseable {
         });
   }
 
-  /** Call this before stores are lost for good. */
+  /** Must be called before stores are lost permanently. */
   public void beforeLoss() {
     execute(workload::beforeLoss);
   }
 
-  /** Call this after unsafe recovery. */
+  /** Must be called after unsafe recovery. */
   public void afterLoss() {
     execute(workload::afterLoss);
   }
 
   /**
-   * Waits until the feeds, the watches and the log have caught up, and judges all that was seen.
+   * Waits until the feeds, the watches and the log backup have caught up, and checks all results.
    */
   public void verify() {
     execute(() -> {
@@ -238,7 +241,7 @@ public final class ProcessTables implements AutoCloseable {
     });
   }
 
-  /** Restores a random backup or point in time into an empty cluster, and judges its rows. */
+  /** Restores a random backup or point in time into an empty cluster, and checks its rows. */
   public void restoreInto(Endpoints endpoints) {
     execute(() -> {
       GrpcCluster target =
@@ -254,7 +257,9 @@ public final class ProcessTables implements AutoCloseable {
     });
   }
 
-  /** The pairs that the finished steps have reached. */
+  /**
+   * Returns the combinations of a data change and a read path that the finished steps have covered.
+   */
   public PairCounts pairs() {
     return workload.judge.counts();
   }

@@ -39,7 +39,6 @@ final class RawWriter {
 
   private static final int MAX_KEYS = 3;
 
-  /** A planned write. */
   private record Write(Change change, SortedMap<String, Optional<String>> values, long ttl) {
     List<String> keysIn(Slice slice) {
       return slice.keys().stream().filter(values::containsKey).toList();

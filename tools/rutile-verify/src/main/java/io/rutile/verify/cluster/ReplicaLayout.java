@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * The replicas that PD gives each region of a simulated cluster.
+ * The number and placement of each region's replicas in a simulated cluster.
  *
  * @param zones how many zones the stores are in; 0 if they have no labels
  */
@@ -22,14 +22,14 @@ record ReplicaLayout(int voters, int learners, int zones) {
 
   private static final String ZONE = "zone";
 
-  /** Draws a layout. Seven consecutive seeds cover one to seven voters. */
+  /** Generates a random layout. Seven consecutive seeds cover one to seven voters. */
   static ReplicaLayout draw(long seed) {
     SplittableRandom random = new SplittableRandom(~seed);
     int voters = 1 + Math.floorMod(seed, 7);
     return new ReplicaLayout(voters, random.nextInt(3), random.nextBoolean() ? 3 : 0);
   }
 
-  /** One store is spare, so that replicas can move. */
+  /** Returns the number of stores, including one spare so that replicas can move. */
   int stores() {
     return voters + learners + 1;
   }

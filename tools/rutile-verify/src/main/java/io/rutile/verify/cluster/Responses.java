@@ -13,7 +13,9 @@ final class Responses {
     return response.hasField(response.getDescriptorForType().findFieldByName("region_error"));
   }
 
-  /** Returns false if the write must be retried. Any error but a region error is a violation. */
+  /**
+   * Returns false if the write must be retried. Any error other than a region error is a violation.
+   */
   static boolean succeeded(Message response) {
     boolean retry = hasRegionError(response);
     require(retry || errorText(response).isEmpty(), "a write failed: " + response);

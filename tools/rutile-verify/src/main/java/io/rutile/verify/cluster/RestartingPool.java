@@ -4,8 +4,9 @@ import io.rutile.txn.pool.TaskPool;
 import io.rutile.txn.pool.TaskSpec;
 
 /**
- * A fake pool that restarts reads as a full read pool does, each at another of its first
- * checkpoints. Suspension needs no counterpart: a suspended read keeps its snapshot.
+ * A fake pool that aborts and restarts reads, as an overloaded read pool does. Successive reads are
+ * aborted at different ones of their first few {@linkplain #checkpoint checkpoints}. Suspension is
+ * not simulated, because a suspended read keeps its snapshot.
  *
  * <p>Any thread may submit tasks, but only one may run them.
  */
@@ -14,7 +15,7 @@ public abstract class RestartingPool implements TaskPool {
 
   private int reads;
 
-  /** The checkpoints that the running task may still pass. */
+  /** How many more checkpoints the running task may pass before it is aborted. */
   private long remaining = Long.MAX_VALUE;
 
   @Override

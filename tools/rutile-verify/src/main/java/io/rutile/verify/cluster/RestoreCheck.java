@@ -28,9 +28,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Restores into a new cluster with the production coordinator, then reads it at the timestamp of
- * each backup and at points within the log. A refusal must have a reason that the simulation can
- * confirm, and must leave the cluster usable for the next attempt.
+ * Restores into a new cluster with the production coordinator, then reads that cluster at the
+ * timestamp of each backup and at points within the log backup. If a restore is rejected, the
+ * simulation must be able to confirm the reason, and the cluster must remain usable for the next
+ * attempt.
  */
 final class RestoreCheck {
   private static final int ATTEMPTS = 4;
@@ -199,7 +200,7 @@ final class RestoreCheck {
     return true;
   }
 
-  /** Restores to the point that a refusal recommends, if any. That must not be refused. */
+  /** Restores to the point that the error message recommends, if any. That restore must succeed. */
   private boolean followAdvice(BackupException refusal, Chain chain) {
     Matcher advice = ADVICE.matcher(String.valueOf(refusal.getMessage()));
     long advisedTs = advice.find() ? Long.parseLong(advice.group(1)) : 0;

@@ -68,7 +68,7 @@ final class SimBucket {
             : StorageOpener.REAL.open(backend);
   }
 
-  /** The listener receives each object, with its full name, when it becomes durable. */
+  /** Sets a listener that receives each object, with its full name, when it becomes durable. */
   void onStored(BiConsumer<String, byte[]> listener) {
     onStored = listener;
   }

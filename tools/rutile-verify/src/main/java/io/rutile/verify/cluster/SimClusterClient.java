@@ -35,8 +35,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The backup and restore coordinators' client for a simulated cluster. Their hints to PD's
- * schedulers are ignored, so regions keep moving, and a restore must be correct regardless.
+ * The client through which the backup and restore coordinators reach a simulated cluster. It
+ * ignores their hints to PD's schedulers, so regions keep moving, and a restore must be correct
+ * regardless.
  */
 record SimClusterClient(MovementCluster cluster) implements ClusterClient {
   /** Long enough for slow object storage. */

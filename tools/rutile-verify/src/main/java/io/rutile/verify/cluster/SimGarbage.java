@@ -8,10 +8,10 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * Drives GC in a simulated cluster. Timestamps in use hold back the safe point, and every lock at
- * or below it is resolved before it advances. Stores poll it independently, so their safe points
- * differ. The seed chooses whether they collect with the compaction filter, with sweeps, with a
- * mix, or not at all.
+ * Drives GC in a simulated cluster. Clients register the timestamps that they use ("holds"), and
+ * the safe point stays below them. Every lock at or below a new safe point is resolved first.
+ * Stores poll the safe point independently, so their values differ. The seed chooses whether they
+ * collect with the compaction filter, with the GC worker's scans, with a mix, or not at all.
  */
 final class SimGarbage {
   private static final long CALL_TIMEOUT_NANOS = 60 * World.SECOND;

@@ -12,7 +12,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates a simulated cluster's PD and upper layers, while the cluster itself is being constructed.
+ * Creates a simulated cluster's PD and each store's {@link SimTxnLayer}, while the cluster itself
+ * is being constructed.
  */
 final class SimLayers implements SimCluster.UpperLayerFactory, Function<Clock, SimDriver> {
   private final PdConfig config;

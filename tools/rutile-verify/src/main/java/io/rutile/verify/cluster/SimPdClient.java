@@ -22,9 +22,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Blocking calls to PD from any fiber. Each takes time and fails while PD has no leader; a call
- * that fails may have taken effect. Service safe points are those of the production {@link
- * GcStates}. The keys of log backup are in PD's own store.
+ * A PD client whose calls block the calling fiber. Each call takes time and fails while PD has no
+ * leader; a call that fails may have taken effect. Service safe points go through the production
+ * {@link GcStates}, and log backup's metadata is kept in PD's key-value store.
  */
 final class SimPdClient implements TaskBoard {
   private static final long MAX_LATENCY_NANOS = 5 * SimWorld.MILLI;
@@ -108,7 +108,7 @@ final class SimPdClient implements TaskBoard {
             .toList());
   }
 
-  /** The listener receives each put when it is applied. */
+  /** Sets a listener that receives each put when it is applied. */
   void onPut(BiConsumer<String, ByteString> listener) {
     onPut = listener;
   }

@@ -157,12 +157,10 @@ final class SimPlacement implements SimDriver {
     nextLeaderNanos = clock.monotonicNanos() + outageNanos;
   }
 
-  /** Skews PD's wall clock. */
   void setClockOffset(long millis) {
     clockOffsetMillis = millis;
   }
 
-  /** PD's key-value store. */
   MetaKv meta() {
     return new MetaKv(store);
   }
@@ -209,7 +207,7 @@ final class SimPlacement implements SimDriver {
             .isEmpty();
   }
 
-  /** Moves timestamps past those of another cluster, as an operator does before a restore. */
+  /** Moves timestamps past those of another cluster, as an administrator does before a restore. */
   void raiseTimestamps(long foreignTs) {
     if (timestamp() <= foreignTs) {
       oracle.reset(foreignTs + 1, Long.MAX_VALUE);
@@ -218,7 +216,6 @@ final class SimPlacement implements SimDriver {
 
   // Queries.
 
-  /** Allocates a timestamp. */
   long timestamp() {
     oracle.update();
     long timestamp = oracle.allocate(1);
@@ -229,7 +226,6 @@ final class SimPlacement implements SimDriver {
     return timestamp;
   }
 
-  /** Describes the running operators. */
   List<String> runningOperators() {
     return ensureLeader()
         .cluster()

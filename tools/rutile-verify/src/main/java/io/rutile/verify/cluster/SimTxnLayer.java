@@ -305,7 +305,7 @@ final class SimTxnLayer implements SimCluster.UpperLayer {
     return new InlineLoop(task -> pool.resume(Priority.NORMAL, task), Runnable::run);
   }
 
-  /** All pools of a store are one queue here. */
+  /** A view of the single task queue that all simulated pools of a store share. */
   private final class Pool extends RestartingPool {
     @Override
     public boolean offer(Priority priority, Runnable task) {

@@ -16,9 +16,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The keys with one prefix. A flashback or a bulk change claims a table for itself, as DDL does in
- * TiDB. Tables are not aligned with regions, so such a change can still affect transactions on
- * other tables.
+ * A set of test keys with a common prefix. A flashback or a bulk change takes exclusive use of a
+ * table, as DDL does in TiDB. Tables are not aligned with regions, so such a change can still
+ * affect transactions on other tables.
  *
  * @param keys the table's keys, in order
  */

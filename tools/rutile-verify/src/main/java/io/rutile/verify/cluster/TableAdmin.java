@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 
 /**
  * Changes whole tables while the cluster is serving: flashbacks and, in some runs, imports, range
- * deletions and restores. After each change it reads the table through every view.
+ * deletions and restores. After each change it reads the table through every read path.
  */
 final class TableAdmin {
   private static final long INTERVAL_NANOS_MAX = 20 * World.SECOND;

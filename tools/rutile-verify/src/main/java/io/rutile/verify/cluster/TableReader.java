@@ -19,7 +19,10 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** A client that reads tables through every view, and reports the results to the {@link Judge}. */
+/**
+ * A client that reads tables through every read path ({@link View}), and reports the results to the
+ * {@link Judge}.
+ */
 final class TableReader {
   private static final List<View> RPCS =
       List.of(View.GET, View.SCAN, View.QUERY, View.CACHED_QUERY, View.CHECKSUM);

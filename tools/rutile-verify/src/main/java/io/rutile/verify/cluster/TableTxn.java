@@ -89,7 +89,8 @@ final class TableTxn {
         protocol == Change.LARGE_TRANSACTION ? keys : Draws.someOf(random, keys, KEYS_MAX)) {
       writes.put(key, anyValue(key));
     }
-    // TiKV refuses to check a transaction whose primary key has another's shared lock.
+    // TiKV refuses to check the status of a transaction whose primary key has a shared lock of
+    // another transaction.
     if (protocol == Change.SHARED_LOCK && cluster.coverage == Coverage.ALL) {
       shared.addAll(Draws.someOf(random, keys, KEYS_MAX));
       shared.removeAll(writes.keySet());
@@ -196,7 +197,8 @@ final class TableTxn {
         }
       }
     } else if (random.nextInt(REPEATS_KEY_ONE_IN) == 0 && cluster.coverage == Coverage.ALL) {
-      // TiKV's CDC and resolved ts panic on such a prewrite.
+      // Repeat a key, but only without TiKV stores: TiKV's CDC and resolved ts panic on such a
+      // prewrite.
       String key = Latin1.text(request.getMutations(0).getKey());
       request.addMutations(0, mutation(key, anyValue(key)));
       world.probes.hit("key repeated in a prewrite");

@@ -130,7 +130,8 @@ final class TableWriters implements SimGarbage.Clients {
   }
 
   /**
-   * Runs a transaction whose client dies at its commit point, and completes the table's history.
+   * Runs a transaction whose client crashes at its commit point, and records the outcome in the
+   * history.
    */
   TableTxn abandonCommit(SplittableRandom random, Table table) {
     long startTs = world.timestamp();
@@ -161,7 +162,7 @@ final class TableWriters implements SimGarbage.Clients {
     claimed.remove(table);
   }
 
-  /** Completes the history, and resolves all locks. */
+  /** Records the outcome of every undetermined transaction, and resolves all locks. */
   void drainAll() {
     cluster.layout.txnTables().forEach(table -> exclusively(table, () -> {}));
   }

@@ -2,7 +2,7 @@ package io.rutile.verify.pairs;
 
 import java.util.List;
 
-/** A way to change data: a row of the {@link PairTable}. */
+/** A way to change data. Each constant is a row of the {@link PairTable}. */
 public enum Change {
   TWO_PHASE_COMMIT(
       "two-phase commit",
@@ -55,7 +55,7 @@ public enum Change {
     this.rpcs = rpcs;
   }
 
-  /** Returns the name used in the reference page. */
+  /** The name used in the reference page. */
   public String title() {
     return title;
   }
@@ -69,7 +69,7 @@ public enum Change {
     return rpcs.isEmpty() ? List.of() : List.of(rpcs.split(" "));
   }
 
-  /** Whether it can remove versions that were committed before it. */
+  /** Whether this change can remove versions that were committed before it. */
   public boolean erases() {
     return this == DELETE_RANGE
         || this == DESTROY_RANGE

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The reference model: every change of every key, as recorded by the client that made it. A client
  * that lost the response to its commit gets the commit ts from the primary key. Values are never
- * read from the cluster, except that a read chooses among a key's earlier values after unsafe
- * recovery.
+ * read from the cluster, except after unsafe recovery, when a read determines which of a key's
+ * earlier values has survived.
  *
  * <p>The changes of one key must not overlap in time, unless all of them are commits.
  */
@@ -68,7 +68,6 @@ public final class History {
     return keys.getOrDefault(key, Collections.emptyNavigableMap());
   }
 
-  /** The versions of all keys. */
   public Stream<Version> versions() {
     return keys.values().stream().flatMap(versions -> versions.values().stream());
   }
@@ -154,7 +153,8 @@ public final class History {
   }
 
   /**
-   * Whether GC had run by {@code byTs}, with a safe point that made a version of the key garbage.
+   * Whether GC had run by {@code byTs} with a safe point that allowed it to remove a version of the
+   * key.
    */
   boolean wasCollected(String key, long byTs) {
     for (GcRun run : gcRuns.reversed()) {

@@ -173,7 +173,10 @@ public final class Judge {
     });
   }
 
-  /** A stream is not told of a deletion of other keys, even if that rolls a commit back. */
+  /**
+   * Whether a range deletion of keys outside the stream may have rolled the commit back. The stream
+   * is not notified of such a deletion.
+   */
   private boolean mayBeUndoneFromOutside(Version version, List<String> keys) {
     return history.mayBeUndone(version, Long.MAX_VALUE)
         && history.commits(version.fromTs() - 1, version.fromTs()).stream()
@@ -264,8 +267,9 @@ public final class Judge {
 
   /**
    * Reports that a view of the time from {@code afterTs} to {@code upToTs} was refused because of a
-   * bulk change. The cluster's record of a bulk change can span whole regions. The record also
-   * stays open if its store crashes, and reaches back to versions that it erased or overlaps.
+   * bulk change. The check is lenient, because the cluster's record of a bulk change can span whole
+   * regions, stays open if its store crashes, and reaches back to the versions that the change
+   * erased or overlaps.
    *
    * @param keys the keys of the view
    * @param doneTs a timestamp from after the refusal

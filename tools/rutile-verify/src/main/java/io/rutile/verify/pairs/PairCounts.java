@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Counts how often runs have covered each pair. A pair whose verdict is REFUSED is covered only by
- * an actual refusal.
+ * Counts how often runs have covered each pair of a {@link Change} and a {@link View}. A pair whose
+ * verdict is REFUSED is covered only by an actual refusal.
  */
 public final class PairCounts {
   private final Map<Pair, Long> counts = new HashMap<>();
@@ -30,7 +30,6 @@ public final class PairCounts {
     }
   }
 
-  /** Adds the counts of another run. */
   public void add(PairCounts other) {
     other.counts.forEach((pair, count) -> counts.merge(pair, count, Long::sum));
   }

@@ -37,9 +37,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The rule for every pair of a way to change data and a way to see it. The {@link Judge} enforces
- * it, and {@code docs/reference/pairs.md} is generated from it. Each pair must be in exactly one
- * rule, so a new {@link Change} or {@link View} fails until its pairs have rules.
+ * The expected behavior for every pair of a way to change data ({@link Change}) and a way to read
+ * it ({@link View}). The {@link Judge} enforces it, and {@code docs/reference/pairs.md} is
+ * generated from it. Each pair must be in exactly one rule, so adding a change or a view fails
+ * until its pairs have rules.
  */
 public final class PairTable {
   /** The allowed outcomes for a pair. Agreeing with the model is correct under every verdict. */

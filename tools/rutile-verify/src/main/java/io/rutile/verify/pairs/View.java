@@ -1,6 +1,6 @@
 package io.rutile.verify.pairs;
 
-/** A way to see data: a column of the {@link PairTable}. */
+/** A way to read data. Each constant is a column of the {@link PairTable}. */
 public enum View {
   GET("get"),
   SCAN("scan"),
@@ -21,7 +21,7 @@ public enum View {
     this.title = title;
   }
 
-  /** Returns the name used in the reference page. */
+  /** The name used in the reference page. */
   public String title() {
     return title;
   }

@@ -77,7 +77,7 @@ final class ClassArchive {
             RutileProcess.JAVA_OPTIONS,
             "-XX:ArchiveClassesAtExit=" + relative(tempArchive) + " -Xlog:cds*=off");
     try (Playground playground = Playground.start(Files.createTempDirectory("classes"), options)) {
-      playground.process().stop(Duration.ofMinutes(3)); // writing the archive takes a while
+      playground.process().stop(Duration.ofMinutes(3)); // Writing the archive takes a while.
     }
     Files.move(tempArchive, archive, StandardCopyOption.REPLACE_EXISTING);
   }

@@ -74,7 +74,7 @@ public final class ClusterProcesses implements AutoCloseable {
     return start(directory, stores, 1);
   }
 
-  /** Starts a cluster with that many PD members and waits until every store serves. */
+  /** Starts a cluster with {@code pds} PD members and waits until every store serves. */
   public static ClusterProcesses start(Path directory, int stores, int pds) {
     return start(directory, stores, pds, "");
   }

@@ -10,8 +10,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the distribution that process tests run. Only Maven's {@code package} phase assembles it,
- * so after {@code compile} or {@code test} it would still run the previous build.
+ * Finds the distribution that process tests run, and checks that it is up to date. Only Maven's
+ * {@code package} phase assembles it, so after {@code compile} or {@code test} the tests would
+ * still run the previous build.
  */
 final class Distribution {
   private static final String HOME = "tools/rutile-cli/target/rutile";

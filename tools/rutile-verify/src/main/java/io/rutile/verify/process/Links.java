@@ -35,7 +35,6 @@ public final class Links {
     listeners.add(listener);
   }
 
-  /** Adds latency to a link. */
   public void delay(String from, String to, long millis) {
     delays.put(new Link(from, to), millis);
   }

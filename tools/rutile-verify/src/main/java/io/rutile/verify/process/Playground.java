@@ -100,7 +100,7 @@ public final class Playground implements AutoCloseable {
     awaitServing();
   }
 
-  /** The processes of its stores, when it has several. */
+  /** The store processes, if the playground has more than one store. */
   public List<ProcessHandle> stores() {
     return ProcessHandle.of(process.pid()).stream().flatMap(ProcessHandle::children).toList();
   }

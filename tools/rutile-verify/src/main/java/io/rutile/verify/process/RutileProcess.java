@@ -86,7 +86,6 @@ public final class RutileProcess implements AutoCloseable {
     return options + " " + extraOptions;
   }
 
-  /** The launcher of the assembled distribution. */
   static Path launcher() {
     return Distribution.home().resolve("bin/rutile");
   }

@@ -17,8 +17,8 @@ import java.util.Optional;
 import java.util.function.IntFunction;
 
 /**
- * A {@code tikv-server} or {@code pd-server} under test. Its ports and files outlive its processes.
- * The test thread changes it; any thread may read it.
+ * A {@code tikv-server} or {@code pd-server} under test, which keeps its ports and files across
+ * restarts. Only the test thread modifies it; any thread may read it.
  */
 public class ServerProcess {
   public final String name;

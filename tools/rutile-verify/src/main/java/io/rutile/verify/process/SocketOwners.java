@@ -65,7 +65,7 @@ public final class SocketOwners {
       }
       return false;
     } catch (IOException | DirectoryIteratorException e) {
-      return false; // the process has ended
+      return false; // The process has exited.
     }
   }
 
@@ -73,7 +73,7 @@ public final class SocketOwners {
     try {
       return Files.readSymbolicLink(descriptor).toString();
     } catch (IOException e) {
-      return ""; // the descriptor was closed concurrently
+      return ""; // The descriptor was closed concurrently.
     }
   }
 }

@@ -64,7 +64,6 @@ final class SimDisk implements RaftStorage {
     return disk;
   }
 
-  /** Persists a Ready. */
   void write(Ready ready) {
     Snapshot snapshot = ready.snapshot();
     if (snapshot != null) {

@@ -3,8 +3,8 @@ package io.rutile.verify.raft;
 import java.util.random.RandomGenerator;
 
 /**
- * The parameters of one run, drawn from its seed. Each seed enables or disables whole classes of
- * faults, since some bugs are masked by other faults.
+ * The random parameters of one run. Each seed enables or disables whole classes of faults, since
+ * some bugs are masked by other faults.
  *
  * @param voters the number of initial members
  * @param spares extra nodes that conf changes may add
@@ -12,7 +12,7 @@ import java.util.random.RandomGenerator;
  * @param duplicatePercent the share of messages that arrive twice
  * @param maxNetworkDelay the maximum network delay in virtual microseconds; a tick is {@link #TICK}
  * @param maxDiskDelay the maximum latency of a write
- * @param applyAhead entries that a leader may apply beyond its durable log
+ * @param applyAhead how many entries a leader may apply beyond its durable log
  * @param crashes whether nodes crash and lose unsynced writes
  * @param compaction whether logs are compacted, so that snapshots are needed
  * @param smallLimits whether the limits on messages, bytes and in-flight appends are tiny

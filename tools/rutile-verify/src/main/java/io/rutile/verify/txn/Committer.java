@@ -274,7 +274,7 @@ final class Committer {
     return rollBackAfter(List.of());
   }
 
-  /** Rolls back after the prewrite of the {@code failedKeys} keys has failed. */
+  /** Rolls back after the prewrite of {@code failedKeys} has failed. */
   private CompletableFuture<Void> rollBackAfter(List<ByteString> failedKeys) {
     sim.steps.onAbort(txn.startTs, failedKeys);
     List<List<ByteString>> groups =

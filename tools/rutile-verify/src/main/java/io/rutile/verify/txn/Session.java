@@ -129,7 +129,6 @@ final class Session {
     return done;
   }
 
-  /** Runs the steps sequentially. */
   static <T> CompletableFuture<Void> sequentially(
       List<T> items, Function<T, CompletableFuture<Void>> step) {
     CompletableFuture<Void> done = CompletableFuture.completedFuture(null);

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * One incarnation of a store: the real transaction layer over the simulated regions that it leads.
  */
 final class SimStore implements RaftKv {
-  /** Kept small so that keys collide. */
+  /** Kept small so that keys collide on latches. */
   private static final int LATCH_SLOTS = 16;
 
   private static final int TXN_STATUSES = 16;

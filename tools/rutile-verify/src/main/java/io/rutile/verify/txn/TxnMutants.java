@@ -20,7 +20,9 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Mutants of the transaction layer, each of which the scripts or {@link TxnSim} must detect. */
+/**
+ * Mutants of the transaction layer, each of which the scripted tests or {@link TxnSim} must detect.
+ */
 public final class TxnMutants {
   private static final String COMMAND = "io.rutile.txn.command.";
   private static final String ACTION = COMMAND + "action.";

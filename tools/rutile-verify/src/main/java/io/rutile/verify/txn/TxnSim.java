@@ -298,7 +298,6 @@ public final class TxnSim {
     throw new IllegalStateException("no region has " + key);
   }
 
-  /** Keys grouped by their regions. */
   List<List<ByteString>> byRegion(Collection<ByteString> keys) {
     Map<Long, List<ByteString>> groups = new TreeMap<>();
     for (ByteString key : keys) {

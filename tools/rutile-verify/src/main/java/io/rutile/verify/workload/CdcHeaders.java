@@ -3,7 +3,7 @@ package io.rutile.verify.workload;
 import io.grpc.Metadata;
 import io.rutile.proto.cdcpb.Header;
 
-/** The headers that TiCDC sends, by which a TiKV store enables its features. */
+/** The headers that TiCDC sends. A TiKV store enables CDC features based on them. */
 public final class CdcHeaders {
   private static final String TICDC_VERSION = "8.5.0";
 

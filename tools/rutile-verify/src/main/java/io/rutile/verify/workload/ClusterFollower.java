@@ -29,8 +29,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Subscribes to the change feeds of all transactional keys, as TiCDC does, and resubscribes after
- * region errors. Records each violation of the rules in {@link FeedMatcher}.
+ * A CDC client that subscribes to all transactional keys, as TiCDC does, and resubscribes after
+ * region errors. It records each violation of the rules in {@link FeedMatcher}.
  *
  * <p>gRPC threads deliver events, and a background thread subscribes to uncovered ranges. This
  * object's monitor guards all state.
@@ -148,7 +148,7 @@ public final class ClusterFollower implements AutoCloseable {
       PdClient.await(pd.getAllStores(true))
           .forEach(store -> addresses.put(store.getId(), store.getAddress()));
     } catch (PdException e) {
-      return; // retried in the next iteration
+      return; // Retried in the next iteration.
     }
     synchronized (this) {
       byte[] from = span.start;

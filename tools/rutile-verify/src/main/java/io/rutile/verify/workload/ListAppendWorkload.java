@@ -31,10 +31,10 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * One client for each commit mode appends to lists in all regions, while another reads them from
- * leaders, followers and stale replicas. Every attempt is recorded, and the history is checked for
- * snapshot isolation at the end. An undetermined commit is settled by looking for its element in
- * the lists.
+ * The list-append workload. One client for each commit mode appends to lists in all regions, while
+ * another client reads them from leaders, followers and stale replicas. Every attempt is recorded,
+ * and the history is checked for snapshot isolation at the end. The outcome of an undetermined
+ * commit is found by looking for its element in the lists.
  */
 public final class ListAppendWorkload {
   private static final int LIVE_KEYS = 12;

@@ -47,7 +47,6 @@ public final class PutLatency {
     this.keys = IntStream.range(0, regions).mapToObj(i -> Keys.key(name, i)).toList();
   }
 
-  /** The keys that are written. */
   public List<byte[]> keys() {
     return keys;
   }

@@ -75,7 +75,6 @@ public final class RegisterWorkload {
     }
   }
 
-  /** The number of calls recorded so far. */
   public int callCount() {
     clients.check();
     return history.size();
