@@ -78,7 +78,7 @@ final class GrpcCluster extends TableCluster {
   }
 
   @Override
-  <A> A call(long storeId, Function<StoreApi, A> handler) {
+  <R> R call(long storeId, Function<StoreApi, R> handler) {
     return world.call(storeId, CALL_TIMEOUT, handler::apply);
   }
 

@@ -77,8 +77,8 @@ record GrpcStore(Channel channel, Duration timeout) implements StoreApi {
   }
 
   @SuppressWarnings("unchecked") // The request type determines the response type.
-  private <Q, A> CompletionStage<A> send(Q request) {
-    var method = (MethodDescriptor<Q, A>) Objects.requireNonNull(METHODS.get(request.getClass()));
+  private <Q, R> CompletionStage<R> send(Q request) {
+    var method = (MethodDescriptor<Q, R>) Objects.requireNonNull(METHODS.get(request.getClass()));
     return CompletableFuture.completedFuture(
         ClientCalls.blockingUnaryCall(channel, method, options(), request));
   }
@@ -125,7 +125,7 @@ record GrpcStore(Channel channel, Duration timeout) implements StoreApi {
     return response.getMetasList();
   }
 
-  private <Q, A> A upload(MethodDescriptor<Q, A> method, Q header, Q batch) {
+  private <Q, R> R upload(MethodDescriptor<Q, R> method, Q header, Q batch) {
     var call = ClientCalls.blockingClientStreamingCall(channel, method, options());
     try {
       call.write(header);
@@ -175,7 +175,7 @@ record GrpcStore(Channel channel, Duration timeout) implements StoreApi {
   }
 
   @Override
-  public <A> A join(CompletionStage<A> call) {
+  public <R> R join(CompletionStage<R> call) {
     return call.toCompletableFuture().join();
   }
 }

@@ -90,13 +90,13 @@ final class GrpcWorld extends World {
   }
 
   @Override
-  <A> @Nullable A callTxnOnce(
+  <R> @Nullable R callTxnOnce(
       Fiber self,
       byte[] key,
-      BiFunction<TxnKv, Context, CompletionStage<A>> request,
-      Function<A, @Nullable Error> regionError) {
+      BiFunction<TxnKv, Context, CompletionStage<R>> request,
+      Function<R, @Nullable Error> regionError) {
     RegionInfo region = locate(key);
-    A response = null;
+    R response = null;
     if (region != null) {
       Context context = context(region, region.leaderHint(), key);
       try {
@@ -121,7 +121,7 @@ final class GrpcWorld extends World {
    *
    * @throws SimRpc.Unavailable if no response arrives
    */
-  <A> A call(long storeId, Duration timeout, Function<GrpcStore, A> handler) {
+  <R> R call(long storeId, Duration timeout, Function<GrpcStore, R> handler) {
     return offload(() -> {
       try {
         return handler.apply(new GrpcStore(endpoints.stores().apply(storeId), timeout));
@@ -132,8 +132,8 @@ final class GrpcWorld extends World {
   }
 
   /** Runs blocking work on its own thread, while other fibers run. */
-  <A> A offload(Supplier<A> work) {
-    FutureTask<A> task = new FutureTask<>(work::get);
+  <R> R offload(Supplier<R> work) {
+    FutureTask<R> task = new FutureTask<>(work::get);
     Thread thread =
         Thread.startVirtualThread(() -> {
           task.run();

@@ -108,10 +108,10 @@ final class KeyWriter {
         });
   }
 
-  private <A> void call(
+  private <R> void call(
       ByteString key,
-      BiFunction<TxnStorage, Context, CompletionStage<A>> request,
-      Consumer<A> done) {
+      BiFunction<TxnStorage, Context, CompletionStage<R>> request,
+      Consumer<R> done) {
     RegionInfo region = world.placement.locate(key.toByteArray());
     if (region == null) {
       return;

@@ -131,7 +131,7 @@ final class MovementCluster extends TableCluster implements AutoCloseable {
   }
 
   /** Calls a store as a client, with a handler that may block. */
-  <A> A runOn(long storeId, Function<MovementStore, A> handler) {
+  <R> R runOn(long storeId, Function<MovementStore, R> handler) {
     return rpc.call(SimRpc.CLIENT, storeId, CALL_NANOS, handler);
   }
 
@@ -152,7 +152,7 @@ final class MovementCluster extends TableCluster implements AutoCloseable {
   }
 
   @Override
-  <A> A call(long storeId, Function<StoreApi, A> handler) {
+  <R> R call(long storeId, Function<StoreApi, R> handler) {
     return runOn(storeId, store -> handler.apply(new SimStoreApi(store)));
   }
 

@@ -119,12 +119,12 @@ final class RegisterClients {
                   storage
                       .raw()
                       .get(RawGetRequest.newBuilder().setContext(context).setKey(key).build()),
-              a -> a.hasRegionError() ? a.getRegionError() : null,
-              a ->
+              r -> r.hasRegionError() ? r.getRegionError() : null,
+              r ->
                   Response.read(
-                      a.getNotFound()
+                      r.getNotFound()
                           ? Optional.empty()
-                          : Optional.of(a.getValue().toStringUtf8())));
+                          : Optional.of(r.getValue().toStringUtf8())));
       case Call.Put put ->
           send(
               self,
@@ -139,8 +139,8 @@ final class RegisterClients {
                               .setValue(ByteString.copyFromUtf8(put.value()))
                               .setForCas(true)
                               .build()),
-              a -> a.hasRegionError() ? a.getRegionError() : null,
-              a -> Response.DONE);
+              r -> r.hasRegionError() ? r.getRegionError() : null,
+              _ -> Response.DONE);
       case Call.Delete delete ->
           send(
               self,
@@ -154,14 +154,14 @@ final class RegisterClients {
                               .setKey(key)
                               .setForCas(true)
                               .build()),
-              a -> a.hasRegionError() ? a.getRegionError() : null,
-              a -> Response.DONE);
+              r -> r.hasRegionError() ? r.getRegionError() : null,
+              _ -> Response.DONE);
       case Call.CompareAndSwap swap ->
           send(
               self,
               call,
               (storage, context) -> storage.raw().compareAndSwap(request(swap, key, context)),
-              a -> a.hasRegionError() ? a.getRegionError() : null,
+              r -> r.hasRegionError() ? r.getRegionError() : null,
               this::toCasResponse);
     };
   }
@@ -187,13 +187,13 @@ final class RegisterClients {
             : Optional.of(response.getPreviousValue().toStringUtf8()));
   }
 
-  private <A> SimWorld.Outcome<Response> send(
+  private <R> SimWorld.Outcome<Response> send(
       Fiber self,
       Call call,
-      BiFunction<TxnStorage, Context, CompletionStage<A>> request,
-      Function<A, @Nullable Error> regionError,
-      Function<A, Response> toResponse) {
-    SimWorld.Outcome<A> outcome =
+      BiFunction<TxnStorage, Context, CompletionStage<R>> request,
+      Function<R, @Nullable Error> regionError,
+      Function<R, Response> toResponse) {
+    SimWorld.Outcome<R> outcome =
         world.call(
             self,
             ByteString.copyFromUtf8(call.key()).toByteArray(),
@@ -201,7 +201,7 @@ final class RegisterClients {
             call instanceof Call.Get,
             request,
             regionError);
-    A response = outcome.answer();
+    R response = outcome.answer();
     return new SimWorld.Outcome<>(
         response == null ? null : toResponse.apply(response), outcome.mayHaveExecuted());
   }

@@ -76,7 +76,7 @@ record SimClusterClient(MovementCluster cluster) implements ClusterClient {
         : failure.category() == ErrorCategory.RETRY_LATER;
   }
 
-  private <A> A callWithLongTimeout(long storeId, Function<MovementStore, A> handler) {
+  private <R> R callWithLongTimeout(long storeId, Function<MovementStore, R> handler) {
     return cluster.rpc.call(SimRpc.CLIENT, storeId, LONG_TIMEOUT_NANOS, handler);
   }
 

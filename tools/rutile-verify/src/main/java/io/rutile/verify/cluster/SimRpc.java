@@ -29,7 +29,7 @@ final class SimRpc {
   }
 
   /** A response, or the exception that the handler threw. */
-  private record Reply<A>(@Nullable A response, @Nullable RutileException failure) {}
+  private record Reply<R>(@Nullable R response, @Nullable RutileException failure) {}
 
   private static final long RESET_NANOS = 10 * SimWorld.MILLI;
 
@@ -46,10 +46,10 @@ final class SimRpc {
    *
    * @throws RutileException what the handler threw, or {@link Unavailable}
    */
-  <A> A call(long from, long to, long timeoutNanos, Function<MovementStore, A> handler) {
+  <R> R call(long from, long to, long timeoutNanos, Function<MovementStore, R> handler) {
     int index = cluster.indexOf(to);
     int incarnation = cluster.startCount(index);
-    CompletableFuture<Reply<A>> reply = new CompletableFuture<>();
+    CompletableFuture<Reply<R>> reply = new CompletableFuture<>();
     deliver(
         from,
         to,
@@ -57,7 +57,7 @@ final class SimRpc {
             store
                 .fibers()
                 .execute(() -> {
-                  Reply<A> handled = handle(store, handler);
+                  Reply<R> handled = handle(store, handler);
                   cluster.network().schedule(to, from, () -> reply.complete(handled), () -> {});
                 }));
     Fiber self = Fiber.current();
@@ -75,7 +75,7 @@ final class SimRpc {
     return Objects.requireNonNull(reply.join().response());
   }
 
-  private static <A> Reply<A> handle(MovementStore store, Function<MovementStore, A> handler) {
+  private static <R> Reply<R> handle(MovementStore store, Function<MovementStore, R> handler) {
     try {
       return new Reply<>(handler.apply(store), null);
     } catch (RutileException e) {
@@ -88,13 +88,13 @@ final class SimRpc {
    *
    * @param timers the caller's timers, which complete the stage
    */
-  <A> CompletionStage<A> send(
-      long from, long to, Timers timers, long timeoutNanos, Function<MovementStore, A> handler) {
-    CompletableFuture<A> reply = new CompletableFuture<>();
+  <R> CompletionStage<R> send(
+      long from, long to, Timers timers, long timeoutNanos, Function<MovementStore, R> handler) {
+    CompletableFuture<R> reply = new CompletableFuture<>();
     Timers.Timeout timeout =
         timers.after(
             timeoutNanos, () -> reply.completeExceptionally(new Unavailable("store " + to)));
-    Consumer<A> onResponse =
+    Consumer<R> onResponse =
         response -> {
           timeout.cancel();
           timers.after(0, () -> reply.complete(response));
@@ -108,7 +108,7 @@ final class SimRpc {
                 .after(
                     0,
                     () -> {
-                      A response = handler.apply(store);
+                      R response = handler.apply(store);
                       cluster
                           .network()
                           .schedule(to, from, () -> onResponse.accept(response), () -> {});

@@ -67,7 +67,7 @@ record SimStoreApi(MovementStore store) implements StoreApi {
   }
 
   @Override
-  public <A> A join(CompletionStage<A> call) {
+  public <R> R join(CompletionStage<R> call) {
     return store.fibers().join(call);
   }
 }

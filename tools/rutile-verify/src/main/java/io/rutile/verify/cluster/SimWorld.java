@@ -55,7 +55,7 @@ final class SimWorld extends World {
    * @param answer the response, or null if there was none
    * @param mayHaveExecuted whether a call without a response may have taken effect, now or later
    */
-  record Outcome<A>(@Nullable A answer, boolean mayHaveExecuted) {}
+  record Outcome<R>(@Nullable R answer, boolean mayHaveExecuted) {}
 
   final SimCluster cluster;
   final SimPlacement placement;
@@ -120,16 +120,16 @@ final class SimWorld extends World {
    *
    * @param key the key in the encoding of region bounds
    */
-  <A> Outcome<A> call(
+  <R> Outcome<R> call(
       Fiber self,
       byte[] key,
       long untilNanos,
       boolean idempotent,
-      BiFunction<TxnStorage, Context, CompletionStage<A>> request,
-      Function<A, @Nullable Error> regionError) {
+      BiFunction<TxnStorage, Context, CompletionStage<R>> request,
+      Function<R, @Nullable Error> regionError) {
     boolean mayHaveExecuted = false;
     while (now() < untilNanos) {
-      Outcome<A> outcome = attempt(self, key, idempotent, request, regionError);
+      Outcome<R> outcome = attempt(self, key, idempotent, request, regionError);
       if (outcome.answer() != null) {
         return new Outcome<>(outcome.answer(), mayHaveExecuted);
       }
@@ -143,12 +143,12 @@ final class SimWorld extends World {
   }
 
   /** Makes one attempt. On failure, backs off and returns null. */
-  <A> @Nullable A callOnce(
+  <R> @Nullable R callOnce(
       Fiber self,
       byte[] key,
-      BiFunction<TxnStorage, Context, CompletionStage<A>> request,
-      Function<A, @Nullable Error> regionError) {
-    A answer = attempt(self, key, true, request, regionError).answer();
+      BiFunction<TxnStorage, Context, CompletionStage<R>> request,
+      Function<R, @Nullable Error> regionError) {
+    R answer = attempt(self, key, true, request, regionError).answer();
     if (answer == null) {
       backOff(self);
     }
@@ -156,21 +156,21 @@ final class SimWorld extends World {
   }
 
   @Override
-  <A> @Nullable A callTxnOnce(
+  <R> @Nullable R callTxnOnce(
       Fiber self,
       byte[] key,
-      BiFunction<TxnKv, Context, CompletionStage<A>> request,
-      Function<A, @Nullable Error> regionError) {
+      BiFunction<TxnKv, Context, CompletionStage<R>> request,
+      Function<R, @Nullable Error> regionError) {
     return callOnce(
         self, key, (storage, context) -> request.apply(storage.txn(), context), regionError);
   }
 
-  private <A> Outcome<A> attempt(
+  private <R> Outcome<R> attempt(
       Fiber self,
       byte[] key,
       boolean idempotent,
-      BiFunction<TxnStorage, Context, CompletionStage<A>> request,
-      Function<A, @Nullable Error> regionError) {
+      BiFunction<TxnStorage, Context, CompletionStage<R>> request,
+      Function<R, @Nullable Error> regionError) {
     RegionInfo region = route(key);
     Peer leader = region == null ? null : region.leader();
     if (region == null || leader == null || random.nextDouble() < callLossRate) {
@@ -184,20 +184,20 @@ final class SimWorld extends World {
     }
     int incarnation = cluster.startCount(store);
     Context context = context(region, target, key);
-    List<CompletionStage<A>> submitted = new ArrayList<>(1);
+    List<CompletionStage<R>> submitted = new ArrayList<>(1);
     RequestScope.run(
         () -> false,
         () -> false,
         uppers[store].eventLoop(),
         () -> submitted.add(request.apply(uppers[store].storage(), context)));
-    CompletableFuture<A> answer = submitted.getFirst().toCompletableFuture();
+    CompletableFuture<R> answer = submitted.getFirst().toCompletableFuture();
     self.awaitAtMost(
         () -> answer.isDone() || !cluster.isUp(store) || cluster.startCount(store) != incarnation,
         random.nextInt(LONG_ATTEMPT_ONE_IN) == 0 ? LONG_ATTEMPT_NANOS : ATTEMPT_NANOS);
     if (!answer.isDone() || random.nextDouble() < callLossRate) {
       return new Outcome<>(null, true);
     }
-    A result = answer.join();
+    R result = answer.join();
     Error error = regionError.apply(result);
     if (error == null) {
       return new Outcome<>(result, false);

@@ -37,5 +37,5 @@ interface StoreApi {
   CompletionStage<Boolean> ingest(Context context, List<SSTMeta> files);
 
   /** Waits for the result of a call to this store. */
-  <A> A join(CompletionStage<A> call);
+  <R> R join(CompletionStage<R> call);
 }

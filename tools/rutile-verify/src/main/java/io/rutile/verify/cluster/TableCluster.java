@@ -69,7 +69,7 @@ abstract class TableCluster {
    *
    * @throws SimRpc.Unavailable if no response arrives
    */
-  abstract <A> A call(long storeId, Function<StoreApi, A> handler);
+  abstract <R> R call(long storeId, Function<StoreApi, R> handler);
 
   /** Sends the request to every store, without waiting for responses. */
   abstract void broadcast(BroadcastTxnStatusRequest request);
@@ -167,11 +167,11 @@ abstract class TableCluster {
     }
   }
 
-  <A> A callLeader(Slice slice, Function<StoreApi, CompletionStage<A>> request) {
+  <R> R callLeader(Slice slice, Function<StoreApi, CompletionStage<R>> request) {
     return callStore(slice.region().leaderStoreId(), request);
   }
 
-  <A> A callStore(long storeId, Function<StoreApi, CompletionStage<A>> request) {
+  <R> R callStore(long storeId, Function<StoreApi, CompletionStage<R>> request) {
     return call(storeId, store -> store.join(request.apply(store)));
   }
 

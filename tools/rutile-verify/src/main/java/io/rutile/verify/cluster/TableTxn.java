@@ -240,7 +240,7 @@ final class TableTxn {
               key,
               untilNanos,
               (txn, context) -> txn.pessimisticLock(request.setContext(context).build()),
-              a -> a.hasRegionError() ? a.getRegionError() : null);
+              r -> r.hasRegionError() ? r.getRegionError() : null);
       if (response.getErrorsCount() == 0) {
         return;
       }
@@ -282,7 +282,7 @@ final class TableTxn {
               key,
               untilNanos,
               (txn, context) -> txn.flush(request.setContext(context).build()),
-              a -> a.hasRegionError() ? a.getRegionError() : null);
+              r -> r.hasRegionError() ? r.getRegionError() : null);
       if (response.getErrorsCount() == 0) {
         return;
       }
@@ -307,7 +307,7 @@ final class TableTxn {
             primary(),
             untilNanos,
             (txn, context) -> txn.txnHeartBeat(request.setContext(context).build()),
-            a -> a.hasRegionError() ? a.getRegionError() : null);
+            r -> r.hasRegionError() ? r.getRegionError() : null);
     if (response.hasError()) {
       throw new TxnCalls.Refused(response.getError().toString());
     }

@@ -100,7 +100,7 @@ final class TxnCalls {
                   .setVersion(timestamp)
                   .build());
         },
-        a -> a.hasRegionError() ? a.getRegionError() : null);
+        r -> r.hasRegionError() ? r.getRegionError() : null);
   }
 
   /** Whether all of these keys are in one region, according to PD. */
@@ -124,7 +124,7 @@ final class TxnCalls {
         Latin1.text(request.getMutations(0).getKey()),
         untilNanos,
         (txn, context) -> txn.prewrite(request.toBuilder().setContext(context).build()),
-        a -> a.hasRegionError() ? a.getRegionError() : null);
+        r -> r.hasRegionError() ? r.getRegionError() : null);
   }
 
   /**
@@ -140,7 +140,7 @@ final class TxnCalls {
         self,
         regionKey(Latin1.text(request.getMutations(0).getKey())),
         (txn, context) -> txn.prewrite(request.toBuilder().setContext(context).build()),
-        a -> a.hasRegionError() ? a.getRegionError() : null);
+        r -> r.hasRegionError() ? r.getRegionError() : null);
   }
 
   /** Commits one key, and returns its error, or null on success. */
@@ -157,7 +157,7 @@ final class TxnCalls {
                         .setStartVersion(startTs)
                         .setCommitVersion(commitTs)
                         .build()),
-            a -> a.hasRegionError() ? a.getRegionError() : null);
+            r -> r.hasRegionError() ? r.getRegionError() : null);
     return response.hasError() ? response.getError() : null;
   }
 
@@ -174,7 +174,7 @@ final class TxnCalls {
                         .addKeys(Latin1.wire(key))
                         .setStartVersion(startTs)
                         .build()),
-            a -> a.hasRegionError() ? a.getRegionError() : null);
+            r -> r.hasRegionError() ? r.getRegionError() : null);
     if (response.hasError()) {
       throw new IllegalStateException("a rollback failed: " + response);
     }
@@ -201,7 +201,7 @@ final class TxnCalls {
                           .setStartKey(Latin1.wire(key))
                           .setEndKey(Latin1.wire(key + '\0'))
                           .build()),
-              a -> a.hasRegionError() ? a.getRegionError() : null);
+              r -> r.hasRegionError() ? r.getRegionError() : null);
       if (response.hasError()) {
         resolve(response.getError().getLocked(), untilNanos);
       } else if (response.getLocksCount() == 0) {
@@ -235,7 +235,7 @@ final class TxnCalls {
         Latin1.text(request.getPrimaryKey()),
         untilNanos,
         (txn, context) -> txn.checkTxnStatus(request.setContext(context).build()),
-        a -> a.hasRegionError() ? a.getRegionError() : null);
+        r -> r.hasRegionError() ? r.getRegionError() : null);
   }
 
   private CheckTxnStatusResponse status(
@@ -325,7 +325,7 @@ final class TxnCalls {
         Latin1.text(lock.getKey()),
         untilNanos,
         (txn, context) -> txn.pessimisticRollback(request.setContext(context).build()),
-        a -> a.hasRegionError() ? a.getRegionError() : null);
+        r -> r.hasRegionError() ? r.getRegionError() : null);
   }
 
   /**
@@ -347,7 +347,7 @@ final class TxnCalls {
                           .addKeys(key)
                           .setStartVersion(startTs)
                           .build()),
-              a -> a.hasRegionError() ? a.getRegionError() : null);
+              r -> r.hasRegionError() ? r.getRegionError() : null);
       if (response.hasError()) {
         throw new IllegalStateException("cannot check a secondary: " + response);
       }
@@ -390,7 +390,7 @@ final class TxnCalls {
                         .setCommitVersion(commitTs)
                         .addKeys(lock.getKey())
                         .build()),
-            a -> a.hasRegionError() ? a.getRegionError() : null);
+            r -> r.hasRegionError() ? r.getRegionError() : null);
     KeyError error = resolved.getError();
     boolean alreadyResolved =
         commitTs == 0 ? error.getAbort().startsWith("Committed") : error.hasTxnLockNotFound();
@@ -408,13 +408,13 @@ final class TxnCalls {
    *
    * @throws GivenUp at the deadline
    */
-  <A> A ask(
+  <R> R ask(
       String key,
       long untilNanos,
-      BiFunction<TxnKv, Context, CompletionStage<A>> request,
-      Function<A, @Nullable Error> regionError) {
+      BiFunction<TxnKv, Context, CompletionStage<R>> request,
+      Function<R, @Nullable Error> regionError) {
     while (world.now() < untilNanos) {
-      A response = world.callTxnOnce(self, regionKey(key), request, regionError);
+      R response = world.callTxnOnce(self, regionKey(key), request, regionError);
       if (response != null) {
         return response;
       }

@@ -55,11 +55,11 @@ abstract class World {
    *
    * @param key the key in the encoding of region bounds
    */
-  abstract <A> @Nullable A callTxnOnce(
+  abstract <R> @Nullable R callTxnOnce(
       Fiber self,
       byte[] key,
-      BiFunction<TxnKv, Context, CompletionStage<A>> request,
-      Function<A, @Nullable Error> regionError);
+      BiFunction<TxnKv, Context, CompletionStage<R>> request,
+      Function<R, @Nullable Error> regionError);
 
   /** Lets time pass until a fiber may be able to run, but not beyond {@code untilNanos}. */
   abstract void advance(long untilNanos);

@@ -57,7 +57,7 @@ final class TxnTrace {
 
   /** The changes that one write batch makes to a key. */
   private static final class KeyChange {
-    private boolean locks;
+    private boolean lockChanged;
     private @Nullable LockRecord lock;
     private final Map<Long, Write> writes = new TreeMap<>();
 
@@ -287,7 +287,7 @@ final class TxnTrace {
         ended |= before != null && before.startTs() == entry.getKey();
       }
     }
-    if (change.locks && !ended) {
+    if (change.lockChanged && !ended) {
       lock(key, before, change.lock instanceof Lock lock ? lock : null);
     }
   }
@@ -348,7 +348,7 @@ final class TxnTrace {
     if (change.lock instanceof Lock lock) {
       locks.put(key, lock);
       plan(lock.startTs()).owned.add(key);
-    } else if (change.locks) {
+    } else if (change.lockChanged) {
       locks.remove(key);
     }
     change.writes.forEach((timestamp, write) -> records.put(new Version(key, timestamp), write));
@@ -368,11 +368,11 @@ final class TxnTrace {
     for (Modify modify : data.modifies()) {
       if (modify instanceof Modify.Put put && put.cf() == Cf.LOCK) {
         KeyChange change = changeFor(changes, Records.rawKey(put.key()));
-        change.locks = true;
+        change.lockChanged = true;
         change.lock = LockCodec.decode(put.value());
       } else if (modify instanceof Modify.Delete delete && delete.cf() == Cf.LOCK) {
         KeyChange change = changeFor(changes, Records.rawKey(delete.key()));
-        change.locks = true;
+        change.lockChanged = true;
         change.lock = null;
       } else if (modify instanceof Modify.Put put && put.cf() == Cf.WRITE) {
         changeFor(changes, Records.rawKey(KeyCodec.truncateTimestamp(put.key())))
