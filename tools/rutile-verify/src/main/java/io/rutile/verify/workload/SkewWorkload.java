@@ -20,9 +20,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Transactions that read a few keys or ranges and write others, which invites write skew and
- * phantoms. Some only read, and some only write; the latter always use snapshot isolation. One
- * client keeps crashing in the middle of its commits. Used by the test thread.
+ * A workload whose transactions read a few keys or ranges and write others, which invites write
+ * skew and phantoms. Some transactions only read, and some only write; the latter always use
+ * snapshot isolation. One client keeps crashing in the middle of its commits. Used by the test
+ * thread.
  */
 public final class SkewWorkload {
   private static final int KEYS = 16;

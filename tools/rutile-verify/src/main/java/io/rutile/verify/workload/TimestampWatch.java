@@ -65,7 +65,6 @@ public final class TimestampWatch {
     }
   }
 
-  /** The number of timestamps received so far. */
   public long responseCount() {
     return responseCount.get();
   }
