@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * file's last complete line. Owned by the calling thread.
  */
 final class Exporter {
-  private static final Duration HOLD_TTL = Duration.ofMinutes(5);
-  private static final Duration RESUMABLE_HOLD_TTL = Duration.ofHours(1);
+  private static final Duration SERVICE_SAFE_POINT_TTL = Duration.ofMinutes(5);
+  private static final Duration RESUMABLE_SERVICE_SAFE_POINT_TTL = Duration.ofHours(1);
   private static final int BUFFER_BYTES = 64 << 10;
   private static final int PROGRESS_BYTES = 256 << 10;
 
@@ -56,11 +56,11 @@ final class Exporter {
   }
 
   Bulk.Export toStream(OutputStream out) throws IOException {
-    Optional<GcHold> hold = holdGc(HOLD_TTL);
+    Optional<GcHold> gcHold = holdGc(SERVICE_SAFE_POINT_TTL);
     try {
       return write(out, range, 0);
     } finally {
-      hold.ifPresent(GcHold::release);
+      gcHold.ifPresent(GcHold::release);
     }
   }
 
@@ -107,7 +107,7 @@ final class Exporter {
       throw new IllegalArgumentException("the checkpoint and the export must be different files");
     }
     Path path = target.resolveSibling(target.getFileName() + "." + state.tag() + ".partial");
-    Optional<GcHold> hold = holdGc(RESUMABLE_HOLD_TTL);
+    Optional<GcHold> gcHold = holdGc(RESUMABLE_SERVICE_SAFE_POINT_TTL);
     boolean resumable = resumed;
     try (PartialExport partial = new PartialExport(path)) {
       partial.inheritPermissions(target);
@@ -122,9 +122,9 @@ final class Exporter {
       return export;
     } finally {
       if (resumable) {
-        hold.ifPresent(GcHold::abandon);
+        gcHold.ifPresent(GcHold::abandon);
       } else {
-        hold.ifPresent(GcHold::release);
+        gcHold.ifPresent(GcHold::release);
         Files.deleteIfExists(path);
       }
     }

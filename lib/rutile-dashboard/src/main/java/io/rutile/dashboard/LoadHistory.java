@@ -27,17 +27,17 @@ public final class LoadHistory {
   private static final long MINUTE_MILLIS = TimeUnit.MINUTES.toMillis(1);
   private static final long RECENT_POINTS = RECENT_MINUTES * MINUTE_MILLIS / INTERVAL.toMillis();
 
-  private final Deque<LoadPoint> recent = new ArrayDeque<>();
-  private final Deque<LoadPoint> minutes = new ArrayDeque<>();
+  private final Deque<LoadPoint> recentPoints = new ArrayDeque<>();
+  private final Deque<LoadPoint> minutePoints = new ArrayDeque<>();
   private Map<Long, LoadTotals> previous = Map.of();
-  private LoadWindow minute = new LoadWindow();
+  private LoadWindow currentMinute = new LoadWindow();
   private long lastMillis;
 
   /**
    * @param initialPoints previously recorded per-minute points, oldest first
    */
   public LoadHistory(List<LoadPoint> initialPoints) {
-    initialPoints.forEach(point -> append(minutes, point, MINUTES_KEPT));
+    initialPoints.forEach(point -> append(minutePoints, point, MINUTES_KEPT));
   }
 
   /**
@@ -55,17 +55,17 @@ public final class LoadHistory {
       return Optional.empty(); // A rate needs two samples.
     }
     LoadWindow sample = new LoadWindow();
-    for (LoadWindow window : List.of(sample, minute)) {
+    for (LoadWindow window : List.of(sample, currentMinute)) {
       totals.forEach((id, after) -> window.addStore(before.getOrDefault(id, after), after));
       window.endRound(gauges);
     }
-    append(recent, sample.toPoint(nowMillis), RECENT_POINTS);
+    append(recentPoints, sample.toPoint(nowMillis), RECENT_POINTS);
     if (nowMillis / MINUTE_MILLIS == beforeMillis / MINUTE_MILLIS) {
       return Optional.empty();
     }
-    LoadPoint completed = minute.toPoint(nowMillis);
-    minute = new LoadWindow();
-    append(minutes, completed, MINUTES_KEPT);
+    LoadPoint completed = currentMinute.toPoint(nowMillis);
+    currentMinute = new LoadWindow();
+    append(minutePoints, completed, MINUTES_KEPT);
     return Optional.of(completed);
   }
 
@@ -86,17 +86,18 @@ public final class LoadHistory {
    */
   public synchronized List<LoadPoint> lastMinutes(long spanMinutes, long nowMillis) {
     long recentFromMillis =
-        recent.isEmpty()
+        recentPoints.isEmpty()
             ? Long.MAX_VALUE
-            : (spanMinutes <= RECENT_MINUTES ? recent.getFirst() : recent.getLast()).millis();
+            : (spanMinutes <= RECENT_MINUTES ? recentPoints.getFirst() : recentPoints.getLast())
+                .millis();
     return Stream.concat(
-            minutes.stream().filter(point -> point.millis() < recentFromMillis),
-            recent.stream().filter(point -> point.millis() >= recentFromMillis))
+            minutePoints.stream().filter(point -> point.millis() < recentFromMillis),
+            recentPoints.stream().filter(point -> point.millis() >= recentFromMillis))
         .filter(point -> point.millis() > nowMillis - spanMinutes * MINUTE_MILLIS)
         .toList();
   }
 
-  /** Serves the history as JSON. The {@code minutes} query parameter selects the time span. */
+  /** Serves the history as JSON. The {@code minutePoints} query parameter selects the time span. */
   public HttpResponse serve(HttpRequest request, long nowMillis) {
     long spanMinutes =
         Math.clamp(request.longQueryParameter("minutes", RECENT_MINUTES), 1, MINUTES_KEPT);

@@ -46,7 +46,7 @@ public final class ProfileReport {
    * callees below their callers.
    */
   public byte[] flameGraph(String title) {
-    byte[] page = flame("--title", SvgFlameGraph.escaped(title), "--inverted");
+    byte[] page = convertToFlame("--title", SvgFlameGraph.escape(title), "--inverted");
     return patchPage(new String(page, StandardCharsets.UTF_8)).getBytes(StandardCharsets.UTF_8);
   }
 
@@ -87,7 +87,7 @@ public final class ProfileReport {
 
   /** Collapsed stacks in UTF-8: a line per stack, with semicolon-separated frames and a count. */
   public byte[] collapsed() {
-    return flame("--output", "collapsed");
+    return convertToFlame("--output", "collapsed");
   }
 
   /** The profile as an uncompressed pprof message. */
@@ -103,7 +103,7 @@ public final class ProfileReport {
     return out.toByteArray();
   }
 
-  private byte[] flame(String... options) {
+  private byte[] convertToFlame(String... options) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try (JfrReader reader = new JfrReader(ByteBuffer.wrap(recording))) {
       JfrToFlame converter = new JfrToFlame(reader, arguments(options));

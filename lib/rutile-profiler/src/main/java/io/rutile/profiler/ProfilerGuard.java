@@ -46,7 +46,7 @@ public final class ProfilerGuard implements AutoCloseable {
   private static final AtomicBoolean RUNNING = new AtomicBoolean();
 
   /** The CPU sampling events in order of preference. The first that the system permits is used. */
-  private static final List<String> EVENTS = List.of("cpu", "ctimer", "itimer");
+  private static final List<String> CPU_EVENTS = List.of("cpu", "ctimer", "itimer");
 
   private final AsyncProfiler profiler;
   private final ProfileEvent event;
@@ -194,7 +194,7 @@ public final class ProfilerGuard implements AutoCloseable {
       return List.of("event=lock");
     }
     String interval = ",interval=" + 1_000_000_000L / frequency;
-    return EVENTS.stream().map(name -> "event=" + name + interval).toList();
+    return CPU_EVENTS.stream().map(name -> "event=" + name + interval).toList();
   }
 
   /** Deletes the recording, and allows the next profile to start. */

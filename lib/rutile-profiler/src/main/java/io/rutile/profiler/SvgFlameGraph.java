@@ -69,7 +69,7 @@ final class SvgFlameGraph {
     String label = name.replaceFirst("_\\[[0-9a-z]]$", "");
     frames
         .append("<g><title>")
-        .append(escaped(label))
+        .append(escape(label))
         .append(format(" (%.2f%%)", 100.0 * frame.count / Math.max(1, total)))
         .append("</title>")
         .append(
@@ -88,7 +88,7 @@ final class SvgFlameGraph {
               : shortLabel.substring(0, maxChars - 1) + "…";
       frames
           .append(format("<text x=\"%.1f\" y=\"%d\">", x + 3, y + 13))
-          .append(escaped(text))
+          .append(escape(text))
           .append("</text>");
     }
     frames.append("</g>\n");
@@ -104,8 +104,8 @@ final class SvgFlameGraph {
     if (name.endsWith("_[k]")) {
       return "#f0a35c";
     }
-    boolean java = name.endsWith("_[j]") || name.endsWith("_[0]") || name.endsWith("_[1]");
-    return java || name.endsWith("_[i]") ? "#9ad08f" : "#ecd27a";
+    boolean isJava = name.endsWith("_[j]") || name.endsWith("_[0]") || name.endsWith("_[1]");
+    return isJava || name.endsWith("_[i]") ? "#9ad08f" : "#ecd27a";
   }
 
   private String document(String title) {
@@ -116,7 +116,7 @@ final class SvgFlameGraph {
             WIDTH, height, WIDTH, height)
         + "<rect width=\"100%\" height=\"100%\" fill=\"#ffffff\"/>\n"
         + "<text x=\"10\" y=\"25\" font-size=\"16\" font-family=\"sans-serif\">"
-        + escaped(title)
+        + escape(title)
         + "</text>\n"
         + frames
         + "</svg>\n";
@@ -126,7 +126,7 @@ final class SvgFlameGraph {
     return String.format(Locale.ROOT, pattern, values);
   }
 
-  static String escaped(String text) {
+  static String escape(String text) {
     return text.replace("&", "&amp;")
         .replace("<", "&lt;")
         .replace(">", "&gt;")

@@ -187,7 +187,7 @@ final class MembershipChanges {
    * cannot serve without a lease, and a new term also cancels the transfer.
    */
   private void stepDownIfLeaseLost() {
-    if (!node.leaseRevoked()) {
+    if (!node.isLeaseRevoked()) {
       ticksWithoutLease = 0;
     } else if (node.leaderTransferee() == 0 && ++ticksWithoutLease >= MAX_TICKS_WITHOUT_LEASE) {
       node.elections().stepDown();

@@ -85,7 +85,7 @@ final class MetaLoop implements AutoCloseable {
   private volatile RaftProgress progress;
   private volatile Set<Long> voters;
   private volatile boolean running = true;
-  private long claimedTerm;
+  private long claimProposedTerm;
 
   /** If set, the loop stops with this error after sending the current iteration's messages. */
   private @Nullable MetaStoreException stopReason;
@@ -174,7 +174,9 @@ final class MetaLoop implements AutoCloseable {
 
   boolean isLeaseValid(long term) {
     LeaderLease currentLease = lease;
-    return term != 0 && currentLease.term() == term && currentLease.validAt(clock.monotonicNanos());
+    return term != 0
+        && currentLease.term() == term
+        && currentLease.isValidAt(clock.monotonicNanos());
   }
 
   private void run() {
@@ -342,7 +344,7 @@ final class MetaLoop implements AutoCloseable {
   private void processReady(@Nullable Path receivedSnapshot) {
     long startNanos = clock.monotonicNanos();
     Ready ready = node.ready();
-    if (!node.isLeader() || node.leaseRevoked()) {
+    if (!node.isLeader() || node.isLeaseRevoked()) {
       lease.revoke(); // Revoke the lease before sending a message that could elect another member.
     }
     if (ready.heartbeatRound() != 0) {
@@ -416,8 +418,8 @@ final class MetaLoop implements AutoCloseable {
   /** Proposes a {@link LeaderClaim} on becoming leader, and stops serving on losing leadership. */
   private void updateLeadership() {
     if (!node.isLeader()) {
-      if (claimedTerm != 0) {
-        claimedTerm = 0;
+      if (claimProposedTerm != 0) {
+        claimProposedTerm = 0;
         lease.revoke();
         pending.failAll("etcdserver: leader changed");
       }
@@ -428,7 +430,7 @@ final class MetaLoop implements AutoCloseable {
       lease.revoke();
       lease = newLease(node.term());
     }
-    if (claimedTerm != node.term()) {
+    if (claimProposedTerm != node.term()) {
       pending.failAll("etcdserver: leader changed");
       proposeClaim();
     }
@@ -452,7 +454,7 @@ final class MetaLoop implements AutoCloseable {
             .build();
     try {
       node.propose(ByteString.EMPTY, claim.toByteString());
-      claimedTerm = node.term();
+      claimProposedTerm = node.term();
       node.ping(); // The first heartbeat round establishes the lease.
     } catch (ProposalDroppedException e) {
       LOG.atDebug()

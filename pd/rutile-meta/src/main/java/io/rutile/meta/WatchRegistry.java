@@ -234,7 +234,7 @@ final class WatchRegistry {
   private final class Watch implements WatchHandle {
     private final WatchSpec spec;
     private final WatchListener listener;
-    private final boolean startsCompacted;
+    private final boolean isStartRevisionCompacted;
     private volatile boolean closed;
 
     /** The next revision to deliver. Owned by the delivery thread. */
@@ -244,14 +244,15 @@ final class WatchRegistry {
       this.spec = spec;
       this.listener = listener;
       this.nextRevision = spec.startRevision() > 0 ? spec.startRevision() : state.revision() + 1;
-      this.startsCompacted = spec.startRevision() > 0 && nextRevision < state.compactRevision();
+      this.isStartRevisionCompacted =
+          spec.startRevision() > 0 && nextRevision < state.compactRevision();
     }
 
     void advance(List<Entry> entries, long latestRevision) {
       if (closed || nextRevision > latestRevision) {
         return;
       }
-      if (!startsCompacted) {
+      if (!isStartRevisionCompacted) {
         deliverBacklog(entries);
       }
       if (closed || nextRevision > latestRevision) {

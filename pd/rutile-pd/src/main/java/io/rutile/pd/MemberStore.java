@@ -104,8 +104,8 @@ record MemberStore(
     private MemberStore openFiles() {
       MemberFiles.requireComplete(directory());
       boolean createsCluster = config.join().isEmpty() && MemberFiles.isNew(directory());
-      boolean brandNew = createsCluster && !new ImportedData(directory()).exists();
-      if (brandNew) {
+      boolean isFreshCluster = createsCluster && !new ImportedData(directory()).exists();
+      if (isFreshCluster) {
         EtcdLayout.requireNoLog(config.dataDir());
       }
       if (createsCluster) {
@@ -123,7 +123,7 @@ record MemberStore(
               () ->
                   JoinClient.join(clock, channels, config.join(), config.name(), List.of(peerUrl)));
       DuplicateClusterGuard clusterGuard =
-          new DuplicateClusterGuard(directory(), setup.memberId(), brandNew, clock);
+          new DuplicateClusterGuard(directory(), setup.memberId(), isFreshCluster, clock);
       clusterGuard.requireNoMarker();
       SegmentRaftLog log = SegmentRaftLog.open(MemberFiles.raftLog(directory()), LOG_CONFIG);
       MemberIdentity identity = new MemberIdentity(setup.groupId(), setup.memberId());

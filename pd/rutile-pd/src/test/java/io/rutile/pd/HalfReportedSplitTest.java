@@ -71,7 +71,7 @@ class HalfReportedSplitTest {
     try (PdHarness pd = startWithHalfReportedSplit()) {
       pd.report(PdHarness.healthy(PdHarness.region(5, "g", "k", 3, 1)).build());
 
-      await().until(() -> pd.orders.stream().anyMatch(command -> command.getHeader().hasError()));
+      await().until(() -> pd.commands.stream().anyMatch(command -> command.getHeader().hasError()));
       assertThat(find(pd, "h")).isEqualTo(MIDDLE);
     }
   }

@@ -200,7 +200,7 @@ class PdApiQuotaTest {
       Runnable withAllPermits =
           () -> {
             scans.forEach(scan -> results.add(clients.submit(scan)));
-            await().atMost(TIMEOUT).until(() -> ScanLimiter.waiting() == scans.size());
+            await().atMost(TIMEOUT).until(() -> ScanLimiter.waitingCount() == scans.size());
             assertThat(storage.get(key).getCount()).isZero();
             assertThat(stub.scanRegions(regions.toBuilder().setLimit(128).build()).hasHeader())
                 .isTrue();

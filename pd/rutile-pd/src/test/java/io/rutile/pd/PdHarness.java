@@ -46,7 +46,7 @@ public final class PdHarness implements AutoCloseable {
   private ChannelPool channels;
 
   /** The scheduling commands that PD sent to region leaders. */
-  public final LinkedBlockingQueue<RegionHeartbeatResponse> orders = new LinkedBlockingQueue<>();
+  public final LinkedBlockingQueue<RegionHeartbeatResponse> commands = new LinkedBlockingQueue<>();
 
   public PdHarness(Path directory) {
     this.directory = directory;
@@ -136,7 +136,7 @@ public final class PdHarness implements AutoCloseable {
                 new StreamObserver<>() {
                   @Override
                   public void onNext(RegionHeartbeatResponse command) {
-                    orders.add(command);
+                    commands.add(command);
                   }
 
                   @Override

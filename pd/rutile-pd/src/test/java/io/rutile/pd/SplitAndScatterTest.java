@@ -60,15 +60,17 @@ class SplitAndScatterTest {
 
   /** Acts as the region's leader: waits for the split command, then reports the new regions. */
   private void splitAtMAndT() {
-    Awaitility.await().until(() -> pd.orders.stream().anyMatch(SplitAndScatterTest::splits));
+    Awaitility.await()
+        .until(() -> pd.commands.stream().anyMatch(SplitAndScatterTest::isSplitCommand));
     pd.report(
         PdHarness.healthy(PdHarness.region(2, "", "m", 3, 1, 2, 3)).build(),
         PdHarness.healthy(PdHarness.region(5, "m", "t", 3, 1, 2, 3)).build(),
         PdHarness.healthy(PdHarness.region(6, "t", "", 3, 1, 2, 3)).build());
   }
 
-  private static boolean splits(RegionHeartbeatResponse order) {
-    return order.getRegionId() == 2 && order.getSplitRegion().getKeysList().equals(keys("m", "t"));
+  private static boolean isSplitCommand(RegionHeartbeatResponse command) {
+    return command.getRegionId() == 2
+        && command.getSplitRegion().getKeysList().equals(keys("m", "t"));
   }
 
   @Test
@@ -78,14 +80,14 @@ class SplitAndScatterTest {
             .setHeader(pd.header())
             .addAllSplitKeys(keys("t", "m", "t"))
             .build();
-    CompletableFuture<SplitRegionsResponse> answer =
+    CompletableFuture<SplitRegionsResponse> response =
         CompletableFuture.supplyAsync(() -> pd.stub().splitRegions(request));
     splitAtMAndT();
-    assertThat(answer.get(20, TimeUnit.SECONDS).getFinishedPercentage()).isEqualTo(100);
-    assertThat(answer.join().getRegionsIdList()).containsExactly(5L, 6L);
+    assertThat(response.get(20, TimeUnit.SECONDS).getFinishedPercentage()).isEqualTo(100);
+    assertThat(response.join().getRegionsIdList()).containsExactly(5L, 6L);
     assertThat(pd.stub().splitRegions(request))
         .as("keys that are boundaries already need no operator")
-        .isEqualTo(answer.join());
+        .isEqualTo(response.join());
   }
 
   @ParameterizedTest
@@ -101,7 +103,7 @@ class SplitAndScatterTest {
     pd.report(changing.build());
     Awaitility.await()
         .until(() -> pd.get("/pd/api/v1/region/id/2").toString().contains(role.name()));
-    CompletableFuture<SplitRegionsResponse> answer =
+    CompletableFuture<SplitRegionsResponse> response =
         CompletableFuture.supplyAsync(() ->
             pd.stub()
                 .splitRegions(
@@ -109,12 +111,13 @@ class SplitAndScatterTest {
                         .setHeader(pd.header())
                         .addAllSplitKeys(keys("m", "t"))
                         .build()));
-    Awaitility.await().during(Duration.ofMillis(500)).until(() -> !answer.isDone());
+    Awaitility.await().during(Duration.ofMillis(500)).until(() -> !response.isDone());
 
     region.getPeersBuilder(2).setRole(PeerRole.Voter);
     region.getRegionEpochBuilder().setConfVer(3);
     pd.report(PdHarness.healthy(region.build()).build());
-    Awaitility.await().until(() -> pd.orders.stream().anyMatch(SplitAndScatterTest::splits));
+    Awaitility.await()
+        .until(() -> pd.commands.stream().anyMatch(SplitAndScatterTest::isSplitCommand));
     pd.report(
         Stream.of(
                 PdHarness.region(2, "", "m", 3, 1, 2, 3),
@@ -125,7 +128,7 @@ class SplitAndScatterTest {
             .map(part -> PdHarness.healthy(part.build()).build())
             .toArray(RegionHeartbeatRequest[]::new));
 
-    assertThat(answer.get(20, TimeUnit.SECONDS).getFinishedPercentage()).isEqualTo(100);
+    assertThat(response.get(20, TimeUnit.SECONDS).getFinishedPercentage()).isEqualTo(100);
   }
 
   @Test
@@ -135,7 +138,7 @@ class SplitAndScatterTest {
         PdHarness.healthy(PdHarness.region(5, "m", "", 2, 1, 2, 3))
             .addPendingPeers(PdHarness.region(5, "m", "", 2, 1, 2, 3).getPeers(2))
             .build());
-    SplitRegionsResponse answer =
+    SplitRegionsResponse response =
         pd.stub()
             .splitRegions(
                 SplitRegionsRequest.newBuilder()
@@ -143,13 +146,13 @@ class SplitAndScatterTest {
                     .addAllSplitKeys(keys("m", "t"))
                     .setRetryLimit(1)
                     .build());
-    assertThat(answer.getFinishedPercentage()).isEqualTo(50);
-    assertThat(answer.getRegionsIdList()).containsExactly(5L);
+    assertThat(response.getFinishedPercentage()).isEqualTo(50);
+    assertThat(response.getRegionsIdList()).containsExactly(5L);
   }
 
   @Test
   void scattersWhatItSplit() throws Exception {
-    CompletableFuture<SplitAndScatterRegionsResponse> answer =
+    CompletableFuture<SplitAndScatterRegionsResponse> response =
         CompletableFuture.supplyAsync(() ->
             pd.stub()
                 .splitAndScatterRegions(
@@ -159,10 +162,10 @@ class SplitAndScatterTest {
                         .setGroup("table")
                         .build()));
     splitAtMAndT();
-    SplitAndScatterRegionsResponse done = answer.get(20, TimeUnit.SECONDS);
-    assertThat(done.getRegionsIdList()).containsExactly(5L, 6L);
-    assertThat(done.getSplitFinishedPercentage()).isEqualTo(100);
-    assertThat(done.getScatterFinishedPercentage()).isEqualTo(100);
+    SplitAndScatterRegionsResponse result = response.get(20, TimeUnit.SECONDS);
+    assertThat(result.getRegionsIdList()).containsExactly(5L, 6L);
+    assertThat(result.getSplitFinishedPercentage()).isEqualTo(100);
+    assertThat(result.getScatterFinishedPercentage()).isEqualTo(100);
     var operator =
         pd.stub()
             .getOperator(
@@ -173,7 +176,7 @@ class SplitAndScatterTest {
 
   @Test
   void namesTheRegionsThatCannotBeScattered() {
-    ScatterRegionResponse answer =
+    ScatterRegionResponse response =
         pd.stub()
             .scatterRegion(
                 ScatterRegionRequest.newBuilder()
@@ -182,8 +185,8 @@ class SplitAndScatterTest {
                     .addRegionsId(77)
                     .setRetryLimit(1)
                     .build());
-    assertThat(answer.getFinishedPercentage()).isEqualTo(50);
-    assertThat(answer.getFailedRegionsIdList()).containsExactly(77L);
+    assertThat(response.getFinishedPercentage()).isEqualTo(50);
+    assertThat(response.getFailedRegionsIdList()).containsExactly(77L);
   }
 
   @Test
@@ -216,18 +219,18 @@ class SplitAndScatterTest {
       var request = AllocIDRequest.newBuilder().setHeader(pd.header()).setCount(count).build();
       assertThat(pd.stub().allocID(request).getId()).isPositive();
     }
-    String order = "{\"name\": \"add-peer\", \"region_id\": 2, \"store_id\": 4}";
-    assertThat(pd.send("POST", "/pd/api/v1/operators", order).body())
+    String operator = "{\"name\": \"add-peer\", \"region_id\": 2, \"store_id\": 4}";
+    assertThat(pd.send("POST", "/pd/api/v1/operators", operator).body())
         .contains("The operator is created");
   }
 
   @Test
   void splitsAndScattersOverHttp() throws Exception {
-    CompletableFuture<String> answer =
+    CompletableFuture<String> response =
         CompletableFuture.supplyAsync(() ->
             pd.send("POST", "/pd/api/v1/regions/split", "{\"split_keys\":[\"6d\",\"74\"]}").body());
     splitAtMAndT();
-    JsonNode json = JsonMapper.shared().readTree(answer.get(20, TimeUnit.SECONDS));
+    JsonNode json = JsonMapper.shared().readTree(response.get(20, TimeUnit.SECONDS));
     assertThat(json.get("processed-percentage").asInt()).isEqualTo(100);
     assertThat(json.get("regions-id").toString()).isEqualTo("[5,6]");
     String scattered =

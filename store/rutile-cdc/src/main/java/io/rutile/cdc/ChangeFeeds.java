@@ -62,11 +62,11 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
 
   private static final long WATCH_BATCH_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
   private static final long SPLIT_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-  private static final int SPLIT_POLLS = 100;
+  private static final int MAX_SPLIT_POLLS = 100;
 
   private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
-  private static final int STALL_TICKS_WHILE_OTHERS_WAIT = 10;
-  private static final int STALL_TICKS = 300;
+  private static final int MAX_UNREAD_TICKS_WHILE_OTHERS_WAIT = 10;
+  private static final int MAX_UNREAD_TICKS = 300;
 
   /** Subscription metadata may use a quarter of the sink quota, but at least this much. */
   private static final long MIN_REGISTRATION_QUOTA_BYTES = 8 << 20;
@@ -81,7 +81,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
    * @param safePoints reads the GC safe points from PD
    * @param gaps reads from PD the {@link LogGap}s (changes that bypass CDC) that end after a
    *     timestamp
-   * @param collected GC's progress on this store
+   * @param gcProgress GC's progress on this store
    * @param scans runs incremental scans
    * @param workers decodes applied entries
    */
@@ -92,7 +92,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
       LongUnaryOperator rawResolver,
       SafePoints.Source safePoints,
       LongFunction<CompletionStage<List<LogGap>>> gaps,
-      GcProgress collected,
+      GcProgress gcProgress,
       TaskPool scans,
       TaskPool workers,
       Clock clock,
@@ -314,7 +314,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
    */
   public void onResolved(Region region, long timestamp) {
     for (Subscription subscription : subscriptions(region.getId())) {
-      if (subscription.isOfEpoch(region)) {
+      if (subscription.hasSameVersion(region)) {
         subscription.onRegionResolved(timestamp);
       }
     }
@@ -403,13 +403,13 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   public void onRegionChange(Region region) {
     Map<Long, List<Subscription>> stoppedByVersion = new HashMap<>();
     for (Subscription subscription : subscriptions(region.getId())) {
-      if (!subscription.isOfEpoch(region) && subscription.stop()) {
+      if (!subscription.hasSameVersion(region) && subscription.stop()) {
         long version = subscription.region().getRegionEpoch().getVersion();
         stoppedByVersion.computeIfAbsent(version, _ -> new ArrayList<>()).add(subscription);
       }
     }
     for (List<Subscription> stopped : stoppedByVersion.values()) {
-      sendEpochNotMatch(Objects.requireNonNull(running).deps, stopped, SPLIT_POLLS);
+      sendEpochNotMatch(Objects.requireNonNull(running).deps, stopped, MAX_SPLIT_POLLS);
     }
   }
 
@@ -446,11 +446,11 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     }
     timers.after(TICK_NANOS, () -> tick(timers));
     for (Connection connection : connections) {
-      int stalledTicks = connection.sink().tick();
+      int unreadTicks = connection.sink().tick();
       FeedMemory.Account account = connection.memory();
-      if ((stalledTicks >= STALL_TICKS_WHILE_OTHERS_WAIT && account.blocksOthers())
-          || (stalledTicks >= STALL_TICKS && account.hasPausedProducers())) {
-        connection.shed("the client has stopped reading");
+      if ((unreadTicks >= MAX_UNREAD_TICKS_WHILE_OTHERS_WAIT && account.isBlockingOthers())
+          || (unreadTicks >= MAX_UNREAD_TICKS && account.hasPausedProducers())) {
+        connection.evictLaggingSubscriptions("the client has stopped reading");
       }
     }
   }
@@ -525,12 +525,13 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     public void onBacklogFull() {
       connections.stream()
           .max(Comparator.comparingLong(connection -> connection.memory().backlogBytes()))
-          .ifPresent(connection -> connection.shed("cdc.sink-memory-quota exceeded"));
+          .ifPresent(
+              connection -> connection.evictLaggingSubscriptions("cdc.sink-memory-quota exceeded"));
     }
 
     @Override
-    public long collectedUpTo() {
-      return deps.collected().gcSafePoint().orElse(0);
+    public long appliedGcSafePoint() {
+      return deps.gcProgress().gcSafePoint().orElse(0);
     }
 
     @Override

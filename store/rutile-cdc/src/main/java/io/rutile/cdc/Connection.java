@@ -66,7 +66,7 @@ public final class Connection {
                 .max()
                 .orElse(0);
         matchingSubscriptions(request)
-            .forEach(watch -> watch.awaitResolved(commitTs, WatchRounds.ATTEMPTS));
+            .forEach(watch -> watch.awaitResolved(commitTs, WatchRounds.MAX_ATTEMPTS));
       }
     }
   }
@@ -85,7 +85,7 @@ public final class Connection {
   }
 
   /** Returns false while the client has so many unread errors that its requests must wait. */
-  public boolean acceptsRequests() {
+  public boolean canAcceptRequests() {
     return !sink.isFullOfErrors();
   }
 
@@ -168,8 +168,8 @@ public final class Connection {
    * Frees this connection's memory by ending the subscriptions that use any of it. The client gets
    * a Congested error and resubscribes from its checkpoint.
    */
-  void shed(String reason) {
-    Set<Subscription> withUnreadRows = sink.owners();
+  void evictLaggingSubscriptions(String reason) {
+    Set<Subscription> withUnreadRows = sink.subscriptionsWithRows();
     List<Subscription> stopped = new ArrayList<>();
     for (Subscription subscription : subscriptions.values()) {
       if ((subscription.isBehind() || withUnreadRows.contains(subscription))

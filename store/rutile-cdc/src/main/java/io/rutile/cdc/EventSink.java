@@ -66,16 +66,16 @@ final class EventSink {
 
   /** Queues rows and takes over their reservation. */
   void addRows(Subscription owner, RowBatcher.Batch batch) {
-    Event.Builder event = eventOf(owner.id());
+    Event.Builder event = newEvent(owner.id());
     event.getEntriesBuilder().addAllEntries(batch.rows());
     add(new Entry.Queued(owner, event.build(), batch.bytes()));
   }
 
   void addError(SubscriptionId id, Error error) {
-    add(new Entry.Queued(null, eventOf(id).setError(error).build(), 0));
+    add(new Entry.Queued(null, newEvent(id).setError(error).build(), 0));
   }
 
-  private static Event.Builder eventOf(SubscriptionId id) {
+  private static Event.Builder newEvent(SubscriptionId id) {
     return Event.newBuilder().setRegionId(id.regionId()).setRequestId(id.requestId());
   }
 
@@ -128,7 +128,7 @@ final class EventSink {
   }
 
   /** Returns the subscriptions that have rows in the queue. */
-  synchronized Set<Subscription> owners() {
+  synchronized Set<Subscription> subscriptionsWithRows() {
     Set<Subscription> owners = new HashSet<>();
     for (Entry entry : entries) {
       if (entry instanceof Entry.Queued queued && queued.owner() != null) {

@@ -63,12 +63,12 @@ final class FeedMemory {
     return new Account();
   }
 
-  private long half() {
+  private long halfLimitBytes() {
     return limitBytes / 2;
   }
 
   private boolean isOutOfRowMemory() {
-    return rowBytes > half();
+    return rowBytes > halfLimitBytes();
   }
 
   private void wakeProducers() {
@@ -94,7 +94,7 @@ final class FeedMemory {
 
     boolean reserveBacklog(long bytes) {
       synchronized (FeedMemory.this) {
-        if (backlogBytes > 0 && backlogBytes + bytes > half()) {
+        if (backlogBytes > 0 && backlogBytes + bytes > halfLimitBytes()) {
           return false;
         }
         backlogBytes += bytes;
@@ -158,7 +158,7 @@ final class FeedMemory {
     }
 
     /** Returns whether the memory for rows is exhausted while another connection waits for it. */
-    boolean blocksOthers() {
+    boolean isBlockingOthers() {
       synchronized (FeedMemory.this) {
         return isOutOfRowMemory() && waiting.size() > (waiting.contains(this) ? 1 : 0);
       }
@@ -172,7 +172,7 @@ final class FeedMemory {
     }
 
     private long share() {
-      return half() / CONNECTION_SHARES;
+      return halfLimitBytes() / CONNECTION_SHARES;
     }
 
     /**

@@ -11,7 +11,7 @@ import java.util.List;
  */
 final class OldValueHints {
   /** Beyond this many hints, reading the value from the engine is cheaper than searching. */
-  private static final int MAX_STEPS = 64;
+  private static final int MAX_SEARCHED_HINTS = 64;
 
   private final List<OldValue> hints;
   private int next;
@@ -21,7 +21,7 @@ final class OldValueHints {
   }
 
   OldValue find(byte[] encodedKey) {
-    int steps = Math.min(hints.size(), MAX_STEPS);
+    int steps = Math.min(hints.size(), MAX_SEARCHED_HINTS);
     for (int step = 0; step < steps; step++) {
       int index = (next + step) % hints.size();
       OldValue hint = hints.get(index);

@@ -117,7 +117,7 @@ final class RawRowDecoder implements RowDecoder {
       this.snapshot = snapshot;
     }
 
-    private InPlaceCursor hold() {
+    private InPlaceCursor pinCursor() {
       if (cursor == null) {
         cursor =
             snapshot.inPlaceCursor(
@@ -137,7 +137,7 @@ final class RawRowDecoder implements RowDecoder {
     }
 
     private @Nullable PendingRow step() {
-      InPlaceCursor versions = hold();
+      InPlaceCursor versions = pinCursor();
       try {
         if (position == null) {
           valid = versions.seekToFirst();
@@ -159,7 +159,7 @@ final class RawRowDecoder implements RowDecoder {
     }
 
     private byte[] value(byte[] key) {
-      InPlaceCursor versions = hold();
+      InPlaceCursor versions = pinCursor();
       try {
         positioned = positioned || (versions.seek(key) && Arrays.equals(versions.key(), key));
         if (!positioned) {

@@ -16,12 +16,12 @@ final class ScanScheduler {
   /** This many connections can use all their slots at the same time. */
   private static final int MAX_BUSY_CONNECTIONS = 8;
 
-  private static final class Lane {
+  private static final class ConnectionQueue {
     final SequencedMap<Subscription, IncrementalScan> queued = new LinkedHashMap<>();
     int runningScans;
   }
 
-  private final SequencedMap<Connection, Lane> lanes = new LinkedHashMap<>();
+  private final SequencedMap<Connection, ConnectionQueue> queues = new LinkedHashMap<>();
   private int slotsPerConnection;
   private int queued;
   private int runningScans;
@@ -44,8 +44,8 @@ final class ScanScheduler {
         return false;
       }
       Subscription subscription = scan.subscription();
-      lanes
-          .computeIfAbsent(subscription.connection(), _ -> new Lane())
+      queues
+          .computeIfAbsent(subscription.connection(), _ -> new ConnectionQueue())
           .queued
           .put(subscription, scan);
       queued++;
@@ -56,10 +56,10 @@ final class ScanScheduler {
 
   /** Forgets the subscription's scan if it has not started. A running scan stops by itself. */
   synchronized void cancel(Subscription subscription) {
-    Lane lane = lanes.get(subscription.connection());
-    if (lane != null && lane.queued.remove(subscription) != null) {
+    ConnectionQueue queue = queues.get(subscription.connection());
+    if (queue != null && queue.queued.remove(subscription) != null) {
       queued--;
-      removeIfIdle(subscription.connection(), lane);
+      removeIfIdle(subscription.connection(), queue);
     }
   }
 
@@ -74,13 +74,13 @@ final class ScanScheduler {
     if (runningScans >= (long) slotsPerConnection * MAX_BUSY_CONNECTIONS) {
       return null;
     }
-    for (Lane lane : lanes.values()) {
-      if (lane.runningScans < slotsPerConnection && !lane.queued.isEmpty()) {
-        IncrementalScan scan = lane.queued.pollFirstEntry().getValue();
+    for (ConnectionQueue queue : queues.values()) {
+      if (queue.runningScans < slotsPerConnection && !queue.queued.isEmpty()) {
+        IncrementalScan scan = queue.queued.pollFirstEntry().getValue();
         queued--;
-        lane.runningScans++;
+        queue.runningScans++;
         runningScans++;
-        lanes.putLast(scan.subscription().connection(), lane);
+        queues.putLast(scan.subscription().connection(), queue);
         return scan;
       }
     }
@@ -89,17 +89,17 @@ final class ScanScheduler {
 
   private void onClosed(Connection connection) {
     synchronized (this) {
-      Lane lane = Objects.requireNonNull(lanes.get(connection));
-      lane.runningScans--;
+      ConnectionQueue queue = Objects.requireNonNull(queues.get(connection));
+      queue.runningScans--;
       runningScans--;
-      removeIfIdle(connection, lane);
+      removeIfIdle(connection, queue);
     }
     dispatch();
   }
 
-  private void removeIfIdle(Connection connection, Lane lane) {
-    if (lane.runningScans == 0 && lane.queued.isEmpty()) {
-      lanes.remove(connection);
+  private void removeIfIdle(Connection connection, ConnectionQueue queue) {
+    if (queue.runningScans == 0 && queue.queued.isEmpty()) {
+      queues.remove(connection);
     }
   }
 }

@@ -58,7 +58,7 @@ final class Subscription {
     void onBacklogFull();
 
     /** Returns the highest safe point up to which GC may have removed versions on this store. */
-    long collectedUpTo();
+    long appliedGcSafePoint();
 
     /** Called once, when the subscription has ended. */
     void onEnded(Subscription subscription);
@@ -143,7 +143,7 @@ final class Subscription {
     return decoder;
   }
 
-  boolean isOfEpoch(Region other) {
+  boolean hasSameVersion(Region other) {
     return region.getRegionEpoch().getVersion() == other.getRegionEpoch().getVersion();
   }
 
@@ -212,7 +212,7 @@ final class Subscription {
     }
     scheduleIfIdle();
     host.onInitialized();
-    awaitResolved(1, WatchRounds.ATTEMPTS);
+    awaitResolved(1, WatchRounds.MAX_ATTEMPTS);
   }
 
   void onApplied(AppliedBatch batch) {
@@ -258,7 +258,7 @@ final class Subscription {
   /** Called when a commit or rollback record at this timestamp is written in a watch's range. */
   synchronized void onLockReleased(long timestamp) {
     // Even a rollback at an old timestamp can unblock commits that the client is holding back.
-    awaitResolved(Math.max(timestamp, resolvedTs + 1), WatchRounds.ATTEMPTS);
+    awaitResolved(Math.max(timestamp, resolvedTs + 1), WatchRounds.MAX_ATTEMPTS);
   }
 
   /** For a watch, requests on-demand rounds until the resolved ts reaches the timestamp. */
@@ -383,7 +383,7 @@ final class Subscription {
   private void flush() {
     RowBatcher.Batch batch = batcher.take();
     if (delayed) {
-      long gcSafePoint = host.collectedUpTo();
+      long gcSafePoint = host.appliedGcSafePoint();
       if (batch.rows().stream()
           .anyMatch(row -> Long.compareUnsigned(row.getStartTs(), gcSafePoint) < 0)) {
         end(CdcErrors.congested(id.regionId()));

@@ -219,7 +219,7 @@ final class TxnRowDecoder implements RowDecoder {
       return Bytes.inRange(key, range.start(), range.end())
               && LockCodec.decode(record) instanceof Lock lock
               && (lock.type() == LockType.PUT || lock.type() == LockType.DELETE)
-          ? withValues(new Change.Prewrite(key, lock))
+          ? rowWithValues(new Change.Prewrite(key, lock))
           : null;
     }
 
@@ -240,7 +240,7 @@ final class TxnRowDecoder implements RowDecoder {
       }
       if (onePc) {
         // The commit ts of 1PC is computed, so it can be older than a checkpoint taken earlier.
-        return Long.compareUnsigned(timestamp, checkpointTs) > 0 ? withValues(commit) : null;
+        return Long.compareUnsigned(timestamp, checkpointTs) > 0 ? rowWithValues(commit) : null;
       }
       LazyValue value = LazyValue.of(Objects.requireNonNullElse(write.shortValue(), Bytes.EMPTY));
       return PendingRow.of(header(commit).setType(LogType.COMMIT), value, LazyValue.EMPTY);
@@ -251,7 +251,7 @@ final class TxnRowDecoder implements RowDecoder {
      * written in the same entry as its lock. If the value is absent, the entry only updates a lock
      * that was sent earlier, as a heartbeat does.
      */
-    private @Nullable PendingRow withValues(Change change) {
+    private @Nullable PendingRow rowWithValues(Change change) {
       byte[] key = change.key();
       byte[] value =
           change.hasLongValue()

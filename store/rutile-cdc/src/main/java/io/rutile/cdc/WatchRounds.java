@@ -26,7 +26,7 @@ final class WatchRounds {
    * The usual number of rounds per request, which takes about a second. A watch that is still
    * blocked by then is waiting for a lock, and requests rounds again when that lock is released.
    */
-  static final int ATTEMPTS = 50;
+  static final int MAX_ATTEMPTS = 50;
 
   /** Limits a round, so that a region without a quorum does not delay other regions' next round. */
   private static final long MAX_ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -93,7 +93,7 @@ final class WatchRounds {
             byRegion.keySet(),
             (region, resolvedTs) -> {
               for (Subscription watch : byRegion.getOrDefault(region.getId(), List.of())) {
-                if (watch.isOfEpoch(region)) {
+                if (watch.hasSameVersion(region)) {
                   watch.onResolved(resolvedTs.applyAsLong(watch.range()));
                 }
               }

@@ -176,9 +176,9 @@ class FeedMemoryTest {
     for (int i = 0; i < 10_000; i++) {
       client.connection.request(request(1, 1).build());
     }
-    assertThat(client.connection.acceptsRequests()).isFalse();
+    assertThat(client.connection.canAcceptRequests()).isFalse();
 
     assertThat(client.read().errors).hasSize(10_000).allMatch(Error::hasDuplicateRequest);
-    assertThat(client.connection.acceptsRequests()).isTrue();
+    assertThat(client.connection.canAcceptRequests()).isTrue();
   }
 }

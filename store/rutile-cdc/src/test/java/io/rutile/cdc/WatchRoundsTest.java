@@ -87,7 +87,7 @@ class WatchRoundsTest {
     cdc.apply(CdcFixture.prewrite("a1", 3, 5, 0), false);
     cdc.put("a2", 3, 10);
     cdc.advance(Duration.ofMinutes(1));
-    assertThat(cdc.rounds).isEqualTo(WatchRounds.ATTEMPTS);
+    assertThat(cdc.rounds).isEqualTo(WatchRounds.MAX_ATTEMPTS);
 
     cdc.onDemandTs = 50;
     cdc.apply(CdcFixture.unlock("a1", 5, new Write(WriteType.ROLLBACK, 5, null)), false);

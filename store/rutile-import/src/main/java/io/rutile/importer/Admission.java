@@ -60,13 +60,13 @@ public final class Admission {
     if (Long.compareUnsigned(seconds, MAX_SUSPENSION.toSeconds()) > 0) {
       throw ImportException.badFormat("imports can be suspended for at most six hours");
     }
-    boolean wasSuspended = suspendedNanos() > 0;
+    boolean wasSuspended = remainingSuspensionNanos() > 0;
     suspended = seconds > 0;
     suspendedUntilNanos = clock.monotonicNanos() + TimeUnit.SECONDS.toNanos(seconds);
     return wasSuspended;
   }
 
-  private long suspendedNanos() {
+  private long remainingSuspensionNanos() {
     return suspended ? Math.max(0, suspendedUntilNanos - clock.monotonicNanos()) : 0;
   }
 
@@ -75,9 +75,9 @@ public final class Admission {
    * ingest is rejected.
    */
   synchronized @Nullable Error begin(List<SSTMeta> files) {
-    long pause = suspendedNanos();
-    if (pause > 0) {
-      return busy("imports are suspended", TimeUnit.NANOSECONDS.toMillis(pause) + 1);
+    long remainingNanos = remainingSuspensionNanos();
+    if (remainingNanos > 0) {
+      return busy("imports are suspended", TimeUnit.NANOSECONDS.toMillis(remainingNanos) + 1);
     }
     if (mode() == SwitchMode.Normal
         && engine.basicStatistics().level0Files() + inFlight.size() >= settings.level0Files()) {

@@ -142,11 +142,12 @@ final class ImportFolder {
   /** Deletes the local copies of objects at or below the path {@code prefix}. */
   void clear(String prefix) {
     Path copies = LocalFolder.resolveInside(directory, prefix);
-    String top = directory.toAbsolutePath().normalize().relativize(copies).getName(0).toString();
+    String topLevelName =
+        directory.toAbsolutePath().normalize().relativize(copies).getName(0).toString();
     // A committed ingest command may still need the files at the top level of the directory.
-    if (top.isEmpty()
-        || isImportFile(top)
-        || List.of(tempDir, linkDir).contains(directory.resolve(top))) {
+    if (topLevelName.isEmpty()
+        || isImportFile(topLevelName)
+        || List.of(tempDir, linkDir).contains(directory.resolve(topLevelName))) {
       throw ImportException.badFormat(
           "the prefix \"" + prefix + "\" covers files in use by imports");
     }

@@ -97,7 +97,7 @@ public final class Importer {
       KvEngine engine,
       StoredFiles files,
       ReplicaFiles replicas,
-      UnloggedWrites unlogged,
+      UnloggedWrites unloggedWrites,
       DiskSpace disk,
       APIVersion apiVersion,
       Clock clock,
@@ -199,21 +199,21 @@ public final class Importer {
       // Taking the snapshot rejects a request with a stale region epoch or leader, so that no
       // {@code LogGap} is recorded for keys that are not written.
       try (RegionSnapshot region = snapshot(request.getContext())) {
-        keys = keysOf(request).intersection(new KeyRange(region.startKey(), region.endKey()));
+        keys = keyRange(request).intersection(new KeyRange(region.startKey(), region.endKey()));
       }
       LogApply apply = new LogApply(deps.store(), deps.storages(), logKeys, deps.clock(), request);
       if (keys.isEmpty()) {
         // No key is in the region's range, so the region rejects any write from these files.
         apply.run();
       } else {
-        deps.unlogged().runBlocking(LogGap.Kind.LOG_RESTORE, keys, apply::run);
+        deps.unloggedWrites().runBlocking(LogGap.Kind.LOG_RESTORE, keys, apply::run);
       }
     } finally {
       applies.release();
     }
   }
 
-  private static KeyRange keysOf(ApplyRequest request) {
+  private static KeyRange keyRange(ApplyRequest request) {
     return LogApply.files(request).stream()
         .map(file -> new KeyRange(file.getStartKey().toByteArray(), file.getEndKey().toByteArray()))
         .reduce(KeyRange::span)
@@ -278,7 +278,7 @@ public final class Importer {
     }
   }
 
-  private static KeyRange keysOf(Region region) {
+  private static KeyRange keyRange(Region region) {
     return new KeyRange(region.getStartKey().toByteArray(), region.getEndKey().toByteArray());
   }
 
@@ -350,10 +350,10 @@ public final class Importer {
     }
     return replicate(region.region(), files)
         .thenCompose(ignored ->
-            deps.unlogged()
+            deps.unloggedWrites()
                 .run(
                     LogGap.Kind.INGEST,
-                    keys.intersection(keysOf(region.region())),
+                    keys.intersection(keyRange(region.region())),
                     () -> deps.store().ingest(context.withTerm(term), files)))
         .thenApply(applied -> null);
   }

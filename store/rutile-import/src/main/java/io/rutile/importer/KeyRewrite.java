@@ -95,8 +95,8 @@ final class KeyRewrite {
     if (end.length == 0) {
       return false;
     }
-    int order = Bytes.compare(key, end);
-    return endExclusive ? order >= 0 : order > 0;
+    int comparison = Bytes.compare(key, end);
+    return endExclusive ? comparison >= 0 : comparison > 0;
   }
 
   /** Returns the new key of an entry, or null if the entry is dropped. */

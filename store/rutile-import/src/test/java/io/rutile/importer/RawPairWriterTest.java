@@ -55,8 +55,8 @@ class RawPairWriterTest {
     assertThat(files.ingest(engine, write(files, APIVersion.V1TTL, "k", TTL_SECONDS))).isTrue();
     byte[] stored = engine.get(Cf.DEFAULT, KeyCodec.dataKey(bytes("k")));
     RawEntries entries = new RawEntries(APIVersion.V1TTL);
-    assertThat(entries.visible(stored, 7 + TTL_SECONDS - 1)).isEqualTo(bytes("v"));
-    assertThat(entries.visible(stored, 7 + TTL_SECONDS)).isNull();
+    assertThat(entries.visibleValue(stored, 7 + TTL_SECONDS - 1)).isEqualTo(bytes("v"));
+    assertThat(entries.visibleValue(stored, 7 + TTL_SECONDS)).isNull();
   }
 
   @Test

@@ -68,7 +68,7 @@ public final class CatchUpCheck {
   private final Map<Long, CompletableFuture<Void>> reads = new HashMap<>();
   private final Map<Long, CompletableFuture<Boolean>> probes = new HashMap<>();
   private final Set<Long> downStores = new HashSet<>();
-  private final Set<Long> reachedStores = ConcurrentHashMap.newKeySet();
+  private final Set<Long> reachableStores = ConcurrentHashMap.newKeySet();
   private int lastRepairable;
   private long progressNanos;
   private volatile boolean caughtUp;
@@ -118,7 +118,7 @@ public final class CatchUpCheck {
       RegionStatus region = store.region(id).orElse(null);
       if (region == null) {
         behind++; // The peer is waiting for a snapshot, or installing one.
-      } else if (region.isLeader() || hibernatesUnderReachedLeader(region)) {
+      } else if (region.isLeader() || isHibernatingUnderReachableLeader(region)) {
         confirm(id, now);
       } else if (region.leader() == null
           && (region.region().getPeersCount() == 1 || lacksQuorum(region))) {
@@ -140,9 +140,9 @@ public final class CatchUpCheck {
     return behind + ignored > 0 && !stalled;
   }
 
-  private boolean hibernatesUnderReachedLeader(RegionStatus region) {
+  private boolean isHibernatingUnderReachableLeader(RegionStatus region) {
     Peer leader = region.leader();
-    return region.hibernating() && leader != null && reachedStores.contains(leader.getStoreId());
+    return region.hibernating() && leader != null && reachableStores.contains(leader.getStoreId());
   }
 
   private void collectResponses(long now) {
@@ -194,7 +194,7 @@ public final class CatchUpCheck {
    */
   private void onReadServed(long regionId, Peer leader) {
     if (store.region(regionId).filter(status -> leader.equals(status.leader())).isPresent()) {
-      reachedStores.add(leader.getStoreId());
+      reachableStores.add(leader.getStoreId());
     }
   }
 

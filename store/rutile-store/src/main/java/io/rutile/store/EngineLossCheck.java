@@ -23,9 +23,9 @@ final class EngineLossCheck {
   private EngineLossCheck() {}
 
   static void run(KvEngine engine, RaftLog log) {
-    boolean identified = engine.get(Cf.RAFT, LocalKeys.storeIdent()) != null;
+    boolean hasStoreId = engine.get(Cf.RAFT, LocalKeys.storeIdent()) != null;
     log.forEachGroup(regionId -> {
-      if (!identified) {
+      if (!hasStoreId) {
         throw dataLoss(
             "the Raft log holds region " + regionId + ", but the engine has no store ID");
       }

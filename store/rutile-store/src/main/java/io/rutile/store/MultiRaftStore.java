@@ -300,7 +300,7 @@ final class MultiRaftStore implements Store {
   }
 
   private boolean rejectIfUnavailable(Mailbox<StoreCommand> loop, CompletableFuture<?> done) {
-    if (agents.failure().isPresent() || agents.closed()) {
+    if (agents.failure().isPresent() || agents.isClosed()) {
       done.completeExceptionally(RegionErrors.closing());
       return true;
     }
@@ -467,7 +467,7 @@ final class MultiRaftStore implements Store {
 
   @Override
   public CompletionStage<Void> transferAllLeaders() {
-    return agents.failure().isPresent() || agents.closed()
+    return agents.failure().isPresent() || agents.isClosed()
         ? CompletableFuture.completedFuture(null)
         : agents.transferAllLeaders();
   }

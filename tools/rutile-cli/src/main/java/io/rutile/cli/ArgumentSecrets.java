@@ -33,14 +33,14 @@ final class ArgumentSecrets {
    * commands quote user keys, which can look like secrets.
    */
   static String redact(String message, List<String> arguments) {
-    boolean applies =
+    boolean mayContainSecrets =
         arguments.stream()
             .anyMatch(arg ->
                 COMMANDS.contains(arg)
                     || arg.contains("crypter.")
                     || STORAGE_URL.matcher(arg).find());
     String redacted = message;
-    for (Pattern pattern : applies ? SECRETS : List.<Pattern>of()) {
+    for (Pattern pattern : mayContainSecrets ? SECRETS : List.<Pattern>of()) {
       for (String argument : arguments) {
         Matcher secret = pattern.matcher(argument);
         if (secret.find()) {

@@ -139,14 +139,16 @@ final class PlaygroundCommand implements Callable<Integer> {
       PlaygroundHosts hosts = PlaygroundHosts.of(host, advertiseHost);
       List<PdServer> members =
           PlaygroundPd.start(process, directory.resolve("pd"), hosts, pdPort, pds);
-      List<Map<String, String>> items = new ArrayList<>();
+      List<Map<String, String>> settingsByStore = new ArrayList<>();
       for (int i = 0; i < stores; i++) {
-        items.add(items(directory, hosts, members, i));
+        settingsByStore.add(storeSettings(directory, hosts, members, i));
       }
       List<StoreEndpoint> endpoints =
           stores == 1 || oneProcess
-              ? items.stream().map(storeItems -> startStore(process, config(storeItems))).toList()
-              : StoreProcess.startAll(process, items, out);
+              ? settingsByStore.stream()
+                  .map(settings -> startStore(process, config(settings)))
+                  .toList()
+              : StoreProcess.startAll(process, settingsByStore, out);
       if (isNew
           && stores >= PlaygroundReplicas.REPLICAS
           && !PlaygroundReplicas.await(pdEndpoints(hosts, members), Clock.system())) {
@@ -162,7 +164,7 @@ final class PlaygroundCommand implements Callable<Integer> {
   }
 
   /** Returns the configuration of the store at {@code index}. */
-  private Map<String, String> items(
+  private Map<String, String> storeSettings(
       Path directory, PlaygroundHosts hosts, List<PdServer> members, int index) {
     String name = storeName(index);
     LocalStore store =

@@ -116,8 +116,7 @@ final class SafePointCalls {
                 .filter(GCState::getIsKeyspaceLevelGc)
                 .collect(
                     Collectors.toMap(
-                        safePointFromGcState ->
-                            safePointFromGcState.getKeyspaceScope().getKeyspaceId(),
+                        state -> state.getKeyspaceScope().getKeyspaceId(),
                         GCState::getGcSafePoint)));
   }
 

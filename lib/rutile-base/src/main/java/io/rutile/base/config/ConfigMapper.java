@@ -33,23 +33,23 @@ import org.jspecify.annotations.Nullable;
 public final class ConfigMapper<T extends Record> {
   private final Class<T> type;
   private final Schema root;
-  private final OtherKeys others;
+  private final OtherKeys otherKeys;
   private final Map<String, Item> items = new LinkedHashMap<>();
 
   /**
-   * @param others the known keys that no record declares
-   * @throws IllegalArgumentException if a key is declared twice, or is also in {@code others}
+   * @param otherKeys the known keys that no record declares
+   * @throws IllegalArgumentException if a key is declared twice, or is also in {@code otherKeys}
    */
-  public ConfigMapper(Class<T> type, OtherKeys others) {
+  public ConfigMapper(Class<T> type, OtherKeys otherKeys) {
     this.type = type;
     this.root = Schema.of(type);
-    this.others = others;
+    this.otherKeys = otherKeys;
     for (Item item : root.items()) {
       if (!item.declared().internal() && items.put(item.key(), item) != null) {
         throw new IllegalArgumentException("declared twice: " + item.key());
       }
     }
-    for (OtherKeys.Entry other : others.entries()) {
+    for (OtherKeys.Entry other : otherKeys.entries()) {
       if (items.containsKey(other.key()) || other.isRenamed() && !items.containsKey(other.note())) {
         throw new IllegalArgumentException(
             "key is already a setting, or is an alias of an unknown setting: " + other.key());
@@ -58,8 +58,8 @@ public final class ConfigMapper<T extends Record> {
   }
 
   /** The known keys that no record declares. */
-  public OtherKeys others() {
-    return others;
+  public OtherKeys otherKeys() {
+    return otherKeys;
   }
 
   /** The default configuration, with nothing derived. */
@@ -138,7 +138,7 @@ public final class ConfigMapper<T extends Record> {
 
   private Draft<T> parse(
       String source, String toml, List<String> unknown, Consumer<String> ignoredSettings) {
-    TomlReader reader = new TomlReader(source, items, others);
+    TomlReader reader = new TomlReader(source, items, otherKeys);
     T config = type.cast(reader.read(toml, root));
     unknown.addAll(reader.unknown());
     reader.ignoredSettings().forEach(ignoredSettings);
@@ -189,7 +189,7 @@ public final class ConfigMapper<T extends Record> {
   private void parse(
       String key, String text, Map<String, @Nullable Object> parsed, List<String> problems) {
     Item item = items.get(key);
-    OtherKeys.Entry other = item == null ? others.find(key) : null;
+    OtherKeys.Entry other = item == null ? otherKeys.find(key) : null;
     if (other != null && !other.isRenamed()) {
       problems.add(key + " has no effect: " + other.note());
       return;
@@ -263,10 +263,10 @@ public final class ConfigMapper<T extends Record> {
     return values;
   }
 
-  public Set<String> changedKeys(T one, T other) {
-    Map<String, @Nullable Object> differing = values(one, false);
-    Map<String, @Nullable Object> others = values(other, false);
-    differing.entrySet().removeIf(e -> Objects.equals(e.getValue(), others.get(e.getKey())));
+  public Set<String> changedKeys(T first, T second) {
+    Map<String, @Nullable Object> differing = values(first, false);
+    Map<String, @Nullable Object> secondValues = values(second, false);
+    differing.entrySet().removeIf(e -> Objects.equals(e.getValue(), secondValues.get(e.getKey())));
     return differing.keySet();
   }
 

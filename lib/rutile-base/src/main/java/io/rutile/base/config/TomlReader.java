@@ -25,22 +25,22 @@ final class TomlReader {
 
   private final String source;
   private final Map<String, Item> items;
-  private final OtherKeys others;
+  private final OtherKeys otherKeys;
   private final List<Line> problems = new ArrayList<>();
   private final List<Line> unknown = new ArrayList<>();
   private final IgnoredSettings ignored = new IgnoredSettings();
   private final Map<String, Object> values = new HashMap<>();
-  private final Map<String, Object> renamed = new HashMap<>();
+  private final Map<String, Object> valuesFromFormerNames = new HashMap<>();
 
   private record Line(int number, String text) {}
 
   /**
    * @param items the declared settings, by key
    */
-  TomlReader(String source, Map<String, Item> items, OtherKeys others) {
+  TomlReader(String source, Map<String, Item> items, OtherKeys otherKeys) {
     this.source = source;
     this.items = items;
-    this.others = others;
+    this.otherKeys = otherKeys;
   }
 
   /** Parses the text into the root record, with defaults for the settings that it omits. */
@@ -51,7 +51,7 @@ final class TomlReader {
     result.errors().forEach(e -> addProblem(e.position(), String.valueOf(e.getMessage())));
     if (problems.isEmpty()) {
       readTable("", result);
-      renamed.forEach(values::putIfAbsent);
+      valuesFromFormerNames.forEach(values::putIfAbsent);
     }
     Object config =
         root.create(
@@ -89,7 +89,7 @@ final class TomlReader {
   }
 
   private boolean hasKeysUnder(String section) {
-    return others.hasKeysUnder(section) && others.find(section) == null
+    return otherKeys.hasKeysUnder(section) && otherKeys.find(section) == null
         || items.keySet().stream().anyMatch(key -> key.startsWith(section + "."));
   }
 
@@ -113,18 +113,23 @@ final class TomlReader {
   }
 
   private void readOtherKey(String key, Object toml, @Nullable TomlPosition position) {
-    OtherKeys.Entry entry = others.find(key);
+    OtherKeys.Entry entry = otherKeys.find(key);
     if (entry == null) {
       addUnknownKey(key, toml, position);
     } else if (entry.isRejected()) {
       addProblem(position, key + " is not supported and cannot be ignored: " + entry.note());
     } else if (entry.isRenamed()) {
       // If the file has both the former and the current name, the current name wins.
-      readSetting(Objects.requireNonNull(items.get(entry.note())), key, toml, position, renamed);
+      readSetting(
+          Objects.requireNonNull(items.get(entry.note())),
+          key,
+          toml,
+          position,
+          valuesFromFormerNames);
     } else {
-      String expected = entry.typeMismatch(toml);
-      if (expected != null) {
-        addProblem(position, assignment(key, toml) + ": expected " + expected);
+      String expectedType = entry.typeMismatch(toml);
+      if (expectedType != null) {
+        addProblem(position, assignment(key, toml) + ": expected " + expectedType);
       } else {
         leaves(key, toml).forEach(leaf -> ignored.add(leaf, entry.note()));
       }
@@ -157,7 +162,7 @@ final class TomlReader {
     boolean table = toml instanceof TomlTable;
     Set<String> names = new LinkedHashSet<>(items.keySet());
     if (!table) {
-      others.entries().forEach(entry -> names.add(entry.key()));
+      otherKeys.entries().forEach(entry -> names.add(entry.key()));
     }
     String section = ConfigItem.section(key);
     List<String> candidates =
@@ -197,14 +202,14 @@ final class TomlReader {
     return switch (toml) {
       case TomlTable table -> "a table";
       case TomlArray array ->
-          ValueType.toml(array.toList().stream().map(TomlReader::plain).toList());
+          ValueType.toml(array.toList().stream().map(TomlReader::toPlainValue).toList());
       case Boolean bool -> bool.toString();
       case Number number -> number.toString();
       default -> ValueType.toml(toml.toString());
     };
   }
 
-  private static Object plain(Object element) {
+  private static Object toPlainValue(Object element) {
     return element instanceof Number || element instanceof Boolean ? element : element.toString();
   }
 }

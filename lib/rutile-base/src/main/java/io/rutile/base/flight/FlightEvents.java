@@ -125,15 +125,15 @@ public final class FlightEvents {
   }
 
   public static void recordCompaction(
-      String cf, int fromLevel, int toLevel, long nanos, long read, long written) {
+      String cf, int fromLevel, int toLevel, long nanos, long readBytes, long writtenBytes) {
     Compaction event = new Compaction();
     if (event.shouldCommit()) {
       event.family = cf;
       event.fromLevel = fromLevel;
       event.toLevel = toLevel;
       event.took = nanos;
-      event.read = read;
-      event.written = written;
+      event.read = readBytes;
+      event.written = writtenBytes;
       event.commit();
     }
   }

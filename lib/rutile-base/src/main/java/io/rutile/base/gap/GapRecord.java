@@ -37,7 +37,7 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
   public static final Duration LEASE = Duration.ofSeconds(30);
 
   /** The longest lease that any release has used. */
-  private static final Duration LEASE_MAX = Duration.ofMinutes(10);
+  private static final Duration MAX_LEASE = Duration.ofMinutes(10);
 
   /** Longer range bounds are truncated, in the direction that widens the range. */
   private static final int MAX_BOUND_BYTES = 128;
@@ -79,7 +79,7 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
    * Returns a substitute for a corrupt record. It assumes that any key may have changed in any way.
    */
   public static GapRecord unreadable(long id) {
-    return new GapRecord(id, new LogGap(Kind.UNKNOWN, 0, plus(id, LEASE_MAX), KeyRange.ALL), true);
+    return new GapRecord(id, new LogGap(Kind.UNKNOWN, 0, plus(id, MAX_LEASE), KeyRange.ALL), true);
   }
 
   private static long plus(long timestamp, Duration duration) {
@@ -129,7 +129,7 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
 
   /** An upper bound on the end ts of this and all earlier versions of the record. */
   public long latestEndTs() {
-    return Math.max(plus(gap.endTs(), LEASE), plus(id, LEASE_MAX));
+    return Math.max(plus(gap.endTs(), LEASE), plus(id, MAX_LEASE));
   }
 
   /** Returns the record's key in PD, under {@link #HISTORY} or {@link #PENDING}. */

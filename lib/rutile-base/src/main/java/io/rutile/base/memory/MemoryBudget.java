@@ -77,13 +77,13 @@ public record MemoryBudget(
     PD_WATCHES(2, 1, 0, NO_MAX),
     PD_WATCH_EVENTS(2, 1, 0, NO_MAX);
 
-    private final int sixtyFourths;
+    private final int heapSixtyFourths;
     private final double peakFactor;
     private final long minMib;
     private final long maxMib;
 
-    Share(int sixtyFourths, double peakFactor, long minMib, long maxMib) {
-      this.sixtyFourths = sixtyFourths;
+    Share(int heapSixtyFourths, double peakFactor, long minMib, long maxMib) {
+      this.heapSixtyFourths = heapSixtyFourths;
       this.peakFactor = peakFactor;
       this.minMib = minMib;
       this.maxMib = maxMib;
@@ -95,7 +95,7 @@ public record MemoryBudget(
     }
 
     public long bytes(long heapBytes) {
-      return Math.clamp(heapBytes / 64 * sixtyFourths, minMib * MIB, maxMib * MIB);
+      return Math.clamp(heapBytes / 64 * heapSixtyFourths, minMib * MIB, maxMib * MIB);
     }
 
     /** Returns the maximum heap usage under this quota, which may exceed the quota itself. */

@@ -18,20 +18,20 @@ public final class CancelledStreams extends ChannelOutboundHandlerAdapter {
    */
   private static final long MAX_QUEUED_BYTES = 8 << 20;
 
-  private boolean scheduled;
+  private boolean isCleanupScheduled;
 
   @Override
   public void flush(ChannelHandlerContext ctx) {
     ctx.flush();
     ChannelOutboundBuffer queue = ctx.channel().unsafe().outboundBuffer(); // null once closed
-    if (!scheduled && queue != null && !queue.isEmpty()) {
-      scheduled = true;
+    if (!isCleanupScheduled && queue != null && !queue.isEmpty()) {
+      isCleanupScheduled = true;
       ctx.executor().execute(() -> closeCancelled(ctx));
     }
   }
 
   private void closeCancelled(ChannelHandlerContext ctx) {
-    scheduled = false;
+    isCleanupScheduled = false;
     if (ctx.channel().isActive() && ctx.channel().bytesBeforeWritable() > MAX_QUEUED_BYTES) {
       var unused = ctx.close();
       return;

@@ -40,8 +40,13 @@ public record ChannelOptions(
         keepAliveMillis, keepAliveTimeoutMillis, bytes, maxMessageBytes, ssl, gzip);
   }
 
-  public ChannelOptions withGzip(Gzip requests) {
+  public ChannelOptions withGzip(Gzip requestCompression) {
     return new ChannelOptions(
-        keepAliveMillis, keepAliveTimeoutMillis, windowBytes, maxMessageBytes, ssl, requests);
+        keepAliveMillis,
+        keepAliveTimeoutMillis,
+        windowBytes,
+        maxMessageBytes,
+        ssl,
+        requestCompression);
   }
 }

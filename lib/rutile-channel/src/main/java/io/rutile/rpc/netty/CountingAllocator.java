@@ -66,11 +66,11 @@ public abstract class CountingAllocator extends AbstractByteBufAllocator {
 
     @Override
     public ByteBuf capacity(int newCapacity) {
-      ByteBuf old = memory;
-      boolean reallocates = newCapacity != capacity();
+      ByteBuf oldMemory = memory;
+      boolean isResized = newCapacity != capacity();
       super.capacity(newCapacity);
-      if (reallocates) {
-        free(old);
+      if (isResized) {
+        free(oldMemory);
       }
       return this;
     }

@@ -26,26 +26,26 @@ public final class MemComparable {
     return Math.multiplyExact(length / GROUP_SIZE + 1, ENCODED_GROUP_SIZE);
   }
 
-  public static byte[] encode(byte[] plain) {
-    byte[] out = new byte[encodedLength(plain.length)];
-    encode(plain, 0, plain.length, out, 0);
+  public static byte[] encode(byte[] bytes) {
+    byte[] out = new byte[encodedLength(bytes.length)];
+    encode(bytes, 0, bytes.length, out, 0);
     return out;
   }
 
   /** Encodes {@code length} bytes into {@code out}, and returns the index after the encoding. */
-  public static int encode(byte[] plain, int from, int length, byte[] out, int outOffset) {
+  public static int encode(byte[] bytes, int from, int length, byte[] out, int outOffset) {
     int source = from;
     int end = from + length;
     int target = outOffset;
     while (end - source >= GROUP_SIZE) {
-      Numbers.putLong(out, target, Numbers.getLong(plain, source));
+      Numbers.putLong(out, target, Numbers.getLong(bytes, source));
       out[target + GROUP_SIZE] = (byte) FULL_GROUP_MARKER;
       source += GROUP_SIZE;
       target += ENCODED_GROUP_SIZE;
     }
     int remaining = end - source;
     Numbers.putLong(out, target, 0);
-    System.arraycopy(plain, source, out, target, remaining);
+    System.arraycopy(bytes, source, out, target, remaining);
     out[target + GROUP_SIZE] = (byte) (FULL_GROUP_MARKER - (GROUP_SIZE - remaining));
     return target + ENCODED_GROUP_SIZE;
   }

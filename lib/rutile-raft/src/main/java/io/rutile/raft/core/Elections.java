@@ -190,7 +190,7 @@ public final class Elections {
 
   /** Whether a lease may rely on this peer not to campaign. */
   private boolean isBoundByLease() {
-    return withholdsVote() && !peer.isOnlyVoter();
+    return isUnderVoteEmbargo() && !peer.isOnlyVoter();
   }
 
   /**
@@ -319,7 +319,7 @@ public final class Elections {
   }
 
   /** Whether the vote embargo is in effect. */
-  boolean withholdsVote() {
+  boolean isUnderVoteEmbargo() {
     return peer.config.checkQuorum()
         && (peer.embargoTicks > 0 || peer.role.kind() == RaftRole.LEADER);
   }

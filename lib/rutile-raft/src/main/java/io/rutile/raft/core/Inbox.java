@@ -101,7 +101,7 @@ final class Inbox {
       }
       return;
     }
-    if (elections.withholdsVote() && couldElectSuccessor(request, isPreVote)) {
+    if (elections.isUnderVoteEmbargo() && couldElectSuccessor(request, isPreVote)) {
       if (!elections.isForced(request)) {
         if (peer.role.kind() != RaftRole.LEADER
             && (isPreVote || request.getTerm() == peer.term())) {

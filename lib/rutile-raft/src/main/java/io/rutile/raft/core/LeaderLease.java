@@ -19,8 +19,8 @@ import java.util.List;
  * deadlines that expire before any voter can do so. Such a lease also stays valid beyond its
  * nominal length, for as long as all its bounds report that the voters still withhold their votes.
  *
- * <p>Threads: any thread may call {@link #validAt}; only the thread that owns the node may call the
- * other methods.
+ * <p>Threads: any thread may call {@link #isValidAt}; only the thread that owns the node may call
+ * the other methods.
  */
 public final class LeaderLease {
   private static final long NONE = Long.MIN_VALUE;
@@ -74,14 +74,14 @@ public final class LeaderLease {
    * Whether the lease is valid. Reads the bounds twice, so that the expiry is never checked against
    * older or newer bounds.
    */
-  public boolean validAt(long nowNanos) {
+  public boolean isValidAt(long nowNanos) {
     LeaseBound[] currentBounds = bounds;
     long expiry = expiryNanos;
     boolean expired = nowNanos - expiry >= 0;
     boolean valid = expiry != NONE && (!expired || currentBounds.length > 0);
     for (LeaseBound bound : currentBounds) {
       valid &=
-          bound.validAt(nowNanos)
+          bound.isValidAt(nowNanos)
               && (!expired || bound.prolongs(confirmedNanos, lengthNanos, nowNanos));
     }
     return valid && currentBounds == bounds;
@@ -90,13 +90,13 @@ public final class LeaderLease {
   /**
    * Ends the lease, and sets the conditions for renewing it.
    *
-   * @param limits the bounds; the lease is never valid past any of them
+   * @param newBounds the bounds; the lease is never valid past any of them
    * @param ignored the peers whose responses do not extend the lease
    * @param fromNanos the earliest send time of a message that can extend the lease
    */
-  public void resetBounds(List<LeaseBound> limits, List<Long> ignored, long fromNanos) {
+  public void resetBounds(List<LeaseBound> newBounds, List<Long> ignored, long fromNanos) {
     expiryNanos = NONE;
-    bounds = limits.toArray(LeaseBound[]::new);
+    bounds = newBounds.toArray(LeaseBound[]::new);
     ignoredPeers = ignored;
     ignoreBefore(fromNanos);
   }
@@ -121,7 +121,7 @@ public final class LeaderLease {
    * this lease's term.
    */
   public void onProgress(RaftNode node, long nowNanos) {
-    if (node.leaseRevoked()) {
+    if (node.isLeaseRevoked()) {
       revoke();
       return;
     }
@@ -157,7 +157,7 @@ public final class LeaderLease {
    * are ignored, since they may have been part of the quorum.
    */
   public void onCommitted(RaftNode node, long proposedNanos) {
-    if (!node.leaseRevoked() && ignoredPeers.isEmpty()) {
+    if (!node.isLeaseRevoked() && ignoredPeers.isEmpty()) {
       extend(proposedNanos);
     }
   }

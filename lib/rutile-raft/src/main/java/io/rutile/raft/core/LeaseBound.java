@@ -24,7 +24,7 @@ public final class LeaseBound {
   private volatile long untilNanos = ENDED;
   private volatile @Nullable Embargo embargo;
 
-  public boolean validAt(long nowNanos) {
+  public boolean isValidAt(long nowNanos) {
     long until = untilNanos;
     return until != ENDED && nowNanos - until < 0;
   }

@@ -354,7 +354,7 @@ public final class RaftNode {
    * Whether the lease must not be used: a {@code MsgTimeoutNow} may still take effect, or lost
    * voters are excluded from the quorum.
    */
-  public boolean leaseRevoked() {
+  public boolean isLeaseRevoked() {
     return peer.role instanceof Leader leader
         && (leader.timeoutNowOutstanding || !peer.lostVoters.isEmpty());
   }

@@ -251,16 +251,16 @@ public final class Replication {
       throw new RaftInvariantException(
           "peer " + from.id() + " accepted up to " + response.getIndex() + ", beyond the log");
     }
-    boolean probeAnswered =
+    boolean isProbeResponse =
         from.state() == ProgressState.PROBE && response.getIndex() == from.match();
-    if (!from.acknowledge(response.getIndex()) && !probeAnswered) {
+    if (!from.acknowledge(response.getIndex()) && !isProbeResponse) {
       return;
     }
     switch (from.state()) {
       case PROBE -> from.becomeReplicate();
       case REPLICATE -> from.inflights().freeTo(response.getIndex());
       case SNAPSHOT -> {
-        if (from.snapshotCaughtUp()) {
+        if (from.isSnapshotCaughtUp()) {
           from.becomeReplicate();
         }
       }

@@ -172,7 +172,7 @@ public final class Progress {
   }
 
   /** Whether an acknowledgment has made the pending snapshot unnecessary. */
-  public boolean snapshotCaughtUp() {
+  public boolean isSnapshotCaughtUp() {
     return state == ProgressState.SNAPSHOT && match >= pendingSnapshot;
   }
 

@@ -43,7 +43,7 @@ final class ScriptNode {
     updateLease();
     return raft.isLeader()
         && raft.replication().commitToCurrentTerm()
-        && lease.validAt(ticks * TICK);
+        && lease.isValidAt(ticks * TICK);
   }
 
   private void updateLease() {

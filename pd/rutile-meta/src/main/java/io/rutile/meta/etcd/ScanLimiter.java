@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 public final class ScanLimiter {
   private static final Semaphore PERMITS = new Semaphore(2, true);
 
-  private static final ScopedValue<Boolean> IN_RUN = ScopedValue.newInstance();
+  private static final ScopedValue<Boolean> HOLDS_PERMIT = ScopedValue.newInstance();
 
   private ScanLimiter() {}
 
@@ -37,7 +37,7 @@ public final class ScanLimiter {
     PERMITS.acquireUninterruptibly();
     try {
       if (!Context.current().isCancelled()) {
-        ScopedValue.where(IN_RUN, true).run(scan);
+        ScopedValue.where(HOLDS_PERMIT, true).run(scan);
       }
     } finally {
       PERMITS.release();
@@ -49,7 +49,7 @@ public final class ScanLimiter {
    * must hold no scan results during the wait.
    */
   public static void runWithoutPermit(Runnable wait) {
-    if (!IN_RUN.isBound()) {
+    if (!HOLDS_PERMIT.isBound()) {
       wait.run();
       return;
     }
@@ -61,7 +61,7 @@ public final class ScanLimiter {
     }
   }
 
-  public static int waiting() {
+  public static int waitingCount() {
     return PERMITS.getQueueLength();
   }
 

@@ -57,10 +57,10 @@ public final class MemberIdentity {
   public PeerFrame.Builder newFrame(long to) {
     PeerFrame.Builder frame = PeerFrame.newBuilder().setGroupId(groupId).setClusterId(clusterId());
     RaftMetaStore metaStore = store;
-    return metaStore == null ? frame : frame.setSender(view(metaStore, to));
+    return metaStore == null ? frame : frame.setSender(senderInfo(metaStore, to));
   }
 
-  private PeerView.Builder view(RaftMetaStore metaStore, long to) {
+  private PeerView.Builder senderInfo(RaftMetaStore metaStore, long to) {
     PeerView.Builder view =
         PeerView.newBuilder().setMemberId(memberId).setAppliedIndex(metaStore.progress().applied());
     for (MemberRecord member : metaStore.members()) {

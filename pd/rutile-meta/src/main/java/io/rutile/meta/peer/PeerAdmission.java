@@ -72,7 +72,7 @@ public final class PeerAdmission {
    *     message
    */
   public Status admit(PeerFrame frame, boolean snapshot) {
-    if (frame.getGroupId() != self.groupId() && listsThisMember(frame.getSender())) {
+    if (frame.getGroupId() != self.groupId() && isThisMemberListedBy(frame.getSender())) {
       onListedInOtherGroup.accept(frame.getSender().getPeerUrl());
     }
     boolean wellFormed = !snapshot || frame.getMessagesCount() == 1;
@@ -113,7 +113,7 @@ public final class PeerAdmission {
     return Status.OK;
   }
 
-  private boolean listsThisMember(PeerView sender) {
+  private boolean isThisMemberListedBy(PeerView sender) {
     return sender.getReceiverHasRun()
         && isUrl(sender.getPeerUrl())
         && store.members().stream()

@@ -44,27 +44,27 @@ public final class PolicyChanges {
       MetaKv meta, UnaryOperator<Policy> edit, List<String> caller, boolean force) {
     Policy before = MemberAccess.stored(meta);
     Policy after = edit.apply(before).toBuilder().setVersion(before.getVersion() + 1).build();
-    String operator = new AccessPolicy(before).principal(caller);
-    List<String> problems = validate(before, after, operator, force);
+    String callerName = new AccessPolicy(before).principal(caller);
+    List<String> problems = validate(before, after, callerName, force);
     if (!problems.isEmpty()) {
       throw new AccessException("access policy not changed: " + String.join("; ", problems));
     }
     meta.exemptUpTo(MetaKv.MAX_DOCUMENT_BYTES).put(AccessPolicy.KEY, after.toByteArray());
     onChange.run();
     LOG.atInfo()
-        .addKeyValue("identity", operator)
+        .addKeyValue("identity", callerName)
         .addKeyValue("version", after.getVersion())
         .log("changed access policy");
   }
 
-  List<String> validate(Policy before, Policy after, String operator, boolean force) {
+  List<String> validate(Policy before, Policy after, String callerName, boolean force) {
     List<String> problems = new ArrayList<>();
     if (!after.getEnabled()) {
       return problems;
     }
     AccessPolicy policy = new AccessPolicy(after);
-    if (!policy.privilegesOf(operator).has(Right.ADMIN)) {
-      problems.add("your certificate \"" + operator + "\" would not have the admin role");
+    if (!policy.privilegesOf(callerName).has(Right.ADMIN)) {
+      problems.add("your certificate \"" + callerName + "\" would not have the admin role");
     }
     if (before.getEnabled() && clusterNames(after).containsAll(clusterNames(before))) {
       return problems;

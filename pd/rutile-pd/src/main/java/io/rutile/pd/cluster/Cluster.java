@@ -78,7 +78,7 @@ public final class Cluster implements AutoCloseable {
   private final RegionCapacity regionCapacity;
   private final ReplicationMode replicationMode;
   private final StoreProgress storeProgress = new StoreProgress();
-  private final RepairDetector repairCopies = new RepairDetector();
+  private final RepairDetector repairDetector = new RepairDetector();
 
   private Cluster(
       Clock clock,
@@ -181,7 +181,7 @@ public final class Cluster implements AutoCloseable {
     }
 
     @Override
-    public void recordGap(KeyRange range) {
+    public void recordPossibleDataLoss(KeyRange range) {
       gaps.record(range);
     }
   }
@@ -480,7 +480,7 @@ public final class Cluster implements AutoCloseable {
 
   /** Whether an under-replicated region is being repaired; see {@link RepairDetector}. */
   public boolean isRepairing() {
-    return repairCopies.isRepairInFlight(image(), placement.current());
+    return repairDetector.isRepairInFlight(image(), placement.current());
   }
 
   /** The cluster version, which is the lowest version of any store. */

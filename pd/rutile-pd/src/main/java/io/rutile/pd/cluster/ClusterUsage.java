@@ -12,7 +12,7 @@ import java.util.function.Supplier;
  */
 public final class ClusterUsage {
   private final Supplier<ClusterImage> image;
-  private volatile boolean used;
+  private volatile boolean hasSeenWrites;
 
   ClusterUsage(Supplier<ClusterImage> image) {
     this.image = image;
@@ -21,12 +21,12 @@ public final class ClusterUsage {
   void onHeartbeat(StoreStats stats) {
     QueryStats queries = stats.getQueryStats();
     if (queries.getPut() > 0 || queries.getPrewrite() > 0) {
-      used = true;
+      hasSeenWrites = true;
     }
   }
 
   public boolean hasData() {
-    if (!used) {
+    if (!hasSeenWrites) {
       image
           .get()
           .regions()
@@ -36,11 +36,11 @@ public final class ClusterUsage {
               region -> {
                 // An empty region counts as 1 MiB.
                 if (region.flow().keys() > 0 || region.sizeMib() > 1) {
-                  used = true;
+                  hasSeenWrites = true;
                 }
-                return !used;
+                return !hasSeenWrites;
               });
     }
-    return used;
+    return hasSeenWrites;
   }
 }

@@ -23,7 +23,7 @@ public final class MinResolvedTs {
   private final String path;
   private final Map<Long, Long> byStore = new ConcurrentHashMap<>();
   private volatile long clusterMinimum;
-  private volatile boolean mapComplete;
+  private volatile boolean regionMapComplete;
 
   /** The monotonic time of the last update. Owned by the thread that calls {@link #persist}. */
   private @Nullable Long updatedNanos;
@@ -61,16 +61,17 @@ public final class MinResolvedTs {
    */
   private boolean affectsMinimum(StoreInfo store, ClusterImage image) {
     boolean mayHaveLeaders =
-        isMapComplete(image)
+        isRegionMapComplete(image)
             ? image.regions().onStore(store.id()).leaderCount() > 0
             : !image.isDrained(store);
     return !store.isRemoved() && !store.isTiFlash() && mayHaveLeaders;
   }
 
   /** Whether the region map is complete. Once it is, the result is cached. */
-  private boolean isMapComplete(ClusterImage image) {
-    mapComplete = image.regions().size() > 0 && (mapComplete || image.regions().isComplete());
-    return mapComplete;
+  private boolean isRegionMapComplete(ClusterImage image) {
+    regionMapComplete =
+        image.regions().size() > 0 && (regionMapComplete || image.regions().isComplete());
+    return regionMapComplete;
   }
 
   /** The cluster's minimum, or 0 until every store has reported. */

@@ -35,17 +35,17 @@ final class SeedRegions {
     return regions;
   }
 
-  void deleteIfObsolete(RegionImage map) {
+  void deleteIfObsolete(RegionImage regionMap) {
     if (!regions.isEmpty()
-        && map.isComplete()
-        && regions.stream().anyMatch(seed -> differs(seed, map))) {
+        && regionMap.isComplete()
+        && regions.stream().anyMatch(seed -> differs(seed, regionMap))) {
       meta.deletePrefix(prefix);
       regions = List.of();
     }
   }
 
-  private static boolean differs(Region seed, RegionImage map) {
-    RegionInfo current = map.region(seed.getId());
+  private static boolean differs(Region seed, RegionImage regionMap) {
+    RegionInfo current = regionMap.region(seed.getId());
     return current == null || !current.meta().equals(seed);
   }
 }

@@ -32,7 +32,7 @@ public final class StoreProgress {
    * The target size in MiB of each new store, from the latest rebalance estimate. Unlike an even
    * share of the data, it accounts for zones.
    */
-  private final Map<Long, Double> forecastShares = new HashMap<>();
+  private final Map<Long, Double> targetSizesMib = new HashMap<>();
 
   private volatile Map<Long, Progress> published = Map.of();
 
@@ -129,9 +129,9 @@ public final class StoreProgress {
     double share = StoreRegistry.shareMib(image);
     for (StoreInfo store : image.liveStores()) {
       double size = image.regions().onStore(store.id()).regionSizeMib();
-      Double forecast = rebalancedMib.get(store.id());
-      if (store.isPreparing() && forecast != null) {
-        forecastShares.put(store.id(), Math.min(share, forecast * 9 / 10));
+      Double expectedSizeMib = rebalancedMib.get(store.id());
+      if (store.isPreparing() && expectedSizeMib != null) {
+        targetSizesMib.put(store.id(), Math.min(share, expectedSizeMib * 9 / 10));
       }
       boolean repairing = image.isDown(store) && size > 0;
       if (store.isPreparing() || store.isRemoving() || repairing) {
@@ -139,9 +139,9 @@ public final class StoreProgress {
             store.isRemoving() ? Action.REMOVING : repairing ? Action.REPAIRING : Action.PREPARING;
         observations.add(
             new Observation(
-                store.id(), action, size, forecastShares.getOrDefault(store.id(), share)));
-      } else if (forecast != null) {
-        observations.add(new Observation(store.id(), Action.BALANCING, size, forecast));
+                store.id(), action, size, targetSizesMib.getOrDefault(store.id(), share)));
+      } else if (expectedSizeMib != null) {
+        observations.add(new Observation(store.id(), Action.BALANCING, size, expectedSizeMib));
       }
     }
     update(observations, image.nowNanos());
@@ -158,7 +158,7 @@ public final class StoreProgress {
       progressByStore.put(observation.storeId, tracker.advance(observation, nowNanos));
     }
     trackers.keySet().retainAll(progressByStore.keySet());
-    forecastShares.keySet().retainAll(progressByStore.keySet());
+    targetSizesMib.keySet().retainAll(progressByStore.keySet());
     published = progressByStore;
   }
 

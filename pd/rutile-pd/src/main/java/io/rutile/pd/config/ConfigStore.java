@@ -28,7 +28,7 @@ public final class ConfigStore {
   private final MetaKv meta;
   private final MetaPaths paths;
   private final ReentrantLock lock = new ReentrantLock();
-  private final boolean gcOnAtStart;
+  private final boolean gcEnabledAtStartup;
   private volatile PdConfig current;
   private volatile TemporaryConfig temporary;
   private volatile BiConsumer<PdConfig, PdConfig> guard = (before, after) -> {};
@@ -39,7 +39,7 @@ public final class ConfigStore {
     this.clock = clock;
     this.meta = meta;
     this.paths = paths;
-    this.gcOnAtStart = initial.gc().isOn();
+    this.gcEnabledAtStartup = initial.gc().isOn();
     this.current = loadMerged(initial);
     this.temporary = TemporaryConfig.parse(meta.get(paths.temporaryConfig()));
   }
@@ -50,7 +50,7 @@ public final class ConfigStore {
    */
   private byte[] serialize(PdConfig config) {
     Map<String, Object> sections = new LinkedHashMap<>(config.toMap());
-    if (!config.gc().isOn() && !gcOnAtStart) {
+    if (!config.gc().isOn() && !gcEnabledAtStartup) {
       sections.remove("gc");
     }
     return JSON.writeValueAsBytes(sections);

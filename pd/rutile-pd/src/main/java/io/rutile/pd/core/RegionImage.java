@@ -115,7 +115,7 @@ public record RegionImage(
   }
 
   /** Whether {@code key} is in a hole that the remaining heartbeats of a split should fill. */
-  public boolean awaitsSplitReport(byte[] key) {
+  public boolean isAwaitingSplitReport(byte[] key) {
     return tree.find(key) == null && superseded.find(key) != null;
   }
 

@@ -468,13 +468,13 @@ public final class GcStates {
   public GcBarrier setGlobalBarrier(String id, long ts, long ttlSeconds) {
     lock.lock();
     try {
-      GcScope unified = GcScope.of(GcScope.UNIFIED);
+      GcScope scopeToCheck = GcScope.of(GcScope.UNIFIED);
       for (State state : allStates()) {
         if (Long.compareUnsigned(ts, state.txnSafePoint()) < 0) {
-          unified = state.scope();
+          scopeToCheck = state.scope();
         }
       }
-      return setBarrier(unified, GcScope.globalBarrierPrefix(paths), id, ts, ttlSeconds);
+      return setBarrier(scopeToCheck, GcScope.globalBarrierPrefix(paths), id, ts, ttlSeconds);
     } finally {
       lock.unlock();
     }

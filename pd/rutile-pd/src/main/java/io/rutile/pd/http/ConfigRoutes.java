@@ -41,15 +41,15 @@ public final class ConfigRoutes {
         router, "replication-mode", "replication-mode", "The replication mode config is updated.");
   }
 
-  private void section(Router router, String page, String section, String successMessage) {
+  private void section(Router router, String pathSegment, String section, String successMessage) {
     router
         .get(
-            CONFIG + "/" + page,
+            CONFIG + "/" + pathSegment,
             leaderOnly.handler((session, request) ->
                 HttpResponse.json(
                     toJson(session.config().current()).getOrDefault(section, Map.of()))))
         .post(
-            CONFIG + "/" + page,
+            CONFIG + "/" + pathSegment,
             leaderOnly.handler((session, request) -> {
               Map<String, Object> items = Body.object(request);
               if (section.equals("replication-mode")) {

@@ -24,28 +24,28 @@ public final class MemberRoutes {
 
   private final LeaderCycle cycle;
   private final MemberDirectory members;
-  private final Predicate<Member> healthy;
-  private final BooleanSupplier caughtUp;
+  private final Predicate<Member> isHealthy;
+  private final BooleanSupplier isCaughtUp;
   private final MetricRegistry metrics;
   private final long startSeconds;
 
   /**
-   * @param healthy whether another member responds
-   * @param caughtUp whether this member is a voter and has applied every entry that was committed
+   * @param isHealthy whether another member responds
+   * @param isCaughtUp whether this member is a voter and has applied every entry that was committed
    *     before it started
    * @param startSeconds the start time of this process, in Unix seconds
    */
   public MemberRoutes(
       LeaderCycle cycle,
       MemberDirectory members,
-      Predicate<Member> healthy,
-      BooleanSupplier caughtUp,
+      Predicate<Member> isHealthy,
+      BooleanSupplier isCaughtUp,
       MetricRegistry metrics,
       long startSeconds) {
     this.cycle = cycle;
     this.members = members;
-    this.healthy = healthy;
-    this.caughtUp = caughtUp;
+    this.isHealthy = isHealthy;
+    this.isCaughtUp = isCaughtUp;
     this.metrics = metrics;
     this.startSeconds = startSeconds;
   }
@@ -80,7 +80,7 @@ public final class MemberRoutes {
     if (members.leader() == null) {
       throw new HttpException(500, "no leader is known");
     }
-    if (!caughtUp.getAsBoolean()) {
+    if (!isCaughtUp.getAsBoolean()) {
       throw new HttpException(500, "this member is catching up with the leader");
     }
     return HttpResponse.text(200, "ok");
@@ -113,7 +113,7 @@ public final class MemberRoutes {
       json.put("name", member.getName());
       json.put("member_id", Json.id(member.getMemberId()));
       json.put("client_urls", List.copyOf(member.getClientUrlsList()));
-      json.put("health", member.getMemberId() == members.selfId() || healthy.test(member));
+      json.put("health", member.getMemberId() == members.selfId() || isHealthy.test(member));
       all.add(json);
     }
     return HttpResponse.json(all);

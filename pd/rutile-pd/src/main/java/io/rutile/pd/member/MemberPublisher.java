@@ -48,14 +48,14 @@ public final class MemberPublisher implements AutoCloseable {
 
   /** Whether the replicated record of this member is current. */
   public boolean isPublished() {
-    MemberRecord recorded = recorded();
-    if (recorded.getPeerUrlsList().equals(self.getPeerUrlsList())) {
+    MemberRecord stored = storedRecord();
+    if (stored.getPeerUrlsList().equals(self.getPeerUrlsList())) {
       peerUrlPublished = true;
     }
-    return peerUrlPublished && withoutPeerUrls(recorded).equals(withoutPeerUrls(self));
+    return peerUrlPublished && withoutPeerUrls(stored).equals(withoutPeerUrls(self));
   }
 
-  private MemberRecord recorded() {
+  private MemberRecord storedRecord() {
     return store.members().stream()
         .filter(member -> member.getId() == self.getId())
         .findFirst()
@@ -68,7 +68,7 @@ public final class MemberPublisher implements AutoCloseable {
   }
 
   private void warnIfMoved() {
-    List<String> urls = recorded().getPeerUrlsList();
+    List<String> urls = storedRecord().getPeerUrlsList();
     if (store.members().size() > 1
         && !urls.isEmpty()
         && !urls.equals(self.getPeerUrlsList())

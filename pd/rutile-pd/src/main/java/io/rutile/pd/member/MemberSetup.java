@@ -29,28 +29,28 @@ public record MemberSetup(long groupId, long memberId, Bootstrap bootstrap) {
   /**
    * Loads the identity, or creates and persists one. Blocks while joining.
    *
-   * @param joins whether a new member joins by calling {@code join}
+   * @param shouldJoin whether a new member joins by calling {@code join}
    * @param mayCreateCluster whether a new member that does not join may create a cluster
    * @throws MetaStoreException MEMBER if the member has no identity and may do neither
    */
   public static MemberSetup loadOrCreate(
       Path directory,
       Flags flags,
-      boolean joins,
+      boolean shouldJoin,
       boolean mayCreateCluster,
       Supplier<MemberIdentity> join) {
     MessageFile<MemberIdentity> file = identityFile(directory);
     MemberIdentity known = file.load();
     List<MemberRecord> initialMembers = initialMembers(flags, known);
     if (known == null) {
-      if (!joins && !mayCreateCluster) {
+      if (!shouldJoin && !mayCreateCluster) {
         throw new MetaStoreException(
             MetaStoreException.Kind.MEMBER,
             "initial-cluster-state is \"existing\", but there is no member data in "
                 + directory
                 + " and join is not set");
       }
-      known = joins ? join.get() : initialIdentity(flags, initialMembers);
+      known = shouldJoin ? join.get() : initialIdentity(flags, initialMembers);
       file.save(known);
     }
     Bootstrap bootstrap =

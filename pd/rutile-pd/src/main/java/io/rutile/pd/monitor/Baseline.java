@@ -26,15 +26,16 @@ record Baseline(Map<Long, Long> storeStarts, long safePointMillis, long garbageS
   /**
    * Returns the baseline after a new observation.
    *
-   * @param written whether a transaction has written since the previous observation
+   * @param hasNewWrites whether a transaction has written since the previous observation
    */
-  Baseline next(List<StoreInfo> stores, long newSafePointMillis, boolean written, long nowMillis) {
+  Baseline next(
+      List<StoreInfo> stores, long newSafePointMillis, boolean hasNewWrites, long nowMillis) {
     long since = newSafePointMillis == safePointMillis ? garbageSinceMillis : 0;
     return new Baseline(
         stores.stream()
             .collect(Collectors.toMap(StoreInfo::id, store -> store.meta().getStartTimestamp())),
         newSafePointMillis,
-        since == 0 && written ? nowMillis : since);
+        since == 0 && hasNewWrites ? nowMillis : since);
   }
 
   /** Returns events for the stores that have started or been removed since this baseline. */

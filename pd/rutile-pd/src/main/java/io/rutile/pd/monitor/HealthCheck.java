@@ -173,10 +173,10 @@ final class HealthCheck {
       current.put(store.id(), watch);
     }
     stores = current;
-    boolean anyProbeAnswered = current.values().stream().anyMatch(StoreWatch::hasAnswered);
+    boolean anyStoreResponded = current.values().stream().anyMatch(StoreWatch::hasResponded);
     List<Finding> findings = new ArrayList<>();
     current.forEach((id, watch) -> {
-      StoreCondition condition = watch.condition(anyProbeAnswered);
+      StoreCondition condition = watch.condition(anyStoreResponded);
       conditions.put(id, condition);
       findings.addAll(StoreFindings.of(watch, condition, image));
     });

@@ -26,13 +26,13 @@ final class Probe {
    */
   static final int SILENT_TICKS = 6;
 
-  private static final String NO_ANSWER = "no response";
+  private static final String NO_RESPONSE = "no response";
 
   private final Fetcher fetcher;
   private final String url;
   private @Nullable CompletableFuture<Reply> inFlight;
   private long silentTicks;
-  private String failure = NO_ANSWER;
+  private String failure = NO_RESPONSE;
 
   Probe(Fetcher fetcher, String url) {
     this.fetcher = fetcher;
@@ -55,7 +55,7 @@ final class Probe {
         failure = describe(request.exceptionNow());
       } else if (receiver.test(request.resultNow())) {
         silentTicks = 0;
-        failure = NO_ANSWER;
+        failure = NO_RESPONSE;
       } else {
         failure = "a different server responded";
       }
@@ -64,7 +64,7 @@ final class Probe {
 
   private static String describe(Throwable failure) {
     return switch (failure) {
-      case TimeoutException _ -> NO_ANSWER;
+      case TimeoutException _ -> NO_RESPONSE;
       case ConnectException _ -> "cannot connect";
       default -> Causes.describe(failure);
     };

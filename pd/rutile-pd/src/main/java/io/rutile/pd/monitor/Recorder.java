@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
  * <p>Owned by: its thread. Any thread may read the results.
  */
 final class Recorder {
-  private static final StoredLog<LoadPoint> MINUTES =
+  private static final StoredLog<LoadPoint> LOAD_PER_MINUTE =
       new StoredLog<>("load", LoadPoint.class, LoadHistory.MINUTES_KEPT);
   private static final long LOAD_TIMEOUT_SECONDS = 2;
   private static final String PREWRITE = "kv_prewrite";
@@ -59,7 +59,7 @@ final class Recorder {
   }
 
   static LoadHistory storedHistory(MetaKv meta) {
-    return new LoadHistory(MINUTES.read(meta));
+    return new LoadHistory(LOAD_PER_MINUTE.read(meta));
   }
 
   LoadHistory history() {
@@ -82,7 +82,7 @@ final class Recorder {
     Optional<LoadPoint> minute = history.record(now, totals, gauges(image, survey));
     recordScheduling(cluster);
     timeline.flush(meta);
-    minute.ifPresent(point -> MINUTES.append(meta, point));
+    minute.ifPresent(point -> LOAD_PER_MINUTE.append(meta, point));
     advanceBaseline(image.liveStores(), hasNewWrites(totals), now);
   }
 
@@ -142,9 +142,9 @@ final class Recorder {
     return written;
   }
 
-  private void advanceBaseline(List<StoreInfo> stores, boolean written, long now) {
+  private void advanceBaseline(List<StoreInfo> stores, boolean hasNewWrites, long now) {
     Baseline next =
-        baseline.next(stores, GcStatus.read(session.gc()).safePointMillis(), written, now);
+        baseline.next(stores, GcStatus.read(session.gc()).safePointMillis(), hasNewWrites, now);
     if (!next.equals(baseline)) {
       meta.exempt().put(Baseline.KEY, DashboardJson.write(next));
       baseline.storeEvents(stores, now).forEach(timeline::add);

@@ -97,13 +97,13 @@ final class RegionSurvey {
   /** During a joint membership change, both the old and the new voters need a majority. */
   private static boolean hasMajority(List<Peer> voters, Predicate<Peer> alive) {
     for (PeerRole excludedRole : List.of(PeerRole.IncomingVoter, PeerRole.DemotingVoter)) {
-      int margin = 0;
+      int aliveMinusFailed = 0;
       for (Peer voter : voters) {
         if (voter.getRole() != excludedRole) {
-          margin += alive.test(voter) ? 1 : -1;
+          aliveMinusFailed += alive.test(voter) ? 1 : -1;
         }
       }
-      if (margin <= 0) {
+      if (aliveMinusFailed <= 0) {
         return false;
       }
     }
@@ -167,7 +167,7 @@ final class RegionSurvey {
     return finding.withRegions(tally.count(), tally.ranges());
   }
 
-  private static String regionsAre(RegionTally tally) {
+  private static String formatRegionCount(RegionTally tally) {
     return FindingText.count(tally.count(), "region is", "regions are");
   }
 
@@ -177,7 +177,7 @@ final class RegionSurvey {
         Kind.REGIONS_UNAVAILABLE,
         Severity.CRITICAL,
         "no-majority",
-        regionsAre(withoutMajority) + " unavailable: a majority of replicas is down",
+        formatRegionCount(withoutMajority) + " unavailable: a majority of replicas is down",
         Texts.format(
             "Reads and writes of these keys fail. Bring back %s. Only if the data there is lost"
                 + " for good, run `rutile pd-ctl unsafe remove-failed-stores %s`, which can lose"
@@ -191,7 +191,7 @@ final class RegionSurvey {
         Kind.REGIONS_UNAVAILABLE,
         Severity.CRITICAL,
         "no-leader",
-        regionsAre(withoutLeader) + " unavailable: no leader has been elected",
+        formatRegionCount(withoutLeader) + " unavailable: no leader has been elected",
         "A majority of replicas is running. If this lasts beyond an election timeout, check the"
             + " network between the stores, and their logs.");
   }
@@ -201,7 +201,7 @@ final class RegionSurvey {
         Kind.REGIONS_ELECTING,
         Severity.WARNING,
         "",
-        regionsAre(electing) + " waiting for a new leader",
+        formatRegionCount(electing) + " waiting for a new leader",
         "Requests wait until the other replicas have taken over from "
             + FindingText.stores(electing.stores())
             + ", which needs no action.");
@@ -231,7 +231,7 @@ final class RegionSurvey {
         // A single store is a development setup, not a degraded cluster.
         image.liveStores().size() == 1 ? Severity.NOTICE : Severity.WARNING,
         "",
-        regionsAre(underReplicated) + " under-replicated",
+        formatRegionCount(underReplicated) + " under-replicated",
         advice);
   }
 }

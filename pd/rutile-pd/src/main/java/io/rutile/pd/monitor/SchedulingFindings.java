@@ -5,7 +5,7 @@ import io.rutile.pd.cluster.StoreProgress.Action;
 import io.rutile.pd.cluster.StoreProgress.Progress;
 import io.rutile.pd.monitor.Finding.Kind;
 import io.rutile.pd.monitor.Finding.Severity;
-import io.rutile.pd.schedule.Stalls.Stall;
+import io.rutile.pd.schedule.StallDetector.Stall;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

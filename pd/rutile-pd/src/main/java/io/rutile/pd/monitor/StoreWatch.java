@@ -36,7 +36,7 @@ final class StoreWatch {
   private long heartbeatTick;
   private long slowHeartbeats;
   private long servingSinceTick;
-  private boolean hasAnswered;
+  private boolean hasResponded;
   private boolean isJoining;
   private boolean probeUnreliable;
 
@@ -61,7 +61,7 @@ final class StoreWatch {
     if (probe != null) {
       probe.tick(this::receive);
     }
-    if (hasAnswered ? heartbeat && isProbeSilent() : probe == null || store.hasReported()) {
+    if (hasResponded ? heartbeat && isProbeSilent() : probe == null || store.hasReported()) {
       probeUnreliable = true;
     }
     if (isProbeSilent()) {
@@ -81,7 +81,7 @@ final class StoreWatch {
     if (parsed != null && parsed.storeId() != 0 && parsed.storeId() != store.id()) {
       return false;
     }
-    hasAnswered = true;
+    hasResponded = true;
     probeUnreliable = false;
     vitals = parsed;
     isJoining &= isStarting();
@@ -91,16 +91,16 @@ final class StoreWatch {
   /**
    * Returns the store's current condition.
    *
-   * @param anyProbeAnswered whether any store has responded to a probe. If so, a store that has
+   * @param anyStoreResponded whether any store has responded to a probe. If so, a store that has
    *     never responded is more likely to have failed together with the previous PD leader than to
    *     be behind a firewall.
    */
-  StoreCondition condition(boolean anyProbeAnswered) {
-    long limit = anyProbeAnswered && !probeUnreliable ? Probe.SILENT_TICKS : DISCONNECT_TICKS;
+  StoreCondition condition(boolean anyStoreResponded) {
+    long limit = anyStoreResponded && !probeUnreliable ? Probe.SILENT_TICKS : DISCONNECT_TICKS;
     if (Math.min(probeSilentTicks(), ticks - heartbeatTick) >= limit) {
       return StoreCondition.DOWN;
     }
-    if (!hasAnswered && !store.hasReported()) {
+    if (!hasResponded && !store.hasReported()) {
       return StoreCondition.UNKNOWN;
     }
     if (isStarting()) {
@@ -140,8 +140,8 @@ final class StoreWatch {
     return corruption;
   }
 
-  boolean hasAnswered() {
-    return hasAnswered;
+  boolean hasResponded() {
+    return hasResponded;
   }
 
   /** Whether the store sends heartbeats, but its status port has long been unreachable. */

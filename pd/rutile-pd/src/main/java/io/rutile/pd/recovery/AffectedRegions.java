@@ -35,14 +35,14 @@ final class AffectedRegions {
   private final Set<Long> created = new TreeSet<>();
 
   /**
-   * A range that spans the regions added since {@link #recordGap} last reported possible data loss;
-   * null if there are none.
+   * A range that spans the regions added since {@link #recordPossibleDataLoss} last reported
+   * possible data loss; null if there are none.
    */
-  private @Nullable KeyRange unrecorded;
+  private @Nullable KeyRange unrecordedRange;
 
   void add(Region region) {
     KeyRange encoded = KeyRanges.of(region);
-    unrecorded = unrecorded == null ? encoded : unrecorded.span(encoded);
+    unrecordedRange = unrecordedRange == null ? encoded : unrecordedRange.span(encoded);
     KeyRange keys = new KeyRange(decodeKey(encoded.start()), decodeKey(encoded.end()));
     if (keys.overlaps(META_KEYS)) {
       metaRegions.add(region.getId());
@@ -75,10 +75,10 @@ final class AffectedRegions {
     }
   }
 
-  void recordGap(RecoveryCluster cluster) {
-    if (unrecorded != null) {
-      cluster.recordGap(unrecorded);
-      unrecorded = null;
+  void recordPossibleDataLoss(RecoveryCluster cluster) {
+    if (unrecordedRange != null) {
+      cluster.recordPossibleDataLoss(unrecordedRange);
+      unrecordedRange = null;
     }
   }
 

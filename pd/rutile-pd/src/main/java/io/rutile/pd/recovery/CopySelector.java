@@ -39,8 +39,8 @@ final class CopySelector {
     final KeyRanges unchecked = new KeyRanges(List.of(KeyRange.ALL));
     final KeyRanges usable = new KeyRanges(List.of(KeyRange.ALL));
     List<KeyRange> quarantined = List.of();
-    int checked;
-    boolean full;
+    int verifiedRangeCount;
+    boolean isDiskFull;
   }
 
   private final Map<Long, StoreHealth> stores = new TreeMap<>();
@@ -51,8 +51,8 @@ final class CopySelector {
       RangeReport ranges = report.getRanges();
       health.quarantined = ranges.getQuarantinedList().stream().map(KeyRanges::of).toList();
       StoreInfo info = image.store(store);
-      health.full = info != null && info.refusesWrites();
-      health.checked += ranges.getIntactCount() + ranges.getCorruptCount();
+      health.isDiskFull = info != null && info.refusesWrites();
+      health.verifiedRangeCount += ranges.getIntactCount() + ranges.getCorruptCount();
       ranges.getIntactList().forEach(range -> health.unchecked.subtract(KeyRanges.of(range)));
       for (var range : ranges.getCorruptList()) {
         health.unchecked.subtract(KeyRanges.of(range));
@@ -86,7 +86,7 @@ final class CopySelector {
   }
 
   /** The ranges, by store, to verify before they are chosen over another store's copy. */
-  Map<Long, List<KeyRange>> checks(List<KeyRange> gaps, List<Copy> copies) {
+  Map<Long, List<KeyRange>> requiredChecks(List<KeyRange> gaps, List<Copy> copies) {
     Map<Long, List<KeyRange>> checks = new TreeMap<>();
     for (RangeSource source : choose(gaps, copies)) {
       Copy copy = source.copy();
@@ -112,7 +112,7 @@ final class CopySelector {
       for (KeyRange range : remaining.within(other.range())) {
         if (isQuarantined(store, range)
             || isQuarantined(other.storeId(), other.range())
-            || health(store).checked + ranges.size() < MAX_SPOT_CHECKS) {
+            || health(store).verifiedRangeCount + ranges.size() < MAX_SPOT_CHECKS) {
           ranges.addAll(remaining.subtract(range));
         }
       }
@@ -159,7 +159,7 @@ final class CopySelector {
 
   /** A penalty that breaks ties between stores; lower is better. */
   int penalty(long store, KeyRange range) {
-    return (isQuarantined(store, range) ? 2 : 0) + (health(store).full ? 1 : 0);
+    return (isQuarantined(store, range) ? 2 : 0) + (health(store).isDiskFull ? 1 : 0);
   }
 
   private boolean isQuarantined(long store, KeyRange range) {

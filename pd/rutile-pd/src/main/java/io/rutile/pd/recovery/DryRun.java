@@ -26,7 +26,7 @@ final class DryRun {
    * Adds a round, and returns whether any region is still within its grace period to recover on its
    * own.
    */
-  boolean isSettling(RangeSurvey survey, long nowNanos) {
+  boolean addRoundAndCheckGracePeriod(RangeSurvey survey, long nowNanos) {
     recoverable.retainAll(survey.recoverable());
     KeyRanges earlier = new KeyRanges(gaps);
     gaps = survey.gaps().stream().flatMap(gap -> earlier.subtract(gap).stream()).toList();

@@ -57,7 +57,7 @@ final class RangeRecovery {
   private final Map<Long, Long> recoverableSinceNanos = new HashMap<>();
   private final CopySelector selector = new CopySelector();
   private Set<Long> blockingRegions = Set.of();
-  private boolean justStopped;
+  private boolean stoppedPeersInLastStep;
   private Set<Long> previouslyWorking = Set.of();
 
   RangeRecovery(RecoveryCluster cluster, AffectedRegions affected) {
@@ -94,8 +94,8 @@ final class RangeRecovery {
   /**
    * Whether any region is still within its grace period to recover on its own. Call once per step.
    */
-  boolean isSettling(RangeSurvey survey, long nowNanos) {
-    blockingRegions = survey.occupants();
+  boolean isAnyRegionInGracePeriod(RangeSurvey survey, long nowNanos) {
+    blockingRegions = survey.regionsInGaps();
     // Restart the grace period of a region that has just stopped working, so that time spent
     // waiting for a lagging member does not count against its election.
     previouslyWorking.stream()
@@ -120,10 +120,10 @@ final class RangeRecovery {
    * Plans the verification reads that stores must do before the sources of the lost ranges can be
    * chosen; empty if none are needed.
    */
-  Map<Long, RecoveryPlan> checks(List<KeyRange> gaps, Map<Long, StoreReport> reports) {
+  Map<Long, RecoveryPlan> planChecks(List<KeyRange> gaps, Map<Long, StoreReport> reports) {
     Map<Long, RecoveryPlan.Builder> plans = new TreeMap<>();
     selector
-        .checks(gaps, copies(reports))
+        .requiredChecks(gaps, copies(reports))
         .forEach((store, ranges) -> {
           for (KeyRange range : ranges.stream().limit(MAX_ACTIONS_PER_STORE).toList()) {
             planFor(plans, store)
@@ -155,14 +155,14 @@ final class RangeRecovery {
   }
 
   Step next(RangeSurvey survey, Map<Long, StoreReport> reports) {
-    boolean stopped = justStopped;
-    justStopped = !survey.peersToStop().isEmpty();
-    if (justStopped) {
+    boolean shouldWait = stoppedPeersInLastStep;
+    stoppedPeersInLastStep = !survey.peersToStop().isEmpty();
+    if (stoppedPeersInLastStep) {
       return new Step(RecoveryStage.STOP_PEERS, stopPlans(survey));
     }
     // Wait one more round after stopping peers. One store's report may predate another store's
     // stop, and so miss a merge that completed before that stop.
-    Map<Long, RecoveryPlan> createPlans = stopped ? Map.of() : createPlans(survey, reports);
+    Map<Long, RecoveryPlan> createPlans = shouldWait ? Map.of() : createPlans(survey, reports);
     return createPlans.isEmpty() ? WAIT : new Step(RecoveryStage.CREATE_REGION, createPlans);
   }
 
@@ -183,7 +183,8 @@ final class RangeRecovery {
   private Map<Long, RecoveryPlan> createPlans(RangeSurvey survey, Map<Long, StoreReport> reports) {
     long version = newVersion(cluster, reports);
     Map<Long, RecoveryPlan.Builder> plans = new TreeMap<>();
-    for (RangeSource source : selector.choose(survey.vacantGaps(), RangeSource.remnants(reports))) {
+    for (RangeSource source :
+        selector.choose(survey.gapsWithoutPeers(), RangeSource.remnants(reports))) {
       RangeSource.Copy copy = source.copy();
       long store = copy == null ? storeForEmpty(source.range(), reports.keySet()) : copy.storeId();
       if (planFor(plans, store).getCreatesCount() < MAX_ACTIONS_PER_STORE) {

@@ -30,7 +30,7 @@ final class RangeSurvey {
   private final Set<Long> recoverable = new TreeSet<>();
 
   /** The regions of the peers in the gaps that have not finished stopping. */
-  private final List<Region> occupants = new ArrayList<>();
+  private final List<Region> regionsInGaps = new ArrayList<>();
 
   RangeSurvey(Map<Long, StoreReport> reports) {
     reports.forEach((store, report) -> {
@@ -63,7 +63,9 @@ final class RangeSurvey {
       }
     }
     reports.forEach((store, report) -> {
-      report.getRanges().getChangingList().stream().filter(this::isInGap).forEach(occupants::add);
+      report.getRanges().getChangingList().stream()
+          .filter(this::isInGap)
+          .forEach(regionsInGaps::add);
       // Stop the uninitialized peers of regions that do not work: their ranges are unknown, and a
       // late snapshot could revive a replaced region.
       report.getRanges().getUninitializedList().stream()
@@ -114,7 +116,7 @@ final class RangeSurvey {
   }
 
   private void classify(ReportedPeer peer) {
-    occupants.add(peer.region());
+    regionsInGaps.add(peer.region());
     markToStop(peer.regionId(), peer.storeId());
     ReportedPeer leader = working.get(peer.regionId());
     if (leader == null
@@ -131,14 +133,14 @@ final class RangeSurvey {
 
   private boolean hasQuorum(Region region, List<Long> excluded, PeerRole joint) {
     List<ReportedPeer> reported = peers.getOrDefault(region.getId(), List.of());
-    int margin = 0;
+    int aliveMinusFailed = 0;
     for (Peer voter : region.getPeersList()) {
       if (voter.getRole() == PeerRole.Voter || voter.getRole() == joint) {
         boolean hasReported = reported.stream().anyMatch(peer -> peer.isMember(voter));
-        margin += hasReported && !excluded.contains(voter.getId()) ? 1 : -1;
+        aliveMinusFailed += hasReported && !excluded.contains(voter.getId()) ? 1 : -1;
       }
     }
-    return margin > 0;
+    return aliveMinusFailed > 0;
   }
 
   Set<Long> working() {
@@ -150,12 +152,12 @@ final class RangeSurvey {
   }
 
   /** The gaps in which no store has a peer any more. */
-  List<KeyRange> vacantGaps() {
-    KeyRanges vacant = new KeyRanges(gaps.all());
-    for (Region occupant : occupants) {
-      vacant.overlapping(KeyRanges.of(occupant)).forEach(vacant::subtract);
+  List<KeyRange> gapsWithoutPeers() {
+    KeyRanges withoutPeers = new KeyRanges(gaps.all());
+    for (Region regionInGap : regionsInGaps) {
+      withoutPeers.overlapping(KeyRanges.of(regionInGap)).forEach(withoutPeers::subtract);
     }
-    return vacant.all();
+    return withoutPeers.all();
   }
 
   /** The stores whose peers must be stopped, keyed by region ID. */
@@ -169,9 +171,9 @@ final class RangeSurvey {
   }
 
   /** The regions that still have peers in the gaps. */
-  Set<Long> occupants() {
+  Set<Long> regionsInGaps() {
     Set<Long> ids = new TreeSet<>();
-    occupants.forEach(region -> ids.add(region.getId()));
+    regionsInGaps.forEach(region -> ids.add(region.getId()));
     return ids;
   }
 }

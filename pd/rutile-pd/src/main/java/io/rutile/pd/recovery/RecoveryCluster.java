@@ -24,5 +24,5 @@ public interface RecoveryCluster {
   void dropRegions();
 
   /** Records that a range may have lost committed writes; see {@link RecoveryGaps}. */
-  void recordGap(KeyRange range);
+  void recordPossibleDataLoss(KeyRange range);
 }

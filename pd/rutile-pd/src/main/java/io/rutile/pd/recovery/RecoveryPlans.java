@@ -130,7 +130,7 @@ final class RecoveryPlans {
       for (ReportedPeer peer : peers) {
         if (!survey.isValid(peer.regionId())
             && !survey.canElect(peer.region())
-            && !survey.holdsUncoveredKeys(peer)) {
+            && !survey.hasUncoveredKeys(peer)) {
           builder.planFor(peer.storeId()).addTombstones(peer.regionId());
           affected.add(peer.region());
         }
@@ -192,7 +192,7 @@ final class RecoveryPlans {
     Map<Long, Set<Long>> regionsByStore = new TreeMap<>();
     for (List<ReportedPeer> peers : survey.allPeers()) {
       for (ReportedPeer peer : peers) {
-        if (survey.holdsUncoveredKeys(peer)) {
+        if (survey.hasUncoveredKeys(peer)) {
           regionsByStore.computeIfAbsent(peer.storeId(), _ -> new TreeSet<>()).add(peer.regionId());
         }
       }
@@ -205,7 +205,7 @@ final class RecoveryPlans {
   }
 
   /** Plans the exit from force leader on the stores that still have any. */
-  static Map<Long, RecoveryPlan> exits(RecoverySurvey survey) {
+  static Map<Long, RecoveryPlan> exitForceLeaders(RecoverySurvey survey) {
     RecoveryPlans builder = new RecoveryPlans(survey);
     for (List<ReportedPeer> peers : survey.allPeers()) {
       for (ReportedPeer peer : peers) {

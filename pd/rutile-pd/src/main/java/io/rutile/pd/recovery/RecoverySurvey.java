@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecoverySurvey {
   private final Map<Long, StoreReport> reports;
-  private final LongPredicate failedStore;
-  private final LongPredicate tiflashStore;
+  private final LongPredicate isFailedStore;
+  private final LongPredicate isTiFlashStore;
   private final Map<Long, List<ReportedPeer>> peers = new TreeMap<>();
   private final TreeMap<byte[], ReportedPeer> newest = new TreeMap<>(Bytes.ORDER);
   private final Set<Long> valid = new HashSet<>();
@@ -35,14 +35,14 @@ final class RecoverySurvey {
 
   /**
    * @param reports the report of every live store
-   * @param failedStore whether a store is lost
-   * @param tiflashStore whether a store runs TiFlash, whose peers cannot lead
+   * @param isFailedStore whether a store is lost
+   * @param isTiFlashStore whether a store runs TiFlash, whose peers cannot lead
    */
   RecoverySurvey(
-      Map<Long, StoreReport> reports, LongPredicate failedStore, LongPredicate tiflashStore) {
+      Map<Long, StoreReport> reports, LongPredicate isFailedStore, LongPredicate isTiFlashStore) {
     this.reports = new TreeMap<>(reports);
-    this.failedStore = failedStore;
-    this.tiflashStore = tiflashStore;
+    this.isFailedStore = isFailedStore;
+    this.isTiFlashStore = isTiFlashStore;
     this.reports.forEach((storeId, report) -> {
       for (PeerReport peer : report.getPeerReportsList()) {
         ReportedPeer reported = new ReportedPeer(storeId, peer);
@@ -103,7 +103,7 @@ final class RecoverySurvey {
   }
 
   /** Whether a stale peer has keys that none of the newest regions has. */
-  boolean holdsUncoveredKeys(ReportedPeer peer) {
+  boolean hasUncoveredKeys(ReportedPeer peer) {
     return peer.isInitialized() && !covers(peer.region());
   }
 
@@ -112,7 +112,7 @@ final class RecoverySurvey {
   }
 
   boolean hasUncoveredCopy() {
-    return peers.values().stream().flatMap(List::stream).anyMatch(this::holdsUncoveredKeys);
+    return peers.values().stream().flatMap(List::stream).anyMatch(this::hasUncoveredKeys);
   }
 
   private boolean covers(Region region) {
@@ -152,7 +152,7 @@ final class RecoverySurvey {
   }
 
   boolean isTiFlash(long storeId) {
-    return tiflashStore.test(storeId);
+    return isTiFlashStore.test(storeId);
   }
 
   /** Whether the surviving voters form a quorum; in a joint state, of both configurations. */
@@ -169,7 +169,7 @@ final class RecoverySurvey {
     int failed = 0;
     for (Peer peer : region.getPeersList()) {
       if (peer.getRole() == PeerRole.Voter || peer.getRole() == joint) {
-        if (failedStore.test(peer.getStoreId()) || hasLeft(region, peer)) {
+        if (isFailedStore.test(peer.getStoreId()) || hasLeft(region, peer)) {
           failed++;
         } else {
           alive++;
@@ -182,7 +182,8 @@ final class RecoverySurvey {
   /** The stores that have not failed, but no longer have their voter of the region. */
   Set<Long> vacatedStores(Region region) {
     return region.getPeersList().stream()
-        .filter(peer -> peer.getRole() != PeerRole.Learner && !failedStore.test(peer.getStoreId()))
+        .filter(
+            peer -> peer.getRole() != PeerRole.Learner && !isFailedStore.test(peer.getStoreId()))
         .filter(peer -> hasLeft(region, peer))
         .map(Peer::getStoreId)
         .collect(Collectors.toSet());
@@ -208,7 +209,7 @@ final class RecoverySurvey {
   Set<Long> lostStores(Region region) {
     Set<Long> lost = new HashSet<>();
     for (Peer peer : region.getPeersList()) {
-      if (failedStore.test(peer.getStoreId())) {
+      if (isFailedStore.test(peer.getStoreId())) {
         lost.add(peer.getStoreId());
       }
     }
@@ -225,7 +226,7 @@ final class RecoverySurvey {
       return failed;
     }
     for (Peer peer : region.getPeersList()) {
-      if (failedStore.test(peer.getStoreId()) || isMissing(region.getId(), peer)) {
+      if (isFailedStore.test(peer.getStoreId()) || isMissing(region.getId(), peer)) {
         failed.add(peer);
       }
     }

@@ -59,7 +59,7 @@ final class RemnantRelease {
                 region.isReported()
                     && region.epoch().getVersion() >= remnant.getRegionEpoch().getVersion()
                     && !hasCaughtUpVoterHere(region)
-                    && (quarantined || !awaitsSecondReplica(region, remnant))
+                    && (quarantined || !isAwaitingSecondReplica(region, remnant))
                     && hasLiveMajority(region));
   }
 
@@ -69,7 +69,7 @@ final class RemnantRelease {
    * corruption is exempt, because it may be blocking that snapshot; in that case {@link
    * CopySelector} has verified the data instead.
    */
-  private boolean awaitsSecondReplica(RegionInfo region, Region remnant) {
+  private boolean isAwaitingSecondReplica(RegionInfo region, Region remnant) {
     return region.epoch().getVersion()
             >= remnant.getRegionEpoch().getVersion() + RangeRecovery.VERSION_MARGIN
         && region.voters().size() == 1

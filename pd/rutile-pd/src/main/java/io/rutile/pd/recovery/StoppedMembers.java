@@ -23,7 +23,7 @@ final class StoppedMembers {
   }
 
   /** Retries each outstanding removal. It has no effect while scheduling is halted. */
-  void remove() {
+  void retryRemovals() {
     regionIds
         .entrySet()
         .removeIf(member -> {

@@ -70,7 +70,7 @@ public final class UnsafeRecovery {
   private final Clock clock;
   private final RecoveryCluster cluster;
   private final long leaderSinceNanos;
-  private final StoppedMembers stopped;
+  private final StoppedMembers stoppedPeers;
   private final ReentrantLock lock = new ReentrantLock();
   private RecoveryStage stage = RecoveryStage.IDLE;
   private long step;
@@ -104,7 +104,7 @@ public final class UnsafeRecovery {
    * Corrupt replicas that the administrator has been warned about, by the last dry run or by a
    * later failed run.
    */
-  private final Set<String> warnedCopies = new HashSet<>();
+  private final Set<String> warnedCorruptReplicas = new HashSet<>();
 
   private boolean dryRun;
   private @Nullable DryRun dryRunRounds;
@@ -113,7 +113,7 @@ public final class UnsafeRecovery {
   public UnsafeRecovery(Clock clock, RecoveryCluster cluster) {
     this.clock = clock;
     this.cluster = cluster;
-    this.stopped = new StoppedMembers(cluster);
+    this.stoppedPeers = new StoppedMembers(cluster);
     this.leaderSinceNanos = clock.monotonicNanos();
   }
 
@@ -223,7 +223,7 @@ public final class UnsafeRecovery {
       if (failedStores.contains(storeId)) {
         fail("Receive heartbeat from failed store " + storeId);
       } else if (heartbeat.hasStoreReport()
-          && collect(storeId, heartbeat.getStoreReport())
+          && recordReport(storeId, heartbeat.getStoreReport())
           && pendingStores.isEmpty()) {
         advance();
       }
@@ -232,7 +232,7 @@ public final class UnsafeRecovery {
       }
       // Record the range that may lose writes before any store can act on the plan. If this fails,
       // the next heartbeat tries again.
-      affected.recordGap(cluster);
+      affected.recordPossibleDataLoss(cluster);
       return planFor(storeId);
     } finally {
       lock.unlock();
@@ -243,7 +243,7 @@ public final class UnsafeRecovery {
    * Returns which of the reported remnants (data of removed peers) the store may delete. None are
    * released while a recovery may need them.
    */
-  public ReleasedRemnants release(StoreHeartbeatRequest heartbeat) {
+  public ReleasedRemnants releaseRemnants(StoreHeartbeatRequest heartbeat) {
     return heartbeat.getRemnantsCount() == 0 || isRunning()
         ? ReleasedRemnants.getDefaultInstance()
         : RemnantRelease.of(cluster.image(), heartbeat, clock.monotonicNanos());
@@ -253,7 +253,7 @@ public final class UnsafeRecovery {
    * Records a report, unless it is from another step. Returns whether it is the store's first in
    * this step.
    */
-  private boolean collect(long storeId, StoreReport report) {
+  private boolean recordReport(long storeId, StoreReport report) {
     boolean awaited = pendingStores.contains(storeId) || reports.containsKey(storeId);
     if (!awaited || report.getStep() != step) {
       LOG.atInfo()
@@ -271,11 +271,11 @@ public final class UnsafeRecovery {
    * has, and keeping it all would take twice as much heap as that map.
    */
   StoreReport withSharedRegions(StoreReport report) {
-    RegionImage map = cluster.image().regions();
+    RegionImage regionMap = cluster.image().regions();
     StoreReport.Builder shared = report.toBuilder().clearPeerReports();
     for (PeerReport peer : report.getPeerReportsList()) {
       RegionLocalState state = peer.getRegionState();
-      RegionInfo known = map.region(state.getRegion().getId());
+      RegionInfo known = regionMap.region(state.getRegion().getId());
       if (known != null && known.meta().equals(state.getRegion())) {
         state = state.toBuilder().setRegion(known.meta()).build();
       }
@@ -308,11 +308,11 @@ public final class UnsafeRecovery {
     if (dryRunRounds == null) {
       dryRunRounds = new DryRun(survey, clock.monotonicNanos());
     }
-    if (dryRunRounds.isSettling(survey, clock.monotonicNanos())) {
+    if (dryRunRounds.addRoundAndCheckGracePeriod(survey, clock.monotonicNanos())) {
       enter(RecoveryStage.WAIT_FOR_REGIONS, Map.of());
-    } else if (!enterChecks(recovery, dryRunRounds.gaps())) {
-      warnedCopies.clear();
-      warnedCopies.addAll(recovery.skippedCorruptCopies(dryRunRounds.gaps(), reports));
+    } else if (!tryEnterCheckStage(recovery, dryRunRounds.gaps())) {
+      warnedCorruptReplicas.clear();
+      warnedCorruptReplicas.addAll(recovery.skippedCorruptCopies(dryRunRounds.gaps(), reports));
       showPlan(recovery.preview(dryRunRounds.gaps(), reports));
       finish();
     }
@@ -320,22 +320,22 @@ public final class UnsafeRecovery {
 
   private void advance(RangeRecovery recovery) {
     RangeSurvey survey = recovery.survey(reports);
-    stopped.add(survey);
-    if (recovery.isSettling(survey, clock.monotonicNanos())) {
+    stoppedPeers.add(survey);
+    if (recovery.isAnyRegionInGracePeriod(survey, clock.monotonicNanos())) {
       enter(RecoveryStage.WAIT_FOR_REGIONS, Map.of());
       return;
     }
-    if (enterChecks(recovery, survey.gaps())) {
+    if (tryEnterCheckStage(recovery, survey.gaps())) {
       return;
     }
     if (!planShown) {
       showPlan(recovery.preview(survey.gaps(), reports));
     }
-    List<String> skippedCopies = recovery.skippedCorruptCopies(survey.gaps(), reports);
-    if (warnedCopies.addAll(skippedCopies)) {
+    List<String> skippedReplicas = recovery.skippedCorruptCopies(survey.gaps(), reports);
+    if (warnedCorruptReplicas.addAll(skippedReplicas)) {
       fail(
           "older copies would replace the corrupt ones of "
-              + skippedCopies
+              + skippedReplicas
               + ". Copy those stores' data directories, then run it again");
     } else if (survey.gaps().isEmpty()) {
       finish();
@@ -346,8 +346,8 @@ public final class UnsafeRecovery {
   }
 
   /** Enters the check stage if any store must verify its data first, and returns whether it did. */
-  private boolean enterChecks(RangeRecovery recovery, List<KeyRange> gaps) {
-    Map<Long, RecoveryPlan> checks = recovery.checks(gaps, reports);
+  private boolean tryEnterCheckStage(RangeRecovery recovery, List<KeyRange> gaps) {
+    Map<Long, RecoveryPlan> checks = recovery.planChecks(gaps, reports);
     if (!checks.isEmpty()) {
       planShown = false; // The results of the checks may change the plan.
       enter(RecoveryStage.CHECK_COPIES, checks);
@@ -381,7 +381,7 @@ public final class UnsafeRecovery {
     }
     try {
       int from = Math.max(0, FORCE_LEADER_STAGES.indexOf(stage));
-      if (dryRun || !enterNext(survey, from)) {
+      if (dryRun || !tryEnterNextStage(survey, from)) {
         finish();
       }
     } catch (RecoveryException e) {
@@ -390,8 +390,8 @@ public final class UnsafeRecovery {
   }
 
   /** Enters the first stage at or after {@code from} that has work. Returns false if none has. */
-  private boolean enterNext(RecoverySurvey survey, int from) {
-    boolean checkedAgain = from == 0;
+  private boolean tryEnterNextStage(RecoverySurvey survey, int from) {
+    boolean rescanned = from == 0;
     for (int i = from; i < FORCE_LEADER_STAGES.size(); i++) {
       RecoveryStage next = FORCE_LEADER_STAGES.get(i);
       Map<Long, RecoveryPlan> nextPlans = plan(next, survey);
@@ -399,8 +399,8 @@ public final class UnsafeRecovery {
         enter(next, nextPlans);
         return true;
       }
-      if (next == RecoveryStage.DEMOTE_FAILED_VOTER && !checkedAgain) {
-        checkedAgain = true;
+      if (next == RecoveryStage.DEMOTE_FAILED_VOTER && !rescanned) {
+        rescanned = true;
         i = -1;
       }
     }
@@ -418,7 +418,7 @@ public final class UnsafeRecovery {
       case FORCE_LEADER -> RecoveryPlans.forceLeaders(survey, affected, false, failedStores);
       case DEMOTE_FAILED_VOTER -> RecoveryPlans.demotions(survey, affected);
       case CREATE_EMPTY_REGION -> emptyRegions(survey);
-      case EXIT_FORCE_LEADER -> RecoveryPlans.exits(survey);
+      case EXIT_FORCE_LEADER -> RecoveryPlans.exitForceLeaders(survey);
       case IDLE,
           COLLECT_REPORT,
           WAIT_FOR_REGIONS,
@@ -465,7 +465,7 @@ public final class UnsafeRecovery {
     try {
       checkTimeout();
       if (!stage.isRunning()) {
-        stopped.remove();
+        stoppedPeers.retryRemovals();
       }
     } finally {
       lock.unlock();
@@ -502,7 +502,7 @@ public final class UnsafeRecovery {
     if (step > 1 && rangeRecovery == null) {
       cluster.dropRegions();
     }
-    warnedCopies.clear();
+    warnedCorruptReplicas.clear();
     end(RecoveryStage.FINISHED, "Unsafe recovery finished");
   }
 

@@ -52,14 +52,15 @@ final class DrAutoSync {
     return switch (current.state()) {
       case SYNC -> {
         if (canSync) {
-          yield sites.corruptCopy() ? new Change(DRAutoSyncState.SYNC_RECOVER, List.of()) : null;
+          yield sites.hasCorruptSite() ? new Change(DRAutoSyncState.SYNC_RECOVER, List.of()) : null;
         }
         yield sites.hasMajority(config) ? new Change(DRAutoSyncState.ASYNC_WAIT, survivors) : null;
       }
       case ASYNC_WAIT -> {
         if (canSync) {
           yield new Change(
-              sites.corruptCopy() ? DRAutoSyncState.SYNC_RECOVER : DRAutoSyncState.SYNC, List.of());
+              sites.hasCorruptSite() ? DRAutoSyncState.SYNC_RECOVER : DRAutoSyncState.SYNC,
+              List.of());
         }
         if (!survivors.equals(current.availableStores())) {
           yield new Change(DRAutoSyncState.ASYNC_WAIT, survivors);

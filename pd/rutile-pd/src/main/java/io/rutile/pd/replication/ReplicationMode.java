@@ -143,7 +143,7 @@ public final class ReplicationMode {
       if (clock.monotonicNanos() - startNanos < STARTUP_GRACE_NANOS && !mustLeaveSync(sites)) {
         return;
       }
-      if (sites.corruptCopy()) {
+      if (sites.hasCorruptSite()) {
         progress = new RecoverProgress(state.stateId());
       } else if (state.state() == DRAutoSyncState.SYNC_RECOVER
           && DrAutoSync.allAcknowledged(sites.up(), state, reported)) {
@@ -165,7 +165,7 @@ public final class ReplicationMode {
 
   private boolean mustLeaveSync(SiteView sites) {
     return state.state() == DRAutoSyncState.SYNC
-        && sites.corruptCopy()
+        && sites.hasCorruptSite()
         && sites.canSync(config.drAutoSync());
   }
 

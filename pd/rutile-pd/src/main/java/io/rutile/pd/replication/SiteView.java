@@ -15,17 +15,17 @@ import org.jspecify.annotations.Nullable;
  *
  * @param primaryUp the IDs of the primary data center's live stores, in order
  * @param drUp the IDs of the DR data center's live stores, in order
- * @param corruptCopy whether corruption leaves a region with no intact, working voter in one data
- *     center
+ * @param hasCorruptSite whether corruption leaves a region with no intact, working voter in one
+ *     data center
  */
 record SiteView(
-    List<Long> primaryUp, int primaryDown, List<Long> drUp, int drDown, boolean corruptCopy) {
+    List<Long> primaryUp, int primaryDown, List<Long> drUp, int drDown, boolean hasCorruptSite) {
   static SiteView of(ClusterImage image, DrAutoSyncConfig config) {
     List<Long> primaryUp = new ArrayList<>();
     List<Long> drUp = new ArrayList<>();
     int primaryDown = 0;
     int drDown = 0;
-    boolean corruptCopy = false;
+    boolean hasCorruptSite = false;
     for (StoreInfo store : image.liveStores()) {
       String site = store.label(config.labelKey());
       boolean up = isUp(store, image, config);
@@ -33,7 +33,7 @@ record SiteView(
         continue;
       }
       if (site.equals(config.primary()) || site.equals(config.dr())) {
-        corruptCopy = corruptCopy || holdsCorruptCopy(image, store, config);
+        hasCorruptSite = hasCorruptSite || hasRegionWithoutIntactVoter(image, store, config);
       }
       if (site.equals(config.primary())) {
         primaryDown += up ? 0 : 1;
@@ -47,7 +47,7 @@ record SiteView(
         }
       }
     }
-    return new SiteView(primaryUp, primaryDown, drUp, drDown, corruptCopy);
+    return new SiteView(primaryUp, primaryDown, drUp, drDown, hasCorruptSite);
   }
 
   private static boolean isUp(
@@ -57,7 +57,7 @@ record SiteView(
         && store.silentNanos(image.nowNanos()) < config.waitStoreTimeout().duration().toNanos();
   }
 
-  private static boolean holdsCorruptCopy(
+  private static boolean hasRegionWithoutIntactVoter(
       ClusterImage image, StoreInfo store, DrAutoSyncConfig config) {
     String labelKey = config.labelKey();
     for (long regionId : store.corruptRegions()) {

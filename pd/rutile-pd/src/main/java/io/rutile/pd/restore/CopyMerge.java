@@ -90,18 +90,18 @@ public final class CopyMerge {
     if (copy.clusterId() != session.clusterId()) {
       return;
     }
-    MetadataCopy.Observation seen = copy.seen();
+    MetadataCopy.Observation observed = copy.seen();
     boolean historyLost =
         !LeaderHistory.parse(meta.getString(MetadataKeys.HISTORY))
-            .includes(seen.leaderId(), seen.millis());
+            .includes(observed.leaderId(), observed.millis());
     session
         .ids()
-        .continueAfter(Math.max(seen.highestId(), number(copy, paths.allocId())), historyLost);
+        .continueAfter(Math.max(observed.highestId(), number(copy, paths.allocId())), historyLost);
     session
         .oracle()
         .advanceTo(
             TimestampOracle.compose(
-                historyLost ? seen.boundMillis() : seen.millis() + POLL_MILLIS, 0));
+                historyLost ? observed.boundMillis() : observed.millis() + POLL_MILLIS, 0));
     if (copy.policy().getVersion() > MemberAccess.stored(meta).getVersion()) {
       meta.exempt().put(AccessPolicy.KEY, copy.policy().toByteArray());
     }

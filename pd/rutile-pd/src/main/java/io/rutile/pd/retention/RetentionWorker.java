@@ -116,7 +116,7 @@ public final class RetentionWorker implements AutoCloseable {
   private Map<GcScope, Long> resolveLocks(Map<GcScope, Long> targets) {
     List<String> self = List.of(ChannelPool.withoutScheme(ownUrl));
     try (PdClient pd = GrpcPdClient.connect(channels, self, clock, CONNECT_TIMEOUT)) {
-      return new OldLocks(new Cluster(channels, pd, clock), targets).resolve();
+      return new OldLockResolver(new Cluster(channels, pd, clock), targets).resolve();
     }
   }
 

@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Drives all scheduling from the cluster loop. It advances operators on each heartbeat, patrols the
  * regions with the checkers, and runs each scheduler at its own interval. At the start of a leader
- * term, it waits until {@linkplain MapReadiness enough regions have reported}.
+ * term, it waits until {@linkplain RegionMapReadiness enough regions have reported}.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -68,7 +68,7 @@ public final class SchedulingCoordinator implements Coordinator {
   private final Supplier<RuleSet> rules;
   private final Supplier<RegionLabels> labels;
   private final Patrol patrol;
-  private final Stalls stalls;
+  private final StallDetector stalls;
   private final RebalanceForecast rebalance;
   private final Set<Long> suspectRegions = new LinkedHashSet<>();
 
@@ -82,10 +82,12 @@ public final class SchedulingCoordinator implements Coordinator {
   /** Why each store's corrupt replicas are kept, as last logged. */
   private final Map<Long, String> repairBlockReasons = new HashMap<>();
 
-  /** By store ID, the result of {@link CorruptPeerRepair#firstReported} at its last heartbeat. */
-  private final Map<Long, Map<Long, Long>> firstReported = new HashMap<>();
+  /**
+   * By store ID, the result of {@link CorruptPeerRepair#firstReportedPeers} at its last heartbeat.
+   */
+  private final Map<Long, Map<Long, Long>> firstReportedCorruptPeers = new HashMap<>();
 
-  private MapReadiness readiness;
+  private RegionMapReadiness readiness;
   private boolean recovering;
   private long nowNanos;
 
@@ -105,10 +107,10 @@ public final class SchedulingCoordinator implements Coordinator {
     this.random = random;
     this.rules = rules;
     this.labels = labels;
-    this.readiness = new MapReadiness(startNanos);
+    this.readiness = new RegionMapReadiness(startNanos);
     this.nowNanos = startNanos;
     this.patrol = new Patrol(startNanos);
-    this.stalls = new Stalls(this, startNanos);
+    this.stalls = new StallDetector(this, startNanos);
     this.rebalance = new RebalanceForecast(startNanos);
     this.mergeChecker = new MergeChecker(startNanos);
   }
@@ -149,7 +151,7 @@ public final class SchedulingCoordinator implements Coordinator {
   }
 
   /** The long-running work on stores, such as a removal, that makes no progress. Thread-safe. */
-  public List<Stalls.Stall> stalls() {
+  public List<StallDetector.Stall> stalls() {
     return stalls.current();
   }
 
@@ -187,7 +189,7 @@ public final class SchedulingCoordinator implements Coordinator {
 
   /** Suspends scheduling until heartbeats refill the region map, as at a leader term's start. */
   public void resetReadiness() {
-    readiness = new MapReadiness(nowNanos);
+    readiness = new RegionMapReadiness(nowNanos);
   }
 
   public Planning planning(ClusterImage image) {
@@ -265,8 +267,9 @@ public final class SchedulingCoordinator implements Coordinator {
       Planning planning = planning(image);
       CorruptPeerRepair repair = new CorruptPeerRepair(planning);
       Map<Long, Long> peers =
-          repair.firstReported(store, firstReported.getOrDefault(store.id(), Map.of()));
-      firstReported.put(store.id(), peers);
+          repair.firstReportedPeers(
+              store, firstReportedCorruptPeers.getOrDefault(store.id(), Map.of()));
+      firstReportedCorruptPeers.put(store.id(), peers);
       CorruptPeerRepair.Removals removals =
           repair.removals(store, peers, makeUpDisabledReason(image));
       logRepairBlocked(store.id(), removals.blockReason());
@@ -276,7 +279,7 @@ public final class SchedulingCoordinator implements Coordinator {
           .forEach(corrupt -> replaceCorruptPeer(planning, corrupt.region()));
     } else {
       repairBlockReasons.remove(stats.getStoreId());
-      firstReported.remove(stats.getStoreId());
+      firstReportedCorruptPeers.remove(stats.getStoreId());
     }
   }
 
@@ -356,7 +359,7 @@ public final class SchedulingCoordinator implements Coordinator {
 
   private void checkMergeBacklog(Planning planning) {
     for (int i = 0;
-        i < BACKLOG_CHECKS_PER_TICK && !mergeBacklog.isEmpty() && mayMerge(planning);
+        i < BACKLOG_CHECKS_PER_TICK && !mergeBacklog.isEmpty() && isMergeAllowed(planning);
         i++) {
       RegionInfo region = planning.image().regions().region(mergeBacklog.removeFirst());
       if (region != null) {
@@ -365,15 +368,15 @@ public final class SchedulingCoordinator implements Coordinator {
     }
   }
 
-  private boolean mayMerge(Planning planning) {
+  private boolean isMergeAllowed(Planning planning) {
     return operators.isAllowed(OperatorKind.MERGE, planning.schedule());
   }
 
   private Proposal checkMerge(Planning planning, RegionInfo region) {
-    if (readiness.awaitsSizes()) {
+    if (readiness.isAwaitingSizes()) {
       return Proposal.nothing("stores are still measuring their regions");
     }
-    if (!MergeChecker.isSmall(planning.schedule(), region) || mayMerge(planning)) {
+    if (!MergeChecker.isSmall(planning.schedule(), region) || isMergeAllowed(planning)) {
       return mergeChecker.check(planning, region);
     }
     if (mergeBacklog.size() < MAX_SUSPECT_REGIONS) {

@@ -24,7 +24,7 @@ final class FollowerReads {
   }
 
   /** Whether the call on this thread allows a follower. */
-  static boolean allowed() {
+  static boolean isAllowed() {
     return Boolean.TRUE.equals(ALLOWED.get());
   }
 }

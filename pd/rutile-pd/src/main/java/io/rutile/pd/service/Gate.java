@@ -102,7 +102,7 @@ public final class Gate {
     reply(
         out,
         () -> {
-          if (!FollowerReads.allowed()) {
+          if (!FollowerReads.isAllowed()) {
             throw Status.UNAVAILABLE
                 .withDescription("this PD member is not leader and follower handling not allowed")
                 .asRuntimeException();

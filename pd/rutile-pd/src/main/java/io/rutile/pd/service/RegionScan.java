@@ -45,7 +45,9 @@ record RegionScan(List<RegionInfo> regions, @Nullable Hole hole) {
       RegionImage image = images.get();
       RegionScan scan = of(image, ranges, limit > 0 ? limit : Integer.MAX_VALUE);
       Hole hole = scan.hole;
-      if (hole == null || !image.awaitsSplitReport(hole.start) || pauseMillis > MAX_PAUSE_MILLIS) {
+      if (hole == null
+          || !image.isAwaitingSplitReport(hole.start)
+          || pauseMillis > MAX_PAUSE_MILLIS) {
         return scan;
       }
       long pauseNanos = pauseMillis * 1_000_000;
@@ -62,10 +64,11 @@ record RegionScan(List<RegionInfo> regions, @Nullable Hole hole) {
       }
       byte[] start = range.getStartKey().toByteArray();
       byte[] end = range.getEndKey().toByteArray();
-      boolean continued = !found.isEmpty() && found.getLast().contains(start);
-      int scanLimit = limit - found.size() + (continued ? 1 : 0);
+      boolean startsInLastRegion = !found.isEmpty() && found.getLast().contains(start);
+      int scanLimit = limit - found.size() + (startsInLastRegion ? 1 : 0);
       List<RegionInfo> regions = image.tree().scan(start, end, scanLimit);
-      found.addAll(continued && !regions.isEmpty() ? regions.subList(1, regions.size()) : regions);
+      found.addAll(
+          startsInLastRegion && !regions.isEmpty() ? regions.subList(1, regions.size()) : regions);
       byte[] missing = firstHole(regions, start, end, regions.size() == scanLimit);
       if (hole == null && missing != null) {
         hole = new Hole(range, missing);
@@ -76,7 +79,7 @@ record RegionScan(List<RegionInfo> regions, @Nullable Hole hole) {
 
   /** The start of the first hole, or null. Keys cut off by the limit do not count as a hole. */
   private static byte @Nullable [] firstHole(
-      List<RegionInfo> regions, byte[] start, byte[] end, boolean limited) {
+      List<RegionInfo> regions, byte[] start, byte[] end, boolean isLimitReached) {
     byte[] coveredEnd = start;
     for (RegionInfo region : regions) {
       if (Bytes.compare(region.startKey(), coveredEnd) > 0) {
@@ -87,6 +90,6 @@ record RegionScan(List<RegionInfo> regions, @Nullable Hole hole) {
     boolean atEnd =
         !regions.isEmpty()
             && (coveredEnd.length == 0 || (end.length > 0 && Bytes.compare(coveredEnd, end) >= 0));
-    return atEnd || limited ? null : coveredEnd;
+    return atEnd || isLimitReached ? null : coveredEnd;
   }
 }

@@ -75,7 +75,7 @@ public final class StoreCalls {
             .setClusterVersion(cluster.version().toString())
             .setState(store.meta().getNodeState())
             .setRepairing(cluster.isRepairing())
-            .setReleased(cluster.recovery().release(request));
+            .setReleased(cluster.recovery().releaseRemnants(request));
     RecoveryPlan plan = cluster.recovery().onHeartbeat(request);
     return plan == null ? response.build() : response.setRecoveryPlan(plan).build();
   }

@@ -37,20 +37,20 @@ public final class RegionReplica implements RegionStorage {
 
   /** Applies a page of the leader's {@link RegionFeed}. */
   public synchronized void apply(SyncRegionResponse page) {
-    RegionImage map = load();
+    RegionImage regions = load();
     try {
       for (int i = 0; i < page.getRegionsCount(); i++) {
         Region meta = page.getRegions(i);
         RegionInfo region = RegionInfo.inherited(meta, page.getRegionLeaders(i));
         if (meta.getPeersCount() == 0) {
-          map = map.remove(meta.getId());
+          regions = regions.remove(meta.getId());
           disk.delete(meta.getId());
-        } else if (map.staleReason(region) == null) {
-          map = disk.put(map, region);
+        } else if (regions.staleReason(region) == null) {
+          regions = disk.put(regions, region);
         }
       }
     } finally {
-      image = map;
+      image = regions;
     }
     disk.flush();
   }
@@ -61,20 +61,20 @@ public final class RegionReplica implements RegionStorage {
    */
   @Override
   public synchronized RegionImage load() {
-    RegionImage map = image;
+    RegionImage regions = image;
     image = null;
-    if (map == null) {
-      map = disk.load();
+    if (regions == null) {
+      regions = disk.load();
     } else if (released) {
-      map = withoutHeartbeats(map);
+      regions = withoutHeartbeats(regions);
     }
     released = false;
-    return map;
+    return regions;
   }
 
-  private static RegionImage withoutHeartbeats(RegionImage map) {
+  private static RegionImage withoutHeartbeats(RegionImage regions) {
     return RegionImage.ofInherited(
-        map.tree().overlaps(Bytes.EMPTY, Bytes.EMPTY).stream()
+        regions.tree().overlaps(Bytes.EMPTY, Bytes.EMPTY).stream()
             .map(region -> RegionInfo.inherited(region.meta(), region.leaderHint())));
   }
 

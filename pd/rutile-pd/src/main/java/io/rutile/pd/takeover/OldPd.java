@@ -244,18 +244,18 @@ public final class OldPd implements AutoCloseable {
     ByteString zero = ByteString.copyFrom(new byte[1]);
     RangeRequest.Builder next =
         RangeRequest.newBuilder().setKey(zero).setRangeEnd(KeyRanges.UNBOUNDED_END);
-    List<KeyValue> readAllKeys = new ArrayList<>();
+    List<KeyValue> pairs = new ArrayList<>();
     while (true) {
       RangeResponse page =
           page(url, KVGrpc.getRangeMethod(), items -> next.setLimit(items).build());
       for (KeyValue pair : page.getKvsList()) {
         if (pair.getLease() == 0 && !pair.getKey().startsWith(regions)) {
           limit.addKey(pair);
-          readAllKeys.add(pair);
+          pairs.add(pair);
         }
       }
       if (!page.getMore()) {
-        return readAllKeys;
+        return pairs;
       }
       if (next.getRevision() == 0) {
         next.setRevision(page.getHeader().getRevision());

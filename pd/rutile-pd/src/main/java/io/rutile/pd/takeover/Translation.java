@@ -101,7 +101,7 @@ public final class Translation {
       translated.put(paths.ruleGroup(group), value.toByteArray());
     } else if (name.startsWith("keyspaces/id/")) {
       translated.put(key, isNumber(value) ? value.toByteArray() : number(value));
-    } else if (!belongsToMembers(name)) {
+    } else if (!shouldSkip(name)) {
       translated.put(key, value.toByteArray());
     }
   }
@@ -119,7 +119,7 @@ public final class Translation {
    * Whether a key is not imported: election keys, per-member settings, and regions, which the
    * region scan supersedes.
    */
-  private static boolean belongsToMembers(String name) {
+  private static boolean shouldSkip(String name) {
     return name.equals("leader")
         || name.endsWith("/leader")
         || name.startsWith("member/")

@@ -166,7 +166,7 @@ class BinaryKeysTest {
             .formatted(100 + region, inside));
     RegionHeartbeatResponse command;
     do {
-      command = pd.orders.poll(30, TimeUnit.SECONDS);
+      command = pd.commands.poll(30, TimeUnit.SECONDS);
       assertThat(command).isNotNull();
     } while (command.getRegionId() != 100 + region);
     assertThat(Bytes.hex(command.getSplitRegion().getKeys(0).toByteArray())).isEqualTo(inside);

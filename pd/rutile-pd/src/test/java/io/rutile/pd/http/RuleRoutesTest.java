@@ -169,7 +169,7 @@ class RuleRoutesTest {
     assertThat(pd.get(CONFIG + "/region-label/rule/a%2Fb").get("index").asInt()).isZero();
     pd.report(PdHarness.healthy(PdHarness.region(2, "", "", 1, 1)).build());
     Awaitility.await()
-        .until(() -> pd.orders.stream().anyMatch(o -> o.getSplitRegion().getKeysCount() == 6));
+        .until(() -> pd.commands.stream().anyMatch(o -> o.getSplitRegion().getKeysCount() == 6));
 
     pd.report(
         PdHarness.healthy(PdHarness.region(3, "", "a", 2, 1)).build(),

@@ -257,7 +257,7 @@ class SchedulingRoutesTest {
         .contains("region 3", "transfer leader from store 1 to store 2", "running for");
     Awaitility.await()
         .until(() ->
-            pd.orders.stream().anyMatch(o -> o.getTransferLeader().getPeer().getStoreId() == 2));
+            pd.commands.stream().anyMatch(o -> o.getTransferLeader().getPeer().getStoreId() == 2));
     assertResponse("DELETE", "/operators/3", "", 200, "canceled");
     assertThat(pd.get(V1 + "/operators/records").get(0).get("status").asString())
         .isEqualTo("CANCEL");

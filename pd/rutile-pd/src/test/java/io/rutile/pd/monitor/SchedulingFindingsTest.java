@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.pd.cluster.StoreProgress.Action;
 import io.rutile.pd.cluster.StoreProgress.Progress;
-import io.rutile.pd.schedule.Stalls.Stall;
-import io.rutile.pd.schedule.Stalls.Work;
+import io.rutile.pd.schedule.StallDetector.Stall;
+import io.rutile.pd.schedule.StallDetector.Work;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -123,7 +123,7 @@ class RangeRecoveryTest {
 
     assertThat(survey.recoverable()).containsExactly(10L);
     assertThat(survey.peersToStop().get(10L)).containsExactlyInAnyOrder(1L, 2L);
-    assertThat(survey.vacantGaps()).isEmpty();
+    assertThat(survey.gapsWithoutPeers()).isEmpty();
   }
 
   @Test
@@ -250,7 +250,7 @@ class RangeRecoveryTest {
       store2.getPeerReportsBuilder(0).setIsServing(seconds == 0);
       var survey =
           new RangeSurvey(Map.of(1L, store1.build(), 2L, store2.build(), 5L, store5.build()));
-      assertThat(recovery.isSettling(survey, seconds * SECOND)).isTrue();
+      assertThat(recovery.isAnyRegionInGracePeriod(survey, seconds * SECOND)).isTrue();
     }
   }
 

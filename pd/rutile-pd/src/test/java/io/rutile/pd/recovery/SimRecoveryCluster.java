@@ -274,7 +274,7 @@ final class SimRecoveryCluster implements RecoveryCluster {
   }
 
   @Override
-  public void recordGap(KeyRange range) {
+  public void recordPossibleDataLoss(KeyRange range) {
     if (failGapWrites) {
       throw new IllegalStateException("etcdserver: request timed out");
     }

@@ -6,7 +6,7 @@ import io.rutile.base.config.ConfigRecords;
 import io.rutile.base.testing.FirstSeed;
 import io.rutile.pd.cluster.ClusterCommand;
 import io.rutile.pd.config.PdConfig;
-import io.rutile.pd.schedule.Stalls.Work;
+import io.rutile.pd.schedule.StallDetector.Work;
 import io.rutile.pd.schedule.hot.HotKind;
 import io.rutile.pd.schedule.schedulers.KeyRanges;
 import io.rutile.pd.schedule.schedulers.ScatterRangeScheduler;

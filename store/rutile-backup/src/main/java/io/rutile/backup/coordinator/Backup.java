@@ -92,7 +92,7 @@ record Backup(
   }
 
   /** Returns whether the keys of a {@link LogGap} overlap a span of transactional keys. */
-  static boolean touches(LogGap gap, KeyRange span) {
+  static boolean overlaps(LogGap gap, KeyRange span) {
     return gap.overlaps(KeyFormat.TXN.encode(span.start()), KeyFormat.TXN.encode(span.end()));
   }
 

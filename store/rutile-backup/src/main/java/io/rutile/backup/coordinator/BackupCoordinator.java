@@ -81,7 +81,7 @@ public final class BackupCoordinator {
    */
   private List<LogGap> erasures(BackupMeta meta) {
     return cluster.gapsSince(meta.getEndVersion()).stream()
-        .filter(gap -> gap.kind().erasesHistory() && Backup.touches(gap, Backup.span(meta)))
+        .filter(gap -> gap.kind().erasesHistory() && Backup.overlaps(gap, Backup.span(meta)))
         .toList();
   }
 

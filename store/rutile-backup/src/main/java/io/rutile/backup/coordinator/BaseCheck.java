@@ -45,7 +45,7 @@ record BaseCheck(ClusterClient cluster, CoordinatorContext context, Backup base)
     for (RangeInspector.Difference difference : differences) {
       if (!difference.lacksKeys()
           || ingests.stream()
-              .anyMatch(ingest -> Backup.touches(ingest, difference.group().span()))) {
+              .anyMatch(ingest -> Backup.overlaps(ingest, difference.group().span()))) {
         throw Backup.incompatible(
             "data older than "
                 + base
@@ -71,7 +71,7 @@ record BaseCheck(ClusterClient cluster, CoordinatorContext context, Backup base)
   private static boolean mayHoldDroppedTable(KeyRange span, List<LogGap> gaps) {
     return LogGap.isTableKey(span.start())
         || gaps.stream()
-            .anyMatch(gap -> gap.kind() == LogGap.Kind.DROPPED_TABLE && Backup.touches(gap, span));
+            .anyMatch(gap -> gap.kind() == LogGap.Kind.DROPPED_TABLE && Backup.overlaps(gap, span));
   }
 
   /**
@@ -87,7 +87,7 @@ record BaseCheck(ClusterClient cluster, CoordinatorContext context, Backup base)
     List<LogGap> gaps =
         cluster.gapsSince(base.backupTs()).stream()
             .filter(
-                gap -> gap.kind() != LogGap.Kind.DROPPED_TABLE && Backup.touches(gap, base.span()))
+                gap -> gap.kind() != LogGap.Kind.DROPPED_TABLE && Backup.overlaps(gap, base.span()))
             .toList();
     for (LogGap gap : gaps) {
       if (gap.kind().erasesHistory() || gap.kind() == LogGap.Kind.LATE_COMMIT) {

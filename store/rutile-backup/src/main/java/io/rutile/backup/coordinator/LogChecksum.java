@@ -49,7 +49,7 @@ final class LogChecksum {
    * @param rowChecksum the row's checksum, or null until its long value is found
    */
   private record Commit(
-      long commitTs, long startTs, boolean isLong, @Nullable Checksum rowChecksum) {}
+      long commitTs, long startTs, boolean hasLongValue, @Nullable Checksum rowChecksum) {}
 
   private final LogPlan plan;
   private final Reader reader;
@@ -60,7 +60,7 @@ final class LogChecksum {
   private final NavigableMap<byte[], Commit> newest = new TreeMap<>(Bytes.ORDER);
   private byte[] start;
   private byte[] end;
-  private long heldBytes;
+  private long usedBytes;
 
   LogChecksum(LogPlan plan, Reader reader, long memoryBytes) {
     this.plan = plan;
@@ -84,7 +84,7 @@ final class LogChecksum {
       start = end;
       end = plan.span().end();
       newest.clear();
-      heldBytes = 0;
+      usedBytes = 0;
     }
   }
 
@@ -101,12 +101,12 @@ final class LogChecksum {
     for (LogFile file : files) {
       if (LogPlan.span(file).overlaps(new KeyRange(start, end))) {
         // Delete events remove only rollback records and the values of aborted transactions.
-        boolean puts = file.info().getType() == FileType.Put;
+        boolean isPutFile = file.info().getType() == FileType.Put;
         reader.read(
             file,
             event -> {
               byte[] key = LogPlan.userKey(event.key());
-              if (puts && event.value().length > 0 && Bytes.inRange(key, start, end)) {
+              if (isPutFile && event.value().length > 0 && Bytes.inRange(key, start, end)) {
                 visitor.accept(key, event);
               }
             });
@@ -133,16 +133,18 @@ final class LogChecksum {
             write.startTs(),
             value == null,
             value == null ? null : rowChecksum(key, value)));
-    heldBytes += previous == null ? key.length + COMMIT_OVERHEAD_BYTES : 0;
-    while (heldBytes > memoryBytes && newest.size() > 1) {
+    usedBytes += previous == null ? key.length + COMMIT_OVERHEAD_BYTES : 0;
+    while (usedBytes > memoryBytes && newest.size() > 1) {
       end = newest.pollLastEntry().getKey();
-      heldBytes -= end.length + COMMIT_OVERHEAD_BYTES;
+      usedBytes -= end.length + COMMIT_OVERHEAD_BYTES;
     }
   }
 
   private void addValue(byte[] key, LogEvent event) {
     Commit commit = newest.get(key);
-    if (commit == null || !commit.isLong() || commit.startTs() != KeyCodec.timestamp(event.key())) {
+    if (commit == null
+        || !commit.hasLongValue()
+        || commit.startTs() != KeyCodec.timestamp(event.key())) {
       return;
     }
     Checksum row = rowChecksum(key, event.value());

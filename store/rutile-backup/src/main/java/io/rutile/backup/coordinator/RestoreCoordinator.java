@@ -131,7 +131,7 @@ public final class RestoreCoordinator {
         new RegionSplitter(cluster, context, keys).splitAndScatter(step.groups());
       }
     }
-    try (Lease _ = importMode()) {
+    try (Lease _ = enterImportMode()) {
       for (Step step : steps) {
         SstRestore files = new SstRestore(cluster, context, step.backup(), spec.cipher());
         try (Lease _ = pauseScheduling(keys, step.backup().span())) {
@@ -142,7 +142,7 @@ public final class RestoreCoordinator {
     }
   }
 
-  private Lease importMode() {
+  private Lease enterImportMode() {
     return Lease.acquire(
         "import mode",
         context,

@@ -17,7 +17,7 @@ import io.rutile.txn.raw.RawEntries;
 final class Format {
   private final BackupRequest request;
   private final RawEntries entries;
-  private final boolean convert;
+  private final boolean convertToV2;
 
   /**
    * @throws io.rutile.base.error.RutileException for an unknown column family
@@ -25,8 +25,8 @@ final class Format {
   Format(BackupRequest request, APIVersion storeVersion) {
     this.request = request;
     this.entries = new RawEntries(storeVersion);
-    this.convert = request.getIsRawKv() && request.getDstApiVersion() != storeVersion;
-    if (convert && request.getDstApiVersion() != APIVersion.V2) {
+    this.convertToV2 = request.getIsRawKv() && request.getDstApiVersion() != storeVersion;
+    if (convertToV2 && request.getDstApiVersion() != APIVersion.V2) {
       throw StorageException.invalidRequest(
           "invalid backup version, cur: " + storeVersion + ", dst: " + request.getDstApiVersion());
     }
@@ -67,7 +67,7 @@ final class Format {
 
   /** Converts a range bound to the key format of the backup files. */
   byte[] toFileKey(byte[] userKey) {
-    return convert ? RawRows.addV2Prefix(userKey) : userKey;
+    return convertToV2 ? RawRows.addV2Prefix(userKey) : userKey;
   }
 
   /** Returns the row's key, encoded like a region boundary, as the start of the next file. */
@@ -76,7 +76,7 @@ final class Format {
     if (!request.getIsRawKv()) {
       return KeyCodec.truncateTimestamp(key);
     }
-    return convert
+    return convertToV2
         ? entries.encodedKey(RawRows.stripV2Prefix(row.userKey()))
         : entries.encodedKeyOf(key);
   }
@@ -93,6 +93,6 @@ final class Format {
     }
     ReadOptions noCache = ReadOptions.DEFAULT.withFillCache(false);
     InPlaceCursor cursor = snapshot.inPlaceCursor(rawCf(), range.start(), range.end(), noCache);
-    return new RawRows(cursor, rawCf(), entries, convert, nowSeconds, memory);
+    return new RawRows(cursor, rawCf(), entries, convertToV2, nowSeconds, memory);
   }
 }

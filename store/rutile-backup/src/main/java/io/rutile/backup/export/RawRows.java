@@ -21,15 +21,15 @@ final class RawRows implements Rows {
   private static final long FIRST_VERSION = 1;
 
   /** A value has up to three copies in memory: as stored, as the user sees it, and for API V2. */
-  private static final long COPIES = 3;
+  private static final long VALUE_COPIES = 3;
 
   private final RawEntries entries;
-  private final boolean convert;
+  private final boolean convertToV2;
   private final long nowSeconds;
   private final Cf cf;
   private final InPlaceCursor cursor;
   private final MemoryReservation memory;
-  private byte @Nullable [] previous;
+  private byte @Nullable [] previousKey;
   private boolean started;
   private boolean valid;
   private boolean closed;
@@ -39,17 +39,17 @@ final class RawRows implements Rows {
 
   /**
    * @param cursor the cursor to read, which {@link #close} closes
-   * @param convert whether the backup is for API V2 and the store is not
+   * @param convertToV2 whether the backup is for API V2 and the store is not
    */
   RawRows(
       InPlaceCursor cursor,
       Cf cf,
       RawEntries entries,
-      boolean convert,
+      boolean convertToV2,
       long nowSeconds,
       MemoryReservation memory) {
     this.entries = entries;
-    this.convert = convert;
+    this.convertToV2 = convertToV2;
     this.nowSeconds = nowSeconds;
     this.cf = cf;
     this.cursor = cursor;
@@ -68,7 +68,7 @@ final class RawRows implements Rows {
   public List<Row> next() {
     List<Row> rows;
     do {
-      memory.replace(COPIES * largeValueBytes);
+      memory.replace(VALUE_COPIES * largeValueBytes);
       rows = read();
     } while (rows.isEmpty() && valid);
     return rows;
@@ -92,15 +92,15 @@ final class RawRows implements Rows {
       for (; valid && rows.size() < BATCH_ROWS && bytes < BATCH_BYTES; valid = cursor.next()) {
         byte[] engineKey = cursor.key();
         byte[] key = entries.encodedKeyOf(engineKey);
-        if (!Arrays.equals(key, previous)) {
+        if (!Arrays.equals(key, previousKey)) {
           if (!reserved && cursor.valueLength() >= BATCH_BYTES) {
             largeValueBytes = cursor.valueLength();
             break;
           }
           reserved = false;
-          previous = key;
+          previousKey = key;
           byte[] stored = cursor.value();
-          byte[] value = entries.visible(stored, nowSeconds);
+          byte[] value = entries.visibleValue(stored, nowSeconds);
           if (value != null) {
             rows.add(row(engineKey, entries.userKey(key), stored, value));
             bytes += key.length + value.length;
@@ -114,7 +114,7 @@ final class RawRows implements Rows {
   }
 
   private Row row(byte[] engineKey, byte[] userKey, byte[] stored, byte[] value) {
-    if (!convert) {
+    if (!convertToV2) {
       return new Row(userKey, value, List.of(new Row.Entry(cf, engineKey, stored)));
     }
     byte[] v2Key = addV2Prefix(userKey);

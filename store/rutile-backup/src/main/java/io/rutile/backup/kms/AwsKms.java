@@ -35,11 +35,11 @@ import software.amazon.awssdk.services.kms.model.GenerateDataKeyResponse;
 record AwsKms(MasterKeySettings settings, AwsCredentialsProvider machineCredentials)
     implements Kms {
   private static final Duration SOCKET_TIMEOUT = Duration.ofSeconds(10);
-  private static final Set<String> WRONG_KEY =
+  private static final Set<String> WRONG_KEY_ERRORS =
       Set.of("IncorrectKeyException", "AccessDeniedException");
 
   /** The backoff between these attempts totals at most 13 s, well within a call's deadline. */
-  private static final int CREDENTIAL_LOOKUPS = 7;
+  private static final int MAX_CREDENTIAL_LOOKUPS = 7;
 
   AwsKms(MasterKeySettings settings) {
     this(settings, AwsKms::fromDefaultChain);
@@ -79,7 +79,7 @@ record AwsKms(MasterKeySettings settings, AwsCredentialsProvider machineCredenti
       return client.decrypt(request -> request.keyId(settings.keyId()).ciphertextBlob(ciphertext));
     } catch (AwsServiceException e) {
       if (!settings.keyId().contains("alias/")
-          || !WRONG_KEY.contains(String.valueOf(e.awsErrorDetails().errorCode()))) {
+          || !WRONG_KEY_ERRORS.contains(String.valueOf(e.awsErrorDetails().errorCode()))) {
         throw e;
       }
       // The alias may have moved to a new key. AWS finds the old one from the ciphertext.
@@ -117,7 +117,7 @@ record AwsKms(MasterKeySettings settings, AwsCredentialsProvider machineCredenti
       try {
         return machineCredentials.resolveCredentials();
       } catch (SdkClientException e) {
-        if (attempt == CREDENTIAL_LOOKUPS || !Retries.DEFAULT.backOff(attempt)) {
+        if (attempt == MAX_CREDENTIAL_LOOKUPS || !Retries.DEFAULT.backOff(attempt)) {
           throw new KmsException(
               Kind.UNAVAILABLE,
               "found no credentials in the settings, the environment, a profile (SSO is not supported),"

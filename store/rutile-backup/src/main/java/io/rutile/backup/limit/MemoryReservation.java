@@ -16,7 +16,7 @@ public final class MemoryReservation implements AutoCloseable {
 
   private final MemoryQuota quota;
   private final Clock clock;
-  private long heldBytes;
+  private long reservedBytes;
 
   /** Thrown when the memory does not become available in time. */
   public static final class ExhaustedException extends RutileException {
@@ -47,13 +47,13 @@ public final class MemoryReservation implements AutoCloseable {
         throw new ExhaustedException(quota);
       }
     }
-    heldBytes = cappedBytes;
+    reservedBytes = cappedBytes;
   }
 
   /** Releases what is held. The reservation can be used again. */
   @Override
   public void close() {
-    quota.release(heldBytes);
-    heldBytes = 0;
+    quota.release(reservedBytes);
+    reservedBytes = 0;
   }
 }

@@ -59,8 +59,8 @@ final class FlushIndex {
     byte[] content = storage.read(path);
     FlushReceipt receipt = receipts.get(path);
     // BR's truncation rewrites the metadata of flushes that start below the truncation point.
-    boolean original = truncatedTs == 0 || !FlushName.mayOverlap(path, 0, truncatedTs);
-    if (receipt != null && original && receipt.checksum() != FlushReceipt.checksumOf(content)) {
+    boolean isUnmodified = truncatedTs == 0 || !FlushName.mayOverlap(path, 0, truncatedTs);
+    if (receipt != null && isUnmodified && receipt.checksum() != FlushReceipt.checksumOf(content)) {
       throw new LogBackupException(
           LogBackupException.Kind.CORRUPT, path + " is corrupt: checksum mismatch");
     }

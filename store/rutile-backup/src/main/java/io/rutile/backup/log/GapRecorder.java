@@ -136,14 +136,14 @@ public final class GapRecorder implements UnloggedWrites {
     try {
       return tasks.all().stream()
           .filter(task -> task.overlaps(gap.range().start(), gap.range().end()))
-          .mapToLong(task -> (advance ? advanced(task) : task).resumeTs())
+          .mapToLong(task -> (advance ? advanceAndReload(task) : task).resumeTs())
           .min();
     } catch (LogBackupException e) {
       return OptionalLong.of(0);
     }
   }
 
-  private LogTask advanced(LogTask task) {
+  private LogTask advanceAndReload(LogTask task) {
     if (task.state() == LogTask.State.RUNNING) {
       catchUp.run(task);
     }

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class LogArchive {
   /** A data file, which is a byte range of an object. */
   public record LogFile(String object, DataFileInfo info) {
-    boolean holdsCommits() {
+    boolean isWriteCf() {
       return info.getCf().equals(Cf.WRITE.wireName());
     }
 
@@ -175,7 +175,7 @@ public final class LogArchive {
             .filter(
                 gap -> gap.kind() == LogGap.Kind.INGEST || gap.kind() == LogGap.Kind.LOG_RESTORE)
             .toList();
-    return widened(imports, fromTs, untilTs, keys, key).or(() -> crossed);
+    return widenImportGap(imports, fromTs, untilTs, keys, key).or(() -> crossed);
   }
 
   /**
@@ -183,7 +183,7 @@ public final class LogArchive {
    *
    * @param imports the gaps of imports, oldest first
    */
-  private Optional<LogGap> widened(
+  private Optional<LogGap> widenImportGap(
       List<LogGap> imports, long fromTs, long toTs, KeyRange keys, CipherInfo key) {
     if (imports.isEmpty()) {
       return Optional.empty();
@@ -296,7 +296,7 @@ public final class LogArchive {
   private static List<LogFile> select(
       List<LogFile> files, boolean commits, long minTs, long maxTs) {
     return files.stream()
-        .filter(file -> file.holdsCommits() == commits)
+        .filter(file -> file.isWriteCf() == commits)
         .filter(file -> file.info().getMaxTs() >= minTs && file.info().getMinTs() <= maxTs)
         .toList();
   }

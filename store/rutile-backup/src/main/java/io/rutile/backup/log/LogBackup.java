@@ -101,12 +101,12 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
   }
 
   /** Returns the memory used by changes that are not in external storage yet. */
-  public long heldBytes() {
+  public long usedBytes() {
     TaskContext context = current;
-    return context == null ? 0 : context.memory.heldBytes();
+    return context == null ? 0 : context.memory.usedBytes();
   }
 
-  /** Returns the limit on {@link #heldBytes}. Only a single oversized change can exceed it. */
+  /** Returns the limit on {@link #usedBytes}. Only a single oversized change can exceed it. */
   public long quotaBytes() {
     return LogMemory.quotaBytes(settings.maxBytes());
   }

@@ -64,10 +64,10 @@ final class LogCatchUp {
 
   private void advance(LogTask task) {
     CheckpointSpans spans = new CheckpointSpans();
-    CheckpointCollector before = new CheckpointCollector(cluster, spans);
-    task.ranges().forEach(before::collect);
+    CheckpointCollector collector = new CheckpointCollector(cluster, spans);
+    task.ranges().forEach(collector::collect);
     List<CompletableFuture<Void>> flushes =
-        before.stores().stream().map(store -> tryAsync(() -> cluster.flush(store))).toList();
+        collector.stores().stream().map(store -> tryAsync(() -> cluster.flush(store))).toList();
     flushes.forEach(clock::join);
     task.ranges().forEach(new CheckpointCollector(cluster, spans)::collect);
     tasks.raiseGlobalCheckpoint(task, spans.min(task.ranges()));

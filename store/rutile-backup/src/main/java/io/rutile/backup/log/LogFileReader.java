@@ -125,15 +125,15 @@ final class LogFileReader {
         meta.getFileEncryptionInfo().getChecksum(), stored, "the checksum of its encrypted bytes");
   }
 
-  private void check(ByteString expected, DigestInputStream read, String what) {
+  private void check(ByteString expected, DigestInputStream stream, String subject) {
     if (!expected.isEmpty()
-        && !expected.equals(ByteString.copyFrom(read.getMessageDigest().digest()))) {
-      throw corrupt(what);
+        && !expected.equals(ByteString.copyFrom(stream.getMessageDigest().digest()))) {
+      throw corrupt(subject);
     }
   }
 
-  private CorruptionException corrupt(String what) {
+  private CorruptionException corrupt(String subject) {
     return new CorruptionException(
-        CODE, meta.getName() + " is corrupt: " + what + " does not match");
+        CODE, meta.getName() + " is corrupt: " + subject + " does not match");
   }
 }

@@ -42,7 +42,7 @@ final class LogFlusher {
     String error = "";
     try {
       flushPending();
-      pending = context.regions.all().stream().map(RegionLog::take).toList();
+      pending = context.regions.all().stream().map(RegionLog::takeFlushBatch).toList();
       if (pending.isEmpty()) {
         error = "this store leads no region of the task";
       }

@@ -12,7 +12,7 @@ import java.util.function.LongSupplier;
 final class LogMemory {
   private static final int QUOTA_FACTOR = 2;
 
-  private final AtomicLong held = new AtomicLong();
+  private final AtomicLong used = new AtomicLong();
   private final AtomicBoolean flushRequested = new AtomicBoolean();
   private final LongSupplier limitBytes;
 
@@ -27,22 +27,22 @@ final class LogMemory {
   /** Reserves memory if it fits the quota, or for a single change when no memory is in use. */
   boolean tryReserve(long bytes, boolean isSingleChange) {
     long quota = quotaBytes(limitBytes.getAsLong());
-    for (long before = held.get(); ; before = held.get()) {
+    for (long before = used.get(); ; before = used.get()) {
       if (before + bytes > quota && !(isSingleChange && before == 0)) {
         return false;
       }
-      if (held.compareAndSet(before, before + bytes)) {
+      if (used.compareAndSet(before, before + bytes)) {
         return true;
       }
     }
   }
 
   void release(long bytes) {
-    held.addAndGet(-bytes);
+    used.addAndGet(-bytes);
   }
 
   boolean isFull() {
-    return held.get() >= limitBytes.getAsLong();
+    return used.get() >= limitBytes.getAsLong();
   }
 
   /**
@@ -55,10 +55,10 @@ final class LogMemory {
 
   /** Returns whether a flush should start now. If so, the caller must start one. */
   boolean needsFlush() {
-    return (flushRequested.getAndSet(false) && held.get() > 0) || isFull();
+    return (flushRequested.getAndSet(false) && used.get() > 0) || isFull();
   }
 
-  long heldBytes() {
-    return held.get();
+  long usedBytes() {
+    return used.get();
   }
 }

@@ -51,7 +51,7 @@ final class LogReadings implements Readings {
     sink.put(
         PREFIX + "heap_memory",
         Map.of(),
-        context == null ? 0 : (double) context.memory.heldBytes());
+        context == null ? 0 : (double) context.memory.usedBytes());
     sink.put(PREFIX + "errors", Map.of("type", "KV:BackupStream:Flush"), (double) failures.sum());
     sink.put(
         PREFIX + "pending_initial_scan",

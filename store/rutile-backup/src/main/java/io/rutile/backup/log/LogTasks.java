@@ -33,7 +33,7 @@ import tools.jackson.databind.json.JsonMapper;
  */
 record LogTasks(TaskBoard metaStore) {
   private static final String SEVERITY_ERROR = "ERROR";
-  private static final int RAISE_ATTEMPTS = 5;
+  private static final int MAX_RAISE_ATTEMPTS = 5;
 
   List<LogTask> all() {
     SortedMap<String, ByteString> entries = metaStore.get(LogTaskKeys.ROOT);
@@ -151,7 +151,7 @@ record LogTasks(TaskBoard metaStore) {
    * with other advancers.
    */
   void raiseGlobalCheckpoint(LogTask task, long checkpoint) {
-    for (int attempt = 0; attempt < RAISE_ATTEMPTS; attempt++) {
+    for (int attempt = 0; attempt < MAX_RAISE_ATTEMPTS; attempt++) {
       LogTask current = reload(task).orElse(null);
       if (current == null || current.resumeTs() >= checkpoint || tryRaise(current, checkpoint)) {
         return;

@@ -75,7 +75,7 @@ public final class LogTruncation {
     return index.paths().stream()
         .filter(path -> FlushName.mayOverlap(path, untilTs, Long.MAX_VALUE))
         .flatMap(path -> index.read(path).stream())
-        .filter(file -> file.holdsCommits() && file.info().getMaxTs() >= untilTs)
+        .filter(file -> file.isWriteCf() && file.info().getMaxTs() >= untilTs)
         .mapToLong(file -> file.info().getMinBeginTsInDefaultCf())
         .reduce(untilTs, Math::min);
   }
@@ -116,7 +116,7 @@ public final class LogTruncation {
     long openUntilTs =
         FlushName.parse(path).map(FlushName::flushTs).orElse(file.info().getMaxTs())
             + (receipt != null && receipt.pipelined() ? PIPELINED_LIFETIME : 0);
-    return !file.holdsCommits() && openUntilTs > checkpoint;
+    return !file.isWriteCf() && openUntilTs > checkpoint;
   }
 
   /** Deletes files left behind by failed flushes, interrupted truncations and BR's truncation. */

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * permanently, and the next one starts from the checkpoint again, so the log may hold a change
  * twice but never misses one.
  *
- * <p>A change is observed before the resolved ts passes it. So the resolved ts that {@link #take}
- * reads covers only changes returned by that call or by earlier calls.
+ * <p>A change is observed before the resolved ts passes it. So the resolved ts that {@link
+ * #takeFlushBatch} reads covers only changes returned by that call or by earlier calls.
  *
  * <p>A long value (a value in the default CF) is logged when it is prewritten, except in a
  * pipelined transaction. Such a transaction may overwrite the value under the same key and start
@@ -121,7 +121,7 @@ final class RegionLog {
     resolvedTs = Math.max(resolvedTs, timestamp);
   }
 
-  synchronized FlushBatch take() {
+  synchronized FlushBatch takeFlushBatch() {
     if (current == null) {
       return new FlushBatch(this, checkpoint, List.of(), 0);
     }

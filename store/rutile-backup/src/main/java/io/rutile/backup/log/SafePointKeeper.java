@@ -20,7 +20,7 @@ final class SafePointKeeper {
   private final LogCluster cluster;
   private final Clock clock;
   private @Nullable LogTask currentTask;
-  private long heldTs;
+  private long safePointTs;
   private long renewedNanos;
 
   SafePointKeeper(LogCluster cluster, Clock clock) {
@@ -32,16 +32,16 @@ final class SafePointKeeper {
   void update(@Nullable LogTask task) {
     if (currentTask != null && (task == null || !task.isSameTask(currentTask))) {
       release(cluster, currentTask.info());
-      heldTs = 0;
+      safePointTs = 0;
     }
     currentTask = task;
     if (task == null || task.state() != LogTask.State.RUNNING) {
       return;
     }
     long now = clock.monotonicNanos();
-    if ((task.resumeTs() != heldTs || now - renewedNanos >= RENEWAL_INTERVAL.toNanos())
+    if ((task.resumeTs() != safePointTs || now - renewedNanos >= RENEWAL_INTERVAL.toNanos())
         && hold(cluster, task.info(), task.resumeTs(), TTL)) {
-      heldTs = task.resumeTs();
+      safePointTs = task.resumeTs();
       renewedNanos = now;
     }
   }

@@ -92,13 +92,13 @@ public final class SealedKeys {
         tryMasterKeys(masterKeys, source -> Optional.of(source.sealingKey()))
             .orElseThrow(() -> StorageException.invalidRequest("the log needs a master key"));
     ByteString sealed = ByteString.copyFrom(master.seal(dataKey.toByteArray()));
-    int tag = MasterKey.NONCE_BYTES + dataKey.size();
+    int tagOffset = MasterKey.NONCE_BYTES + dataKey.size();
     EncryptedContent.Builder envelope =
         EncryptedContent.newBuilder()
             .putMetadata(METHOD, AES_GCM)
             .putMetadata(NONCE, sealed.substring(0, MasterKey.NONCE_BYTES))
-            .putMetadata(TAG, sealed.substring(tag))
-            .setContent(sealed.substring(MasterKey.NONCE_BYTES, tag));
+            .putMetadata(TAG, sealed.substring(tagOffset))
+            .setContent(sealed.substring(MasterKey.NONCE_BYTES, tagOffset));
     WrappedKey wrapped = master.wrapped();
     if (wrapped != null) {
       envelope

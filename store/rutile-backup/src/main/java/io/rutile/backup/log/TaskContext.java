@@ -20,7 +20,7 @@ final class TaskContext {
   private final Supplier<LogSettings> settings;
   private volatile LogTask task;
   private volatile boolean stopped;
-  private volatile boolean sawLog;
+  private volatile boolean hasSeenLog;
 
   TaskContext(
       LogTask task,
@@ -74,8 +74,8 @@ final class TaskContext {
     ObjectStorage storage = parts.storages().open(task.info().getStorage());
     try {
       if (storage.exists(LogLayout.BACKUP_META)) {
-        sawLog = true;
-      } else if (sawLog) {
+        hasSeenLog = true;
+      } else if (hasSeenLog) {
         throw new LogBackupException(
             LogBackupException.Kind.NO_LOG,
             "the log has disappeared from its storage; check that the volume is still mounted");

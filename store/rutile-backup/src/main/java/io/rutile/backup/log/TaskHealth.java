@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 final class TaskHealth {
   private static final Logger LOG = LoggerFactory.getLogger(TaskHealth.class);
-  private static final long REPEAT_MILLIS = 30_000;
+  private static final long REPEAT_SUPPRESSION_MILLIS = 30_000;
 
   /** The background jobs of a {@link LogSession}, in the order that their errors are reported. */
   enum Job {
@@ -90,10 +90,11 @@ final class TaskHealth {
    * message is not new, since retries use different object names.
    */
   private synchronized boolean recordProblem(Job job, String message, boolean failure) {
-    Problem before = problems.get(job);
-    if (before != null && before.failure() == failure) {
-      long ageMillis = Math.abs(clock.wallMillis() - before.sinceMillis());
-      if (before.message().equals(message) || (failure && ageMillis < REPEAT_MILLIS)) {
+    Problem previous = problems.get(job);
+    if (previous != null && previous.failure() == failure) {
+      long ageMillis = Math.abs(clock.wallMillis() - previous.sinceMillis());
+      if (previous.message().equals(message)
+          || (failure && ageMillis < REPEAT_SUPPRESSION_MILLIS)) {
         return false;
       }
     }

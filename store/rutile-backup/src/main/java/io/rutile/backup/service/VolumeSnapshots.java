@@ -44,9 +44,9 @@ public final class VolumeSnapshots {
   StreamObserver<PrepareSnapshotBackupRequest> prepare(
       StreamObserver<PrepareSnapshotBackupResponse> call) {
     Preparation preparation = new Preparation(call);
-    Preparation before = latest.getAndSet(preparation);
-    if (before != null) {
-      before.end(
+    Preparation previous = latest.getAndSet(preparation);
+    if (previous != null) {
+      previous.end(
           Status.CANCELLED.withDescription(
               "another stream is already preparing a snapshot backup"));
     }

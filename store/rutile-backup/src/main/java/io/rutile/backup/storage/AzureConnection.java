@@ -136,20 +136,20 @@ final class AzureConnection {
   private StorageException translate(String errorPrefix, Exception failure) {
     IOException cause = Secrets.withoutMessage(failure);
     boolean isNetworkError = false;
-    for (Throwable layer = failure; layer != null; layer = layer.getCause()) {
-      if (layer instanceof AzureIdentity.Failure unauthenticated) {
+    for (Throwable current = failure; current != null; current = current.getCause()) {
+      if (current instanceof AzureIdentity.Failure unauthenticated) {
         return unauthenticated.error;
       }
-      if (layer instanceof BlobStorageException serviceError) {
+      if (current instanceof BlobStorageException serviceError) {
         return StorageException.ofStatus(
             serviceError.getStatusCode(),
             errorPrefix + ": " + redact(describe(serviceError)),
             cause);
       }
-      if (layer instanceof InterruptedException) {
+      if (current instanceof InterruptedException) {
         Thread.currentThread().interrupt();
       }
-      isNetworkError |= layer instanceof IOException || layer instanceof TimeoutException;
+      isNetworkError |= current instanceof IOException || current instanceof TimeoutException;
     }
     String text = errorPrefix + ": " + redact(Causes.describe(failure));
     return isNetworkError

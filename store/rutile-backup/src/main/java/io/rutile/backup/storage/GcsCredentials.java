@@ -41,12 +41,12 @@ final class GcsCredentials {
   private final @Nullable GoogleCredentials credentials;
 
   GcsCredentials(
-      GCS gcs, boolean encrypted, HttpTransport transport, Map<String, String> environment) {
+      GCS gcs, boolean isHttps, HttpTransport transport, Map<String, String> environment) {
     if (!gcs.getCredentialsBlob().isEmpty()) {
       credentials =
           parse(gcs.getCredentialsBlob(), () -> transport, environment).createScoped(SCOPE);
     } else {
-      credentials = encrypted ? applicationDefault().createScoped(SCOPE) : null;
+      credentials = isHttps ? applicationDefault().createScoped(SCOPE) : null;
     }
   }
 

@@ -43,7 +43,7 @@ class LogSessionTest {
     for (int i = 0; i < keys; i++) {
       written.add("k" + written.size());
       store.put(written.getLast());
-      assertThat(store.log.heldBytes()).isLessThanOrEqualTo(store.log.quotaBytes());
+      assertThat(store.log.usedBytes()).isLessThanOrEqualTo(store.log.quotaBytes());
     }
   }
 
@@ -52,7 +52,7 @@ class LogSessionTest {
     long now = store.round();
     assertThat(store.task().storageCheckpoint()).isEqualTo(now);
     assertThat(store.restorable(store.startTs)).containsExactlyInAnyOrderElementsOf(written);
-    assertThat(store.log.heldBytes()).isZero();
+    assertThat(store.log.usedBytes()).isZero();
     assertThat(store.task().currentErrors()).isEmpty();
   }
 
@@ -101,7 +101,7 @@ class LogSessionTest {
     List<Long> held = new ArrayList<>();
     store.whileScanWaits =
         () -> {
-          held.add(store.log.heldBytes());
+          held.add(store.log.usedBytes());
           assertThat(store.cursors.count()).isZero();
           store.flush();
         };
@@ -591,6 +591,6 @@ class LogSessionTest {
     v2.apply(
         new Modify.Put(
             Cf.DEFAULT, KeyCodec.encode("r000a".getBytes(UTF_8), v2.timestamp()), new byte[1]));
-    assertThat(v2.log.heldBytes()).isZero();
+    assertThat(v2.log.usedBytes()).isZero();
   }
 }

@@ -47,7 +47,7 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
    * The amount of unsent data at which writing pauses. It is below gRPC's default, because each
    * unsent message takes heap and a resolved ts message is tiny.
    */
-  private static final int PAUSE_BYTES = 2 << 10;
+  private static final int READY_THRESHOLD_BYTES = 2 << 10;
 
   private final ChangeFeeds feeds;
   private final Executor executor;
@@ -69,7 +69,7 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
               ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
             return Contexts.interceptCall(
                 Context.current().withValue(HEADERS, headers),
-                headers.containsKey(WATCH) ? echoingWatch(call) : call,
+                headers.containsKey(WATCH) ? withWatchHeader(call) : call,
                 headers,
                 next);
           }
@@ -77,7 +77,7 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
     return () -> ServerInterceptors.intercept(this, reader);
   }
 
-  private static <Q, R> ServerCall<Q, R> echoingWatch(ServerCall<Q, R> call) {
+  private static <Q, R> ServerCall<Q, R> withWatchHeader(ServerCall<Q, R> call) {
     return new SimpleForwardingServerCall<>(call) {
       @Override
       public void sendHeaders(Metadata headers) {
@@ -125,7 +125,7 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
     EventStream(Connection.Kind kind, StreamObserver<ChangeDataEvent> responses) {
       this.call = (ServerCallStreamObserver<ChangeDataEvent>) responses;
       this.connection = feeds.connect(kind, this::write);
-      call.setOnReadyThreshold(PAUSE_BYTES);
+      call.setOnReadyThreshold(READY_THRESHOLD_BYTES);
       call.setOnReadyHandler(this::write);
       call.setOnCancelHandler(this::close);
       call.disableAutoRequest();
@@ -155,7 +155,7 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
     }
 
     private void readNextRequest() {
-      if (connection.acceptsRequests() && readsPaused.compareAndSet(true, false)) {
+      if (connection.canAcceptRequests() && readsPaused.compareAndSet(true, false)) {
         call.request(1);
       }
     }

@@ -34,20 +34,21 @@ final class Gb18030Collations {
 
   private static final class Chinese {
     /** The pinyin rank of each character, or 0 if it has none. */
-    private static final char[] RANKS = new char[PINYIN_TABLE_SIZE];
+    private static final char[] PINYIN_RANKS = new char[PINYIN_TABLE_SIZE];
 
     static final Collation COLLATION;
 
     static {
-      WeightFile.readOrder("pinyin.txt", (character, rank) -> RANKS[character] = (char) rank);
+      WeightFile.readOrder(
+          "pinyin.txt", (character, rank) -> PINYIN_RANKS[character] = (char) rank);
       COLLATION =
           new CharacterCollation(
               Collation.Characters.WEIGHTED, Chinese::weight, MalformedPolicy.ENDS_TEXT, 1);
     }
 
     private static int weight(int character) {
-      if (character < PINYIN_TABLE_SIZE && RANKS[character] != 0) {
-        return CHINESE_BASE_WEIGHT + RANKS[character];
+      if (character < PINYIN_TABLE_SIZE && PINYIN_RANKS[character] != 0) {
+        return CHINESE_BASE_WEIGHT + PINYIN_RANKS[character];
       }
       int code = GbCodes.gb18030(LetterCase.UPPER.convert(CharacterSet.GB18030, character));
       return code >>> 16 == 0 ? code : FOUR_BYTE_BASE_WEIGHT + GbCodes.index(code);

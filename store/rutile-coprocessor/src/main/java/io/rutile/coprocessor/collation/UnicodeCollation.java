@@ -18,7 +18,7 @@ final class UnicodeCollation extends Collation {
   private static final int SUPPLEMENTARY_WEIGHT = 0xFFFD;
 
   /** In LIKE, a character with more weights than this after its first matches only itself. */
-  private static final int MAX_EXTRA_WEIGHTS_IN_LIKE = 3;
+  private static final int MAX_TAIL_LENGTH_IN_LIKE = 3;
 
   private final UnicodeWeights weights;
   private final boolean bmpOnly;
@@ -136,7 +136,7 @@ final class UnicodeCollation extends Collation {
     int packed = weights.of(character);
     return bmpOnly
             && UnicodeWeights.hasTail(packed)
-            && weights.extra(packed) > MAX_EXTRA_WEIGHTS_IN_LIKE
+            && weights.extra(packed) > MAX_TAIL_LENGTH_IN_LIKE
         ? ~character
         : packed;
   }

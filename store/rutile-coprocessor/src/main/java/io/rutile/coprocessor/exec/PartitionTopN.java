@@ -17,7 +17,7 @@ final class PartitionTopN extends Executor {
   private final Term[] partition;
   private final ValueOrder[] orders;
   private final Column[] currentKey;
-  private final Column[] values;
+  private final Column[] partitionValues;
   private final TopNHeap heap;
   private final Batch output;
 
@@ -40,7 +40,7 @@ final class PartitionTopN extends Executor {
         Arrays.stream(this.partition)
             .map(term -> Column.of(term.type().evalType()))
             .toArray(Column[]::new);
-    this.values = new Column[currentKey.length];
+    this.partitionValues = new Column[currentKey.length];
     this.heap = new TopNHeap(execution, source.schema(), order, limit);
     this.output = new Batch(source.schema());
   }
@@ -64,7 +64,7 @@ final class PartitionTopN extends Executor {
       EvalContext context = execution().context();
       heap.evaluateKeys(context, batch);
       for (int i = 0; i < partition.length; i++) {
-        values[i] = partition[i].evaluate(context, batch);
+        partitionValues[i] = partition[i].evaluate(context, batch);
       }
       for (int row = 0; row < batch.size(); row++) {
         if (!isInCurrentPartition(row)) {
@@ -95,7 +95,8 @@ final class PartitionTopN extends Executor {
 
   private boolean isInCurrentPartition(int row) {
     for (int i = 0; i < currentKey.length; i++) {
-      if (currentKey[i].size() == 0 || orders[i].compare(currentKey[i], 0, values[i], row) != 0) {
+      if (currentKey[i].size() == 0
+          || orders[i].compare(currentKey[i], 0, partitionValues[i], row) != 0) {
         return false;
       }
     }
@@ -105,7 +106,7 @@ final class PartitionTopN extends Executor {
   private void setCurrentKey(int row) {
     for (int i = 0; i < currentKey.length; i++) {
       currentKey[i].clear();
-      currentKey[i].appendFrom(values[i], row);
+      currentKey[i].appendFrom(partitionValues[i], row);
     }
   }
 }

@@ -61,9 +61,9 @@ final class PlanBuilder {
     }
     Executor last = scan(plan.getFirst());
     executors.add(last);
-    int parent = parent(plan, 0);
+    int parentIndex = parentIndex(plan, 0);
     for (int i = 1; i < plan.size(); i++) {
-      if (i < parent) {
+      if (i < parentIndex) {
         executors.add(null);
         continue;
       }
@@ -73,12 +73,12 @@ final class PlanBuilder {
               : buildExecutor(plan.get(i), last);
       execution.memory().fixed().reserve(EXECUTOR_BYTES + COLUMN_BYTES * last.schema().size());
       executors.add(last);
-      parent = parent(plan, i);
+      parentIndex = parentIndex(plan, i);
     }
     root = last;
   }
 
-  private static int parent(List<io.rutile.proto.tipb.Executor> plan, int index) {
+  private static int parentIndex(List<io.rutile.proto.tipb.Executor> plan, int index) {
     int parent = plan.get(index).getParentIdx();
     if (parent == 0) {
       return index + 1;
@@ -104,11 +104,11 @@ final class PlanBuilder {
   }
 
   private Executor lookUp(List<io.rutile.proto.tipb.Executor> plan, int index, Executor source) {
-    boolean hasTable =
+    boolean hasTableScanChild =
         executors.getLast() == null
             && (index < 2 || executors.get(index - 2) != null)
             && plan.get(index - 1).getTp() == ExecType.TypeTableScan;
-    if (!hasTable) {
+    if (!hasTableScanChild) {
       throw new PlanException("IndexLookUp should have one child executor, a TableScan");
     }
     TableScan scan = plan.get(index - 1).getTblScan();
@@ -151,7 +151,7 @@ final class PlanBuilder {
             scan.getDesc(),
             fixedLengthKeys),
         rows,
-        chunkEncoding ? rows.direct(execution.context()) : null);
+        chunkEncoding ? rows.createDirectColumns(execution.context()) : null);
   }
 
   private Scan indexScan(IndexScan scan) {

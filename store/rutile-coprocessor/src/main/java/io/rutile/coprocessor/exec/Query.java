@@ -157,9 +157,9 @@ public final class Query {
     Output entries =
         new Output(
             context, source.source().schema(), channel.getOutputOffsetsList(), chunkEncoding);
-    Channel created = new Channel(entries);
-    source.setUnresolvedConsumer(created::write);
-    return created;
+    Channel outputChannel = new Channel(entries);
+    source.setUnresolvedConsumer(outputChannel::write);
+    return outputChannel;
   }
 
   private static EvalContext createContext(DAGRequest request) {
@@ -217,7 +217,7 @@ public final class Query {
    */
   private boolean isCacheable(boolean partial) {
     return (!partial || page.isPaging())
-        && !scan.sawUnsettled()
+        && !scan.metNewerData()
         && !context.isNondeterministic()
         && channels.isEmpty();
   }

@@ -44,12 +44,12 @@ final class RowsByKey extends Executor {
   private static List<KeyRange> ranges(List<byte[]> keys) {
     List<KeyRange> ranges = new ArrayList<>();
     for (byte[] key : keys) {
-      byte[] next = next(key);
+      byte[] nextKey = next(key);
       KeyRange last = ranges.isEmpty() ? null : ranges.getLast();
       if (last != null && Arrays.equals(last.end(), key)) {
-        ranges.set(ranges.size() - 1, new KeyRange(last.start(), next));
+        ranges.set(ranges.size() - 1, new KeyRange(last.start(), nextKey));
       } else {
-        ranges.add(new KeyRange(key, next));
+        ranges.add(new KeyRange(key, nextKey));
       }
     }
     return ranges;

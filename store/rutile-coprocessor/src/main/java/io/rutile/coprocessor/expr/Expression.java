@@ -85,9 +85,9 @@ public abstract sealed class Expression {
 
   /** A function call. */
   public static final class Call extends Expression {
-    private static final int LARGE_BYTES = Threshold.of(256 << 10);
-    private static final int COPIES = 2;
-    private static final int JSON_COPIES = 8;
+    private static final int LARGE_ARGUMENT_BYTES = Threshold.of(256 << 10);
+    private static final int SCRATCH_COPIES = 2;
+    private static final int JSON_SCRATCH_COPIES = 8;
 
     private final Function function;
     private final Expression[] arguments;
@@ -126,8 +126,8 @@ public abstract sealed class Expression {
      * a JSON value into objects.
      */
     private static void reserveScratch(Column argument) {
-      if (argument.valueBytes() > LARGE_BYTES) {
-        long copies = argument.type() == EvalType.JSON ? JSON_COPIES : COPIES;
+      if (argument.valueBytes() > LARGE_ARGUMENT_BYTES) {
+        long copies = argument.type() == EvalType.JSON ? JSON_SCRATCH_COPIES : SCRATCH_COPIES;
         QueryMemory.reserveScratch(copies * argument.maxValueLength());
       }
     }

@@ -11,13 +11,17 @@ import java.util.List;
  * The definition of a {@code ScalarFuncSig}: its argument and result types, and a factory for its
  * calls.
  *
- * @param repeated how many of the last arguments repeat as a group, any number of times; 0 for a
- *     fixed number of arguments, -1 if the factory checks them itself
- * @param minimum the minimum number of arguments
+ * @param repeatedCount how many of the last arguments repeat as a group, any number of times; 0 for
+ *     a fixed number of arguments, -1 if the factory checks them itself
+ * @param minArguments the minimum number of arguments
  * @param factory prepares a call, processing constants once instead of for each row
  */
 public record Signature(
-    EvalType result, List<EvalType> arguments, int repeated, int minimum, Factory factory) {
+    EvalType result,
+    List<EvalType> arguments,
+    int repeatedCount,
+    int minArguments,
+    Factory factory) {
   /** The average number of argument bytes that a row function processes between checkpoints. */
   private static final long CHECKPOINT_BYTES = 32 << 10;
 
@@ -38,15 +42,15 @@ public record Signature(
     return new Signature(result, arguments, 0, arguments.size(), factory);
   }
 
-  /** A function of at least {@code minimum} arguments of one type. */
+  /** A function of at least {@code minArguments} arguments of one type. */
   public static Signature variadic(
-      EvalType result, EvalType argument, int minimum, Factory factory) {
-    return new Signature(result, List.of(argument), 1, minimum, factory);
+      EvalType result, EvalType argument, int minArguments, Factory factory) {
+    return new Signature(result, List.of(argument), 1, minArguments, factory);
   }
 
   /** A function whose factory checks the types of its arguments itself. */
-  public static Signature unchecked(EvalType result, int minimum, Factory factory) {
-    return new Signature(result, List.of(), -1, minimum, factory);
+  public static Signature unchecked(EvalType result, int minArguments, Factory factory) {
+    return new Signature(result, List.of(), -1, minArguments, factory);
   }
 
   /** A function that returns NULL if any argument is NULL, and otherwise calls {@code row}. */
@@ -58,9 +62,9 @@ public record Signature(
   public static Function strict(RowFunction function) {
     return (context, arguments, rows, result) -> {
       int rowsPerCheckpoint = rowsPerCheckpoint(arguments, rows);
-      for (int row = 0, checked = 0; row < rows; row++) {
-        if (row - checked == rowsPerCheckpoint) {
-          checked = row;
+      for (int row = 0, lastCheckpointRow = 0; row < rows; row++) {
+        if (row - lastCheckpointRow == rowsPerCheckpoint) {
+          lastCheckpointRow = row;
           context.checkpoint();
         }
         if (anyNull(arguments, row)) {
@@ -83,20 +87,20 @@ public record Signature(
   /** Throws {@link PlanException} if a call has the wrong number or types of arguments. */
   void check(FieldType type, List<FieldType> actual) {
     checkType(result, type);
-    if (repeated == 0 && actual.size() != arguments.size()) {
+    if (repeatedCount == 0 && actual.size() != arguments.size()) {
       throw new PlanException(
           "Expect " + arguments.size() + " arguments, received " + actual.size());
     }
-    if (actual.size() < minimum) {
+    if (actual.size() < minArguments) {
       throw new PlanException(
-          "Expect at least " + minimum + " arguments, received " + actual.size());
+          "Expect at least " + minArguments + " arguments, received " + actual.size());
     }
-    if (repeated < 0) {
+    if (repeatedCount < 0) {
       return;
     }
-    int fixed = arguments.size() - repeated;
+    int fixed = arguments.size() - repeatedCount;
     for (int i = 0; i < actual.size(); i++) {
-      int index = i < arguments.size() ? i : fixed + (i - fixed) % repeated;
+      int index = i < arguments.size() ? i : fixed + (i - fixed) % repeatedCount;
       checkType(arguments.get(index), actual.get(i));
     }
   }

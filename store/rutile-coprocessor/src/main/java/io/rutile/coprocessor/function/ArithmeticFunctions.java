@@ -140,10 +140,12 @@ public final class ArithmeticFunctions {
       Signature.Factory unsignedLeft,
       Signature.Factory unsigned) {
     return site -> {
-      boolean left = site.arguments().get(0).isUnsigned();
-      boolean right = site.arguments().get(1).isUnsigned();
+      boolean isLeftUnsigned = site.arguments().get(0).isUnsigned();
+      boolean isRightUnsigned = site.arguments().get(1).isUnsigned();
       Signature.Factory variant =
-          left ? (right ? unsigned : unsignedLeft) : right ? unsignedRight : signed;
+          isLeftUnsigned
+              ? (isRightUnsigned ? unsigned : unsignedLeft)
+              : isRightUnsigned ? unsignedRight : signed;
       return variant.prepare(site);
     };
   }

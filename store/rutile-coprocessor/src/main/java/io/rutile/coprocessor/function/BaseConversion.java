@@ -51,11 +51,11 @@ final class BaseConversion {
     if (from < 0 && value < 0) {
       value = negative ? Long.MIN_VALUE : Long.MAX_VALUE;
     }
-    boolean keepsSign = to < 0;
-    if (negative && !keepsSign && value > 0) {
+    boolean keepSign = to < 0;
+    if (negative && !keepSign && value > 0) {
       value = -value;
     }
     String text = Long.toUnsignedString(value, Math.abs(to)).toUpperCase(Locale.ROOT);
-    return negative && keepsSign ? "-" + text : text;
+    return negative && keepSign ? "-" + text : text;
   }
 }

@@ -119,11 +119,11 @@ public final class CompareFunctions {
   private static Function equalOrBothNull(Order order) {
     return (EvalContext context, Column[] arguments, int rows, Column result) -> {
       for (int row = 0; row < rows; row++) {
-        boolean left = arguments[0].isNull(row);
-        boolean right = arguments[1].isNull(row);
+        boolean isLeftNull = arguments[0].isNull(row);
+        boolean isRightNull = arguments[1].isNull(row);
         result.appendBoolean(
-            left || right
-                ? left && right
+            isLeftNull || isRightNull
+                ? isLeftNull && isRightNull
                 : order.compare(arguments[0], row, arguments[1], row) == 0);
       }
     };

@@ -126,8 +126,8 @@ final class ControlFunctions {
         site -> {
           int count = site.arguments().size();
           for (int i = 0; i < count; i++) {
-            boolean condition = i % 2 == 0 && i < count - 1;
-            Signature.checkType(condition ? INT : type, site.arguments().get(i));
+            boolean isCondition = i % 2 == 0 && i < count - 1;
+            Signature.checkType(isCondition ? INT : type, site.arguments().get(i));
           }
           return ControlFunctions::firstTrueCase;
         });

@@ -21,7 +21,7 @@ final class InList implements Function {
   private static final int EMPTY = -1;
 
   private final Order order;
-  private final boolean integers;
+  private final boolean isInteger;
 
   /** Whether each argument is unsigned; all false for other types. */
   private final boolean[] unsigned;
@@ -41,9 +41,9 @@ final class InList implements Function {
 
   private final boolean hasNull;
 
-  InList(Order order, CallSite site, boolean integers) {
+  InList(Order order, CallSite site, boolean isInteger) {
     this.order = order;
-    this.integers = integers;
+    this.isInteger = isInteger;
     int count = site.arguments().size();
     unsigned = new boolean[count];
     List<Column> values = new ArrayList<>();
@@ -51,9 +51,9 @@ final class InList implements Function {
     int[] nonConstants = new int[count];
     int nonConstantCount = 0;
     boolean nullSeen = false;
-    unsigned[0] = integers && site.arguments().getFirst().isUnsigned();
+    unsigned[0] = isInteger && site.arguments().getFirst().isUnsigned();
     for (int i = 1; i < count; i++) {
-      unsigned[i] = integers && site.arguments().get(i).isUnsigned();
+      unsigned[i] = isInteger && site.arguments().get(i).isUnsigned();
       Column constant = site.constants().get(i);
       if (constant == null) {
         nonConstants[nonConstantCount++] = i;
@@ -122,17 +122,17 @@ final class InList implements Function {
       result.appendLong(1);
       return;
     }
-    boolean unknown = hasNull;
+    boolean sawNull = hasNull;
     for (int argumentIndex : nonConstantIndexes) {
       if (arguments[argumentIndex].isNull(row)) {
-        unknown = true;
+        sawNull = true;
       } else if (order.compare(arguments[argumentIndex], row, value, row) == 0
           && hasSameSign(value, row, argumentIndex)) {
         result.appendLong(1);
         return;
       }
     }
-    if (unknown) {
+    if (sawNull) {
       result.appendNull();
     } else {
       result.appendLong(0);
@@ -140,6 +140,6 @@ final class InList implements Function {
   }
 
   private boolean hasSameSign(Column value, int row, int argumentIndex) {
-    return !integers || value.longAt(row) >= 0 || unsigned[0] == unsigned[argumentIndex];
+    return !isInteger || value.longAt(row) >= 0 || unsigned[0] == unsigned[argumentIndex];
   }
 }

@@ -130,7 +130,7 @@ public final class IntCasts {
     double rounded = Reals.round(value);
     if (rounded < 0) {
       context.handleOverflow(overflowError(rounded));
-      return clipsToZero(context) ? 0 : (long) rounded;
+      return shouldClipToZero(context) ? 0 : (long) rounded;
     }
     if (rounded > UNSIGNED_LIMIT) {
       context.handleOverflow(overflowError(rounded));
@@ -143,7 +143,7 @@ public final class IntCasts {
   }
 
   /** Whether a negative value becomes 0 in an unsigned column. */
-  private static boolean clipsToZero(EvalContext context) {
+  private static boolean shouldClipToZero(EvalContext context) {
     return context.hasFlag(EvalContext.IN_INSERT | EvalContext.IN_LOAD_DATA);
   }
 

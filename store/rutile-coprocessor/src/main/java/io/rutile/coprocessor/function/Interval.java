@@ -137,15 +137,15 @@ final class Interval {
         groups.size() <= unit.fieldCount && matcher.find(); ) {
       groups.add(matcher.group());
     }
-    boolean tooMany = groups.size() > unit.fieldCount;
-    if (tooMany && !reportInvalid(context, text)) {
+    boolean hasTooManyGroups = groups.size() > unit.fieldCount;
+    if (hasTooManyGroups && !reportInvalid(context, text)) {
       return false;
     }
     long[] fields = new long[Field.values().length];
     int field = unit.lastField.ordinal() + 1 - groups.size();
-    for (int i = 0; i < groups.size() && !tooMany; i++, field++) {
-      boolean fraction = field == Field.MICROSECOND.ordinal();
-      fields[field] = fraction ? microseconds(groups.get(i)) : parse(groups.get(i));
+    for (int i = 0; i < groups.size() && !hasTooManyGroups; i++, field++) {
+      boolean isFraction = field == Field.MICROSECOND.ordinal();
+      fields[field] = isFraction ? microseconds(groups.get(i)) : parse(groups.get(i));
       if (fields[field] < 0) {
         if (!reportInvalid(context, text)) {
           return false;
@@ -153,7 +153,7 @@ final class Interval {
         fields[field] = 0;
       }
     }
-    fsp = unit.lastField == Field.MICROSECOND && !tooMany ? Times.MAX_FSP : 0;
+    fsp = unit.lastField == Field.MICROSECOND && !hasTooManyGroups ? Times.MAX_FSP : 0;
     return setFields(fields, Whitespace.trim(text).startsWith("-")) || reportOverflow(context);
   }
 
@@ -161,10 +161,10 @@ final class Interval {
   private boolean setFields(long[] fields, boolean negative) {
     int sign = negative ? -1 : 1;
     try {
-      long hours =
+      long dayAndHourSeconds =
           Math.addExact(Math.multiplyExact(fields[2], 86_400), Math.multiplyExact(fields[3], 3600));
-      long minutes = Math.addExact(Math.multiplyExact(fields[4], 60), fields[5]);
-      seconds = sign * Math.addExact(hours, minutes);
+      long remainingSeconds = Math.addExact(Math.multiplyExact(fields[4], 60), fields[5]);
+      seconds = sign * Math.addExact(dayAndHourSeconds, remainingSeconds);
       micros = sign * Math.multiplyExact(fields[6], NANOS_PER_MICRO) / NANOS_PER_MICRO;
       months = sign * Math.addExact(Math.multiplyExact(fields[0], 12), fields[1]);
     } catch (ArithmeticException e) {

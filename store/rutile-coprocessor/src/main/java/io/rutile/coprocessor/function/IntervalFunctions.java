@@ -100,8 +100,8 @@ public final class IntervalFunctions {
     }
 
     long time(EvalContext context, Column[] arguments, int row) {
-      long start = start(context, arguments[0], row);
-      if (start == Times.INVALID || !read(context, arguments[1], row)) {
+      long start = startTime(context, arguments[0], row);
+      if (start == Times.INVALID || !readInterval(context, arguments[1], row)) {
         return Times.INVALID;
       }
       long time =
@@ -109,13 +109,13 @@ public final class IntervalFunctions {
       if (time != Times.INVALID && interval.months() != 0) {
         time = TimeMath.addMonths(context, time, sign * interval.months());
       }
-      boolean keepsFsp = time == Times.INVALID || fsp > Times.MAX_FSP;
-      return keepsFsp ? time : Times.withFsp(time, fsp);
+      boolean shouldKeepFsp = time == Times.INVALID || fsp > Times.MAX_FSP;
+      return shouldKeepFsp ? time : Times.withFsp(time, fsp);
     }
 
     long duration(EvalContext context, Column[] arguments, int row) {
       long start = arguments[0].longAt(row);
-      if (!read(context, arguments[1], row)) {
+      if (!readInterval(context, arguments[1], row)) {
         return Durations.INVALID;
       }
       long length = interval.toDuration(context);
@@ -124,13 +124,13 @@ public final class IntervalFunctions {
       }
       long end = sign > 0 ? Durations.add(start, length) : Durations.subtract(start, length);
       if (end == Durations.INVALID) {
-        String sum = "(" + Durations.toText(start) + " - " + Durations.toText(length) + ")";
-        context.handleInvalidTime(EvalException.outOfRange("Duration", sum));
+        String expression = "(" + Durations.toText(start) + " - " + Durations.toText(length) + ")";
+        context.handleInvalidTime(EvalException.outOfRange("Duration", expression));
       }
       return end;
     }
 
-    private long start(EvalContext context, Column times, int row) {
+    private long startTime(EvalContext context, Column times, int row) {
       if (timeType == EvalType.DATETIME) {
         return promoteToDatetime(times.longAt(row));
       }
@@ -166,7 +166,7 @@ public final class IntervalFunctions {
           : time;
     }
 
-    private boolean read(EvalContext context, Column values, int row) {
+    private boolean readInterval(EvalContext context, Column values, int row) {
       return switch (valueType) {
         case INT -> {
           long value = values.longAt(row);

@@ -33,26 +33,26 @@ public final class LikeFunction {
     // collation in LIKE.
     int id = site.type().collate();
     Collation collation = Collation.of(id >= 0 ? PLAIN_COLLATION : id);
-    LikePattern constant = constant(site, collation);
+    LikePattern constant = compileIfConstant(site, collation);
     return Signature.strict((context, arguments, row, result) -> {
       Column text = arguments[0];
       LikePattern pattern =
           constant == null
-              ? pattern(collation, arguments[1], arguments[2], row, QueryMemory::reserveScratch)
+              ? compile(collation, arguments[1], arguments[2], row, QueryMemory::reserveScratch)
               : constant;
       result.appendBoolean(pattern.matches(text.bytes(), text.startAt(row), text.endAt(row)));
     });
   }
 
-  private static @Nullable LikePattern constant(CallSite site, Collation collation) {
+  private static @Nullable LikePattern compileIfConstant(CallSite site, Collation collation) {
     Column pattern = site.constants().get(1);
     Column escape = site.constants().get(2);
     return pattern == null || escape == null || pattern.isNull(0) || escape.isNull(0)
         ? null
-        : pattern(collation, pattern, escape, 0, QueryMemory.current().fixed()::reserve);
+        : compile(collation, pattern, escape, 0, QueryMemory.current().fixed()::reserve);
   }
 
-  private static LikePattern pattern(
+  private static LikePattern compile(
       Collation collation, Column pattern, Column escape, int row, LongConsumer reserve) {
     reserve.accept(
         LikePattern.sizeBytes(pattern.bytes(), pattern.startAt(row), pattern.endAt(row)));

@@ -56,13 +56,13 @@ final class LikePattern {
       int character = next(pattern, pos, to);
       int end = pos + width(pattern, pos, to);
       // A trailing escape character is a literal.
-      boolean escapes = character == escape && end < to;
-      if (escapes) {
+      boolean isEscape = character == escape && end < to;
+      if (isEscape) {
         pos = end;
         character = next(pattern, pos, to);
         end += width(pattern, pos, to);
       }
-      boolean isLiteralChar = escapes || character == escape;
+      boolean isLiteralChar = isEscape || character == escape;
       if (!isLiteralChar && character == '%') {
         builder.endPart();
       } else if (!isLiteralChar && character == '_') {
@@ -174,8 +174,8 @@ final class LikePattern {
     for (int i = 1; i < parts.length - 1; i++) {
       start =
           borders[i].length == parts[i].length
-              ? endByKmpSearch(i, start, end)
-              : endByNaiveSearch(i, start, end);
+              ? findEndWithKmp(i, start, end)
+              : findEndNaively(i, start, end);
       if (start < 0) {
         return false;
       }
@@ -193,7 +193,7 @@ final class LikePattern {
   }
 
   /** Returns the end of the part's first occurrence in {@code [from, to)}, or -1. */
-  private int endByKmpSearch(int partIndex, int from, int to) {
+  private int findEndWithKmp(int partIndex, int from, int to) {
     int[] part = parts[partIndex];
     int matchedLength = 0;
     int pos = from;
@@ -212,7 +212,7 @@ final class LikePattern {
     return pos;
   }
 
-  private int endByNaiveSearch(int partIndex, int from, int to) {
+  private int findEndNaively(int partIndex, int from, int to) {
     int[] part = parts[partIndex];
     for (int pos = from; pos <= to - part.length; pos++) {
       if (matchesAt(part, pos)) {

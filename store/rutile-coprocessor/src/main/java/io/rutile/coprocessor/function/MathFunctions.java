@@ -29,23 +29,23 @@ public final class MathFunctions {
     table.define(ScalarFuncSig.Log10, finite(SystemMath::log10));
     table.define(
         ScalarFuncSig.Log2Args,
-        reals((base, value) -> {
+        binary((base, value) -> {
           boolean defined = base > 0 && base != 1 && value > 0;
           double log = defined ? SystemMath.log(value) / SystemMath.log(base) : Double.NaN;
           return Double.isFinite(log) ? log : Double.NaN;
         }));
     table.define(ScalarFuncSig.Exp, checked("exp", SystemMath::exp));
-    table.define(ScalarFuncSig.Pow, reals(MathFunctions::power));
-    table.define(ScalarFuncSig.Sqrt, real(Math::sqrt));
-    table.define(ScalarFuncSig.Sin, real(SystemMath::sin));
-    table.define(ScalarFuncSig.Cos, real(SystemMath::cos));
-    table.define(ScalarFuncSig.Tan, real(SystemMath::tan));
+    table.define(ScalarFuncSig.Pow, binary(MathFunctions::power));
+    table.define(ScalarFuncSig.Sqrt, unary(Math::sqrt));
+    table.define(ScalarFuncSig.Sin, unary(SystemMath::sin));
+    table.define(ScalarFuncSig.Cos, unary(SystemMath::cos));
+    table.define(ScalarFuncSig.Tan, unary(SystemMath::tan));
     table.define(ScalarFuncSig.Cot, checked("cot", value -> 1 / SystemMath.tan(value)));
-    table.define(ScalarFuncSig.Asin, real(SystemMath::asin));
-    table.define(ScalarFuncSig.Acos, real(SystemMath::acos));
-    table.define(ScalarFuncSig.Atan1Arg, real(SystemMath::atan));
-    table.define(ScalarFuncSig.Atan2Args, reals(SystemMath::atan2));
-    table.define(ScalarFuncSig.Radians, real(value -> value * (Math.PI / 180)));
+    table.define(ScalarFuncSig.Asin, unary(SystemMath::asin));
+    table.define(ScalarFuncSig.Acos, unary(SystemMath::acos));
+    table.define(ScalarFuncSig.Atan1Arg, unary(SystemMath::atan));
+    table.define(ScalarFuncSig.Atan2Args, binary(SystemMath::atan2));
+    table.define(ScalarFuncSig.Radians, unary(value -> value * (Math.PI / 180)));
     table.define(ScalarFuncSig.Degrees, checked("degrees", value -> value * (180 / Math.PI)));
     table.define(
         ScalarFuncSig.Sign,
@@ -95,7 +95,7 @@ public final class MathFunctions {
   }
 
   /** A function that returns NULL instead of NaN. */
-  private static Signature real(DoubleUnaryOperator function) {
+  private static Signature unary(DoubleUnaryOperator function) {
     return Signature.strict(
         REAL,
         List.of(REAL),
@@ -111,7 +111,7 @@ public final class MathFunctions {
 
   /** A function that returns NULL instead of NaN or infinity. */
   private static Signature finite(DoubleUnaryOperator function) {
-    return real(value -> {
+    return unary(value -> {
       double result = function.applyAsDouble(value);
       return Double.isFinite(result) ? result : Double.NaN;
     });
@@ -119,7 +119,7 @@ public final class MathFunctions {
 
   /** A function that throws if its result is infinite. */
   private static Signature checked(String name, DoubleUnaryOperator function) {
-    return real(value -> {
+    return unary(value -> {
       double result = function.applyAsDouble(value);
       if (Double.isInfinite(result)) {
         throw EvalException.outOfRange("DOUBLE", name + "(" + Reals.toText(value) + ")");
@@ -128,7 +128,7 @@ public final class MathFunctions {
     });
   }
 
-  private static Signature reals(DoubleBinaryOperator function) {
+  private static Signature binary(DoubleBinaryOperator function) {
     return Signature.strict(
         REAL,
         List.of(REAL, REAL),

@@ -57,27 +57,27 @@ final class NumberText {
 
   /** The leading number, with an optional fraction and exponent. */
   static String realPrefix(EvalContext context, String text) {
-    boolean point = false;
-    boolean digits = false;
+    boolean sawPoint = false;
+    boolean sawDigit = false;
     int end = 0;
-    int exponent = 0;
+    int exponentIndex = 0;
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
       if (isDigit(c)) {
-        digits = true;
+        sawDigit = true;
         end = i + 1;
       } else if (isSign(c)) {
-        if (i != 0 && (exponent == 0 || i != exponent + 1)) {
+        if (i != 0 && (exponentIndex == 0 || i != exponentIndex + 1)) {
           break;
         }
       } else if (c == '.') {
-        if (point || exponent > 0) {
+        if (sawPoint || exponentIndex > 0) {
           break;
         }
-        point = true;
-        end = digits ? i + 1 : end;
-      } else if ((c == 'e' || c == 'E') && digits && exponent == 0) {
-        exponent = i;
+        sawPoint = true;
+        end = sawDigit ? i + 1 : end;
+      } else if ((c == 'e' || c == 'E') && sawDigit && exponentIndex == 0) {
+        exponentIndex = i;
       } else {
         break;
       }

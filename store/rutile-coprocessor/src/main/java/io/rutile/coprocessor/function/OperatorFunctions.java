@@ -148,17 +148,17 @@ public final class OperatorFunctions {
    * Defines NOT, IS TRUE or IS FALSE.
    *
    * @param expected the truth value for which the result is 1
-   * @param keepsNull whether a NULL argument yields NULL rather than 0
+   * @param keepNull whether a NULL argument yields NULL rather than 0
    */
   private static Signature truthTest(
-      EvalType type, Truth truth, boolean expected, boolean keepsNull) {
+      EvalType type, Truth truth, boolean expected, boolean keepNull) {
     Function function =
         (context, arguments, rows, result) -> {
           Column column = arguments[0];
           for (int row = 0; row < rows; row++) {
             if (!column.isNull(row)) {
               result.appendBoolean(truth.test(column, row) == expected);
-            } else if (keepsNull) {
+            } else if (keepNull) {
               result.appendNull();
             } else {
               result.appendLong(0);

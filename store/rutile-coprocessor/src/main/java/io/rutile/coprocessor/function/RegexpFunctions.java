@@ -178,14 +178,14 @@ public final class RegexpFunctions {
     }
 
     private String flags(String type) {
-      boolean ignoresCase = caseInsensitiveCollation;
+      boolean ignoreCase = caseInsensitiveCollation;
       for (int letter : type.codePoints().toArray()) {
         if ("icms".indexOf(letter) < 0) {
           throw error("Invalid match type: " + Character.toString(letter) + " in regexp");
         }
-        ignoresCase = letter == 'i' || letter != 'c' && ignoresCase;
+        ignoreCase = letter == 'i' || letter != 'c' && ignoreCase;
       }
-      return (ignoresCase ? "i" : "")
+      return (ignoreCase ? "i" : "")
           + (type.indexOf('m') >= 0 ? "m" : "")
           + (type.indexOf('s') >= 0 ? "s" : "");
     }
@@ -253,15 +253,17 @@ public final class RegexpFunctions {
       return;
     }
     long occurrence = arguments.length > 3 ? Math.max(1, arguments[3].longAt(row)) : 1;
-    long end = arguments.length > 4 ? arguments[4].longAt(row) : 0;
-    if (end != 0 && end != 1) {
-      throw error("Invalid regexp return option: " + end);
+    long returnOption = arguments.length > 4 ? arguments[4].longAt(row) : 0;
+    if (returnOption != 0 && returnOption != 1) {
+      throw error("Invalid regexp return option: " + returnOption);
     }
     int[] offsets = new int[2];
     boolean matched =
         new Matches(regexp, text.bytes(), start, text.endAt(row), offsets).next(occurrence);
     result.appendLong(
-        matched ? Utf8.count(text.bytes(), text.startAt(row), offsets[(int) end]) + 1L : 0);
+        matched
+            ? Utf8.count(text.bytes(), text.startAt(row), offsets[(int) returnOption]) + 1L
+            : 0);
   }
 
   private static void replace(Regexp regexp, Column[] arguments, int row, Column result) {

@@ -130,7 +130,7 @@ public final class RoundFunctions {
    * count zeroes integer digits.
    */
   @FunctionalInterface
-  private interface WithDigits {
+  private interface RoundingFunction {
     void append(Column values, int row, long digits, Column result);
   }
 
@@ -161,7 +161,7 @@ public final class RoundFunctions {
             INT,
             (values, row, digits, result) -> {
               long value = values.longAt(row);
-              long unit = unit(digits);
+              long unit = placeValue(digits);
               result.appendLong(unit <= 0 ? 0 : value / unit * unit);
             }));
     table.define(
@@ -170,7 +170,7 @@ public final class RoundFunctions {
             INT,
             (values, row, digits, result) -> {
               long value = values.longAt(row);
-              long unit = unit(digits);
+              long unit = placeValue(digits);
               result.appendLong(unit == 0 ? 0 : Long.divideUnsigned(value, unit) * unit);
             }));
     table.define(
@@ -196,7 +196,7 @@ public final class RoundFunctions {
                                 Rounding.DOWN)))));
   }
 
-  private static Signature round(EvalType type, WithDigits function) {
+  private static Signature round(EvalType type, RoundingFunction function) {
     return Signature.strict(
         type,
         List.of(type, INT),
@@ -205,7 +205,7 @@ public final class RoundFunctions {
   }
 
   /** Unlike ROUND, TRUNCATE reads the digit count as unsigned if its type is unsigned. */
-  private static Signature truncate(EvalType type, WithDigits function) {
+  private static Signature truncate(EvalType type, RoundingFunction function) {
     return Signature.of(
         type,
         List.of(type, INT),
@@ -220,7 +220,7 @@ public final class RoundFunctions {
   }
 
   /** The unsigned place value of the last digit kept (1, 10, ...), or 0 if it exceeds 64 bits. */
-  private static long unit(long digits) {
+  private static long placeValue(long digits) {
     if (digits <= -MAX_DIGITS) {
       return 0;
     }

@@ -157,12 +157,12 @@ public final class StringCasts {
   /** The result type of a cast. */
   private static final class Target {
     private final int length;
-    private final boolean inCharacters;
+    private final boolean isLengthInCharacters;
     private final boolean zeroPadded;
 
     Target(FieldType type) {
       length = type.flen();
-      inCharacters = CHARACTER_SETS.contains(type.charset());
+      isLengthInCharacters = CHARACTER_SETS.contains(type.charset());
       zeroPadded =
           type.tp() == MysqlType.STRING && length >= 0 && Collation.isBinary(type.collate());
     }
@@ -181,7 +181,7 @@ public final class StringCasts {
     private int truncate(EvalContext context, byte[] text, int from, int to) {
       int count = to - from;
       int end = from + length;
-      if (inCharacters) {
+      if (isLengthInCharacters) {
         count = 0;
         end = from;
         int pos = from;

@@ -117,9 +117,9 @@ final class TimeReader {
         yield readNumber(HOUR, 0, 23);
       }
       case 'h', 'I', 'l' -> {
-        boolean read = readNumber(HOUR, 1, HALF_DAY);
+        boolean parsed = readNumber(HOUR, 1, HALF_DAY);
         hour12 = fields[HOUR];
-        yield read;
+        yield parsed;
       }
       case 'i' -> readNumber(4, 0, 59);
       case 's', 'S' -> readNumber(5, 0, 59);

@@ -70,22 +70,24 @@ public final class TimeSumFunctions {
   }
 
   /** Formats a sum or difference for an error message. */
-  private static String formatExpression(String left, long right, boolean add) {
-    return left + (add ? " + " : " - ") + Durations.toText(right);
+  private static String formatExpression(String left, long right, boolean isAddition) {
+    return left + (isAddition ? " + " : " - ") + Durations.toText(right);
   }
 
-  private static long sum(EvalContext context, long time, long duration, boolean add) {
-    return add ? TimeMath.add(context, time, duration) : TimeMath.subtract(context, time, duration);
+  private static long sum(EvalContext context, long time, long duration, boolean isAddition) {
+    return isAddition
+        ? TimeMath.add(context, time, duration)
+        : TimeMath.subtract(context, time, duration);
   }
 
-  private static long sum(long left, long right, boolean add) {
-    return add ? Durations.add(left, right) : Durations.subtract(left, right);
+  private static long sum(long left, long right, boolean isAddition) {
+    return isAddition ? Durations.add(left, right) : Durations.subtract(left, right);
   }
 
   /** Defines the sum or difference of a time and a duration, with a result of this type. */
   private static void defineTimeSum(
       FunctionTable table, ScalarFuncSig name, EvalType duration, int type) {
-    boolean add = isAddition(name);
+    boolean isAddition = isAddition(name);
     String typeName = type == MysqlType.DATE ? "DATE" : "DATETIME";
     table.define(
         name,
@@ -98,9 +100,10 @@ public final class TimeSumFunctions {
               if (right == Durations.INVALID) {
                 return Times.INVALID;
               }
-              long sum = sum(context, left, right, add);
+              long sum = sum(context, left, right, isAddition);
               if (sum == Times.INVALID) {
-                String expression = "(" + formatExpression(Times.toText(left), right, add) + ")";
+                String expression =
+                    "(" + formatExpression(Times.toText(left), right, isAddition) + ")";
                 context.handleInvalidTime(EvalException.outOfRange(typeName, expression));
                 return Times.INVALID;
               }
@@ -110,7 +113,7 @@ public final class TimeSumFunctions {
 
   private static void defineDurationSum(
       FunctionTable table, ScalarFuncSig name, EvalType duration, String typeName) {
-    boolean add = isAddition(name);
+    boolean isAddition = isAddition(name);
     table.define(
         name,
         Signature.strict(
@@ -122,10 +125,10 @@ public final class TimeSumFunctions {
               if (right == Durations.INVALID) {
                 return Durations.INVALID;
               }
-              long sum = sum(left, right, add);
+              long sum = sum(left, right, isAddition);
               if (sum == Durations.INVALID) {
                 String expression =
-                    "(" + formatExpression(Durations.toText(left), right, add) + ")";
+                    "(" + formatExpression(Durations.toText(left), right, isAddition) + ")";
                 context.handleInvalidTime(EvalException.outOfRange(typeName, expression));
               }
               return sum;
@@ -137,7 +140,7 @@ public final class TimeSumFunctions {
    * or failing that as a time.
    */
   private static void defineStringSum(FunctionTable table, ScalarFuncSig name) {
-    boolean add = isAddition(name);
+    boolean isAddition = isAddition(name);
     table.define(
         name,
         Signature.strict(
@@ -148,17 +151,18 @@ public final class TimeSumFunctions {
                     context,
                     TimeColumns.textAt(arguments[0], row),
                     arguments[1].longAt(row),
-                    add))));
+                    isAddition))));
   }
 
-  private static @Nullable String sum(EvalContext context, String text, long right, boolean add) {
+  private static @Nullable String sum(
+      EvalContext context, String text, long right, boolean isAddition) {
     long duration = Durations.parseExactly(context, text, Times.MAX_FSP);
     if (duration != Durations.INVALID) {
-      long sum = sum(duration, right, add);
+      long sum = sum(duration, right, isAddition);
       if (sum != Durations.INVALID) {
         return Durations.toText(Durations.withMinimalFsp(sum));
       }
-      String expression = formatExpression(Durations.toText(duration), right, add);
+      String expression = formatExpression(Durations.toText(duration), right, isAddition);
       context.handleOverflow(EvalException.outOfRange("DURATION", expression));
       return null;
     }
@@ -167,11 +171,11 @@ public final class TimeSumFunctions {
       context.handleInvalidTime(EvalException.incorrectTime(text));
       return null;
     }
-    long sum = sum(context, time, right, add);
+    long sum = sum(context, time, right, isAddition);
     if (sum != Times.INVALID) {
       return Times.toText(Times.withMinimalFsp(sum));
     }
-    String expression = formatExpression(Times.toText(time), right, add);
+    String expression = formatExpression(Times.toText(time), right, isAddition);
     context.handleOverflow(EvalException.outOfRange("DATETIME", expression));
     return null;
   }

@@ -157,17 +157,17 @@ public final class TrimFunctions {
         : text.endAt(row) - text.startAt(row);
   }
 
-  /** Pads the text by {@code missing} characters or bytes, repeating {@code pad}. */
+  /** Pads the text by {@code padCount} characters or bytes, repeating {@code pad}. */
   private static byte[] padded(
-      Column text, Column pad, int row, int missing, int padLength, boolean left) {
+      Column text, Column pad, int row, int padCount, int padLength, boolean left) {
     int padStart = pad.startAt(row);
     int padBytes = pad.endAt(row) - padStart;
     int textBytes = text.endAt(row) - text.startAt(row);
     int partialPadBytes =
         padBytes == padLength
-            ? missing % padLength
-            : Utf8.offset(pad.bytes(), padStart, pad.endAt(row), missing % padLength) - padStart;
-    int fullPadBytes = missing / padLength * padBytes;
+            ? padCount % padLength
+            : Utf8.offset(pad.bytes(), padStart, pad.endAt(row), padCount % padLength) - padStart;
+    int fullPadBytes = padCount / padLength * padBytes;
     byte[] out = new byte[Texts.reserveLength((long) textBytes + fullPadBytes + partialPadBytes)];
     int pos = left ? 0 : textBytes;
     for (int i = 0; i < fullPadBytes; i += padBytes) {

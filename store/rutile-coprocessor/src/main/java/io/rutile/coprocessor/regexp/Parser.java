@@ -214,7 +214,7 @@ final class Parser extends ClassParser {
           start, pos, "look-around, including look-ahead and look-behind, is not supported");
     }
     int flagsBefore = flags;
-    boolean skippedSpace = skipsSpace;
+    boolean ignoreWhitespaceBefore = ignoreWhitespace;
     int number = 0;
     int questionMarkPos = pos;
     if (consume("?P<") || consume("?<")) {
@@ -235,7 +235,7 @@ final class Parser extends ClassParser {
     depth--;
     pos++;
     flags = flagsBefore;
-    skipsSpace = skippedSpace;
+    ignoreWhitespace = ignoreWhitespaceBefore;
     return new Group(number, inner);
   }
 
@@ -287,7 +287,7 @@ final class Parser extends ClassParser {
     int start = pos;
     int negation = -1;
     int newFlags = flags;
-    boolean newSkipsSpace = skipsSpace;
+    boolean newIgnoreWhitespace = ignoreWhitespace;
     while (peek() != ':' && peek() != ')') {
       int letter = peek();
       int firstOccurrence = text(start, pos).indexOf(letter);
@@ -305,7 +305,7 @@ final class Parser extends ClassParser {
           throw duplicateError(start + firstOccurrence, "duplicate flag");
         }
         if (bit < 0) {
-          newSkipsSpace = negation < 0;
+          newIgnoreWhitespace = negation < 0;
         } else {
           newFlags = negation < 0 ? newFlags | 1 << bit : newFlags & ~(1 << bit);
         }
@@ -324,7 +324,7 @@ final class Parser extends ClassParser {
     }
     pos++;
     flags = newFlags;
-    skipsSpace = newSkipsSpace;
+    ignoreWhitespace = newIgnoreWhitespace;
     return standalone;
   }
 

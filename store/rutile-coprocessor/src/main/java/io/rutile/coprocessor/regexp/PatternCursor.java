@@ -10,7 +10,7 @@ class PatternCursor {
 
   final int[] pattern;
   int pos;
-  boolean skipsSpace;
+  boolean ignoreWhitespace;
 
   /** The first semantic error. It is deferred, because syntax errors anywhere take precedence. */
   private @Nullable RegexpException deferredError;
@@ -35,7 +35,7 @@ class PatternCursor {
   }
 
   void skipSpace() {
-    while (skipsSpace && pos < pattern.length) {
+    while (ignoreWhitespace && pos < pattern.length) {
       if (Classes.SPACES.contains(pattern[pos])) {
         pos++;
       } else if (pattern[pos] == '#') {

@@ -168,7 +168,7 @@ final class Program {
           add(part);
         }
       }
-      case Alternation(List<Node> branches) -> addChoice(branches);
+      case Alternation(List<Node> branches) -> addAlternation(branches);
       case Repeat repeat -> addRepeat(repeat);
       case Group(int number, Node part) -> {
         if (number == 0) {
@@ -187,7 +187,7 @@ final class Program {
     emit(SAVE, number * 2 + 1);
   }
 
-  private void addChoice(List<Node> branches) throws RegexpException {
+  private void addAlternation(List<Node> branches) throws RegexpException {
     int[] ends = new int[branches.size()];
     for (int i = 0; i < ends.length - 1; i++) {
       int branch = emit(BRANCH, 0);
@@ -242,8 +242,8 @@ final class Program {
       case Repeat repeat -> repeat.max() == 0 || isEmpty(repeat.child());
       case Group(int number, Node part) -> number == 0 && isEmpty(part);
       case Flags flags -> true;
-      case CharClass one -> false;
-      case Assert at -> false;
+      case CharClass charClass -> false;
+      case Assert assertion -> false;
       case Alternation choice -> false;
     };
   }

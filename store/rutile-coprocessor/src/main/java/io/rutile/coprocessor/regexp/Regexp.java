@@ -62,18 +62,18 @@ public final class Regexp {
     int size;
 
     /** The last generation in which each step was visited. {@link #clear} starts a new one. */
-    private final long[] visitedInRound = new long[program.length()];
+    private final long[] visitedGeneration = new long[program.length()];
 
-    private long round;
+    private long generation;
 
     void clear() {
       size = 0;
-      round++;
+      generation++;
     }
 
     boolean tryVisit(int step) {
-      boolean isFirst = visitedInRound[step] != round;
-      visitedInRound[step] = round;
+      boolean isFirst = visitedGeneration[step] != generation;
+      visitedGeneration[step] = generation;
       return isFirst;
     }
   }

@@ -23,24 +23,24 @@ import java.util.function.Function;
  */
 final class BatchedTasks {
   /** The results of one request's tasks may use at most this fraction of the quota. */
-  private static final int QUOTA_SHARE = 4;
+  private static final int QUOTA_DIVISOR = 4;
 
   private final MemoryQuota memory;
-  private final AtomicLong heldBytes = new AtomicLong();
+  private final AtomicLong reservedBytes = new AtomicLong();
 
   BatchedTasks(MemoryQuota memory) {
     this.memory = memory;
   }
 
   /**
-   * @param region serves a request for a single region
+   * @param regionHandler serves a request for a single region
    */
   CompletionStage<Response> serve(
-      Request request, Function<Request, CompletionStage<Response>> region) {
+      Request request, Function<Request, CompletionStage<Response>> regionHandler) {
     // Disable paging, because no result may be partial: a task's response has no range to resume
     // from, and to resume the request's own region TiDB would resend all tasks. Disable the cache
     // too, because a cached page could be partial.
-    Request whole =
+    Request unpaged =
         request.toBuilder()
             .clearTasks()
             .clearPagingSize()
@@ -48,55 +48,56 @@ final class BatchedTasks {
             .clearMaxKeysRead()
             .setIsCacheEnabled(false)
             .build();
-    CompletableFuture<Response> own =
-        region.apply(whole).thenApply(this::hold).toCompletableFuture();
-    Request shared = whole.toBuilder().clearRanges().build();
+    CompletableFuture<Response> mainResponse =
+        regionHandler.apply(unpaged).thenApply(this::reserve).toCompletableFuture();
+    Request template = unpaged.toBuilder().clearRanges().build();
     List<CompletableFuture<StoreBatchTaskResponse>> tasks = new ArrayList<>();
     for (StoreBatchTask task : request.getTasksList()) {
       tasks.add(
-          region
-              .apply(requestOf(shared, task))
-              .thenApply(response -> responseOf(task, holdOrRefuse(response)))
+          regionHandler
+              .apply(toTaskRequest(template, task))
+              .thenApply(response -> toTaskResponse(task, reserveOrReject(response)))
               .toCompletableFuture());
     }
     return CompletableFuture.allOf(
-            own, CompletableFuture.allOf(tasks.toArray(CompletableFuture[]::new)))
-        .whenComplete((done, failure) -> memory.release(heldBytes.get()))
+            mainResponse, CompletableFuture.allOf(tasks.toArray(CompletableFuture[]::new)))
+        .whenComplete((done, failure) -> memory.release(reservedBytes.get()))
         .thenApply(done ->
-            own.join().toBuilder()
+            mainResponse.join().toBuilder()
                 .addAllBatchResponses(tasks.stream().map(CompletableFuture::join).toList())
                 .build());
   }
 
-  private Response hold(Response response) {
+  private Response reserve(Response response) {
     memory.charge(response.getData().size());
-    heldBytes.addAndGet(response.getData().size());
+    reservedBytes.addAndGet(response.getData().size());
     return response;
   }
 
-  private Response holdOrRefuse(Response response) {
+  private Response reserveOrReject(Response response) {
     int bytes = response.getData().size();
-    long held = heldBytes.addAndGet(bytes);
-    if (bytes == 0 || (held <= memory.limitBytes() / QUOTA_SHARE && memory.tryAcquire(bytes))) {
+    long totalBytes = reservedBytes.addAndGet(bytes);
+    if (bytes == 0
+        || (totalBytes <= memory.limitBytes() / QUOTA_DIVISOR && memory.tryAcquire(bytes))) {
       return response;
     }
-    heldBytes.addAndGet(-bytes);
+    reservedBytes.addAndGet(-bytes);
     String reason = "batched results exceed their share of server.grpc-memory-pool-quota";
     return Response.newBuilder().setRegionError(RegionErrors.serverIsBusy(reason).error()).build();
   }
 
-  private static Request requestOf(Request shared, StoreBatchTask task) {
-    return shared.toBuilder()
+  private static Request toTaskRequest(Request template, StoreBatchTask task) {
+    return template.toBuilder()
         .addAllRanges(task.getRangesList())
         .setContext(
-            shared.getContext().toBuilder()
+            template.getContext().toBuilder()
                 .setRegionId(task.getRegionId())
                 .setRegionEpoch(task.getRegionEpoch())
                 .setPeer(task.getPeer()))
         .build();
   }
 
-  private static StoreBatchTaskResponse responseOf(StoreBatchTask task, Response response) {
+  private static StoreBatchTaskResponse toTaskResponse(StoreBatchTask task, Response response) {
     StoreBatchTaskResponse.Builder result =
         StoreBatchTaskResponse.newBuilder()
             .setTaskId(task.getTaskId())

@@ -87,30 +87,38 @@ public final class Coprocessor {
    * fails only on an internal error in this store.
    */
   public CompletionStage<Response> serve(Request request) {
-    Function<Request, CompletionStage<Response>> region = regionServer(request);
+    Function<Request, CompletionStage<Response>> regionHandler = createRegionHandler(request);
     return request.getTasksCount() == 0
-        ? region.apply(request)
-        : new BatchedTasks(storage.memory()).serve(request, region);
+        ? regionHandler.apply(request)
+        : new BatchedTasks(storage.memory()).serve(request, regionHandler);
   }
 
   /** Parses the plan once, and returns a handler that runs it on any of the request's regions. */
-  private Function<Request, CompletionStage<Response>> regionServer(Request request) {
+  private Function<Request, CompletionStage<Response>> createRegionHandler(Request request) {
     try {
       if (request.getTp() == DAG) {
         Plan plan = plans.get(request.getData());
-        return one ->
-            read(one, plan.query().getStartTsFallback(), ranges -> query(plan, one, ranges));
+        return regionRequest ->
+            read(
+                regionRequest,
+                plan.query().getStartTsFallback(),
+                ranges -> query(plan, regionRequest, ranges));
       } else if (request.getTp() == ANALYZE) {
         AnalyzeReq analyze = parse(request.getData(), AnalyzeReq.parser());
-        return one -> read(one, analyze.getStartTsFallback(), ranges -> analyze(analyze, ranges));
+        return regionRequest ->
+            read(regionRequest, analyze.getStartTsFallback(), ranges -> analyze(analyze, ranges));
       } else if (request.getTp() == CHECKSUM) {
-        ChecksumRequest sum = parse(request.getData(), ChecksumRequest.parser());
-        return one -> read(one, sum.getStartTsFallback(), ranges -> checksum(sum, ranges));
+        ChecksumRequest checksumRequest = parse(request.getData(), ChecksumRequest.parser());
+        return regionRequest ->
+            read(
+                regionRequest,
+                checksumRequest.getStartTsFallback(),
+                ranges -> checksum(checksumRequest, ranges));
       }
       throw new PlanException("unsupported tp " + request.getTp());
     } catch (PlanException e) {
       Response error = Response.newBuilder().setOtherError(String.valueOf(e.getMessage())).build();
-      return one -> CompletableFuture.completedFuture(error);
+      return regionRequest -> CompletableFuture.completedFuture(error);
     }
   }
 
@@ -124,20 +132,21 @@ public final class Coprocessor {
   }
 
   private Work query(Plan plan, Request request, List<KeyRange> ranges) {
-    DAGRequest query = plan.query();
+    DAGRequest dagRequest = plan.query();
     Query.Page page =
         new Query.Page(
             request.getPagingSize(), request.getPagingSizeBytes(), request.getMaxKeysRead());
-    boolean table =
-        query.getExecutorsCount() > 0 && query.getExecutors(0).getTp() == ExecType.TypeTableScan;
+    boolean isTableScan =
+        dagRequest.getExecutorsCount() > 0
+            && dagRequest.getExecutors(0).getTp() == ExecType.TypeTableScan;
     return new Work(
-        table ? "coprocessor_select" : "coprocessor_index",
+        isTableScan ? "coprocessor_select" : "coprocessor_index",
         false,
-        ranges.size() <= Dispatcher.SHORT_KEYS_MAX && plan.isShort(),
+        ranges.size() <= Dispatcher.MAX_SHORT_KEYS && plan.isShort(),
         (rows, checkpoint) -> {
-          Query run = new Query(query, ranges, rows, page, clock);
-          Query.Result result = run.run(checkpoint);
-          plan.onRun(run.scannedRows(), run.scannedBytes());
+          Query execution = new Query(dagRequest, ranges, rows, page, clock);
+          Query.Result result = execution.run(checkpoint);
+          plan.onRun(execution.scannedRows(), execution.scannedBytes());
           Response.Builder response =
               Response.newBuilder()
                   .setData(ResponseBytes.of(result.response()))

@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 final class Plan {
-  private static final int SHORT_ROWS = Threshold.of(512);
-  private static final int SHORT_BYTES = Threshold.of(64 << 10);
-  private static final int FUNCTIONS_MAX = Threshold.of(16);
+  private static final int MAX_SHORT_RUN_ROWS = Threshold.of(512);
+  private static final int MAX_SHORT_RUN_BYTES = Threshold.of(64 << 10);
+  private static final int MAX_FUNCTION_CALLS = Threshold.of(16);
 
   /** Comparison, logic and arithmetic functions, which take at most linear time. */
   private static final Pattern CHEAP_NAMES =
@@ -35,13 +35,13 @@ final class Plan {
               + "(Int|Real|Decimal)|(LT|LE|GT|GE|EQ|NE|NullEQ|In)(String|Time|Duration)"
               + "|Logical(And|Or)|.*IsNull");
 
-  private static final Set<ScalarFuncSig> CHEAP =
+  private static final Set<ScalarFuncSig> CHEAP_FUNCTIONS =
       Arrays.stream(ScalarFuncSig.values())
           .filter(function -> CHEAP_NAMES.matcher(function.name()).matches())
           .collect(Collectors.toUnmodifiableSet());
 
   private final DAGRequest query;
-  private volatile boolean ranShort;
+  private volatile boolean wasLastRunShort;
 
   /**
    * Whether the cost per row is small. Null until a second request uses the plan, since most plans
@@ -58,22 +58,22 @@ final class Plan {
   }
 
   boolean isShort() {
-    if (!ranShort) {
+    if (!wasLastRunShort) {
       return false;
     }
-    Boolean known = cheap;
-    if (known == null) {
-      known = isCheap(query.getExecutorsList());
-      cheap = known;
+    Boolean isCheap = cheap;
+    if (isCheap == null) {
+      isCheap = isCheap(query.getExecutorsList());
+      cheap = isCheap;
     }
-    return known;
+    return isCheap;
   }
 
   /** Records the number of rows and bytes that a run scanned. */
   void onRun(long rows, long bytes) {
-    boolean isShort = rows <= SHORT_ROWS && bytes <= SHORT_BYTES;
-    if (ranShort != isShort) {
-      ranShort = isShort;
+    boolean isShort = rows <= MAX_SHORT_RUN_ROWS && bytes <= MAX_SHORT_RUN_BYTES;
+    if (wasLastRunShort != isShort) {
+      wasLastRunShort = isShort;
     }
   }
 
@@ -110,7 +110,7 @@ final class Plan {
       }
       functions += weight(roots);
     }
-    return functions <= FUNCTIONS_MAX;
+    return functions <= MAX_FUNCTION_CALLS;
   }
 
   /** Counts function calls. A single expensive function counts as more than the limit. */
@@ -118,7 +118,7 @@ final class Plan {
     long weight = 0;
     for (Expr expression : expressions) {
       if (expression.getTp() == ExprType.ScalarFunc) {
-        weight += CHEAP.contains(expression.getSig()) ? 1 : FUNCTIONS_MAX + 1;
+        weight += CHEAP_FUNCTIONS.contains(expression.getSig()) ? 1 : MAX_FUNCTION_CALLS + 1;
       }
       weight += weight(expression.getChildrenList());
     }

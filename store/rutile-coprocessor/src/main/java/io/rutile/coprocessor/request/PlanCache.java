@@ -15,7 +15,7 @@ final class PlanCache {
   /** Both limits count encoded bytes; a decoded plan is about ten times larger. */
   static final int CAPACITY_BYTES = 256 << 10;
 
-  static final int PLAN_BYTES_MAX = Threshold.of(4 << 10);
+  static final int MAX_PLAN_BYTES = Threshold.of(4 << 10);
 
   private static final int ENTRY_BYTES = 32;
 
@@ -31,7 +31,7 @@ final class PlanCache {
   }
 
   Plan get(ByteString encoded) {
-    if (encoded.size() > PLAN_BYTES_MAX) {
+    if (encoded.size() > MAX_PLAN_BYTES) {
       return new Plan(decoder.apply(encoded));
     }
     Plan plan = plans.getIfPresent(encoded);

@@ -75,7 +75,7 @@ final class RegionRead implements ReadCommand<Response> {
   }
 
   @Override
-  public boolean runsInFlashback() {
+  public boolean isAllowedInFlashback() {
     return work.runsInFlashback();
   }
 
@@ -97,8 +97,8 @@ final class RegionRead implements ReadCommand<Response> {
   @Override
   public Response read(ReadEnv env) {
     long version = env.snapshot().dataVersion();
-    long bucketsVersion = checkedBuckets(env.snapshot().buckets());
-    if (usesCache() && request.getCacheIfMatchVersion() == version) {
+    long bucketsVersion = checkBucketsVersion(env.snapshot().buckets());
+    if (isCacheEnabled() && request.getCacheIfMatchVersion() == version) {
       return Response.newBuilder()
           .setIsCacheHit(true)
           .setCacheLastVersion(version)
@@ -107,7 +107,7 @@ final class RegionRead implements ReadCommand<Response> {
     }
     Response.Builder response;
     try {
-      response = QueryMemory.run(env.memory(), env.memory().limitBytes(), () -> attempt(env));
+      response = QueryMemory.run(env.memory(), env.memory().limitBytes(), () -> runOnce(env));
     } catch (PlanException | CorruptionException e) {
       response = Response.newBuilder().setOtherError(String.valueOf(e.getMessage()));
     }
@@ -116,7 +116,7 @@ final class RegionRead implements ReadCommand<Response> {
         env.execDetails().toBuilder().mergeFrom(response.getExecDetailsV2()).build();
     return response
         // A read that ignores locks cannot tell whether it missed a commit.
-        .setCanBeCached(response.getCanBeCached() && usesCache() && spec.checksLocks())
+        .setCanBeCached(response.getCanBeCached() && isCacheEnabled() && spec.shouldCheckLocks())
         .setCacheLastVersion(version)
         .setLatestBucketsVersion(bucketsVersion)
         .setExecDetailsV2(details)
@@ -125,14 +125,14 @@ final class RegionRead implements ReadCommand<Response> {
   }
 
   /** The cache is off when paging only by bytes: TiDB would take a cached page for the last. */
-  private boolean usesCache() {
+  private boolean isCacheEnabled() {
     return request.getIsCacheEnabled()
         && (request.getPagingSizeBytes() == 0 || request.getPagingSize() != 0);
   }
 
-  private Response.Builder attempt(ReadEnv env) {
+  private Response.Builder runOnce(ReadEnv env) {
     try (SnapshotRows rows = new SnapshotRows(env, context, spec, extraRegions)) {
-      return work.reading().run(rows, env::checkpoint);
+      return work.reader().run(rows, env::checkpoint);
     }
   }
 
@@ -140,12 +140,12 @@ final class RegionRead implements ReadCommand<Response> {
    * Returns the region's buckets version. If the client split its scan by older buckets, throws a
    * region error that carries the current buckets.
    */
-  private long checkedBuckets(@Nullable Buckets buckets) {
+  private long checkBucketsVersion(@Nullable Buckets buckets) {
     if (buckets == null) {
       return 0;
     }
-    long known = context.getBucketsVersion();
-    if (known != 0 && Long.compareUnsigned(known, buckets.version()) < 0) {
+    long clientVersion = context.getBucketsVersion();
+    if (clientVersion != 0 && Long.compareUnsigned(clientVersion, buckets.version()) < 0) {
       throw RegionErrors.bucketVersionNotMatch(buckets);
     }
     return buckets.version();

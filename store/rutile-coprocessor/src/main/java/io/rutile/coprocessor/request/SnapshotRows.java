@@ -31,13 +31,13 @@ final class SnapshotRows implements RowStore, AutoCloseable {
   private final ReadSpec spec;
   private final ExtraRegions extraRegions;
   private final List<BlockScanner> scanners = new ArrayList<>();
-  private final List<RegionPlace> places = new ArrayList<>();
+  private final List<RegionLocation> locations = new ArrayList<>();
 
   /**
    * The last range that could not be read locally. Keys are looked up in order, so remembering one
    * range avoids nearly all repeated attempts.
    */
-  private @Nullable KeyRange refused;
+  private @Nullable KeyRange unreadableRange;
 
   SnapshotRows(ReadEnv env, Context context, ReadSpec spec, ExtraRegions extraRegions) {
     this.env = env;
@@ -53,8 +53,8 @@ final class SnapshotRows implements RowStore, AutoCloseable {
 
   private BlockScanner open(
       RegionSnapshot snapshot, boolean backward, boolean keyOnly, boolean commitTs) {
-    ReadSpec wanted = commitTs ? ReadSpec.of(spec.readTs(), context, true) : spec;
-    BlockScanner scanner = new RowBlocks(snapshot, wanted, backward, keyOnly, env.statistics());
+    ReadSpec scanSpec = commitTs ? ReadSpec.of(spec.readTs(), context, true) : spec;
+    BlockScanner scanner = new RowBlocks(snapshot, scanSpec, backward, keyOnly, env.statistics());
     scanners.add(scanner);
     return scanner;
   }
@@ -66,32 +66,33 @@ final class SnapshotRows implements RowStore, AutoCloseable {
 
   @Override
   public @Nullable Location locate(byte[] key, KeyRange table) {
-    for (RegionPlace place : places) {
-      if (place.contains(key)) {
-        return place;
+    for (RegionLocation location : locations) {
+      if (location.contains(key)) {
+        return location;
       }
     }
     byte[] encodedKey = KeyCodec.encode(key);
-    if (refused != null && Bytes.inRange(encodedKey, refused.start(), refused.end())) {
+    if (unreadableRange != null
+        && Bytes.inRange(encodedKey, unreadableRange.start(), unreadableRange.end())) {
       return null;
     }
     KeyRange keys = new KeyRange(KeyCodec.encode(table.start()), KeyCodec.encode(table.end()));
-    ExtraRegions.OpenResult answer = extraRegions.open(context, spec, encodedKey, keys);
-    RegionSnapshot snapshot = answer.snapshot();
+    ExtraRegions.OpenResult result = extraRegions.open(context, spec, encodedKey, keys);
+    RegionSnapshot snapshot = result.snapshot();
     if (snapshot == null) {
-      refused = answer.keys();
+      unreadableRange = result.keys();
       return null;
     }
-    RegionPlace place = new RegionPlace(snapshot);
-    places.add(place);
-    return place;
+    RegionLocation location = new RegionLocation(snapshot);
+    locations.add(location);
+    return location;
   }
 
   /** Another region, opened for an index lookup. */
-  private final class RegionPlace implements Location {
+  private final class RegionLocation implements Location {
     private final RegionSnapshot snapshot;
 
-    RegionPlace(RegionSnapshot snapshot) {
+    RegionLocation(RegionSnapshot snapshot) {
       this.snapshot = snapshot;
     }
 
@@ -109,6 +110,6 @@ final class SnapshotRows implements RowStore, AutoCloseable {
   @Override
   public void close() {
     scanners.forEach(BlockScanner::close);
-    places.forEach(place -> place.snapshot.close());
+    locations.forEach(location -> location.snapshot.close());
   }
 }

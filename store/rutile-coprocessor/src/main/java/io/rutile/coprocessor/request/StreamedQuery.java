@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StreamedQuery {
   /** The approximate number of rows per page. */
-  private static final int ROWS = Threshold.of(128);
+  private static final int PAGE_ROWS = Threshold.of(128);
 
   private static final int DAG = 103;
 
@@ -41,7 +41,7 @@ public final class StreamedQuery {
         descending = isBackward(plan);
         first
             .setData(plan.toBuilder().setEncodeType(EncodeType.TypeDefault).build().toByteString())
-            .setPagingSize(isResumable(plan) ? ROWS : 0);
+            .setPagingSize(isResumable(plan) ? PAGE_ROWS : 0);
       } catch (InvalidProtocolBufferException e) {
         // Serving the request will report the error.
       }
@@ -60,8 +60,9 @@ public final class StreamedQuery {
   private static boolean isResumable(DAGRequest plan) {
     return plan.getExecutorsList().stream()
         .skip(1)
-        .allMatch(step ->
-            step.getTp() == ExecType.TypeSelection || step.getTp() == ExecType.TypeProjection);
+        .allMatch(executor ->
+            executor.getTp() == ExecType.TypeSelection
+                || executor.getTp() == ExecType.TypeProjection);
   }
 
   /** The request for the next page, or null at the end. */
@@ -73,7 +74,7 @@ public final class StreamedQuery {
    * Converts the response to the request from {@link #next()} into a stream response, and prepares
    * the following request.
    */
-  public Response take(Response page) {
+  public Response onResponse(Response page) {
     Request request = next;
     next = null;
     if (request == null
@@ -88,21 +89,24 @@ public final class StreamedQuery {
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("failed to decode a partial coprocessor response", e);
     }
-    StreamResponse.Builder part =
+    StreamResponse.Builder streamResponse =
         StreamResponse.newBuilder()
             .setData(rows(result).toByteString())
             .addAllWarnings(result.getWarningsList())
             .setWarningCount(result.getWarningCount())
             .addAllOutputCounts(result.getOutputCountsList());
     if (result.hasError()) {
-      part.setError(result.getError());
+      streamResponse.setError(result.getError());
     } else if (page.hasRange()) {
-      List<KeyRange> rest = rest(request.getRangesList(), page.getRange());
-      next = rest.isEmpty() ? null : request.toBuilder().clearRanges().addAllRanges(rest).build();
+      List<KeyRange> remaining = remainingRanges(request.getRangesList(), page.getRange());
+      next =
+          remaining.isEmpty()
+              ? null
+              : request.toBuilder().clearRanges().addAllRanges(remaining).build();
     }
     return page.toBuilder()
-        .setData(part.build().toByteString())
-        .setRange(page.hasRange() ? page.getRange() : whole(request.getRangesList()))
+        .setData(streamResponse.build().toByteString())
+        .setRange(page.hasRange() ? page.getRange() : span(request.getRangesList()))
         .build();
   }
 
@@ -114,27 +118,27 @@ public final class StreamedQuery {
     return Chunk.newBuilder().setRowsData(rows).build();
   }
 
-  private static KeyRange whole(List<KeyRange> ranges) {
+  private static KeyRange span(List<KeyRange> ranges) {
     return ranges.isEmpty()
         ? KeyRange.getDefaultInstance()
         : ranges.getFirst().toBuilder().setEnd(ranges.getLast().getEnd()).build();
   }
 
   /** Returns the parts of the ranges that remain to be scanned. */
-  private List<KeyRange> rest(List<KeyRange> ranges, KeyRange done) {
-    List<KeyRange> rest = new ArrayList<>();
+  private List<KeyRange> remainingRanges(List<KeyRange> ranges, KeyRange scanned) {
+    List<KeyRange> remaining = new ArrayList<>();
     for (KeyRange range : ranges) {
-      KeyRange.Builder left = range.toBuilder();
-      if (backward && isLess(done.getStart(), range.getEnd())) {
-        left.setEnd(done.getStart());
-      } else if (!backward && isLess(range.getStart(), done.getEnd())) {
-        left.setStart(done.getEnd());
+      KeyRange.Builder unscanned = range.toBuilder();
+      if (backward && isLess(scanned.getStart(), range.getEnd())) {
+        unscanned.setEnd(scanned.getStart());
+      } else if (!backward && isLess(range.getStart(), scanned.getEnd())) {
+        unscanned.setStart(scanned.getEnd());
       }
-      if (isLess(left.getStart(), left.getEnd())) {
-        rest.add(left.build());
+      if (isLess(unscanned.getStart(), unscanned.getEnd())) {
+        remaining.add(unscanned.build());
       }
     }
-    return rest;
+    return remaining;
   }
 
   private static boolean isLess(ByteString a, ByteString b) {

@@ -11,10 +11,10 @@ import io.rutile.proto.coprocessor.Response;
  * @param runsInFlashback whether it is served during a flashback
  * @param isShort whether it may try to run on the calling thread
  */
-record Work(String tag, boolean runsInFlashback, boolean isShort, Reading reading) {
+record Work(String tag, boolean runsInFlashback, boolean isShort, Reader reader) {
   /** Reads the rows and returns a partly built response. */
   @FunctionalInterface
-  interface Reading {
+  interface Reader {
     /**
      * @param checkpoint must be called regularly
      */

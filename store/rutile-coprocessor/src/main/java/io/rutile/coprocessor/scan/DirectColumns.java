@@ -47,7 +47,7 @@ public final class DirectColumns implements RowSink {
   private final Kind[] kinds;
   private final Column[] columns;
   private final @Nullable Column[] missingValues;
-  private final @Nullable ClusteredKeys[] clustered;
+  private final @Nullable ClusteredKeys[] clusteredKeys;
   private final PackedRow packed;
   private final HandleKeys keys;
   private final boolean keyOnly;
@@ -80,9 +80,9 @@ public final class DirectColumns implements RowSink {
     this.layout = packed.layout();
     this.missingValues = new Column[kinds.length];
     this.columns = new Column[kinds.length];
-    this.clustered = new ClusteredKeys[kinds.length];
+    this.clusteredKeys = new ClusteredKeys[kinds.length];
     for (int i = 0; i < columns.length; i++) {
-      clustered[i] = reader.clustered(i);
+      clusteredKeys[i] = reader.clustered(i);
       columns[i] = Column.of(reader.schema().get(i).evalType());
     }
   }
@@ -217,7 +217,7 @@ public final class DirectColumns implements RowSink {
       Column target = columns[column];
       int valueIndex = layout.valueIndex(column);
       if (kinds[column] == Kind.HANDLE
-          || (valueIndex == PackedRow.MISSING && clustered[column] != null)) {
+          || (valueIndex == PackedRow.MISSING && clusteredKeys[column] != null)) {
         readFromKeys(rows, from, to, column);
       } else if (valueIndex == PackedRow.NULL) {
         for (int row = from; row < to; row++) {
@@ -242,7 +242,7 @@ public final class DirectColumns implements RowSink {
   }
 
   private void readFromKeys(RowsInPlace rows, int from, int to, int column) {
-    ClusteredKeys primaryKey = clustered[column];
+    ClusteredKeys primaryKey = clusteredKeys[column];
     if (primaryKey == null) {
       keys.append(rows, from, to, columns[column]);
       return;

@@ -128,7 +128,7 @@ public final class RangeScan {
   }
 
   /** Whether a later read may see different rows even if nothing more is written. */
-  public boolean sawUnsettled() {
+  public boolean metNewerData() {
     return scanner.metNewerData();
   }
 }

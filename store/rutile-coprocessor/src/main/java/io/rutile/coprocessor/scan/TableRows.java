@@ -46,9 +46,9 @@ public final class TableRows implements RowReader {
    */
   private final Map<Long, Integer> columnById = new HashMap<>();
 
-  private final int[] handles;
-  private final int[] stored;
-  private final int[] primary;
+  private final int[] handleColumnIndexes;
+  private final int[] storedColumnIndexes;
+  private final int[] primaryKeyColumnIndexes;
   private final int tableIdColumn;
   private final int commitTsColumn;
   private final RecordKeys keys;
@@ -76,11 +76,11 @@ public final class TableRows implements RowReader {
       }
     }
     this.packed = new PackedRow(storedIds(infos));
-    this.handles = Arrays.copyOf(handleColumns, handleCount);
+    this.handleColumnIndexes = Arrays.copyOf(handleColumns, handleCount);
     this.keys = new RecordKeys(keyPrefix, handleCount > 0);
-    this.primary = new int[scan.getPrimaryColumnIdsCount()];
-    for (int i = 0; i < primary.length; i++) {
-      primary[i] = columnById.getOrDefault(scan.getPrimaryColumnIds(i), -1);
+    this.primaryKeyColumnIndexes = new int[scan.getPrimaryColumnIdsCount()];
+    for (int i = 0; i < primaryKeyColumnIndexes.length; i++) {
+      primaryKeyColumnIndexes[i] = columnById.getOrDefault(scan.getPrimaryColumnIds(i), -1);
     }
     this.tableIdColumn = columnById.getOrDefault(ScanColumns.PHYSICAL_TABLE_ID, -1);
     this.commitTsColumn = columnById.getOrDefault(ScanColumns.COMMIT_TS, -1);
@@ -92,7 +92,7 @@ public final class TableRows implements RowReader {
       }
     }
     Arrays.sort(storedColumns, 0, storedCount);
-    this.stored = Arrays.copyOf(storedColumns, storedCount);
+    this.storedColumnIndexes = Arrays.copyOf(storedColumns, storedCount);
   }
 
   /** The IDs to look up in values; {@link ScanColumns#NONE} for the other columns. */
@@ -122,10 +122,10 @@ public final class TableRows implements RowReader {
    * Returns a decoder that reads the engine's memory without copying rows, and takes ownership of
    * this reader. Returns null if there are too many columns, or a column has an unsupported type.
    */
-  public @Nullable DirectColumns direct(EvalContext context) {
+  public @Nullable DirectColumns createDirectColumns(EvalContext context) {
     if (schema.isEmpty()
         || schema.size() > MAX_DIRECT_COLUMNS
-        || (primary.length > 0 && columnById.size() < schema.size())) {
+        || (primaryKeyColumnIndexes.length > 0 && columnById.size() < schema.size())) {
       return null;
     }
     int decimals = 0;
@@ -146,8 +146,8 @@ public final class TableRows implements RowReader {
    * primary key.
    */
   @Nullable ClusteredKeys clustered(int column) {
-    for (int index = 0; index < primary.length; index++) {
-      if (primary[index] == column) {
+    for (int index = 0; index < primaryKeyColumnIndexes.length; index++) {
+      if (primaryKeyColumnIndexes[index] == column) {
         return new ClusteredKeys(schema.get(column), index, keyPrefix);
       }
     }
@@ -197,7 +197,7 @@ public final class TableRows implements RowReader {
    */
   @Override
   public void locate(RowBlock block) {
-    if (primary.length == 0 && findLayouts(block)) {
+    if (primaryKeyColumnIndexes.length == 0 && findLayouts(block)) {
       keys.check(block);
       columns.open(block, column -> locate(block, column));
       return;
@@ -216,7 +216,7 @@ public final class TableRows implements RowReader {
 
   /** Finds each row's layout. Returns false if any row is not in format v2. */
   private boolean findLayouts(RowBlock block) {
-    if (stored.length == 0) {
+    if (storedColumnIndexes.length == 0) {
       return true;
     }
     int rows = block.size();
@@ -242,7 +242,7 @@ public final class TableRows implements RowReader {
   }
 
   private void checkMissing(PackedRow.Layout layout) {
-    for (int column : stored) {
+    for (int column : storedColumnIndexes) {
       if (layout.valueIndex(column) == PackedRow.MISSING) {
         checkMayBeMissing(column);
       }
@@ -295,7 +295,7 @@ public final class TableRows implements RowReader {
       return;
     }
     packed.open(values, start, end);
-    for (int column : stored) {
+    for (int column : storedColumnIndexes) {
       int valueIndex = packed.valueIndex(column);
       if (valueIndex >= 0) {
         columns.setPacked(column, row, packed.start(valueIndex), packed.end(valueIndex));
@@ -327,14 +327,14 @@ public final class TableRows implements RowReader {
     byte[] keys = block.keys();
     int start = block.keyStart(row) + keyPrefix;
     int end = block.keyEnd(row);
-    if (handles.length > 0) {
+    if (handleColumnIndexes.length > 0) {
       long handle = TableKeys.handle(keys, start, end);
-      for (int column : handles) {
+      for (int column : handleColumnIndexes) {
         columns.setNumber(column, row, handle);
       }
     } else {
       TableKeys.checkRecord(keys, start, end);
-      if (primary.length > 0) {
+      if (primaryKeyColumnIndexes.length > 0) {
         locatePrimary(new ByteReader(keys, start + TableKeys.PREFIX_BYTES, end), row);
       }
     }
@@ -355,7 +355,7 @@ public final class TableRows implements RowReader {
   }
 
   private void locatePrimary(ByteReader in, int row) {
-    for (int column : primary) {
+    for (int column : primaryKeyColumnIndexes) {
       int start = in.position();
       Datums.skip(in);
       if (column >= 0 && !columns.isSet(column, row)) {

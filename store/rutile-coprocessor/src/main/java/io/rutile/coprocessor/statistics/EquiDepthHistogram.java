@@ -21,7 +21,7 @@ final class EquiDepthHistogram {
 
   private final MemoryAccount memory = QueryMemory.current().retained();
   private final int maxBuckets;
-  private final boolean countsDistinct;
+  private final boolean countDistinct;
   private List<BucketState> buckets = new ArrayList<>();
   private long depth = 1;
   private int longestValue;
@@ -46,11 +46,11 @@ final class EquiDepthHistogram {
   }
 
   /**
-   * @param countsDistinct whether each bucket counts its distinct values
+   * @param countDistinct whether each bucket counts its distinct values
    */
-  EquiDepthHistogram(long bucketLimit, boolean countsDistinct) {
+  EquiDepthHistogram(long bucketLimit, boolean countDistinct) {
     this.maxBuckets = Math.clamp(bucketLimit, 1, Integer.MAX_VALUE);
-    this.countsDistinct = countsDistinct;
+    this.countDistinct = countDistinct;
   }
 
   /** Adds a value, which must not be less than any earlier one. */
@@ -66,7 +66,7 @@ final class EquiDepthHistogram {
     if (buckets.size() >= maxBuckets && isLastFull()) {
       mergeAdjacentBuckets();
     }
-    int step = countsDistinct ? 1 : 0;
+    int step = countDistinct ? 1 : 0;
     if (isLastFull()) {
       buckets.add(
           new BucketState(value, buckets.isEmpty() ? 1 : buckets.getLast().count + 1, step));

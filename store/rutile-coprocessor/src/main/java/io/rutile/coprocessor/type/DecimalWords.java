@@ -200,19 +200,22 @@ final class DecimalWords {
       return ZERO;
     }
     Decimal larger = order > 0 ? left : right;
-    int[] l = larger.words();
-    int[] s = (order > 0 ? right : left).words();
-    int leftIntWords = wordsOf(larger.integerDigits());
+    int[] largerWords = larger.words();
+    int[] smallerWords = (order > 0 ? right : left).words();
+    int largerIntWords = wordsOf(larger.integerDigits());
     int smallerIntWords = wordsOf((order > 0 ? right : left).integerDigits());
     WordLayout layout =
         WordLayout.of(
-            Math.max(0, leftIntWords - firstNonZeroIndex(l)),
-            Math.max(l.length - leftIntWords, s.length - smallerIntWords));
+            Math.max(0, largerIntWords - firstNonZeroIndex(largerWords)),
+            Math.max(largerWords.length - largerIntWords, smallerWords.length - smallerIntWords));
     int[] difference = new int[layout.size()];
     int borrow = 0;
     for (int i = difference.length - 1; i >= 0; i--) {
       int position = i - layout.integer;
-      int word = wordAt(l, leftIntWords, position) - wordAt(s, smallerIntWords, position) - borrow;
+      int word =
+          wordAt(largerWords, largerIntWords, position)
+              - wordAt(smallerWords, smallerIntWords, position)
+              - borrow;
       borrow = word < 0 ? 1 : 0;
       difference[i] = word + borrow * WORD_BASE;
     }

@@ -56,13 +56,13 @@ final class DurationParser {
       context.warn(new EvalException(EvalException.DATA_OUT_OF_RANGE, "DURATION OVERFLOW"));
       return Durations.maxValue(negative, fsp);
     }
-    if (duration != Durations.INVALID && hasTrailing && warnsOfTruncation(context)) {
+    if (duration != Durations.INVALID && hasTrailing && shouldWarnOnTruncation(context)) {
       context.warn(EvalException.truncated());
     }
     return duration;
   }
 
-  private static boolean warnsOfTruncation(EvalContext context) {
+  private static boolean shouldWarnOnTruncation(EvalContext context) {
     return context.hasFlag(EvalContext.TRUNCATE_AS_WARNING)
         && !context.hasFlag(EvalContext.IGNORE_TRUNCATE);
   }

@@ -76,8 +76,8 @@ final class JsonPathParser {
         throw syntaxError(pos);
       }
       Index to = index();
-      boolean comparable = from.fromLast() == to.fromLast();
-      if (comparable && from.resolve(0) > to.resolve(0)) {
+      boolean isComparable = from.fromLast() == to.fromLast();
+      if (isComparable && from.resolve(0) > to.resolve(0)) {
         throw syntaxError(toPosition);
       }
       return new JsonPath.Elements(from, to);

@@ -31,8 +31,8 @@ public final class Reals {
   public static double powerOfTen(int exponent) {
     double result = 1;
     double square = 10;
-    for (int left = exponent; left != 0; left /= 2) {
-      if (left % 2 != 0) {
+    for (int remaining = exponent; remaining != 0; remaining /= 2) {
+      if (remaining % 2 != 0) {
         result *= square;
       }
       square *= square;

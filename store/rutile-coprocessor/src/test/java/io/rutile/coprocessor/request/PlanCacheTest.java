@@ -29,7 +29,7 @@ class PlanCacheTest {
 
   @Test
   void aLargePlanIsNotKept() {
-    ByteString large = encoded(0, PlanCache.PLAN_BYTES_MAX + 1);
+    ByteString large = encoded(0, PlanCache.MAX_PLAN_BYTES + 1);
     assertThat(cache.get(large)).isNotSameAs(cache.get(large));
   }
 

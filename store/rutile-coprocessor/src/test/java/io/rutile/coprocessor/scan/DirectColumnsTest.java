@@ -109,7 +109,7 @@ class DirectColumnsTest {
     int keyspaceBytes = random.nextBoolean() ? 0 : 4;
     TableRows reader = new TableRows(scan, keyspaceBytes);
     DirectColumns direct =
-        Objects.requireNonNull(new TableRows(scan, keyspaceBytes).direct(CONTEXT));
+        Objects.requireNonNull(new TableRows(scan, keyspaceBytes).createDirectColumns(CONTEXT));
     for (int round = 0; round < 20; round++) {
       List<Row> rows = rows(random, keyspaceBytes, reader.isKeyOnly());
       if (scan.getPrimaryColumnIdsCount() > 0) {
@@ -269,7 +269,8 @@ class DirectColumnsTest {
             new Row(good.key(), Arrays.copyOf(good.value(), 12)),
             new Row(good.key(), new byte[] {(byte) 128, 0, 9}),
             new Row("t1234567_i12345678".getBytes(US_ASCII), good.value()))) {
-      DirectColumns direct = Objects.requireNonNull(new TableRows(scan, 0).direct(CONTEXT));
+      DirectColumns direct =
+          Objects.requireNonNull(new TableRows(scan, 0).createDirectColumns(CONTEXT));
       direct.add(good.key(), good.value(), 5);
       Throwable expectedError = catchThrowable(() -> decodeWithTableRows(scan, bad));
       assertThatThrownBy(() -> direct.add(bad.key(), bad.value(), 5))
@@ -298,9 +299,9 @@ class DirectColumnsTest {
   @Test
   void leavesUnsupportedScansToTableRows() {
     TableScan date = TableScan.newBuilder().addColumns(column(2, MysqlType.DATE)).build();
-    assertThat(new TableRows(date, 0).direct(CONTEXT)).isNull();
+    assertThat(new TableRows(date, 0).createDirectColumns(CONTEXT)).isNull();
     TableScan wideScan =
         TableScan.newBuilder().addAllColumns(COLUMNS).addAllColumns(COLUMNS).build();
-    assertThat(new TableRows(wideScan, 0).direct(CONTEXT)).isNull();
+    assertThat(new TableRows(wideScan, 0).createDirectColumns(CONTEXT)).isNull();
   }
 }

@@ -128,8 +128,7 @@ public final class StoreRequestFilter implements RequestFilter {
         TenantKeys keys = writable(tenant).inColumnFamily(put.getCf());
         put.getPairsList().forEach(pair -> keys.require(pair.getKey()));
       }
-      case RawCASRequest swap ->
-          writable(tenant).inColumnFamily(swap.getCf()).require(swap.getKey());
+      case RawCASRequest cas -> writable(tenant).inColumnFamily(cas.getCf()).require(cas.getKey());
       case RawDeleteRequest delete ->
           writable(tenant).inColumnFamily(delete.getCf()).require(delete.getKey());
       case RawBatchDeleteRequest delete ->

@@ -7,7 +7,7 @@ import io.rutile.base.config.WildcardHost;
 final class Addresses {
   private Addresses() {}
 
-  static void check(String item, String address) {
+  static void check(String key, String address) {
     int colon = address.lastIndexOf(':');
     if (colon > 0 && !address.contains("/")) {
       try {
@@ -20,7 +20,7 @@ final class Addresses {
       }
     }
     throw new IllegalArgumentException(
-        item + " = \"" + address + "\": expected host:port, for example \"127.0.0.1:20160\"");
+        key + " = \"" + address + "\": expected host:port, for example \"127.0.0.1:20160\"");
   }
 
   /**
@@ -28,10 +28,10 @@ final class Addresses {
    *
    * @param settingToChange the setting that the error message tells the administrator to change
    */
-  static void requireReachable(String item, String address, String settingToChange) {
+  static void requireReachable(String key, String address, String settingToChange) {
     if (WildcardHost.isWildcard(address.substring(0, address.lastIndexOf(':')))) {
       throw new ConfigException(
-          item
+          key
               + " = \""
               + address
               + "\": a wildcard address cannot be advertised; set "

@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * checks reach the gateway instead and do not identify a store, so the gateway runs the health
  * checks for the clients.
  *
- * <p>Thread-safe, except for {@link #heldBytes}.
+ * <p>Thread-safe, except for {@link #usedBytes}.
  */
 final class Backend {
   private static final Logger LOG = LoggerFactory.getLogger(Backend.class);
@@ -48,7 +48,7 @@ final class Backend {
   final ServerTarget target;
 
   /** The bytes of the memory quota that requests for this store use. Owned by the event loop. */
-  long heldBytes;
+  long usedBytes;
 
   private final ChannelPool channels;
   private final Runnable onSuspectedFailure;
@@ -80,7 +80,7 @@ final class Backend {
   }
 
   /** Whether a forwarded call with this status provably had no effect. */
-  static boolean neverArrived(Status status) {
+  static boolean wasNotDelivered(Status status) {
     Throwable cause = status.getCause();
     return cause instanceof ConnectException
         || cause instanceof UnknownHostException
@@ -103,12 +103,12 @@ final class Backend {
 
   private void onCallClosed(SocketAddress client, Status status) {
     leases.release(client);
-    boolean follower =
+    boolean isPdFollower =
         target.storeId() == 0 && String.valueOf(status.getDescription()).contains("not leader");
-    if (follower) {
+    if (isPdFollower) {
       channels.reconnect(target); // The follower may have taken over the leader's IP address.
     }
-    if (follower || status.getCode() == Status.Code.UNAVAILABLE) {
+    if (isPdFollower || status.getCode() == Status.Code.UNAVAILABLE) {
       onSuspectedFailure.run();
     }
   }

@@ -56,8 +56,9 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
           Status.Code.INVALID_ARGUMENT,
           Status.Code.OUT_OF_RANGE);
 
-  private static final Error NO_STORE = Error.newBuilder().setMessage(StoreCalls.NO_STORE).build();
-  private static final Error BUSY = Messages.busy(StoreCalls.FULL);
+  private static final Error NO_STORE =
+      Error.newBuilder().setMessage(StoreCalls.NO_STORE_MESSAGE).build();
+  private static final Error BUSY = Messages.busy(StoreCalls.QUOTA_EXCEEDED_MESSAGE);
 
   private final ServerCall<byte[], byte[]> call;
   private final Metadata headers;
@@ -213,7 +214,7 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
     private final Map<Long, Integer> inFlight = new HashMap<>();
 
     private final ServerCall.Listener<byte[]> proxy;
-    private long heldBytes;
+    private long usedBytes;
     private boolean frameRequested;
     private volatile boolean broken;
 
@@ -232,7 +233,7 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
     void offer(BatchItem item) {
       long bytes = ITEM_OVERHEAD_BYTES + (long) item.encoded().size();
       if (!MemoryQuota.fitsFairShare(
-          store.heldBytes, bytes, quota.limitBytes() - quota.usedBytes())) {
+          store.usedBytes, bytes, quota.limitBytes() - quota.usedBytes())) {
         respond(item.id(), item.errorResponse(BUSY));
         return;
       }
@@ -244,8 +245,8 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
     }
 
     private void chargeQuota(long bytes) {
-      heldBytes += bytes;
-      store.heldBytes += bytes;
+      usedBytes += bytes;
+      store.usedBytes += bytes;
       quota.charge(bytes);
     }
 
@@ -312,7 +313,7 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
         BatchSplitter.this.close(status);
         return;
       }
-      if (Backend.neverArrived(status)) {
+      if (Backend.wasNotDelivered(status)) {
         Error error = unreachable(store.target.storeId());
         inFlight.forEach((id, command) -> respond(id, BatchItem.errorResponse(command, error)));
         inFlight.clear();
@@ -346,7 +347,7 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
       upstreams.remove(store.target.storeId());
       queued.clear();
       inFlight.clear();
-      chargeQuota(-heldBytes);
+      chargeQuota(-usedBytes);
       proxy.onCancel();
     }
   }

@@ -78,8 +78,8 @@ final class Messages {
   /** The request's {@code context.peer.store_id}; 0 if it is missing or malformed. */
   static long storeId(CodedInputStream request) {
     try {
-      return enter(request, CONTEXT)
-              && enter(request, Context.PEER_FIELD_NUMBER)
+      return enterField(request, CONTEXT)
+              && enterField(request, Context.PEER_FIELD_NUMBER)
               && seek(request, Peer.STORE_ID_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_VARINT)
           ? request.readUInt64()
           : 0;
@@ -88,7 +88,7 @@ final class Messages {
     }
   }
 
-  private static boolean enter(CodedInputStream in, int field) throws IOException {
+  private static boolean enterField(CodedInputStream in, int field) throws IOException {
     boolean found = seek(in, field << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED);
     if (found) {
       var _ = in.pushLimit(in.readRawVarint32());

@@ -27,8 +27,8 @@ import java.util.concurrent.Executor;
  * loop.
  */
 record StoreCalls(Topology topology, MemoryQuota quota, Executor loop) {
-  static final String NO_STORE = "the gateway cannot route a request that names no store";
-  static final String FULL =
+  static final String NO_STORE_MESSAGE = "the gateway cannot route a request that names no store";
+  static final String QUOTA_EXCEEDED_MESSAGE =
       "the gateway's memory for this store's requests is full (RUTILE_HEAP); retry later";
 
   /**
@@ -69,7 +69,7 @@ record StoreCalls(Topology topology, MemoryQuota quota, Executor loop) {
     try {
       storeId = Long.parseUnsignedLong(String.valueOf(headers.get(IdentityCheck.STORE)));
     } catch (NumberFormatException e) {
-      return Messages.reject(call, Status.INVALID_ARGUMENT, NO_STORE);
+      return Messages.reject(call, Status.INVALID_ARGUMENT, NO_STORE_MESSAGE);
     }
     Backend store = topology.store(storeId);
     return store == null
@@ -130,7 +130,7 @@ record StoreCalls(Topology topology, MemoryQuota quota, Executor loop) {
     private void route(byte[] request) {
       long storeId = Messages.storeId(CodedInputStream.newInstance(request));
       if (storeId == 0) {
-        upstream = Messages.reject(call, Status.INVALID_ARGUMENT, NO_STORE);
+        upstream = Messages.reject(call, Status.INVALID_ARGUMENT, NO_STORE_MESSAGE);
         return;
       }
       Backend store = topology.store(storeId);
@@ -141,17 +141,17 @@ record StoreCalls(Topology topology, MemoryQuota quota, Executor loop) {
       // The server has charged the request to the quota, until the call ends.
       int bytes = request.length;
       if (!MemoryQuota.fitsFairShare(
-          store.heldBytes, bytes, quota.limitBytes() - quota.usedBytes() + bytes)) {
-        upstream = Messages.reject(call, Status.RESOURCE_EXHAUSTED, FULL);
+          store.usedBytes, bytes, quota.limitBytes() - quota.usedBytes() + bytes)) {
+        upstream = Messages.reject(call, Status.RESOURCE_EXHAUSTED, QUOTA_EXCEEDED_MESSAGE);
         return;
       }
-      store.heldBytes += bytes;
-      release = () -> store.heldBytes -= bytes;
+      store.usedBytes += bytes;
+      release = () -> store.usedBytes -= bytes;
       ServerCall<byte[], byte[]> wrappedCall =
           new SimpleForwardingServerCall<>(call) {
             @Override
             public void close(Status status, Metadata trailers) {
-              if (Backend.neverArrived(status)) {
+              if (Backend.wasNotDelivered(status)) {
                 rejectUnsent(storeId);
               } else {
                 super.close(status, trailers);

@@ -128,9 +128,11 @@ final class Topology {
     Map<Long, Backend> previous = stores;
     Map<Long, Backend> updated = new HashMap<>();
     for (Store store : listed) {
-      Backend known = previous.get(store.getId());
-      boolean same = known != null && known.target.address().equals(store.getAddress());
-      updated.put(store.getId(), same ? known : backend(store.getId(), store.getAddress()));
+      Backend existing = previous.get(store.getId());
+      boolean isUnchanged =
+          existing != null && existing.target.address().equals(store.getAddress());
+      updated.put(
+          store.getId(), isUnchanged ? existing : backend(store.getId(), store.getAddress()));
     }
     stores = updated;
     previous.forEach((id, store) -> {

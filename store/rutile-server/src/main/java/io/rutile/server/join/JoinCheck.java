@@ -120,14 +120,15 @@ public final class JoinCheck {
             .map(TikvSettings::timing)
             .orElse(defaults.timing());
     SharedSettings bestSettings = defaults;
-    List<String> fewest = null;
+    List<String> fewestIncompatibilities = null;
     for (String method : List.of("mvcc", "raw")) {
       for (APIVersion api : List.of(APIVersion.V1, APIVersion.V2, APIVersion.V1TTL)) {
-        if (fewest == null || !fewest.isEmpty()) {
+        if (fewestIncompatibilities == null || !fewestIncompatibilities.isEmpty()) {
           SharedSettings candidate = new SharedSettings(api, method, timing);
           List<String> incompatibilities = incompatibilities(candidate);
-          if (fewest == null || incompatibilities.size() < fewest.size()) {
-            fewest = incompatibilities;
+          if (fewestIncompatibilities == null
+              || incompatibilities.size() < fewestIncompatibilities.size()) {
+            fewestIncompatibilities = incompatibilities;
             bestSettings = candidate;
           }
         }
@@ -145,7 +146,7 @@ public final class JoinCheck {
           "raftstore.raft-base-tick-interval, raft-election-timeout-ticks and"
               + " raft-store-max-leader-lease set to TiKV's values");
     }
-    return fewest == null ? List.of() : fewest;
+    return fewestIncompatibilities == null ? List.of() : fewestIncompatibilities;
   }
 
   /** Queries each TiKV store, and returns what prevents joining, as administrator messages. */

@@ -53,8 +53,8 @@ public final class LocalPdMetadata {
   private long clusterId;
   private long storeId;
   private long leaderId;
-  private long seenMillis;
-  private long boundMillis;
+  private long lastTsoMillis;
+  private long tsoUpperBoundMillis;
   private long lastSyncNanos;
   private long highestSavedId;
 
@@ -84,8 +84,8 @@ public final class LocalPdMetadata {
     clusterId = copy.clusterId();
     storeId = copy.storeId();
     leaderId = copy.seen().leaderId();
-    seenMillis = copy.seen().millis();
-    boundMillis = copy.seen().boundMillis() + UNSAVED_MILLIS;
+    lastTsoMillis = copy.seen().millis();
+    tsoUpperBoundMillis = copy.seen().boundMillis() + UNSAVED_MILLIS;
     highestSavedId = copy.seen().highestId();
     policy = copy.policy();
     safePoints.putAll(copy.safePoints());
@@ -140,13 +140,13 @@ public final class LocalPdMetadata {
 
   /** Whether PD has lost history that this store has seen. */
   synchronized boolean isAheadOf(LeaderHistory history) {
-    return leaderId != 0 && !history.includes(leaderId, seenMillis);
+    return leaderId != 0 && !history.includes(leaderId, lastTsoMillis);
   }
 
   synchronized void onTimestamp(long leader, long physicalMillis) {
     leaderId = leader;
-    seenMillis = physicalMillis;
-    boundMillis = physicalMillis + SLACK_MILLIS;
+    lastTsoMillis = physicalMillis;
+    tsoUpperBoundMillis = physicalMillis + SLACK_MILLIS;
     lastSyncNanos = clock.monotonicNanos();
   }
 
@@ -167,8 +167,8 @@ public final class LocalPdMetadata {
       MetadataCopy.Observation seen =
           new MetadataCopy.Observation(
               leaderId,
-              seenMillis,
-              Math.max(boundMillis + millisSinceSync, readMillis + 1),
+              lastTsoMillis,
+              Math.max(tsoUpperBoundMillis + millisSinceSync, readMillis + 1),
               millisSinceSync,
               highestSavedId);
       return Optional.of(new MetadataCopy(clusterId, storeId, seen, policy, safePoints, entries));

@@ -95,8 +95,10 @@ public final class MetadataSync {
     // history.
     long millis = TimeStamp.physicalMillis(await(pd.tso()));
     Map<String, ByteString> leaderKeys = readLeaderKeys();
-    String ahead = leaderKeys.getOrDefault(MetadataKeys.TSO_AHEAD, ByteString.EMPTY).toStringUtf8();
-    clusterClock.onPdTime(millis - (ahead.matches("\\d{1,18}") ? Long.parseLong(ahead) : 0));
+    String tsoAheadMillis =
+        leaderKeys.getOrDefault(MetadataKeys.TSO_AHEAD, ByteString.EMPTY).toStringUtf8();
+    clusterClock.onPdTime(
+        millis - (tsoAheadMillis.matches("\\d{1,18}") ? Long.parseLong(tsoAheadMillis) : 0));
     LeaderHistory history =
         LeaderHistory.parse(
             leaderKeys.getOrDefault(MetadataKeys.HISTORY, ByteString.EMPTY).toStringUtf8());

@@ -21,7 +21,7 @@ import java.util.Optional;
 @SuppressWarnings("restricted") // One call into the C library.
 record MallocStats(long usedBytes, long freeBytes) {
   /** Field count and indexes of {@code struct mallinfo2}, whose fields are all sizes. */
-  private static final int FIELDS = 10;
+  private static final int FIELD_COUNT = 10;
 
   private static final int MAPPED = 4;
   private static final int USED = 7;
@@ -36,7 +36,8 @@ record MallocStats(long usedBytes, long freeBytes) {
   }
 
   private static MethodHandle link(MemorySegment function) {
-    MemoryLayout[] fields = Collections.nCopies(FIELDS, JAVA_LONG).toArray(MemoryLayout[]::new);
+    MemoryLayout[] fields =
+        Collections.nCopies(FIELD_COUNT, JAVA_LONG).toArray(MemoryLayout[]::new);
     return Linker.nativeLinker()
         .downcallHandle(function, FunctionDescriptor.of(MemoryLayout.structLayout(fields)));
   }

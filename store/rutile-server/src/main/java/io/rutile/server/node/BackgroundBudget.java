@@ -42,7 +42,7 @@ final class BackgroundBudget {
   private static final double DOUBLING_SECONDS = 60;
 
   private double baselineSeconds;
-  private long debtSeconds;
+  private long netThrottledSeconds;
   private long bytesPerSecond = UNLIMITED;
 
   /**
@@ -64,8 +64,9 @@ final class BackgroundBudget {
       long increased = (long) (bytesPerSecond * (measured ? INCREASE_FACTOR : DECREASE_FACTOR));
       bytesPerSecond = increased > MAX_BYTES_PER_SECOND ? UNLIMITED : increased;
     }
-    debtSeconds =
-        Math.clamp(debtSeconds + (bytesPerSecond == UNLIMITED ? -1 : 1), 0, 2 * GRACE_SECONDS);
+    netThrottledSeconds =
+        Math.clamp(
+            netThrottledSeconds + (bytesPerSecond == UNLIMITED ? -1 : 1), 0, 2 * GRACE_SECONDS);
     return bytesPerSecond;
   }
 
@@ -76,7 +77,7 @@ final class BackgroundBudget {
   private long minBudget(long minBytesPerSecond) {
     return (long)
         (minBytesPerSecond
-            * Math.pow(2, Math.max(0, debtSeconds - GRACE_SECONDS) / DOUBLING_SECONDS));
+            * Math.pow(2, Math.max(0, netThrottledSeconds - GRACE_SECONDS) / DOUBLING_SECONDS));
   }
 
   /** The share of the machine's CPU that matches a budget; 0 for no limit. */

@@ -26,7 +26,7 @@ final class BackgroundPacing {
    * Compactions are not throttled once their pending bytes exceed this share of the limit at which
    * flow control rejects writes.
    */
-  private static final double MAX_DEBT_SHARE = 1 / 8.0;
+  private static final double MAX_PENDING_COMPACTION_SHARE = 1 / 8.0;
 
   private final NodeContext context;
   private final Histogram durations;
@@ -35,9 +35,9 @@ final class BackgroundPacing {
   private final BackgroundQuota quota;
   private final TaskPool reads;
   private final BackgroundBudget budget = new BackgroundBudget();
-  private final MoveBudget moves = new MoveBudget();
+  private final MoveBudget moveBudget = new MoveBudget();
   private final SnapshotThrottle snapshots;
-  private final Gauge gauge;
+  private final Gauge budgetGauge;
   private final Gauge snapshotGauge;
   private long[] previousCounts = {};
 
@@ -56,7 +56,7 @@ final class BackgroundPacing {
             .gauge(
                 "rutile_snapshot_budget_bytes",
                 "Rate limit of outgoing snapshots, in bytes per second; 0 for no limit.");
-    this.gauge =
+    this.budgetGauge =
         context
             .metrics()
             .gauge(
@@ -80,11 +80,12 @@ final class BackgroundPacing {
     var config = context.live().current();
     long min = config.storage().backgroundMinBytesPerSecond();
     long epochSecond = context.clock().wallMillis() / 1000;
-    snapshots.setBudget(moves.update(epochSecond, requests, p99, snapshots.drainMovedBytes(), min));
+    snapshots.setBudget(
+        moveBudget.update(epochSecond, requests, p99, snapshots.drainMovedBytes(), min));
     snapshotGauge.set(snapshots.budget());
     transport.setSnapshotBudget(snapshots.budget());
     long rate = budget.update(requests, p99, min);
-    gauge.set(rate);
+    budgetGauge.set(rate);
     engine.paceCompactions(
         compactionRate(
             rate,
@@ -92,12 +93,12 @@ final class BackgroundPacing {
             config.flowControl().softPendingBytes()));
     double cores = BackgroundBudget.cpuShare(rate) * Runtime.getRuntime().availableProcessors();
     quota.setPacingLimit(cores);
-    reads.pace(cores);
+    reads.setPacingLimit(cores);
   }
 
   static long compactionRate(long budget, LongSupplier pendingBytes, long softPendingBytes) {
     return budget == BackgroundBudget.UNLIMITED
-            || pendingBytes.getAsLong() > MAX_DEBT_SHARE * softPendingBytes
+            || pendingBytes.getAsLong() > MAX_PENDING_COMPACTION_SHARE * softPendingBytes
         ? BackgroundBudget.UNLIMITED
         : budget;
   }

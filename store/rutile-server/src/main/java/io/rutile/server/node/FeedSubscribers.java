@@ -19,14 +19,14 @@ final class FeedSubscribers implements ResolvedTsSubscribers {
   private final LogBackup logBackup;
   private final LiveConfig live;
   private final Clock clock;
-  private volatile long logRoundNanos;
+  private volatile long lastLogBackupRoundNanos;
 
   FeedSubscribers(ChangeFeeds feeds, LogBackup logBackup, LiveConfig live, Clock clock) {
     this.feeds = feeds;
     this.logBackup = logBackup;
     this.live = live;
     this.clock = clock;
-    this.logRoundNanos = clock.monotonicNanos();
+    this.lastLogBackupRoundNanos = clock.monotonicNanos();
   }
 
   @Override
@@ -51,12 +51,12 @@ final class FeedSubscribers implements ResolvedTsSubscribers {
   @Override
   public LongPredicate beginRound() {
     long now = clock.monotonicNanos();
-    Duration untilNextRound = interval().plusNanos(now - logRoundNanos);
+    Duration logBackupAgeAtNextRound = interval().plusNanos(now - lastLogBackupRoundNanos);
     // Skip the regions that only log backup needs if they can wait for the next round.
-    if (untilNextRound.compareTo(live.current().logBackup().resolveInterval()) < 0) {
+    if (logBackupAgeAtNextRound.compareTo(live.current().logBackup().resolveInterval()) < 0) {
       return feeds::hasSubscriptions;
     }
-    logRoundNanos = now;
+    lastLogBackupRoundNanos = now;
     return this::isSubscribed;
   }
 

@@ -29,22 +29,22 @@ final class LogBackupWiring implements AutoCloseable {
   private final ExecutorService pdCalls =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("log-gap-", 0).factory());
   private final LogBackup log;
-  private final UnloggedWrites unlogged;
+  private final UnloggedWrites unloggedWrites;
 
   LogBackupWiring(
       LogBackup log, TikvConfig config, DataMovement.Dependencies deps, Consumer<LogGap> onGap) {
     APIVersion api = config.storage().api();
-    TaskBoard taskStore = new PdLogMetaStore(deps.pd());
+    TaskBoard metaStore = new PdLogMetaStore(deps.pd());
     LogCluster cluster = new RemoteLogCluster(deps.pd(), deps.channels(), api, deps.clock());
     this.log = log;
-    this.unlogged = new GapRecorder(taskStore, cluster, deps.clock(), pdCalls, onGap);
+    this.unloggedWrites = new GapRecorder(metaStore, cluster, deps.clock(), pdCalls, onGap);
     if (config.logBackup().enable()) {
       log.start(
           new LogBackup.Dependencies(
               deps.store().storeId(),
               deps.store(),
               api,
-              taskStore,
+              metaStore,
               cluster,
               StorageOpener.REAL,
               deps.clock(),
@@ -60,7 +60,7 @@ final class LogBackupWiring implements AutoCloseable {
   }
 
   UnloggedWrites unloggedWrites() {
-    return unlogged;
+    return unloggedWrites;
   }
 
   /** Waits for the jobs, which hold snapshots of the store. */

@@ -36,7 +36,7 @@ public final class ReplicationHooks implements TxnHooks {
   private final Runnable readAboveSafeTsListener;
   private long pendingMaxTs;
   private volatile @Nullable ConcurrencyManager manager;
-  private volatile GcProgress gcLimit = OptionalLong::empty;
+  private volatile GcProgress gcProgress = OptionalLong::empty;
   private volatile LongFunction<CompletionStage<?>> lockReplicator =
       TxnHooks.NONE::replicatePessimisticLocks;
 
@@ -53,8 +53,8 @@ public final class ReplicationHooks implements TxnHooks {
   }
 
   /** Sets the source of the GC safe point, which is unknown until this call. */
-  public void bindGc(GcProgress limit) {
-    gcLimit = limit;
+  public void bindGc(GcProgress progress) {
+    gcProgress = progress;
   }
 
   @Override
@@ -93,12 +93,12 @@ public final class ReplicationHooks implements TxnHooks {
 
   @Override
   public OptionalLong gcSafePoint() {
-    return gcLimit.gcSafePoint();
+    return gcProgress.gcSafePoint();
   }
 
   @Override
   public void beforeApplySnapshot() {
-    gcLimit.beforeApplySnapshot();
+    gcProgress.beforeApplySnapshot();
   }
 
   @Override

@@ -27,13 +27,16 @@ record StoreLayers(
     Store store,
     TxnStorage storage,
     DataMovement movement) {
-  /** Opens the layers in order. {@code links} is notified of failed connections to other stores. */
+  /**
+   * Opens the layers in order. {@code linkListener} is notified of failed connections to other
+   * stores.
+   */
   static StoreLayers open(
       NodeContext context,
       StoreNetwork network,
       StoreData data,
       ClusterMembership membership,
-      GrpcRaftTransport.Listener links)
+      GrpcRaftTransport.Listener linkListener)
       throws IOException {
     TikvConfig config = context.config();
     LeadershipObserver leadership = new LeadershipObserver();
@@ -45,7 +48,8 @@ record StoreLayers(
     List<RegionObserver> observers =
         List.of(
             leadership, movement.lateCommits(), movement.feeds(), movement.logBackup(), resolvedTs);
-    GrpcRaftTransport transport = network.raftTransport(context, membership.gateway(), links);
+    GrpcRaftTransport transport =
+        network.raftTransport(context, membership.gateway(), linkListener);
     Store store = openStore(context, data, membership, transport, hooks, observers);
     membership.onOpened(store.storeId());
     TxnStorage storage = startTransactions(context, network, data, membership, store);

@@ -83,14 +83,14 @@ final class StorePorts {
     this.server = context.register(listen(endpoint, knownStores));
     this.address = endpoint.advertisedAddress(server.port());
     readiness.require("store_serving", () -> false);
-    LoadSampler load = new LoadSampler(clock, context.metrics());
-    load.start(network.timers());
+    LoadSampler loadSampler = new LoadSampler(clock, context.metrics());
+    loadSampler.start(network.timers());
     // Not a method reference, which would load Logback in programs that use a different logging
     // backend.
     var dashboard =
         new DashboardRoutes(
             clock,
-            load,
+            loadSampler,
             context.live(),
             this::nodeInfo,
             () -> Logging.file(),

@@ -146,7 +146,7 @@ final class AdvanceRound {
     long safeTs = region.resolver().resolve(timestamp);
     // A lock scan may have seen a commit that CDC has not observed yet. This is checked before the
     // applied index is read, so that the index covers that commit too.
-    boolean observed = progress.isObserved(regionId, region.resolver().readIndex());
+    boolean observed = progress.isObserved(regionId, region.resolver().scannedIndex());
     ReadProgress.State state = progress.state(regionId);
     if (safeTs == 0 || state == null || !observed) {
       return;

@@ -108,7 +108,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
 
   private @Nullable LogThrottle quotaWarnings;
   private @Nullable Gauge minTs;
-  private @Nullable Gauge gapMillis;
+  private @Nullable Gauge lagMillis;
   private @Nullable Gauge minRegion;
   private Histogram.@Nullable Child itemCounts;
 
@@ -124,7 +124,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
             .gauge(
                 "tikv_resolved_ts_min_resolved_ts",
                 "Minimum resolved ts of the regions that this store leads");
-    gapMillis =
+    lagMillis =
         deps.metrics()
             .gauge(
                 "tikv_resolved_ts_min_resolved_ts_gap_millis",
@@ -138,7 +138,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
         .gauge(
             "tikv_resolved_ts_min_leader_resolved_ts_gap_millis",
             "Lag of the minimum resolved ts of leaders, in milliseconds")
-        .share(gapMillis.labels());
+        .share(lagMillis.labels());
     deps.metrics()
         .gauge(
             "tikv_resolved_ts_min_leader_resolved_ts_region",
@@ -215,9 +215,11 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     try {
       RoundScheduler rounds = scheduler;
       LongPredicate due = deps.subscribers().beginRound();
-      boolean all = rounds != null && rounds.beginRound();
+      boolean isFullRound = rounds != null && rounds.beginRound();
       List<LedRegion> regions =
-          leaderRegions.values().stream().filter(region -> all || due.test(region.id())).toList();
+          leaderRegions.values().stream()
+              .filter(region -> isFullRound || due.test(region.id()))
+              .toList();
       runRound(deps, timestamp, regions, () -> finish(deps));
     } catch (RuntimeException | Error e) {
       LOG.error("failed to advance the resolved ts", e);
@@ -226,7 +228,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   }
 
   private void runRound(Dependencies deps, long timestamp, List<LedRegion> regions, Runnable done) {
-    long limit = raiseMaxTsAndBound(deps, timestamp);
+    long limit = raiseMaxTsAndGetLimit(deps, timestamp);
     List<LedRegion> ready = new ArrayList<>();
     for (LedRegion region : regions) {
       if (prepare(deps, region)) {
@@ -297,7 +299,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
    * Performs steps 2 and 3 of the class comment. Every commit whose lock is not applied yet will be
    * above the returned timestamp.
    */
-  private static long raiseMaxTsAndBound(Dependencies deps, long timestamp) {
+  private static long raiseMaxTsAndGetLimit(Dependencies deps, long timestamp) {
     ConcurrencyManager concurrency = deps.storage().concurrency();
     concurrency.raiseMaxTs(timestamp);
     OptionalLong inMemory = concurrency.globalMinLock();
@@ -355,7 +357,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
       long timestamp,
       Set<Long> regionIds,
       BiConsumer<Region, ToLongFunction<KeyRange>> onResolved) {
-    long limit = raiseMaxTsAndBound(deps, timestamp);
+    long limit = raiseMaxTsAndGetLimit(deps, timestamp);
     Map<Long, LedRegion> ready = new HashMap<>();
     for (long regionId : regionIds) {
       LedRegion region = leaderRegions.get(regionId);
@@ -374,7 +376,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
             (region, _) -> {
               LedRegion resolved = Objects.requireNonNull(ready.get(region.getId()));
               ToLongFunction<KeyRange> ranges = resolved.resolveRanges(limit);
-              if (progress.isObserved(region.getId(), resolved.resolver().readIndex())) {
+              if (progress.isObserved(region.getId(), resolved.resolver().scannedIndex())) {
                 onResolved.accept(region, ranges);
               }
             },
@@ -411,10 +413,10 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     RegionResolver resolver = region.resolver();
     // Scans repeat under memory pressure, so in that case the region waits for the next periodic
     // round.
-    boolean first = !resolver.isReady() && !resolver.isOverQuota();
+    boolean isFirstScan = !resolver.isReady() && !resolver.isOverQuota();
     try (RegionSnapshot snapshot = acquired) {
       resolver.scanLocks(scanId, snapshot);
-      if (first && resolver.isReady()) {
+      if (isFirstScan && resolver.isReady()) {
         scheduleFirstRound(region.id());
       }
     } catch (RuntimeException | Error e) {
@@ -440,12 +442,12 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
       }
     }
     Gauge min = minTs;
-    Gauge gap = gapMillis;
+    Gauge lag = lagMillis;
     Gauge region = minRegion;
-    if (minSafeTs != 0 && min != null && gap != null && region != null) {
+    if (minSafeTs != 0 && min != null && lag != null && region != null) {
       region.set(minRegionId);
       min.set(minSafeTs);
-      gap.set(deps.clock().wallMillis() - TimeStamp.physicalMillis(minSafeTs));
+      lag.set(deps.clock().wallMillis() - TimeStamp.physicalMillis(minSafeTs));
       deps.reportMin().accept(minSafeTs);
     }
     endRound();

@@ -28,9 +28,9 @@ final class RoundScheduler implements AutoCloseable {
   private boolean isFullRound;
 
   /** End of the last round for all regions, and when the next one is due. */
-  private long endedNanos;
+  private long fullRoundEndedNanos;
 
-  private long dueNanos;
+  private long fullRoundDueNanos;
 
   RoundScheduler(
       Clock clock,
@@ -53,8 +53,8 @@ final class RoundScheduler implements AutoCloseable {
   synchronized void onRoundEnded() {
     if (isFullRound) {
       isFullRound = false;
-      endedNanos = clock.monotonicNanos();
-      dueNanos = endedNanos + settings.get().advanceInterval().toNanos();
+      fullRoundEndedNanos = clock.monotonicNanos();
+      fullRoundDueNanos = fullRoundEndedNanos + settings.get().advanceInterval().toNanos();
     }
     schedule();
   }
@@ -71,21 +71,21 @@ final class RoundScheduler implements AutoCloseable {
   private long waitNanos() {
     long wait = subscribers.isEmpty() ? NEVER : subscribers.interval().toNanos();
     return settings.get().enabled()
-        ? Math.min(wait, Math.max(0, dueNanos - clock.monotonicNanos()))
+        ? Math.min(wait, Math.max(0, fullRoundDueNanos - clock.monotonicNanos()))
         : wait;
   }
 
   /** Starts a round. Returns true if it is for all regions, false if only for subscribed ones. */
   synchronized boolean beginRound() {
-    isFullRound = settings.get().enabled() && clock.monotonicNanos() - dueNanos >= 0;
+    isFullRound = settings.get().enabled() && clock.monotonicNanos() - fullRoundDueNanos >= 0;
     return isFullRound;
   }
 
   /** Called for a read above a safe ts. The next round then starts within 5 s of the last one. */
   synchronized void requestEarlyRound() {
-    long earlyDueNanos = endedNanos + EARLY_ROUND_NANOS;
-    if (earlyDueNanos - dueNanos < 0) {
-      dueNanos = earlyDueNanos;
+    long earlyDueNanos = fullRoundEndedNanos + EARLY_ROUND_NANOS;
+    if (earlyDueNanos - fullRoundDueNanos < 0) {
+      fullRoundDueNanos = earlyDueNanos;
       reschedule();
     }
   }

@@ -366,7 +366,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       if (tenant != null) {
         TenantKeys.readable(tenant).inColumnFamily(get.cf()).require(get.key());
       }
-      if (accepts(get.context())) {
+      if (checkContext(get.context())) {
         rawGets =
             rawGets == null
                 ? newPointBatch(commands.rawGet, Response.RAWGET_FIELD_NUMBER)
@@ -379,7 +379,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       if (tenant != null) {
         TenantKeys.writable(tenant).inColumnFamily(put.cf()).require(put.key());
       }
-      if (accepts(put.context())) {
+      if (checkContext(put.context())) {
         rawPuts =
             rawPuts == null
                 ? newPointBatch(commands.rawPut, Response.RAWPUT_FIELD_NUMBER)
@@ -392,7 +392,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       switch (item.getCmdCase()) {
         case GET -> {
           GetRequest get = confine(item.getGet());
-          if (accepts(get.getContext())) {
+          if (checkContext(get.getContext())) {
             gets = gets == null ? newPointBatch(commands.get, Response.GET_FIELD_NUMBER) : gets;
             gets.add(id, get);
           }
@@ -402,7 +402,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
         case CMD_NOT_SET -> writer.add(id, Response.getDefaultInstance());
         case EMPTY -> serveEmpty(id, item.getEmpty(), this);
         case GETHEALTHFEEDBACK -> {
-          if (accepts(item.getGetHealthFeedback().getContext())) {
+          if (checkContext(item.getGetHealthFeedback().getContext())) {
             serveHealthFeedback(id);
           }
         }
@@ -450,7 +450,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     private <Q extends Message, R> void serve(Command<Q, R> command, long id, Request item) {
       Q request = confine(command.requestOf(item));
       Context requestContext = command.contextOf(request);
-      if (!accepts(requestContext)) {
+      if (!checkContext(requestContext)) {
         return;
       }
       outstanding.incrementAndGet();
@@ -464,7 +464,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
           });
     }
 
-    private boolean accepts(Context requestContext) {
+    private boolean checkContext(Context requestContext) {
       Status error = context.cluster().check(requestContext);
       if (error == null) {
         context.metrics().countBySourceAndGroup(requestContext);
@@ -511,7 +511,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       } else {
         // The event loop does not write inline: it writes once, after serving all the requests that
         // it read in this iteration.
-        boolean writeInline = !command.writes() && Thread.currentThread() != frame.eventLoop;
+        boolean writeInline = !command.isWrite() && Thread.currentThread() != frame.eventLoop;
         writer.addAll(idsOf(indexes), field, responses, writeInline);
       }
       frame.onResponded(indexes.length);
@@ -523,11 +523,11 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     }
 
     private long[] idsOf(int[] indexes) {
-      long[] answered = new long[indexes.length];
+      long[] requestIds = new long[indexes.length];
       for (int i = 0; i < indexes.length; i++) {
-        answered[i] = ids[indexes[i]];
+        requestIds[i] = ids[indexes[i]];
       }
-      return answered;
+      return requestIds;
     }
   }
 

@@ -37,7 +37,7 @@ final class Command<Q extends Message, R> {
   private final MethodDescriptor<Q, R> method;
   private final String name;
   private final RpcMetrics.Rpc metrics;
-  private final boolean writes;
+  private final boolean isWrite;
   private final Function<Q, CompletionStage<R>> serve;
   private final ResponseFormat<R> format;
   private final Message responsePrototype;
@@ -49,7 +49,7 @@ final class Command<Q extends Message, R> {
   private final @Nullable FieldDescriptor responseItem;
 
   /**
-   * @param writes whether it may change data. An unexpected failure then leaves the result
+   * @param isWrite whether it may change data. An unexpected failure then leaves the result
    *     undetermined, and the response is not written by the apply thread that completes it.
    * @param serve serves a request without blocking
    */
@@ -57,13 +57,13 @@ final class Command<Q extends Message, R> {
       MethodDescriptor<Q, ? extends Message> method,
       ResponseFormat<R> format,
       RpcMetrics metrics,
-      boolean writes,
+      boolean isWrite,
       Function<Q, CompletionStage<R>> serve) {
     this.method = method.toBuilder(method.getRequestMarshaller(), format.marshaller()).build();
     this.format = format;
     this.name = ServiceMethods.metricName(method);
     this.metrics = metrics.rpc(name);
-    this.writes = writes;
+    this.isWrite = isWrite;
     this.serve = serve;
     this.responsePrototype = prototype(method.getResponseMarshaller());
     Message requestPrototype = prototype(method.getRequestMarshaller());
@@ -77,7 +77,7 @@ final class Command<Q extends Message, R> {
             ? null
             : new Getter<>(Request.class, requestItem.getName(), requestPrototype.getClass());
     this.error =
-        writes && regionError != null
+        isWrite && regionError != null
             ? new Getter<>(responsePrototype.getClass(), "RegionError", Error.class)
             : null;
     this.responseItem = fieldOfType(Response.getDescriptor(), response);
@@ -109,8 +109,8 @@ final class Command<Q extends Message, R> {
     return metrics;
   }
 
-  boolean writes() {
-    return writes;
+  boolean isWrite() {
+    return isWrite;
   }
 
   Context contextOf(Q request) {
@@ -153,7 +153,7 @@ final class Command<Q extends Message, R> {
 
   /** Whether any of the responses has a {@link #transportError}. */
   boolean anyUndetermined(List<R> responses) {
-    if (!writes) {
+    if (!isWrite) {
       return false;
     }
     // Writes that shared a proposal share their response, which is inspected once.
@@ -212,7 +212,7 @@ final class Command<Q extends Message, R> {
       return regionException.error();
     }
     String text = name + " failed with an internal error: " + cause;
-    return writes
+    return isWrite
         ? RegionErrors.undeterminedResult(text).error()
         : Error.newBuilder().setMessage(text).build();
   }

@@ -43,7 +43,7 @@ final class Commands {
     this.metrics = metrics;
     RawKv raw = storage.raw();
     TxnKv txn = storage.txn();
-    RangeDeletions ranges = new RangeDeletions(txn, storage.unlogged());
+    RangeDeletions ranges = new RangeDeletions(txn, storage.unloggedWrites());
 
     get = read(TikvGrpc.getKvGetMethod(), txn::get);
     read(TikvGrpc.getKvBatchGetMethod(), txn::batchGet);

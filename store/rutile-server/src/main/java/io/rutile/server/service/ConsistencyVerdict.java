@@ -35,11 +35,11 @@ final class ConsistencyVerdict {
         .join();
     List<Long> equal = new ArrayList<>();
     List<Long> different = new ArrayList<>();
-    List<Long> silent = new ArrayList<>();
+    List<Long> unresponsive = new ArrayList<>();
     comparison
         .matches()
-        .forEach(
-            (id, match) -> (!match.isDone() ? silent : match.join() ? equal : different).add(id));
+        .forEach((id, match) ->
+            (!match.isDone() ? unresponsive : match.join() ? equal : different).add(id));
     if (!different.isEmpty()) {
       throw failure(
           "stores "
@@ -49,13 +49,13 @@ final class ConsistencyVerdict {
               + "; a replica that is still outvoted after raftstore.scrub-recheck-delay is replaced");
     }
     if (equal.isEmpty()) {
-      throw failure("nothing was compared: no answer from stores " + silent);
+      throw failure("nothing was compared: no answer from stores " + unresponsive);
     }
     return "stores "
         + equal
         + " match the leader in "
         + subject
-        + (silent.isEmpty() ? "" : "; no answer from stores " + silent);
+        + (unresponsive.isEmpty() ? "" : "; no answer from stores " + unresponsive);
   }
 
   private static RuntimeException failure(String description) {

@@ -59,7 +59,7 @@ final class CoprocessorStreamCall {
         result,
         (page, failure) -> {
           reservation.release();
-          Response chunk = chunks.take(failure == null ? page : query.errorResponse(failure));
+          Response chunk = chunks.onResponse(failure == null ? page : query.errorResponse(failure));
           chunkBytes = chunk.getSerializedSize();
           unsent.charge(chunkBytes);
           call.onNext(chunk);

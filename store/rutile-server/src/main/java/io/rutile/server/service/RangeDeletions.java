@@ -22,7 +22,7 @@ import java.util.function.Supplier;
  * backup. Range deletions leave no commit record, so backups and watches have to be notified;
  * otherwise a restore would bring the deleted keys back. Thread-safe.
  */
-public record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
+public record RangeDeletions(TxnKv txn, UnloggedWrites unloggedWrites) {
   public CompletionStage<DeleteRangeResponse> deleteRange(DeleteRangeRequest request) {
     // A notify-only request passes the same checks and deletes nothing. Sending it first ensures
     // that no gap is recorded for a request that is invalid or has a stale region epoch or leader.
@@ -80,7 +80,7 @@ public record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
     if (Bytes.compare(range.start(), range.end()) >= 0) {
       return deletion.get(); // The range is empty or invalid, so nothing is deleted.
     }
-    return unlogged
+    return unloggedWrites
         .run(kind, range, deletion)
         .exceptionallyCompose(failure ->
             failure.getCause() instanceof RegionErrorException regionError

@@ -5,4 +5,4 @@ import io.rutile.txn.storage.RawKv;
 import io.rutile.txn.storage.TxnKv;
 
 /** The storage facade of one store. */
-public record Storage(RawKv raw, TxnKv txn, UnloggedWrites unlogged) {}
+public record Storage(RawKv raw, TxnKv txn, UnloggedWrites unloggedWrites) {}

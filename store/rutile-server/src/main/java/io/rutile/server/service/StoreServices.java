@@ -91,7 +91,7 @@ public final class StoreServices implements AutoCloseable {
       BackupEndpoint backups,
       ChangeFeeds feeds,
       LogBackup log,
-      UnloggedWrites unlogged) {}
+      UnloggedWrites unloggedWrites) {}
 
   public StoreServices(Dependencies deps) {
 
@@ -116,7 +116,7 @@ public final class StoreServices implements AutoCloseable {
     this.services =
         List.of(
             new TikvService(
-                new Storage(deps.storage().raw(), deps.storage().txn(), deps.unlogged()),
+                new Storage(deps.storage().raw(), deps.storage().txn(), deps.unloggedWrites()),
                 deps.coprocessor()::serve,
                 new SplitRpc(store, deps.apiVersion()),
                 new RaftRpcs(

@@ -172,7 +172,7 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
           reservation.release();
           respond(command, requestContext, beginNanos, response, failure, call);
         };
-    if (command.writes()) {
+    if (command.isWrite()) {
       Async.whenCompleteAsync(result, finish, context.eventLoop().get());
     } else {
       Async.whenComplete(result, finish);

@@ -65,7 +65,7 @@ class GatewayTest {
   private static final long CLUSTER = 7;
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  private final Map<Long, FakeStore> listed = new ConcurrentHashMap<>();
+  private final Map<Long, FakeStore> registeredStores = new ConcurrentHashMap<>();
   private final FakeStore first = new FakeStore(1);
   private final FakeStore second = new FakeStore(2);
   private final OnePortServer pd = OnePortServer.builder().service(new FakePd(true)).start();
@@ -80,7 +80,7 @@ class GatewayTest {
   private final Channel channel = channels.channel(dialed);
 
   @AfterEach
-  void everyByteIsReleased() {
+  void closeAndCheckQuotaIsReleased() {
     try (pd;
         first;
         second;
@@ -116,7 +116,7 @@ class GatewayTest {
 
   @Test
   void aFrameIsSplitByStore() {
-    Batches batches = new Batches();
+    BatchStream batches = new BatchStream();
     batches.send(put(2), put(1), put(9), put(0), put(2));
     batches.requests.onCompleted();
 
@@ -124,13 +124,13 @@ class GatewayTest {
     assertThat(Stream.of(0, 1, 4).map(id -> batches.put(id).getError()))
         .containsExactly("2", "1", "2");
     assertThat(batches.put(2).getRegionError().getMessage()).endsWith("PD does not list it");
-    assertThat(batches.put(3).getRegionError().getMessage()).isEqualTo(StoreCalls.NO_STORE);
+    assertThat(batches.put(3).getRegionError().getMessage()).isEqualTo(StoreCalls.NO_STORE_MESSAGE);
   }
 
   @Test
   void storeCrashLeavesWritesUndeterminedAndTheStreamOpen() {
-    first.answers = false;
-    Batches batches = new Batches();
+    first.responds = false;
+    BatchStream batches = new BatchStream();
     batches.send(put(1));
     var unary = TikvGrpc.newFutureStub(channel).rawPut(put(1));
     until(() -> first.received.get() == 2);
@@ -155,9 +155,9 @@ class GatewayTest {
 
   @Test
   void batchedWritesThatAStartingStoreRefusedGetARegionError() {
-    first.refusal = CallFailures.NOT_READY;
-    second.refusal = Status.UNAVAILABLE;
-    Batches batches = new Batches();
+    first.failureStatus = CallFailures.NOT_READY;
+    second.failureStatus = Status.UNAVAILABLE;
+    BatchStream batches = new BatchStream();
     batches.send(put(1), put(2));
 
     assertThat(batches.put(0).getRegionError().hasNotLeader()).isTrue();
@@ -167,7 +167,7 @@ class GatewayTest {
   @Test
   void aStoreThatDoesNotReadNeitherFillsTheMemoryNorDelaysOthers() {
     first.reads = false;
-    Batches batches = new Batches();
+    BatchStream batches = new BatchStream();
     var large = put(1).toBuilder().setValue(ByteString.copyFrom(new byte[1 << 20])).build();
     for (int i = 0; i < 12; i++) {
       batches.send(large);
@@ -182,18 +182,19 @@ class GatewayTest {
 
   @Test
   void unaryRequestsForAHungStoreLeaveRoomForOthers() {
-    first.answers = false;
+    first.responds = false;
     var large = put(1).toBuilder().setValue(ByteString.copyFrom(new byte[3 << 20])).build();
     var _ = TikvGrpc.newFutureStub(channel).rawPut(large);
     until(() -> first.received.get() == 1);
 
-    assertThat(catchThrowable(() -> tikv().rawPut(large))).hasMessageContaining(StoreCalls.FULL);
+    assertThat(catchThrowable(() -> tikv().rawPut(large)))
+        .hasMessageContaining(StoreCalls.QUOTA_EXCEEDED_MESSAGE);
     assertThat(tikv().rawPut(put(2)).getError()).isEqualTo("2");
   }
 
   @Test
   void anUnreadResponseLeavesRoomForOthers() {
-    first.signed = RawPutResponse.newBuilder().setError("x".repeat(17 << 20)).build();
+    first.putResponse = RawPutResponse.newBuilder().setError("x".repeat(17 << 20)).build();
     CompletableFuture<Metadata> started = new CompletableFuture<>();
     try (ChannelPool slow = new ChannelPool(ChannelOptions.DEFAULT)) {
       var unread = slow.channel(dialed).newCall(TikvGrpc.getRawPutMethod(), CallOptions.DEFAULT);
@@ -215,21 +216,23 @@ class GatewayTest {
 
   @Test
   void activeClientsDoNotShareAConnectionToAStore() {
-    Batches batches = new Batches();
+    BatchStream batches = new BatchStream();
     batches.send(put(1));
     assertThat(batches.put(0)).isEqualTo(tikv().rawPut(put(1)));
-    assertThat(first.writers).hasSize(1);
+    assertThat(first.clientAddresses).hasSize(1);
 
     for (int other = 1; other <= 3; other++) {
       assertThat(TikvGrpc.newBlockingStub(channels.channel(dialed, other)).rawPut(put(1)))
-          .isEqualTo(first.signed);
+          .isEqualTo(first.putResponse);
     }
-    assertThat(first.writers).as("one after another, the others reuse a second one").hasSize(2);
+    assertThat(first.clientAddresses)
+        .as("one after another, the others reuse a second one")
+        .hasSize(2);
   }
 
   @Test
-  void anOversizedRequestIsRefusedAndTheStreamStaysOpen() {
-    Batches batches = new Batches();
+  void anOversizedRequestIsRejectedAndTheStreamStaysOpen() {
+    BatchStream batches = new BatchStream();
     batches.send(
         put(1).toBuilder().setValue(ByteString.copyFrom(new byte[9 << 20])).build(), put(2));
     batches.send(put(1));
@@ -242,16 +245,16 @@ class GatewayTest {
 
   @Test
   void oversizedResponseErrorSuggestsALargerHeap() {
-    first.signed = RawPutResponse.newBuilder().setError("x".repeat(32 << 20)).build();
+    first.putResponse = RawPutResponse.newBuilder().setError("x".repeat(32 << 20)).build();
     assertThat(catchThrowable(() -> tikv().rawPut(put(1))))
         .hasMessageContainingAll("OUT_OF_RANGE", "RUTILE_HEAP");
   }
 
   @Test
   void denialByOneStoreLeavesWritesToOthersUndetermined() {
-    first.answers = false;
-    second.refusal = Status.PERMISSION_DENIED;
-    Batches batches = new Batches();
+    first.responds = false;
+    second.failureStatus = Status.PERMISSION_DENIED;
+    BatchStream batches = new BatchStream();
     batches.send(put(1));
     until(() -> first.received.get() == 1);
     batches.send(put(2));
@@ -262,14 +265,16 @@ class GatewayTest {
 
   @Test
   void aStoreThatIsUnhealthyOrRemovedGetsNoRequests() {
-    assertThat(tikv().rawPut(put(1))).isEqualTo(first.signed);
+    assertThat(tikv().rawPut(put(1))).isEqualTo(first.putResponse);
     first.server.setServing(false);
-    listed.remove(2L);
+    registeredStores.remove(2L);
     until(() -> tikv().rawPut(put(1)).getRegionError().hasNotLeader());
     until(() -> tikv().rawPut(put(2)).getRegionError().hasNotLeader());
     first.server.setServing(true);
     until(() -> !tikv().rawPut(put(1)).hasRegionError());
-    assertThat(first.writers).as("a store that is back gets new connections").hasSizeGreaterThan(1);
+    assertThat(first.clientAddresses)
+        .as("a store that is back gets new connections")
+        .hasSizeGreaterThan(1);
   }
 
   @Test
@@ -343,7 +348,7 @@ class GatewayTest {
   }
 
   /** A client's stream, whose requests are numbered from 0. */
-  private final class Batches {
+  private final class BatchStream {
     final Map<Long, Response> responses = new ConcurrentHashMap<>();
     final CompletableFuture<Status> end = new CompletableFuture<>();
     final StreamObserver<BatchCommandsRequest> requests =
@@ -378,24 +383,24 @@ class GatewayTest {
   private final class FakeStore extends TikvGrpc.TikvImplBase
       implements ServerInterceptor, AutoCloseable {
     final OnePortServer server = OnePortServer.builder().service(this).interceptor(this).start();
-    final Set<SocketAddress> writers = ConcurrentHashMap.newKeySet();
+    final Set<SocketAddress> clientAddresses = ConcurrentHashMap.newKeySet();
     final String address = address(server);
     final AtomicInteger received = new AtomicInteger();
-    volatile RawPutResponse signed;
+    volatile RawPutResponse putResponse;
     volatile boolean reads = true;
-    volatile boolean answers = true;
-    volatile Status refusal = Status.OK;
+    volatile boolean responds = true;
+    volatile Status failureStatus = Status.OK;
 
     FakeStore(long id) {
-      signed = RawPutResponse.newBuilder().setError(Long.toString(id)).build();
-      listed.put(id, this);
+      putResponse = RawPutResponse.newBuilder().setError(Long.toString(id)).build();
+      registeredStores.put(id, this);
     }
 
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
       if (TikvGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName())) {
-        writers.add(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+        clientAddresses.add(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
       }
       return next.startCall(call, headers);
     }
@@ -403,8 +408,8 @@ class GatewayTest {
     @Override
     public void rawPut(RawPutRequest request, StreamObserver<RawPutResponse> out) {
       received.incrementAndGet();
-      if (answers) {
-        reply(out, signed);
+      if (responds) {
+        reply(out, putResponse);
       }
     }
 
@@ -419,14 +424,14 @@ class GatewayTest {
 
     private void serve(BatchCommandsRequest frame, StreamObserver<BatchCommandsResponse> out) {
       received.addAndGet(frame.getRequestsCount());
-      if (!refusal.isOk()) {
-        out.onError(refusal.asException());
-      } else if (answers) {
+      if (!failureStatus.isOk()) {
+        out.onError(failureStatus.asException());
+      } else if (responds) {
         for (long id : frame.getRequestIdsList()) {
           out.onNext(
               BatchCommandsResponse.newBuilder()
                   .addRequestIds(id)
-                  .addResponses(Response.newBuilder().setRawPut(signed))
+                  .addResponses(Response.newBuilder().setRawPut(putResponse))
                   .build());
         }
       }
@@ -439,10 +444,10 @@ class GatewayTest {
   }
 
   private final class FakePd extends PDGrpc.PDImplBase {
-    private final boolean founder;
+    private final boolean isInitialLeader;
 
-    FakePd(boolean founder) {
-      this.founder = founder;
+    FakePd(boolean isInitialLeader) {
+      this.isInitialLeader = isInitialLeader;
     }
 
     @Override
@@ -460,12 +465,12 @@ class GatewayTest {
     @Override
     public void getAllStores(
         GetAllStoresRequest request, StreamObserver<GetAllStoresResponse> out) {
-      if (founder && !leader.equals(pd)) {
+      if (isInitialLeader && !leader.equals(pd)) {
         out.onError(Status.UNAVAILABLE.withDescription("not leader").asException());
         return;
       }
       var response = GetAllStoresResponse.newBuilder();
-      listed.forEach(
+      registeredStores.forEach(
           (id, store) -> response.addStoresBuilder().setId(id).setAddress(store.address));
       reply(out, response.build());
     }

@@ -82,7 +82,7 @@ class CommandsTest {
   @Test
   void undeterminedWritesAreTransportErrorsForOlderClients() {
     assertThat(commands.all())
-        .filteredOn(Command::writes)
+        .filteredOn(Command::isWrite)
         .isNotEmpty()
         .allSatisfy(CommandsTest::reportsUndeterminedAsATransportError);
   }

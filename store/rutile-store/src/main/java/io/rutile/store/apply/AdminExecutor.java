@@ -91,7 +91,7 @@ final class AdminExecutor {
     if (FlashbackRules.rejectsAdmin(current.getIsInFlashback(), type, header)) {
       return RegionErrors.flashbackInProgress(current.getId(), current.getFlashbackStartTs());
     }
-    if (!Epochs.admits(Epochs.ruleOf(type), header.getRegionEpoch(), current.getRegionEpoch())) {
+    if (!Epochs.satisfies(Epochs.ruleOf(type), header.getRegionEpoch(), current.getRegionEpoch())) {
       return context.epochNotMatch(region.image());
     }
     return region.localState().getState() == PeerState.Merging && type != AdminCmdType.RollbackMerge
@@ -260,10 +260,10 @@ final class AdminExecutor {
     Remnants.put(context.batch(), Remnants.of(splitRegion, 0, 0));
   }
 
-  private AdminOutcome flashback(Entry entry, boolean begin, long startTs) {
+  private AdminOutcome flashback(Entry entry, boolean inFlashback, long startTs) {
     Region changed =
         region.image().region().toBuilder()
-            .setIsInFlashback(begin)
+            .setIsInFlashback(inFlashback)
             .setFlashbackStartTs(startTs)
             .build();
     region.changeRegion(region.image().with(changed), PeerState.Normal);

@@ -306,8 +306,8 @@ final class AppliedRegion implements EntryReader.Visitor {
    */
   @Nullable ApplyResult takeResult() {
     touched = false;
-    boolean event = hasEvent();
-    if (!event && !handle.isSubscribed()) {
+    boolean hasEvent = hasEvent();
+    if (!hasEvent && !handle.isSubscribed()) {
       return null;
     }
     reportedTerm = appliedTerm;
@@ -317,7 +317,7 @@ final class AppliedRegion implements EntryReader.Visitor {
             image.self().getId(),
             appliedIndex,
             appliedTerm,
-            event,
+            hasEvent,
             outcomes.isEmpty() ? List.of() : List.copyOf(outcomes));
     outcomes.clear();
     return result;
@@ -410,7 +410,7 @@ final class AppliedRegion implements EntryReader.Visitor {
   }
 
   private @Nullable RegionErrorException applyRequests(Entry entry, EntryReader reader) {
-    if (!Epochs.admitsWrites(reader.version(), image)) {
+    if (!Epochs.matchesVersion(reader.version(), image)) {
       return context.epochNotMatch(image);
     }
     RegionErrorException error = checkWritable(reader.flags());

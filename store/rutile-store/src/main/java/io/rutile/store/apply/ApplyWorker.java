@@ -72,9 +72,9 @@ public final class ApplyWorker implements Agent {
 
   private void dispatch(ApplyCommand command) {
     List<ApplyCommand> waiting = deferredCommands.get(command.regionId());
-    boolean unblocks =
+    boolean isCompletion =
         command instanceof ApplyCommand.Replaced || command instanceof ApplyCommand.Ingested;
-    if (waiting != null && !unblocks) {
+    if (waiting != null && !isCompletion) {
       waiting.add(command);
     } else {
       handle(command);

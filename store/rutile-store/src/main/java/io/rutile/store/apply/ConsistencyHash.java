@@ -101,11 +101,11 @@ public final class ConsistencyHash {
     return RegionHash.exchanged(common ^ hash.oldRawVersions.getValue(), common);
   }
 
-  private void addAll(EngineIterator it, boolean versioned) {
+  private void addAll(EngineIterator iterator, boolean versioned) {
     byte[] finishedRow = null;
-    for (; it.valid(); it.next()) {
-      byte[] key = it.key();
-      byte[] value = it.value();
+    for (; iterator.valid(); iterator.next()) {
+      byte[] key = iterator.key();
+      byte[] value = iterator.value();
       if (!versioned || !(isOld(key) || records.mayExpire(value))) {
         add(key, value);
       } else if (isOld(key) && (finishedRow == null || !KeyCodec.isVersionOf(key, finishedRow))) {

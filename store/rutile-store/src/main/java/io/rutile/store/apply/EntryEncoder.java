@@ -64,7 +64,8 @@ public final class EntryEncoder {
   }
 
   /** Builds a command from a header and encoded requests that total {@code totalBytes}. */
-  public static ByteString command(RaftRequestHeader header, List<byte[]> runs, int totalBytes) {
+  public static ByteString command(
+      RaftRequestHeader header, List<byte[]> encodedRequests, int totalBytes) {
     int headerSize = header.getSerializedSize();
     int prefix = 1 + CodedOutputStream.computeUInt32SizeNoTag(headerSize) + headerSize;
     byte[] bytes = new byte[prefix + totalBytes];
@@ -73,8 +74,8 @@ public final class EntryEncoder {
       out.writeTag(HEADER_FIELD, 2);
       out.writeUInt32NoTag(headerSize);
       header.writeTo(out);
-      for (byte[] run : runs) {
-        out.writeRawBytes(run);
+      for (byte[] encoded : encodedRequests) {
+        out.writeRawBytes(encoded);
       }
       out.checkNoSpaceLeft();
     } catch (IOException e) {

@@ -125,20 +125,20 @@ public final class LogTail implements EntryReader.Visitor {
     }
   }
 
-  private boolean owns(byte[] dataKey) {
+  private boolean isInRange(byte[] dataKey) {
     return Bytes.inRange(DataKeys.origin(dataKey), range.start(), range.end());
   }
 
   @Override
   public void put(Cf cf, byte[] dataKey, byte[] value) {
-    if (owns(dataKey)) {
+    if (isInRange(dataKey)) {
       batch.put(cf, dataKey, value);
     }
   }
 
   @Override
   public void delete(Cf cf, byte[] dataKey) {
-    if (owns(dataKey)) {
+    if (isInRange(dataKey)) {
       batch.delete(cf, dataKey);
     }
   }

@@ -375,7 +375,7 @@ public final class Healer implements Agent {
       case Corruption.MetadataSst _ -> {
         // The stored region states may be unreadable, so they are not checked. The rebuild checks
         // with PD before it moves any data out of the way.
-        if (corruption.isRepairable() && holdsNoRows()) {
+        if (corruption.isRepairable() && hasNoData()) {
           quarantine.requestReopen();
         }
       }
@@ -387,7 +387,7 @@ public final class Healer implements Agent {
    * peer to a remnant and back, so the region directory is checked both before and after the
    * remnants.
    */
-  private boolean holdsNoRows() {
+  private boolean hasNoData() {
     return deps.directory().isFree(Bytes.EMPTY, Bytes.EMPTY)
         && remnants().isEmpty()
         && deps.directory().isFree(Bytes.EMPTY, Bytes.EMPTY);

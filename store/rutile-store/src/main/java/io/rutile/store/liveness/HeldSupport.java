@@ -22,7 +22,7 @@ final class HeldSupport {
   /** Grants for requests that were sent at or before this time are stale. */
   private long lastAnsweredNanos;
 
-  private long doubts;
+  private long doubtCount;
 
   /**
    * When this store last saw a change in the epoch, or in the neighbor's count of {@linkplain
@@ -67,10 +67,10 @@ final class HeldSupport {
       bound.end();
       bound = new LeaseBound();
       embargoSinceNanos = nowNanos;
-    } else if (doubts != grant.getDoubts()) {
+    } else if (doubtCount != grant.getDoubts()) {
       embargoSinceNanos = nowNanos;
     }
-    doubts = grant.getDoubts();
+    doubtCount = grant.getDoubts();
     held = true;
     epoch = grant.getEpoch();
     lastAnsweredNanos = sentNanos;

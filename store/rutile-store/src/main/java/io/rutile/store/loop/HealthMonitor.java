@@ -70,7 +70,7 @@ final class HealthMonitor implements Agent {
   private long runningSinceNanos;
   private long dataProbedNanos;
   private long pdProbedNanos;
-  private volatile long pdAnsweredNanos;
+  private volatile long lastPdResponseNanos;
 
   // The number of loops that have not finished the current sweep.
   private int pendingLoops;
@@ -98,7 +98,7 @@ final class HealthMonitor implements Agent {
     this.runningSinceNanos = now;
     this.dataProbedNanos = now;
     this.pdProbedNanos = now;
-    this.pdAnsweredNanos = now;
+    this.lastPdResponseNanos = now;
   }
 
   @Override
@@ -149,9 +149,9 @@ final class HealthMonitor implements Agent {
   private boolean isLoopBlocked(Condition condition, long now) {
     long stuckNanos = 0;
     for (int i = 0; i < loops.size(); i++) {
-      long taken = loops.get(i).polledCount();
-      if (taken != loopPolledCounts[i] || loops.get(i).size() == 0) {
-        loopPolledCounts[i] = taken;
+      long polledCount = loops.get(i).polledCount();
+      if (polledCount != loopPolledCounts[i] || loops.get(i).size() == 0) {
+        loopPolledCounts[i] = polledCount;
         loopProgressNanos[i] = now;
       }
       stuckNanos = Math.max(stuckNanos, now - loopProgressNanos[i]);
@@ -179,7 +179,7 @@ final class HealthMonitor implements Agent {
     }
     if (now - pdProbedNanos >= PD_PROBE_NANOS) {
       pdProbedNanos = now;
-      Async.thenRun(store.pd().tso(), () -> pdAnsweredNanos = store.clock().monotonicNanos());
+      Async.thenRun(store.pd().tso(), () -> lastPdResponseNanos = store.clock().monotonicNanos());
     }
   }
 
@@ -188,7 +188,7 @@ final class HealthMonitor implements Agent {
     // A process pause does not clear a problem that began before the pause.
     long runningNanos = now - runningSinceNanos;
     Condition disk = assessDisk(previous.isDiskStalled() ? Long.MAX_VALUE : runningNanos);
-    long pdSilenceNanos = now - pdAnsweredNanos;
+    long pdSilenceNanos = now - lastPdResponseNanos;
     boolean withoutPd =
         pdSilenceNanos >= PD_TIMEOUT_NANOS
             && (previous == Condition.WITHOUT_PD || runningNanos >= PD_TIMEOUT_NANOS);
@@ -200,7 +200,7 @@ final class HealthMonitor implements Agent {
       // An unreachable store applies nothing, which must not be mistaken for having caught up.
       warmUp.restart();
     }
-    return previous == Condition.HEALTHY || warmUp.isOver(store.config().heartbeat().warmUp())
+    return previous == Condition.HEALTHY || warmUp.isFinished(store.config().heartbeat().warmUp())
         ? Condition.HEALTHY
         : Condition.RECOVERING;
   }

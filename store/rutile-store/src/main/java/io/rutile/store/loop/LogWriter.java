@@ -53,7 +53,7 @@ public final class LogWriter implements Agent {
 
   @Override
   public boolean shouldLinger() {
-    return !delay.loopsCaughtUp();
+    return !delay.haveLoopsCaughtUp();
   }
 
   @Override

@@ -359,7 +359,7 @@ public final class StoreAgents implements AutoCloseable {
     return Optional.ofNullable(failure.get());
   }
 
-  public boolean closed() {
+  public boolean isClosed() {
     return closed;
   }
 
@@ -382,7 +382,7 @@ public final class StoreAgents implements AutoCloseable {
 
   private void recordStop() {
     Set<Long> peerIds = new HashSet<>();
-    storeLoops.forEach(loop -> peerIds.addAll(loop.peersOwingOnlySupport()));
+    storeLoops.forEach(loop -> peerIds.addAll(loop.peersBoundOnlyByStoreLiveness()));
     if (!peerIds.isEmpty()) {
       new StopRecord(context.liveness().longestPromise(), peerIds)
           .write(context.engine().files(), context.snapshotRegistry().directory());

@@ -66,7 +66,7 @@ public final class StoreLoop implements Agent, PeerHost {
   private final ShutdownDrain shutdownDrain;
   private final PeerScheduler scheduler;
   private @Nullable Peer current;
-  private volatile List<Long> owingOnlySupport = List.of();
+  private volatile List<Long> boundOnlyByStoreLiveness = List.of();
   private boolean manyPeersDirty;
   private long iterationNanos;
 
@@ -545,15 +545,15 @@ public final class StoreLoop implements Agent, PeerHost {
    * Returns this loop's peers that belong in the {@link StopRecord}; empty until the loop has
    * closed. Thread-safe.
    */
-  List<Long> peersOwingOnlySupport() {
-    return owingOnlySupport;
+  List<Long> peersBoundOnlyByStoreLiveness() {
+    return boundOnlyByStoreLiveness;
   }
 
   @Override
   public void close() {
     peers.values().forEach(Peer::shutDown);
-    owingOnlySupport =
-        peers.values().stream().filter(Peer::owesOnlySupport).map(Peer::peerId).toList();
+    boundOnlyByStoreLiveness =
+        peers.values().stream().filter(Peer::isBoundOnlyByStoreLiveness).map(Peer::peerId).toList();
     StoreCommand command = mailbox.poll();
     while (command != null) {
       if (command instanceof PeerCommand forPeer) {

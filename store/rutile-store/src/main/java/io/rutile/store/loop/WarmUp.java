@@ -47,7 +47,7 @@ final class WarmUp {
     lastNanos = nowNanos;
   }
 
-  boolean isOver(Duration length) {
+  boolean isFinished(Duration length) {
     if (!observed) {
       return false;
     }

@@ -115,7 +115,7 @@ final class Hibernation {
         && !leadership.drMode().isCatchingUp()
         && !replica.isRecovering()
         && !confChanges.isWaiting()
-        && leadership.maxTsSynced()
+        && leadership.isMaxTsSynced()
         && !requests.hasQueuedWrites()
         && !replica.adminProposals().hasInFlight();
   }
@@ -242,7 +242,7 @@ final class Hibernation {
   void onResponse(long follower, long index) {
     if (requestIndex != 0 && index == requestIndex) {
       agreedMask |= bitOf(follower);
-      if (allAgree()) {
+      if (haveAllAgreed()) {
         replica.slot().markAwaited();
       }
     }
@@ -272,14 +272,14 @@ final class Hibernation {
       send(requester, ExtraMessageType.MsgHibernateResponse, requesterIndex);
     }
     requesterId = 0;
-    if (allAgree() && requestIndex == node.lastIndex() && isIdle() && !requests.hasReads()) {
+    if (haveAllAgreed() && requestIndex == node.lastIndex() && isIdle() && !requests.hasReads()) {
       hibernated = true;
       idleTicks = 0;
       node.quiesce();
     }
   }
 
-  private boolean allAgree() {
+  private boolean haveAllAgreed() {
     return (agreedMask & requestedMask) == requestedMask;
   }
 

@@ -88,17 +88,17 @@ public final class Peer {
   }
 
   /** Whether no lease relies on this peer once its store's liveness promises have expired. */
-  public boolean owesOnlySupport() {
-    return leadership.failover().owesOnlySupport();
+  public boolean isBoundOnlyByStoreLiveness() {
+    return leadership.failover().isBoundOnlyByStoreLiveness();
   }
 
   /**
    * Shortens the time for which this restarted peer withholds its vote. Called after {@link
-   * #start}, if {@link #owesOnlySupport} was true when the store stopped.
+   * #start}, if {@link #isBoundOnlyByStoreLiveness} was true when the store stopped.
    */
   public void shortenRestartEmbargo(PeerStart start, Duration promise) {
-    boolean ledLast = start.raftState().getHardState().getVote() == peerId();
-    leadership.failover().shortenRestartEmbargo(promise, ledLast);
+    boolean wasLastLeader = start.raftState().getHardState().getVote() == peerId();
+    leadership.failover().shortenRestartEmbargo(promise, wasLastLeader);
   }
 
   public RegionImage image() {
@@ -262,7 +262,7 @@ public final class Peer {
     pollProgress();
     leadership.lease().refresh();
     if (leadership.lease().isSuspended()) {
-      requests.refuseUnproposed();
+      requests.rejectQueued();
       leadership.notifySuspended();
     }
     if (slot.isAwaited()) {
@@ -282,7 +282,7 @@ public final class Peer {
       requests.completeApplied();
       hibernation.afterDrive();
       admin.merge().advance();
-      slot.setAwaited(requests.isWaiting() || admin.merge().awaitsApplied());
+      slot.setAwaited(requests.isWaiting() || admin.merge().isWaitingForApply());
     }
     log.subscribe(slot.isAwaited());
     requestTick();
@@ -298,7 +298,7 @@ public final class Peer {
     }
     for (Message message : ready.messages()) {
       RaftMessage.Builder envelope = replica.messenger().address(message);
-      if (envelope != null && !leadership.lease().suppresses(message)) {
+      if (envelope != null && !leadership.lease().shouldDrop(message)) {
         leadership.lease().stamp(envelope);
         log.send(envelope.setHibernate(hibernation.shouldSetFlag(message)).build());
       }

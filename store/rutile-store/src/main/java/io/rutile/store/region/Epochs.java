@@ -62,12 +62,12 @@ public final class Epochs {
    * Whether ordinary writes proposed at {@code version} may still take effect. The region's peers
    * may have changed since, but its range may not.
    */
-  public static boolean admitsWrites(long version, RegionImage current) {
+  public static boolean matchesVersion(long version, RegionImage current) {
     return version == current.version();
   }
 
   /** Whether an admin command with epoch {@code requested} may run at epoch {@code current}. */
-  public static boolean admits(Rule rule, RegionEpoch requested, RegionEpoch current) {
+  public static boolean satisfies(Rule rule, RegionEpoch requested, RegionEpoch current) {
     return (!rule.checksVersion() || requested.getVersion() == current.getVersion())
         && (!rule.checksConfVer() || requested.getConfVer() == current.getConfVer());
   }

@@ -39,6 +39,6 @@ public record ReadView(
 
   /** Whether a read at {@code nowNanos} can be served without ReadIndex. */
   public boolean hasLeaseAt(long nowNanos) {
-    return ownsRange() && lease.validAt(nowNanos);
+    return ownsRange() && lease.isValidAt(nowNanos);
   }
 }

@@ -64,7 +64,7 @@ public final class RegionBuckets {
     return published;
   }
 
-  public boolean sameBounds(List<byte[]> others) {
+  public boolean hasSameBounds(List<byte[]> others) {
     return Arrays.deepEquals(bounds.toArray(), others.toArray());
   }
 

@@ -98,8 +98,8 @@ final class SplitEstimate {
     for (Cf cf : Cf.data()) {
       bytes += engine.approximateSize(cf, start, end);
     }
-    long rows = engine.approximateKeys(Cf.WRITE, start, end);
-    return Math.max(bytes / (double) pieceBytes, rows / (double) pieceKeys);
+    long writeCfKeys = engine.approximateKeys(Cf.WRITE, start, end);
+    return Math.max(bytes / (double) pieceBytes, writeCfKeys / (double) pieceKeys);
   }
 
   private byte @Nullable [] firstKey(byte[] start, byte[] end) {

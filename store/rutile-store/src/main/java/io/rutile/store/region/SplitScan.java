@@ -58,8 +58,8 @@ public final class SplitScan {
     for (Cf cf : DATA_CFS) {
       bytes += engine.approximateSize(cf, start, end);
     }
-    long rows = engine.approximateKeys(Cf.WRITE, start, end);
-    long keys = rows == 0 ? engine.approximateKeys(Cf.DEFAULT, start, end) : rows;
+    long writeCfKeys = engine.approximateKeys(Cf.WRITE, start, end);
+    long keys = writeCfKeys == 0 ? engine.approximateKeys(Cf.DEFAULT, start, end) : writeCfKeys;
     if (force) {
       List<byte[]> middle =
           bytes < ESTIMATE_THRESHOLD_BYTES
@@ -67,7 +67,7 @@ public final class SplitScan {
               : new SplitEstimate(engine, image, bytes / 2, Long.MAX_VALUE).keys(1, 0);
       return new Result(bytes, keys, middle, List.of());
     }
-    if (!sizes(config).isOversized(bytes, rows)) {
+    if (!sizes(config).isOversized(bytes, writeCfKeys)) {
       return new Result(bytes, keys, List.of(), buckets(engine, image, bytes, config.buckets()));
     }
     if (Math.min(bytes, config.regionSplitBytes()) >= ESTIMATE_THRESHOLD_BYTES) {
@@ -166,7 +166,7 @@ public final class SplitScan {
 
     List<byte[]> findSplitKeys(KvEngine engine) {
       walk(engine, image, this::add);
-      if (!found.isEmpty() && !lastIsLarge()) {
+      if (!found.isEmpty() && !isLastPieceLargeEnough()) {
         found.removeLast();
       }
       return found;
@@ -187,10 +187,10 @@ public final class SplitScan {
       }
       bytes += entryBytes;
       keys += entryKeys;
-      return found.size() < limit || !lastIsLarge();
+      return found.size() < limit || !isLastPieceLargeEnough();
     }
 
-    private boolean lastIsLarge() {
+    private boolean isLastPieceLargeEnough() {
       return bytes >= maxBytes - pieceBytes || keys >= maxKeys - pieceKeys;
     }
   }

@@ -125,12 +125,12 @@ public final class OfflineRepair {
       long id = state.getRegion().getId();
       RaftApplyState apply = records.region(id).apply();
       long index = apply == null ? Long.MAX_VALUE : apply.getAppliedIndex() + 1;
-      boolean change = false;
-      for (; index <= log.lastIndex(id) && !change; index++) {
+      boolean hasConfChange = false;
+      for (; index <= log.lastIndex(id) && !hasConfChange; index++) {
         Entry entry = records.entry(id, index);
-        change = entry != null && entry.getEntryType() != EntryType.EntryNormal;
+        hasConfChange = entry != null && entry.getEntryType() != EntryType.EntryNormal;
       }
-      if (change) {
+      if (hasConfChange) {
         found.add(id);
       }
     }

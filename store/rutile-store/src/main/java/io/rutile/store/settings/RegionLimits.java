@@ -23,9 +23,9 @@ public final class RegionLimits {
    * @param unset the keys of the settings that are not set explicitly
    */
   public static Map<String, String> derived(Split split, Set<String> unset) {
-    long byBytes = Math.max(1, (long) (split.regionSplitBytes() * KEYS_PER_BYTE));
+    long keysFromSize = Math.max(1, (long) (split.regionSplitBytes() * KEYS_PER_BYTE));
     long defaultSplitKeys =
-        unset.contains(MAX_KEYS) ? byBytes : Math.min(byBytes, split.regionMaxKeys());
+        unset.contains(MAX_KEYS) ? keysFromSize : Math.min(keysFromSize, split.regionMaxKeys());
     long splitKeys = unset.contains(SPLIT_KEYS) ? defaultSplitKeys : split.regionSplitKeys();
     return Map.of(
         MAX_SIZE, plusHalf(split.regionSplitBytes()) + "",

@@ -101,10 +101,10 @@ public final class SnapshotMetrics {
     sent.increment();
   }
 
-  public void setInFlight(int sendingNow, int receivingNow, int applyingNow) {
-    inFlight.labels("sending").set(sendingNow);
-    inFlight.labels("receiving").set(receivingNow);
-    inFlight.labels("applying").set(applyingNow);
-    pendingApplies.set(applyingNow);
+  public void setInFlight(int sendingCount, int receivingCount, int applyingCount) {
+    inFlight.labels("sending").set(sendingCount);
+    inFlight.labels("receiving").set(receivingCount);
+    inFlight.labels("applying").set(applyingCount);
+    pendingApplies.set(applyingCount);
   }
 }

@@ -413,9 +413,9 @@ public final class StoreMetrics {
     }
   }
 
-  public void setHibernationCounts(int awakePeers, int sleepingPeers) {
+  public void setHibernationCounts(int awakePeers, int hibernatedPeers) {
     awake.set(awakePeers);
-    hibernated.set(sleepingPeers);
+    hibernated.set(hibernatedPeers);
   }
 
   public void setBucketAndFlashbackCounts(int bucketCount, int flashbackCount) {

@@ -85,15 +85,15 @@ public final class SnapshotFiles {
     List<SnapshotCFFile> nonEmpty = meta.stream().filter(file -> file.getSize() > 0).toList();
     nonEmpty.forEach(file -> total.merge(cfOf(file), 1, Integer::sum));
     Map<Cf, Integer> count = new EnumMap<>(Cf.class);
-    List<CfFile> parts = new ArrayList<>();
+    List<CfFile> cfFiles = new ArrayList<>();
     for (SnapshotCFFile file : nonEmpty) {
       Cf cf = cfOf(file);
       int fileCount = total.getOrDefault(cf, 1);
       int number = count.merge(cf, 1, Integer::sum);
       String suffix = fileCount == 1 ? "" : numberSuffix(number, fileCount);
-      parts.add(new CfFile(file(directory, kind, key, cf, suffix), file));
+      cfFiles.add(new CfFile(file(directory, kind, key, cf, suffix), file));
     }
-    return parts;
+    return cfFiles;
   }
 
   private static String numberSuffix(int number, int fileCount) {
@@ -159,8 +159,9 @@ public final class SnapshotFiles {
   static void requireIntact(DataFiles files, Path directory, String key, RaftSnapshotData data) {
     receivedFiles(directory, key);
     try {
-      for (CfFile part : cfFiles(directory, Kind.INCOMING, key, data.getMeta().getCfFilesList())) {
-        verify(files, part.path(), part.meta());
+      for (CfFile cfFile :
+          cfFiles(directory, Kind.INCOMING, key, data.getMeta().getCfFilesList())) {
+        verify(files, cfFile.path(), cfFile.meta());
       }
     } catch (SnapshotException e) {
       throw new CorruptionException(
@@ -206,9 +207,9 @@ public final class SnapshotFiles {
   }
 
   /** Creates empty files for a received snapshot's empty CFs, and syncs the directory. */
-  static void seal(Path directory, String key, List<CfFile> parts) throws IOException {
+  static void seal(Path directory, String key, List<CfFile> cfFiles) throws IOException {
     Set<Cf> empty = EnumSet.copyOf(List.of(Cf.data()));
-    parts.forEach(part -> empty.remove(cfOf(part.meta())));
+    cfFiles.forEach(cfFile -> empty.remove(cfOf(cfFile.meta())));
     for (Cf cf : empty) {
       Files.write(file(directory, Kind.INCOMING, key, cf), new byte[0]);
     }
@@ -233,12 +234,12 @@ public final class SnapshotFiles {
 
   private static List<Path> receivedFilesOfCf(Path directory, String key, Cf cf) {
     Path singleFile = file(directory, Kind.INCOMING, key, cf);
-    int parts = numberedFileCount(directory, key, cf);
+    int fileCount = numberedFileCount(directory, key, cf);
     List<Path> files = new ArrayList<>();
-    for (int number = 1; number <= parts; number++) {
-      files.add(file(directory, Kind.INCOMING, key, cf, numberSuffix(number, parts)));
+    for (int number = 1; number <= fileCount; number++) {
+      files.add(file(directory, Kind.INCOMING, key, cf, numberSuffix(number, fileCount)));
     }
-    if (parts == 0) {
+    if (fileCount == 0) {
       files.add(singleFile);
     }
     try {

@@ -45,7 +45,7 @@ public record ReplicationView(ReplicationStatus status, Map<Long, Long> groupOfS
    * to the other. The other data center therefore stays at the state from when both were in sync,
    * and is consistent across regions.
    */
-  public boolean reaches(long storeId) {
+  public boolean isReachable(long storeId) {
     return !isDrAutoSync()
         || status.getDrAutoSync().getAvailableStoresCount() == 0
         || status.getDrAutoSync().getAvailableStoresList().contains(storeId);

@@ -8,18 +8,18 @@ import java.util.function.Consumer;
 
 /**
  * A transport that drops messages to stores that the replication mode excludes, as if the link were
- * down. See {@link ReplicationView#reaches}.
+ * down. See {@link ReplicationView#isReachable}.
  */
 public record SiteTransport(RaftTransport delegate, GlobalReplicationState replication)
     implements RaftTransport {
   @Override
   public int send(int loop, long storeId, List<RaftMessage> messages) {
-    return replication.view().reaches(storeId) ? delegate.send(loop, storeId, messages) : 0;
+    return replication.view().isReachable(storeId) ? delegate.send(loop, storeId, messages) : 0;
   }
 
   @Override
   public void sendSnapshot(RaftMessage head, SnapshotSource source, Consumer<Boolean> done) {
-    if (replication.view().reaches(head.getToPeer().getStoreId())) {
+    if (replication.view().isReachable(head.getToPeer().getStoreId())) {
       delegate.sendSnapshot(head, source, done);
     } else {
       source.close();
@@ -29,7 +29,7 @@ public record SiteTransport(RaftTransport delegate, GlobalReplicationState repli
 
   @Override
   public void sendHeartbeat(Heartbeat heartbeat) {
-    if (replication.view().reaches(heartbeat.getToStoreId())) {
+    if (replication.view().isReachable(heartbeat.getToStoreId())) {
       delegate.sendHeartbeat(heartbeat);
     }
   }

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 abstract class StoreStream<F extends MessageLite, R> {
   /** The unit of backoff, and how long a stream must stay open for an outage to count as over. */
-  private static final long STEP_NANOS = 200_000_000L;
+  private static final long BACKOFF_STEP_NANOS = 200_000_000L;
 
   /** Kept low, because finding a store at a new IP address takes two attempts. */
   private static final int MAX_BACKOFF_STEPS = 5;
@@ -60,7 +60,7 @@ abstract class StoreStream<F extends MessageLite, R> {
   /** The length of the last backoff, in steps; 0 outside an outage. */
   private int backoffSteps;
 
-  private volatile int stepsLeft;
+  private volatile int remainingBackoffSteps;
 
   /** {@code number} distinguishes streams of the same method to the same store. */
   StoreStream(long storeId, int number, Dialer dialer, MethodDescriptor<F, R> method) {
@@ -95,57 +95,59 @@ abstract class StoreStream<F extends MessageLite, R> {
    * it with the lock held, because the event loop needs the lock as soon as it wakes.
    */
   final void flush() {
-    Call open;
+    Call openCall;
     DirectSender direct;
     synchronized (this) {
       if (state == State.IDLE) {
         connect();
       }
-      open = call;
-      if (open == null || open.draining) {
+      openCall = call;
+      if (openCall == null || openCall.draining) {
         return;
       }
-      if (open.direct == null) {
-        open.direct = dialer.channels().directSender(open.grpc);
+      if (openCall.direct == null) {
+        openCall.direct = dialer.channels().directSender(openCall.grpc);
       }
-      direct = open.direct;
+      direct = openCall.direct;
       if (direct == null) {
-        for (F frame = next(open); frame != null; frame = next(open)) {
-          open.requests().onNext(frame);
+        for (F frame = next(openCall); frame != null; frame = next(openCall)) {
+          openCall.requests().onNext(frame);
         }
         return;
       }
-      open.draining = true;
+      openCall.draining = true;
     }
-    direct.eventLoop().execute(() -> drain(open, direct));
+    direct.eventLoop().execute(() -> drain(openCall, direct));
   }
 
-  private @Nullable F next(Call open) {
-    return open == call && open.requests().isReady() ? nextFrame() : null;
+  private @Nullable F next(Call openCall) {
+    return openCall == call && openCall.requests().isReady() ? nextFrame() : null;
   }
 
-  private void drain(Call open, DirectSender direct) {
-    for (F frame = nextDirect(open, direct); frame != null; frame = nextDirect(open, direct)) {
+  private void drain(Call openCall, DirectSender direct) {
+    for (F frame = nextDirect(openCall, direct);
+        frame != null;
+        frame = nextDirect(openCall, direct)) {
       direct.send(frame.toByteArray());
     }
   }
 
   /** Sends frames through gRPC until a frame can be sent directly, and returns that frame. */
-  private synchronized @Nullable F nextDirect(Call open, DirectSender direct) {
-    F frame = next(open);
-    for (; frame != null && !direct.tryReserve(frame.getSerializedSize()); frame = next(open)) {
-      open.requests().onNext(frame);
+  private synchronized @Nullable F nextDirect(Call openCall, DirectSender direct) {
+    F frame = next(openCall);
+    for (; frame != null && !direct.tryReserve(frame.getSerializedSize()); frame = next(openCall)) {
+      openCall.requests().onNext(frame);
       direct.onSentThroughGrpc();
     }
-    open.draining = frame != null;
+    openCall.draining = frame != null;
     return frame;
   }
 
   /** Called when the store is known to be alive. Ends any backoff after its current step. */
   final void onStoreAlive() {
-    if (stepsLeft > 1) {
+    if (remainingBackoffSteps > 1) {
       synchronized (this) {
-        stepsLeft = Math.min(stepsLeft, 1);
+        remainingBackoffSteps = Math.min(remainingBackoffSteps, 1);
       }
     }
   }
@@ -167,10 +169,10 @@ abstract class StoreStream<F extends MessageLite, R> {
   final synchronized void close() {
     state = State.CLOSED;
     discard();
-    Call open = call;
+    Call openCall = call;
     call = null;
-    if (open != null) {
-      open.requests().cancel("store is shutting down", null);
+    if (openCall != null) {
+      openCall.requests().cancel("store is shutting down", null);
     }
   }
 
@@ -208,7 +210,7 @@ abstract class StoreStream<F extends MessageLite, R> {
       return;
     }
     if (backoffSteps > 0) {
-      dialer.timers().after(STEP_NANOS, () -> endOutage(ready));
+      dialer.timers().after(BACKOFF_STEP_NANOS, () -> endOutage(ready));
     }
     flush();
   }
@@ -235,20 +237,20 @@ abstract class StoreStream<F extends MessageLite, R> {
       state = State.BACKING_OFF;
       first = backoffSteps == 0;
       backoffSteps = Math.clamp(2L * backoffSteps, 1, MAX_BACKOFF_STEPS);
-      stepsLeft = backoffSteps;
+      remainingBackoffSteps = backoffSteps;
     }
     onFailed(status, first);
-    dialer.timers().after(STEP_NANOS, this::backOff);
+    dialer.timers().after(BACKOFF_STEP_NANOS, this::backOff);
   }
 
   private synchronized void backOff() {
     if (state != State.BACKING_OFF) {
       return;
     }
-    int left = stepsLeft - 1;
-    stepsLeft = left;
+    int left = remainingBackoffSteps - 1;
+    remainingBackoffSteps = left;
     if (left > 0) {
-      dialer.timers().after(STEP_NANOS, this::backOff);
+      dialer.timers().after(BACKOFF_STEP_NANOS, this::backOff);
     } else {
       state = State.IDLE;
     }

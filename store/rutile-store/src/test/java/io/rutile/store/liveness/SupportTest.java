@@ -44,8 +44,8 @@ class SupportTest {
     SupportGrant grant = request(REQUESTER);
     clock.advanceTo(requestNanos + 5 * TIMEOUT);
     held.onGrant(grant, clock.monotonicNanos(), TIMEOUT);
-    assertThat(held.bound().validAt(requestNanos + 900 * MILLI - 1)).isTrue();
-    assertThat(held.bound().validAt(requestNanos + 900 * MILLI)).isFalse();
+    assertThat(held.bound().isValidAt(requestNanos + 900 * MILLI - 1)).isTrue();
+    assertThat(held.bound().isValidAt(requestNanos + 900 * MILLI)).isFalse();
   }
 
   @Test

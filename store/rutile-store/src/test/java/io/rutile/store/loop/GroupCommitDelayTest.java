@@ -15,11 +15,11 @@ class GroupCommitDelayTest {
     loops.forEach(loop -> loop.offerWithoutWakeup("persisted"));
     GroupCommitDelay delay = GroupCommitDelay.after(0, MS, loops);
     for (Mailbox<String> loop : loops) {
-      assertThat(delay.loopsCaughtUp()).isFalse();
+      assertThat(delay.haveLoopsCaughtUp()).isFalse();
       loop.offerWithoutWakeup("later");
       loop.poll();
     }
-    assertThat(delay.loopsCaughtUp()).isTrue();
+    assertThat(delay.haveLoopsCaughtUp()).isTrue();
   }
 
   @Test

@@ -61,7 +61,7 @@ class RegionBucketsTest {
 
   @Test
   void boundsAreCompared() {
-    assertThat(buckets.sameBounds(bounds("b", "d", "f", ""))).isTrue();
-    assertThat(buckets.sameBounds(bounds("b", "d", ""))).isFalse();
+    assertThat(buckets.hasSameBounds(bounds("b", "d", "f", ""))).isTrue();
+    assertThat(buckets.hasSameBounds(bounds("b", "d", ""))).isFalse();
   }
 }

@@ -15,9 +15,9 @@ import io.rutile.proto.kvrpcpb.PessimisticLockWakeUpMode;
 import io.rutile.txn.command.WriteResult.LockWait;
 import io.rutile.txn.command.action.PessimisticLockAction;
 import io.rutile.txn.command.action.PessimisticLockAction.Acquired;
-import io.rutile.txn.command.action.PessimisticLockAction.Held;
 import io.rutile.txn.command.action.PessimisticLockAction.Key;
-import io.rutile.txn.command.action.PessimisticLockAction.Shrinking;
+import io.rutile.txn.command.action.PessimisticLockAction.LockedByOther;
+import io.rutile.txn.command.action.PessimisticLockAction.MarkShrinkOnly;
 import io.rutile.txn.command.action.Requests;
 import io.rutile.txn.command.action.TxnChanges;
 import io.rutile.txn.error.KeyErrors;
@@ -76,15 +76,16 @@ public final class AcquirePessimisticLock extends Command<PessimisticLockRespons
       for (Key key : keys) {
         switch (action.acquire(key)) {
           case Acquired lock -> acquired.add(lock);
-          case Held held -> {
+          case LockedByOther lockedByOther -> {
             LockWait wait =
-                new LockWait(key.encodedKey(), LockInfos.of(key.rawKey(), held.record()), true);
+                new LockWait(
+                    key.encodedKey(), LockInfos.of(key.rawKey(), lockedByOther.record()), true);
             return WriteResult.<PessimisticLockResponse>builder()
                 .lockWait(wait)
                 .build(PessimisticLockResponse.getDefaultInstance());
           }
-          case Shrinking shrinking -> {
-            return markShrinkOnly(key, shrinking);
+          case MarkShrinkOnly shrinkOnly -> {
+            return markShrinkOnly(key, shrinkOnly);
           }
         }
       }
@@ -107,12 +108,12 @@ public final class AcquirePessimisticLock extends Command<PessimisticLockRespons
    * Marks the shared lock shrink-only, so that it accepts no new holders. This request fails now,
    * and waits for the lock when it is retried.
    */
-  private WriteResult<PessimisticLockResponse> markShrinkOnly(Key key, Shrinking shrinking) {
+  private WriteResult<PessimisticLockResponse> markShrinkOnly(Key key, MarkShrinkOnly shrinkOnly) {
     TxnChanges changes = new TxnChanges();
-    changes.putLock(key.encodedKey(), shrinking.shrinkOnlyLock());
+    changes.putLock(key.encodedKey(), shrinkOnly.shrinkOnlyLock());
     return WriteResult.<PessimisticLockResponse>builder()
         .changes(changes)
-        .build(failure(PessimisticLockAction.lockedError(key, shrinking.shrinkOnlyLock())));
+        .build(failure(PessimisticLockAction.lockedError(key, shrinkOnly.shrinkOnlyLock())));
   }
 
   private PessimisticLockAction.Spec spec() {

@@ -21,7 +21,7 @@ public final class BatchRollback extends Command<BatchRollbackResponse> {
   }
 
   @Override
-  public boolean allowedOnAlmostFullDisk() {
+  public boolean isAllowedOnAlmostFullDisk() {
     return true;
   }
 

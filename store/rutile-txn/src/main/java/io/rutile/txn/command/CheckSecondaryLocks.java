@@ -30,7 +30,7 @@ public final class CheckSecondaryLocks extends Command<CheckSecondaryLocksRespon
   }
 
   @Override
-  public boolean allowedOnAlmostFullDisk() {
+  public boolean isAllowedOnAlmostFullDisk() {
     return true;
   }
 

@@ -47,7 +47,7 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
   }
 
   @Override
-  public boolean allowedOnAlmostFullDisk() {
+  public boolean isAllowedOnAlmostFullDisk() {
     return true;
   }
 
@@ -144,7 +144,7 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
   }
 
   private WriteResult<CheckTxnStatusResponse> statusWithoutLock(
-      TxnChanges changes, MvccReader reader, @Nullable LockRecord mismatch) {
+      TxnChanges changes, MvccReader reader, @Nullable LockRecord otherLock) {
     IfMissing ifMissing =
         request.getRollbackIfNotExist() ? IfMissing.ROLL_BACK_PROTECTED : IfMissing.FAIL;
     TxnStatusResult status =
@@ -153,7 +153,7 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
             reader,
             encodedKey,
             request.getLockTs(),
-            mismatch,
+            otherLock,
             ifMissing,
             request.getResolvingPessimisticLock());
     return switch (status) {

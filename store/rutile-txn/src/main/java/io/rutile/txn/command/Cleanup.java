@@ -28,7 +28,7 @@ public final class Cleanup extends Command<CleanupResponse> {
   }
 
   @Override
-  public boolean allowedOnAlmostFullDisk() {
+  public boolean isAllowedOnAlmostFullDisk() {
     return true;
   }
 

@@ -96,7 +96,7 @@ public abstract sealed class Command<R extends Message>
   }
 
   /** Whether the command frees space or finishes work, and so is allowed on an almost full disk. */
-  public boolean allowedOnAlmostFullDisk() {
+  public boolean isAllowedOnAlmostFullDisk() {
     return false;
   }
 

@@ -32,7 +32,7 @@ public final class Commit extends Command<CommitResponse> {
   }
 
   @Override
-  public boolean allowedOnAlmostFullDisk() {
+  public boolean isAllowedOnAlmostFullDisk() {
     return true;
   }
 

@@ -34,18 +34,19 @@ public final class FlashbackPrepare extends Command<PrepareFlashbackToVersionRes
   @Override
   public WriteResult<PrepareFlashbackToVersionResponse> process(CommandEnv env) {
     TxnChanges changes = new TxnChanges();
-    byte[] locked = FlashbackAction.lockedKey(env.snapshot(), start, end, request.getStartTs());
+    byte[] lockedKey = FlashbackAction.lockedKey(env.snapshot(), start, end, request.getStartTs());
     // The lock may come from a request that covered only the tail of this range.
-    byte[] first =
-        locked == null
+    byte[] firstKey =
+        lockedKey == null
             ? FlashbackAction.nextKey(env.snapshot(), start, end)
-            : FlashbackAction.firstChangedKey(env.snapshot(), start, locked, request.getVersion());
+            : FlashbackAction.firstChangedKey(
+                env.snapshot(), start, lockedKey, request.getVersion());
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
-      if (first != null
-          && reader.loadLock(first) == null
-          && reader.commitRecord(first, request.getStartTs()).committedTs() == 0) {
+      if (firstKey != null
+          && reader.loadLock(firstKey) == null
+          && reader.commitRecord(firstKey, request.getStartTs()).committedTs() == 0) {
         FlashbackAction.lockFirst(
-            changes, reader, first, request.getStartTs(), request.getVersion());
+            changes, reader, firstKey, request.getStartTs(), request.getVersion());
       }
     }
     return WriteResult.<PrepareFlashbackToVersionResponse>builder()

@@ -57,19 +57,19 @@ public final class FlashbackRewrite extends Command<FlashbackToVersionResponse> 
   public WriteResult<FlashbackToVersionResponse> process(CommandEnv env) {
     Requests.checkStartTs(request.getStartTs());
     Requests.checkCommitTs(request.getStartTs(), request.getCommitTs());
-    byte[] locked = FlashbackAction.lockedKey(env.snapshot(), start, end, request.getStartTs());
+    byte[] lockedKey = FlashbackAction.lockedKey(env.snapshot(), start, end, request.getStartTs());
     long runningStartTs = env.snapshot().flashbackStartTs();
-    if (locked == null && runningStartTs != 0 && runningStartTs != request.getStartTs()) {
+    if (lockedKey == null && runningStartTs != 0 && runningStartTs != request.getStartTs()) {
       // Success would end the region's flashback state, which belongs to another flashback.
       throw RegionErrors.flashbackNotPrepared(env.snapshot().regionId());
     }
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
-      if (!isRestored(env, reader, locked == null ? end : locked)) {
+      if (!isRestored(env, reader, lockedKey == null ? end : lockedKey)) {
         throw RegionErrors.flashbackNotPrepared(env.snapshot().regionId());
       }
-      return locked == null
+      return lockedKey == null
           ? WriteResult.of(FlashbackToVersionResponse.getDefaultInstance())
-          : rewrite(env, reader, locked);
+          : rewrite(env, reader, lockedKey);
     }
   }
 
@@ -78,9 +78,10 @@ public final class FlashbackRewrite extends Command<FlashbackToVersionResponse> 
    * been restored by this flashback.
    */
   private boolean isRestored(CommandEnv env, MvccReader reader, byte[] bound) {
-    byte[] changed =
+    byte[] changedKey =
         FlashbackAction.firstChangedKey(env.snapshot(), start, bound, request.getVersion());
-    return changed == null || reader.commitRecord(changed, request.getStartTs()).committedTs() != 0;
+    return changedKey == null
+        || reader.commitRecord(changedKey, request.getStartTs()).committedTs() != 0;
   }
 
   private WriteResult<FlashbackToVersionResponse> rewrite(
@@ -88,14 +89,14 @@ public final class FlashbackRewrite extends Command<FlashbackToVersionResponse> 
     TxnChanges changes = new TxnChanges();
     byte[] nextKey = resumeKey == null ? FlashbackAction.keyAfterVersions(firstKey) : resumeKey;
     byte[] key = FlashbackAction.nextKey(env.snapshot(), nextKey, end);
-    for (int read = 0;
+    for (int keysRead = 0;
         key != null
-            && read < BATCH_READ_KEYS
+            && keysRead < BATCH_READ_KEYS
             && changes.modifies().size() < BATCH_KEYS
             && changes.sizeBytes() < BATCH_BYTES;
-        read++) {
-      boolean locked = Locks.ownedBy(reader.loadLock(key), request.getStartTs()) != null;
-      if (!locked
+        keysRead++) {
+      boolean isLocked = Locks.ownedBy(reader.loadLock(key), request.getStartTs()) != null;
+      if (!isLocked
           && !FlashbackAction.rewrite(
               changes,
               reader,

@@ -45,7 +45,7 @@ public final class FlashbackRollbackLocks extends Command<PrepareFlashbackToVers
    *
    * @throws TxnException if it is invalid
    */
-  public void check() {
+  public void validate() {
     Requests.checkStartTs(request.getStartTs());
     if (Long.compareUnsigned(request.getVersion(), request.getStartTs()) >= 0) {
       throw Requests.badRequest("flashback version must be less than start_ts");
@@ -59,7 +59,7 @@ public final class FlashbackRollbackLocks extends Command<PrepareFlashbackToVers
 
   @Override
   public WriteResult<PrepareFlashbackToVersionResponse> process(CommandEnv env) {
-    check();
+    validate();
     LockScanner.Batch batch = new LockScanner.Batch();
     LockScanner.scan(env.snapshot(), from, end, this::belongsToOtherTxn, batch, env.statistics());
     List<KeyLock> locks = batch.locks();

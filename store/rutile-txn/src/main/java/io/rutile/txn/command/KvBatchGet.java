@@ -56,7 +56,7 @@ public final class KvBatchGet implements ReadCommand<BatchGetResponse> {
 
   @Override
   public boolean isShort() {
-    return encodedKeys.size() <= Dispatcher.SHORT_KEYS_MAX;
+    return encodedKeys.size() <= Dispatcher.MAX_SHORT_KEYS;
   }
 
   @Override
@@ -74,12 +74,12 @@ public final class KvBatchGet implements ReadCommand<BatchGetResponse> {
 
   @Override
   public BatchGetResponse read(ReadEnv env) {
-    Integer[] order = new Integer[encodedKeys.size()];
-    Arrays.setAll(order, i -> i);
-    Arrays.sort(order, (a, b) -> Bytes.compare(encodedKeys.get(a), encodedKeys.get(b)));
-    @Nullable KvPair[] pairs = new KvPair[order.length];
+    Integer[] sortedIndexes = new Integer[encodedKeys.size()];
+    Arrays.setAll(sortedIndexes, i -> i);
+    Arrays.sort(sortedIndexes, (a, b) -> Bytes.compare(encodedKeys.get(a), encodedKeys.get(b)));
+    @Nullable KvPair[] pairs = new KvPair[sortedIndexes.length];
     try (PointGetter getter = PointGetter.ascending(env.snapshot(), spec, env.statistics())) {
-      for (int index : order) {
+      for (int index : sortedIndexes) {
         pairs[index] = read(getter, index, env.memory());
       }
     }

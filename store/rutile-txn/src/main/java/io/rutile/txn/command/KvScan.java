@@ -19,7 +19,7 @@ import io.rutile.txn.mvcc.ReadSpec;
 import io.rutile.txn.read.Encoded;
 import io.rutile.txn.read.PairEncoder;
 import io.rutile.txn.request.Dispatcher;
-import io.rutile.txn.scan.NewestRows;
+import io.rutile.txn.scan.MvccScanner;
 import io.rutile.txn.scan.ScanRange;
 import java.util.List;
 
@@ -81,14 +81,14 @@ public final class KvScan implements ReadCommand<Encoded<ScanResponse>> {
     PairEncoder pairs = new PairEncoder(ScanResponse.PAIRS_FIELD_NUMBER, env.memory());
     int step = Math.max(1, request.getSampleStep());
     long limit = Integer.toUnsignedLong(request.getLimit());
-    try (NewestRows rows = open(env)) {
+    try (MvccScanner rows = open(env)) {
       rows.hold();
-      for (long seen = 0; pairs.count() < limit; seen++) {
+      for (long scanned = 0; pairs.count() < limit; scanned++) {
         try {
           if (!rows.next()) {
             break;
           }
-          if (seen % step == 0) {
+          if (scanned % step == 0) {
             byte[] key = KeyCodec.decode(rows.keyAddress(), rows.keyLength());
             pairs.add(key, rows.valueAddress(), rows.valueLength());
           }
@@ -126,13 +126,13 @@ public final class KvScan implements ReadCommand<Encoded<ScanResponse>> {
     return Bytes.compare(bound, KeyCodec.encodeBound(KeyCodec.decodeBound(regionEnd))) == 0;
   }
 
-  private NewestRows open(ReadEnv env) {
+  private MvccScanner open(ReadEnv env) {
     ScanRange range =
         new ScanRange(
             lower, upper, request.getKeyOnly(), Integer.toUnsignedLong(request.getLimit()));
     return request.getReverse()
-        ? NewestRows.descending(env.snapshot(), spec, range, env.statistics())
-        : NewestRows.ascending(env.snapshot(), spec, range, env.statistics());
+        ? MvccScanner.backward(env.snapshot(), spec, range, env.statistics())
+        : MvccScanner.forward(env.snapshot(), spec, range, env.statistics());
   }
 
   @Override

@@ -29,7 +29,7 @@ public final class MvccGetByKey implements ReadCommand<MvccGetByKeyResponse> {
   }
 
   @Override
-  public boolean listsLocks() {
+  public boolean needsPessimisticLocks() {
     return true;
   }
 

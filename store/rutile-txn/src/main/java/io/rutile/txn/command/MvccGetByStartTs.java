@@ -35,7 +35,7 @@ public final class MvccGetByStartTs implements ReadCommand<MvccGetByStartTsRespo
   }
 
   @Override
-  public boolean listsLocks() {
+  public boolean needsPessimisticLocks() {
     return true;
   }
 

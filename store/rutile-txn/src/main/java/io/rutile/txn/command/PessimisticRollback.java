@@ -47,7 +47,7 @@ public final class PessimisticRollback extends Command<PessimisticRollbackRespon
   }
 
   @Override
-  public boolean allowedOnAlmostFullDisk() {
+  public boolean isAllowedOnAlmostFullDisk() {
     return true;
   }
 

@@ -68,7 +68,7 @@ public final class Prewrite extends Command<PrewriteResponse> {
     List<PrewriteMutation> mutations = mutations();
     TxnChanges changes = new TxnChanges(env.recordOldValues(), env.memory());
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics(), latchKeys().size())) {
-      PrewriteTxn txn = txn(env, skipsConstraintCheck(reader, mutations));
+      PrewriteTxn txn = txn(env, shouldSkipConstraintCheck(reader, mutations));
       CommitKind kind = commitKind();
       if (kind != CommitKind.TWO_PHASES && !env.snapshot().maxTsSynced()) {
         throw RegionErrors.maxTimestampNotSynced();
@@ -155,7 +155,7 @@ public final class Prewrite extends Command<PrewriteResponse> {
    * Whether to skip the per-key conflict check. A large batch skips it if its whole range is empty.
    * Sorts the mutations to find the range.
    */
-  private boolean skipsConstraintCheck(MvccReader reader, List<PrewriteMutation> mutations) {
+  private boolean shouldSkipConstraintCheck(MvccReader reader, List<PrewriteMutation> mutations) {
     if (request.getForUpdateTs() != 0 || request.getSkipConstraintCheck()) {
       return request.getSkipConstraintCheck();
     }
@@ -203,7 +203,10 @@ public final class Prewrite extends Command<PrewriteResponse> {
   }
 
   private PrewriteMutation mutation(
-      Mutation mutation, byte[] encodedKey, PessimisticAction action, @Nullable Long expected) {
+      Mutation mutation,
+      byte[] encodedKey,
+      PessimisticAction action,
+      @Nullable Long expectedForUpdateTs) {
     Op op = mutation.getOp();
     boolean pessimistic = request.getForUpdateTs() != 0;
     if (op == Op.CheckNotExists && pessimistic) {
@@ -225,7 +228,7 @@ public final class Prewrite extends Command<PrewriteResponse> {
         op == Op.SharedLock,
         mutation.getAssertion(),
         action,
-        expected);
+        expectedForUpdateTs);
   }
 
   /** The lock type for a mutation; null for CheckNotExists. */

@@ -26,17 +26,17 @@ public interface ReadCommand<R> {
   }
 
   /** Whether the read needs versions that GC removes once the safe point passes {@link #readTs}. */
-  default boolean readsVersions() {
+  default boolean dependsOnVersions() {
     return readTs() != 0;
   }
 
   /** Whether a region in flashback serves this read at any timestamp. */
-  default boolean runsInFlashback() {
+  default boolean isAllowedInFlashback() {
     return false;
   }
 
   /** Whether the result lists pessimistic locks, which may exist only in the leader's memory. */
-  default boolean listsLocks() {
+  default boolean needsPessimisticLocks() {
     return false;
   }
 

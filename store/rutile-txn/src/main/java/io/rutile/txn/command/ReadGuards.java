@@ -20,8 +20,8 @@ public final class ReadGuards {
       return new ReadGuard.Stale(spec.readTs());
     }
     if (context.getReplicaRead()) {
-      boolean checksLocks = LockCheck.appliesToMemoryLocks(spec.isolation());
-      return new ReadGuard.Replica(spec.readTs(), checksLocks ? ranges.get() : List.of());
+      boolean shouldCheckLocks = LockCheck.appliesToMemoryLocks(spec.isolation());
+      return new ReadGuard.Replica(spec.readTs(), shouldCheckLocks ? ranges.get() : List.of());
     }
     return ReadGuard.LEADER;
   }

@@ -15,8 +15,8 @@ import java.util.List;
  * flight. If it fails, the locks are lost, as in a crash.
  */
 public final class ReplicateLocks extends Command<Empty> {
-  public ReplicateLocks(Context region, List<byte[]> encodedKeys) {
-    super("replicate_pessimistic_locks", region, encodedKeys);
+  public ReplicateLocks(Context context, List<byte[]> encodedKeys) {
+    super("replicate_pessimistic_locks", context, encodedKeys);
   }
 
   @Override
@@ -25,7 +25,7 @@ public final class ReplicateLocks extends Command<Empty> {
   }
 
   @Override
-  public boolean allowedOnAlmostFullDisk() {
+  public boolean isAllowedOnAlmostFullDisk() {
     return true;
   }
 

@@ -42,7 +42,7 @@ public final class ResolveLock extends Command<ResolveLockResponse> {
   }
 
   @Override
-  public boolean allowedOnAlmostFullDisk() {
+  public boolean isAllowedOnAlmostFullDisk() {
     return true;
   }
 

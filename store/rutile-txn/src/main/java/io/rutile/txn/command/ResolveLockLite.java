@@ -27,7 +27,7 @@ public final class ResolveLockLite extends Command<ResolveLockResponse> {
   }
 
   @Override
-  public boolean allowedOnAlmostFullDisk() {
+  public boolean isAllowedOnAlmostFullDisk() {
     return true;
   }
 

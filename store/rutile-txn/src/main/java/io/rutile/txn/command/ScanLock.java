@@ -48,7 +48,7 @@ public final class ScanLock implements ReadCommand<ScanLockResponse> {
   }
 
   @Override
-  public boolean readsVersions() {
+  public boolean dependsOnVersions() {
     return false;
   }
 
@@ -58,7 +58,7 @@ public final class ScanLock implements ReadCommand<ScanLockResponse> {
   }
 
   @Override
-  public boolean listsLocks() {
+  public boolean needsPessimisticLocks() {
     return true;
   }
 
@@ -96,16 +96,16 @@ public final class ScanLock implements ReadCommand<ScanLockResponse> {
     int limit = request.getLimit() <= 0 ? Integer.MAX_VALUE : request.getLimit();
     ScanLockResponse.Builder response = ScanLockResponse.newBuilder();
     int[] remaining = {limit};
-    LockScanner.Visitor collect =
+    LockScanner.Visitor collector =
         (keyLock, bytes) -> {
           LockRecord reported = truncate(keyLock.lock(), remaining[0]);
-          int locks = reported instanceof SharedLocks shared ? shared.members().size() : 1;
-          env.memory().reserve(bytes + (long) locks * LOCK_INFO_BYTES);
+          int lockCount = reported instanceof SharedLocks shared ? shared.members().size() : 1;
+          env.memory().reserve(bytes + (long) lockCount * LOCK_INFO_BYTES);
           response.addLocks(info(keyLock, reported));
-          remaining[0] -= locks;
+          remaining[0] -= lockCount;
           return remaining[0] > 0;
         };
-    LockScanner.scan(env.snapshot(), start, end, this::matches, collect, env.statistics());
+    LockScanner.scan(env.snapshot(), start, end, this::matches, collector, env.statistics());
     return response.setExecDetailsV2(env.execDetails()).build();
   }
 

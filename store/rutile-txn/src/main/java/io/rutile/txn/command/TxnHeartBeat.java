@@ -31,7 +31,7 @@ public final class TxnHeartBeat extends Command<TxnHeartBeatResponse> {
   }
 
   @Override
-  public boolean allowedOnAlmostFullDisk() {
+  public boolean isAllowedOnAlmostFullDisk() {
     return true;
   }
 

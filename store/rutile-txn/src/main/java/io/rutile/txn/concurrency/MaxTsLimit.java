@@ -66,9 +66,9 @@ final class MaxTsLimit {
       long physical = TimeStamp.physicalMillis(timestamp);
       Sample previous = sample;
       if (previous == null || physical >= previous.physicalMillis()) {
-        boolean possible =
+        boolean isPlausible =
             TimeStamp.physicalMillis(unverifiedTs) <= physical + EXACT_TOLERANCE.toMillis();
-        sample = new Sample(physical, requestNanos, possible ? TimeStamp.MAX : unverifiedTs);
+        sample = new Sample(physical, requestNanos, isPlausible ? TimeStamp.MAX : unverifiedTs);
       }
     };
   }

@@ -114,12 +114,12 @@ public final class DeadlockDetector {
   private void report(DeadlockRequestType type, WaitForEntry entry) {
     DeadlockRequest request = DeadlockRequest.newBuilder().setTp(type).setEntry(entry).build();
     Consumer<DeadlockResponse> callback;
-    boolean local;
+    boolean isLocal;
     synchronized (this) {
       callback = listener;
-      local = leader;
+      isLocal = leader;
     }
-    if (local) {
+    if (isLocal) {
       handle(request).ifPresent(callback);
     } else {
       session(callback).send(request);

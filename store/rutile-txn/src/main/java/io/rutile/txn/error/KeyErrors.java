@@ -27,10 +27,10 @@ public final class KeyErrors {
     KeyError.Builder out = KeyError.newBuilder();
     switch (error) {
       case TxnError.KeyIsLocked e -> out.setLocked(e.lock());
-      case TxnError.Conflict e -> conflict(e, out);
+      case TxnError.Conflict e -> setConflict(e, out);
       case TxnError.AlreadyExist e ->
           out.setAlreadyExist(AlreadyExist.newBuilder().setKey(unsafeWrap(e.key())));
-      case TxnError.TxnLockNotFound e -> lockNotFound(e, out);
+      case TxnError.TxnLockNotFound e -> setLockNotFound(e, out);
       case TxnError.TxnNotFound e ->
           out.setTxnNotFound(
               TxnNotFound.newBuilder().setStartTs(e.startTs()).setPrimaryKey(unsafeWrap(e.key())));
@@ -65,7 +65,7 @@ public final class KeyErrors {
     return out.build();
   }
 
-  private static void conflict(TxnError.Conflict e, KeyError.Builder out) {
+  private static void setConflict(TxnError.Conflict e, KeyError.Builder out) {
     out.setConflict(
         WriteConflict.newBuilder()
             .setStartTs(e.startTs())
@@ -77,7 +77,7 @@ public final class KeyErrors {
     out.setRetryable(e.text());
   }
 
-  private static void lockNotFound(TxnError.TxnLockNotFound e, KeyError.Builder out) {
+  private static void setLockNotFound(TxnError.TxnLockNotFound e, KeyError.Builder out) {
     out.setTxnLockNotFound(TxnLockNotFound.newBuilder().setKey(unsafeWrap(e.key())));
     out.setRetryable("TxnLockNotFound: " + e.text());
     if (e.debugInfo() != null) {

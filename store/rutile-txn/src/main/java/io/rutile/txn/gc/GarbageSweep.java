@@ -31,7 +31,7 @@ public interface GarbageSweep {
    * @param next the key at which the next batch starts; null if the region is done
    * @param scanned the number of records scanned
    * @param removed the number of records removed
-   * @param dueAt the lowest safe point at which a kept record becomes garbage; {@link
+   * @param nextGarbageTs the lowest safe point at which a kept record becomes garbage; {@link
    *     io.rutile.base.codec.TimeStamp#MAX} if no record becomes garbage without another write
    */
   record Batch(
@@ -40,7 +40,7 @@ public interface GarbageSweep {
       byte @Nullable [] next,
       long scanned,
       long removed,
-      long dueAt)
+      long nextGarbageTs)
       implements LocalRemover.Removal {}
 
   /**

@@ -12,7 +12,7 @@ import io.rutile.engine.api.SparseRange;
 import io.rutile.region.Modify;
 import io.rutile.txn.gc.CompactionScheduler.Outcome;
 import io.rutile.txn.gc.LocalRegions.LocalRegion;
-import io.rutile.txn.gc.SurveySchedule.Declined;
+import io.rutile.txn.gc.SurveySchedule.DeclinedCompaction;
 import io.rutile.txn.gc.SurveySchedule.RegionState;
 import io.rutile.txn.gc.SurveySchedule.ScanResult;
 import java.util.ArrayDeque;
@@ -77,7 +77,7 @@ final class LocalGc {
   private final GcThreads threads;
 
   /** Runs the steps that query the engine from the worker itself, throttled as background work. */
-  private final Executor planning;
+  private final Executor planningExecutor;
 
   private final CompactionScheduler compactions;
   private final Clock clock;
@@ -86,17 +86,17 @@ final class LocalGc {
   private final BooleanSupplier stopped;
   private final SurveySchedule schedule;
   private final ReportedRows reportedRows;
-  private long reclaimedNanos;
+  private long lastReclaimNanos;
 
   LocalGc(GcRuntime runtime, GcThreads threads) {
     this.threads = threads;
     this.engine = runtime.engine();
     this.schedule = new SurveySchedule(engine);
     this.remover = runtime.remover().unpaced(threads);
-    this.planning = step -> runtime.remover().after(0, step);
+    this.planningExecutor = step -> runtime.remover().after(0, step);
     this.compactions = runtime.compactions();
     this.clock = runtime.clock();
-    this.reclaimedNanos = clock.monotonicNanos();
+    this.lastReclaimNanos = clock.monotonicNanos();
     this.metrics = runtime.metrics();
     this.settings = runtime.settings();
     this.stopped = runtime.stopped();
@@ -122,9 +122,9 @@ final class LocalGc {
       schedule.update(regions, reportedRows.takeMissed());
       reportedRows.setRegionStarts(schedule.regionStarts());
       due.addAll(schedule.due(safePoints, current));
-      due.removeIf(history ->
-          history.declined != null
-              && clock.monotonicNanos() - history.declined.lastNanos() < RETRY_NANOS);
+      due.removeIf(regionState ->
+          regionState.declined != null
+              && clock.monotonicNanos() - regionState.declined.lastNanos() < RETRY_NANOS);
     } catch (RuntimeException e) {
       metrics.failures.increment();
       LOG.warn("failed to plan a GC round, will retry", e);
@@ -136,8 +136,8 @@ final class LocalGc {
   }
 
   private void reclaimIfDue(Runnable next) {
-    if (clock.monotonicNanos() - reclaimedNanos >= RECLAIM_INTERVAL_NANOS) {
-      planning.execute(() -> reclaimSpace(RECLAIM_RANGES, next));
+    if (clock.monotonicNanos() - lastReclaimNanos >= RECLAIM_INTERVAL_NANOS) {
+      planningExecutor.execute(() -> reclaimSpace(RECLAIM_RANGES, next));
     } else {
       next.run();
     }
@@ -145,7 +145,7 @@ final class LocalGc {
 
   /** Compacts ranges with a large share of data deleted by RawKV, GC or a replica's removal. */
   private void reclaimSpace(int ranges, Runnable done) {
-    reclaimedNanos = clock.monotonicNanos();
+    lastReclaimNanos = clock.monotonicNanos();
     Runnable step =
         () -> {
           SparseRange sparse = ranges == 0 ? null : engine.findDeletedSpace().orElse(null);
@@ -205,8 +205,8 @@ final class LocalGc {
     /** The compactions that did not run, and why. */
     private final Map<Compaction, Outcome> skipped = new HashMap<>();
 
-    private int pending;
-    private int scanning;
+    private int pendingCompactions;
+    private int runningScans;
 
     /** Actions that record the scan results, which are valid only after the compactions. */
     private final List<Runnable> afterCompactions = new ArrayList<>();
@@ -220,11 +220,11 @@ final class LocalGc {
       boolean isStopped = stopped.getAsBoolean();
       int maxScans = Math.min(settings.get().threads(), PLANNED_REGIONS - afterCompactions.size());
       List<Task> tasks = new ArrayList<>();
-      for (; !isStopped && scanning < maxScans && !due.isEmpty(); scanning++) {
+      for (; !isStopped && runningScans < maxScans && !due.isEmpty(); runningScans++) {
         metrics.tasks.increment();
         tasks.add(new Task(due.remove(), this));
       }
-      if (scanning > 0) {
+      if (runningScans > 0) {
         tasks.forEach(Task::begin);
       } else if (isStopped || afterCompactions.isEmpty()) {
         round.done().run();
@@ -234,17 +234,17 @@ final class LocalGc {
     }
 
     void onScanEnded() {
-      scanning--;
+      runningScans--;
       scanNext();
     }
 
     private void compact() {
-      pending = 1;
+      pendingCompactions = 1;
       Runnable submitAll =
           () -> {
             for (Compaction compaction : plan.joined(CompactionPlan.MAX_JOINED_BYTES)) {
               compactions.submit(compaction, stopped, outcome -> onCompacted(compaction, outcome));
-              pending++;
+              pendingCompactions++;
             }
             countDown();
           };
@@ -254,7 +254,7 @@ final class LocalGc {
             afterCompactions.clear();
             countDown();
           };
-      planning.execute(
+      planningExecutor.execute(
           guarded(
               submitAll, e -> LOG.warn("failed to plan GC compactions, will retry", e), onAbort));
     }
@@ -267,13 +267,13 @@ final class LocalGc {
     }
 
     private void countDown() {
-      if (--pending == 0) {
+      if (--pendingCompactions == 0) {
         Runnable recordResults =
             () -> {
               afterCompactions.forEach(Runnable::run);
               nextBatch();
             };
-        planning.execute(
+        planningExecutor.execute(
             guarded(
                 recordResults,
                 e -> LOG.warn("failed to save GC results, will retry", e),
@@ -299,7 +299,7 @@ final class LocalGc {
    * Collects one region. If the task does not finish, the region is due again in the next round.
    */
   private final class Task {
-    private final RegionState history;
+    private final RegionState regionState;
     private final LocalRegion region;
     private final long safePoint;
     private final byte[] start;
@@ -307,13 +307,13 @@ final class LocalGc {
     private final @Nullable VersionSurvey survey;
     private final Batch batch;
     private long startedNanos;
-    private boolean wrote;
-    private long dueAt = TimeStamp.MAX;
+    private boolean hasDeleted;
+    private long nextGarbageTs = TimeStamp.MAX;
 
-    Task(RegionState history, Batch batch) {
-      this.history = history;
+    Task(RegionState regionState, Batch batch) {
+      this.regionState = regionState;
       this.batch = batch;
-      this.region = history.region();
+      this.region = regionState.region();
       this.safePoint = batch.round.safePoints().forRange(region.start(), region.end());
       this.start = KeyCodec.dataKey(region.start());
       this.end = KeyCodec.dataEndKey(region.end());
@@ -322,7 +322,7 @@ final class LocalGc {
 
     void begin() {
       startedNanos = clock.monotonicNanos();
-      history.lastScan = null;
+      regionState.lastScan = null;
       VersionSurvey counts = survey;
       schedule(0, counts == null ? () -> sweep(start) : () -> survey(counts, start));
     }
@@ -368,7 +368,7 @@ final class LocalGc {
       } else if (survey == null) {
         finish(false, shouldCompactValues(counts), this::sweepResult);
       } else if (counts.hasUnfilterableGarbage()
-          && (history.missedRows || counts.reachesThresholds(settings.get().compactAt()))) {
+          && (regionState.hasMissedRows || counts.reachesThresholds(settings.get().compactAt()))) {
         schedule(0, () -> sweep(start));
       } else {
         finishSurvey(counts);
@@ -392,18 +392,21 @@ final class LocalGc {
           this::onSwept);
     }
 
-    private void onSwept(GarbageSweep.Batch swept) {
-      onRemoved(swept);
-      wrote |= !swept.modifies().isEmpty();
-      dueAt = Long.compareUnsigned(swept.dueAt(), dueAt) < 0 ? swept.dueAt() : dueAt;
-      byte[] next = swept.next();
-      schedule(swept.bytes(), next == null ? this::afterSweep : () -> sweep(next));
+    private void onSwept(GarbageSweep.Batch sweptBatch) {
+      onRemoved(sweptBatch);
+      hasDeleted |= !sweptBatch.modifies().isEmpty();
+      nextGarbageTs =
+          Long.compareUnsigned(sweptBatch.nextGarbageTs(), nextGarbageTs) < 0
+              ? sweptBatch.nextGarbageTs()
+              : nextGarbageTs;
+      byte[] next = sweptBatch.next();
+      schedule(sweptBatch.bytes(), next == null ? this::afterSweep : () -> sweep(next));
     }
 
     private void afterSweep() {
       if (survey != null) {
         finishSurvey(survey);
-      } else if (history.deletedValues > 0) {
+      } else if (regionState.deletedValues > 0) {
         // Survey the region to count its live values, which the deleted values are compared with.
         survey(new VersionSurvey(safePoint), start);
       } else {
@@ -413,17 +416,18 @@ final class LocalGc {
 
     /**
      * Returns the result of a sweep. A sweep skips the remaining versions of the keys that it
-     * collects, so its {@code dueAt} is unreliable if it deleted anything.
+     * collects, so its {@code nextGarbageTs} is unreliable if it deleted anything.
      */
     private ScanResult sweepResult() {
-      return new ScanResult(false, safePoint, wrote ? -1 : region.dataIndex(), 0, dueAt, 0);
+      return new ScanResult(
+          false, safePoint, hasDeleted ? -1 : region.dataIndex(), 0, nextGarbageTs, 0);
     }
 
     private void finishSurvey(VersionSurvey counts) {
       GcSettings.CompactionThresholds thresholds = settings.get().compactAt();
       boolean reached = counts.reachesThresholds(thresholds);
       long records = counts.records() - (reached ? counts.garbage() : 0);
-      long compactionDueAt = counts.compactionDueAt(thresholds, reached);
+      long nextCompactionTs = counts.nextCompactionTs(thresholds, reached);
       finish(
           reached,
           shouldCompactValues(counts),
@@ -433,53 +437,55 @@ final class LocalGc {
                   safePoint,
                   region.dataIndex(),
                   records,
-                  compactionDueAt,
+                  nextCompactionTs,
                   schedule.estimate(region)));
     }
 
     private boolean shouldCompactValues(VersionSurvey counts) {
-      history.liveValues = counts.liveValues();
+      regionState.liveValues = counts.liveValues();
       if (counts.meanValueBytes() > 0) {
-        history.meanValueBytes = counts.meanValueBytes();
+        regionState.meanValueBytes = counts.meanValueBytes();
       }
-      return history.hasSpaceToReclaim(settings.get().compactAt());
+      return regionState.hasSpaceToReclaim(settings.get().compactAt());
     }
 
     private void finish(
-        boolean compactsWrites, boolean compactsValues, Supplier<ScanResult> result) {
+        boolean shouldCompactWriteCf, boolean shouldCompactDefaultCf, Supplier<ScanResult> result) {
       KeyRange range = new KeyRange(start, end);
-      Declined declined = history.declined;
+      DeclinedCompaction declined = regionState.declined;
       boolean overdue =
           declined != null && clock.monotonicNanos() - declined.firstNanos() >= OVERDUE_NANOS;
-      if (compactsWrites && survey != null) {
+      if (shouldCompactWriteCf && survey != null) {
         double share = survey.garbage() / (double) survey.records();
         batch.plan.add(new Compaction(Cf.WRITE, range, share, true, overdue));
       }
-      if (compactsValues) {
+      if (shouldCompactDefaultCf) {
         double share =
-            history.deletedValues / (double) (history.deletedValues + history.liveValues);
+            regionState.deletedValues
+                / (double) (regionState.deletedValues + regionState.liveValues);
         batch.plan.add(new Compaction(Cf.DEFAULT, range, share, false, overdue));
       }
       // Captured now, because more values may be deleted during the compaction.
-      long freedValues = history.deletedValues;
+      long freedValues = regionState.deletedValues;
       Runnable recordResults =
           () -> {
-            Outcome writes = compactsWrites ? batch.outcome(Cf.WRITE, range) : Outcome.DONE;
-            Outcome values = compactsValues ? batch.outcome(Cf.DEFAULT, range) : Outcome.DONE;
-            if (compactsValues && values == Outcome.DONE) {
-              history.deletedValues -= freedValues;
+            Outcome writes = shouldCompactWriteCf ? batch.outcome(Cf.WRITE, range) : Outcome.DONE;
+            Outcome values =
+                shouldCompactDefaultCf ? batch.outcome(Cf.DEFAULT, range) : Outcome.DONE;
+            if (shouldCompactDefaultCf && values == Outcome.DONE) {
+              regionState.deletedValues -= freedValues;
             }
             if (writes == Outcome.DONE) {
-              schedule.onScanned(history, result.get());
+              schedule.onScanned(regionState, result.get());
             }
             long now = clock.monotonicNanos();
-            history.declined =
+            regionState.declined =
                 writes == Outcome.DECLINED || values == Outcome.DECLINED
-                    ? new Declined(declined == null ? now : declined.firstNanos(), now)
+                    ? new DeclinedCompaction(declined == null ? now : declined.firstNanos(), now)
                     : null;
             metrics.processed.add(1);
           };
-      if (compactsWrites || compactsValues) {
+      if (shouldCompactWriteCf || shouldCompactDefaultCf) {
         batch.afterCompactions.add(recordResults);
       } else {
         recordResults.run();

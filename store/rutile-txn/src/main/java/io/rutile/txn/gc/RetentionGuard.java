@@ -36,61 +36,62 @@ public final class RetentionGuard {
   /**
    * The latest safe points from PD.
    *
-   * @param snapshots the number of Raft snapshots that had arrived when they were requested
+   * @param snapshotCount the number of Raft snapshots that had arrived when they were requested
    */
-  private record CachedSafePoints(SafePoints safePoints, int snapshots) {}
+  private record CachedSafePoints(SafePoints safePoints, int snapshotCount) {}
 
   private final KvEngine engine;
   private final Clock clock;
-  private final AtomicInteger snapshots = new AtomicInteger();
+  private final AtomicInteger snapshotCount = new AtomicInteger();
   private final AtomicBoolean refreshing = new AtomicBoolean();
   private volatile SafePoints.@Nullable Source source;
   private volatile CachedSafePoints cached;
-  private Duration saved;
+  private Duration savedRetention;
 
   public RetentionGuard(KvEngine engine, Clock clock) {
     this.engine = engine;
     this.clock = clock;
     byte[] stored = engine.get(Cf.RAFT, RETENTION_KEY);
     // In an older data directory, this key may hold the scrubber's state, a longer value.
-    this.saved =
+    this.savedRetention =
         Duration.ofMillis(
             stored != null && stored.length == Long.BYTES ? Numbers.getLong(stored, 0) : 0);
-    this.cached = new CachedSafePoints(SafePoints.ofCluster(0).withRetention(saved), -1);
+    this.cached = new CachedSafePoints(SafePoints.ofCluster(0).withRetention(savedRetention), -1);
   }
 
   /** Wraps a source so that this guard records each response before the caller sees it. */
   public SafePoints.Source wrap(SafePoints.Source pd) {
-    SafePoints.Source watched =
+    SafePoints.Source wrapped =
         () -> {
-          int before = snapshots.get();
+          int before = snapshotCount.get();
           return pd.newest().thenApply(safePoints -> update(safePoints, before));
         };
-    source = watched;
-    return watched;
+    source = wrapped;
+    return wrapped;
   }
 
   private synchronized SafePoints update(SafePoints safePoints, int snapshotsBefore) {
     // Responses may arrive out of order, and safe points only grow.
     cached =
         new CachedSafePoints(
-            safePoints.atLeast(cached.safePoints()), Math.max(snapshotsBefore, cached.snapshots()));
+            safePoints.atLeast(cached.safePoints()),
+            Math.max(snapshotsBefore, cached.snapshotCount()));
     return safePoints;
   }
 
   /** Makes the setting durable; the GC worker calls this before it removes anything. */
   void save(Duration retention) {
-    if (!retention.equals(saved)) {
+    if (!retention.equals(savedRetention)) {
       try (WriteBatch batch = engine.newWriteBatch()) {
         batch.put(Cf.RAFT, RETENTION_KEY, Numbers.longBytes(retention.toMillis()));
         engine.write(batch, true);
       }
-      saved = retention;
+      savedRetention = retention;
     }
   }
 
   void beforeApplySnapshot() {
-    snapshots.incrementAndGet();
+    snapshotCount.incrementAndGet();
   }
 
   /** Whether retention is enabled; otherwise {@link #check} rejects nothing. */
@@ -137,7 +138,7 @@ public final class RetentionGuard {
       throw error.exception();
     }
     long oldestMillis = clock.wallMillis() - current.safePoints().retention().toMillis();
-    if (current.snapshots() != snapshots.get()
+    if (current.snapshotCount() != snapshotCount.get()
         && TimeStamp.physicalMillis(timestamp) <= oldestMillis) {
       refresh();
       throw RegionErrors.serverIsBusy("the GC safe point is not known yet");

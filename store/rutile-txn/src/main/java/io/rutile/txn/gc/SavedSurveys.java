@@ -52,7 +52,7 @@ final class SavedSurveys {
   void save(long regionId, ScanResult result) {
     ByteBuffer out = ByteBuffer.allocate(VALUE_BYTES);
     out.putLong(result.safePoint()).putLong(result.index()).putLong(result.records());
-    out.putLong(result.dueAt()).putLong(result.estimate());
+    out.putLong(result.nextScanTs()).putLong(result.estimate());
     write(batch -> batch.put(Cf.RAFT, key(regionId), out.array()));
   }
 

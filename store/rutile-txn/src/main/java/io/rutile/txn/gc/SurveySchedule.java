@@ -55,13 +55,14 @@ final class SurveySchedule {
    * @param surveyed whether the scan was a survey rather than a sweep
    * @param index the region's data index at which the result was accurate, or -1 if there is no
    *     such index
-   * @param dueAt the lowest safe point at which the region may need work without further writes
+   * @param nextScanTs the lowest safe point at which the region may need work without further
+   *     writes
    * @param estimate the engine's estimate of the region's write records at the time of the scan
    */
   record ScanResult(
-      boolean surveyed, long safePoint, long index, long records, long dueAt, long estimate) {}
+      boolean surveyed, long safePoint, long index, long records, long nextScanTs, long estimate) {}
 
-  record Declined(long firstNanos, long lastNanos) {}
+  record DeclinedCompaction(long firstNanos, long lastNanos) {}
 
   /** The GC state of one region. */
   static final class RegionState {
@@ -71,13 +72,13 @@ final class SurveySchedule {
     @Nullable ScanResult lastScan;
 
     /** Whether keys that the compaction filter reported in this region are still uncollected. */
-    boolean missedRows;
+    boolean hasMissedRows;
 
     /**
      * When the scheduler first and last declined to compact the region; null if the last compaction
      * was not declined.
      */
-    @Nullable Declined declined;
+    @Nullable DeclinedCompaction declined;
 
     /**
      * The number of values that GC has deleted since the region's default CF was last compacted.
@@ -132,7 +133,7 @@ final class SurveySchedule {
 
   void onScanned(RegionState state, ScanResult lastScan) {
     state.lastScan = lastScan;
-    state.missedRows = false;
+    state.hasMissedRows = false;
     if (lastScan.surveyed()) {
       saved.save(state.region.id(), lastScan);
     }
@@ -189,7 +190,7 @@ final class SurveySchedule {
     byte[] first = Objects.requireNonNullElse(byStart.floorKey(rows.start()), rows.start());
     for (RegionState state : byStart.subMap(first, rows.end()).values()) {
       if (Bytes.compare(rows.start(), KeyCodec.dataEndKey(state.region.end())) < 0) {
-        state.missedRows = true;
+        state.hasMissedRows = true;
         state.lastScan = null;
       }
     }
@@ -210,7 +211,7 @@ final class SurveySchedule {
 
   /** The regions to scan in this round. */
   List<RegionState> due(SafePoints safePoints, GcSettings settings) {
-    boolean survey = settings.compactionFilter();
+    boolean usesFilter = settings.compactionFilter();
     List<RegionState> due = new ArrayList<>();
     List<Map.Entry<ScanResult, RegionState>> changed = new ArrayList<>();
     for (RegionState state : byStart.values()) {
@@ -221,13 +222,14 @@ final class SurveySchedule {
         continue;
       }
       if (lastScan == null
-          || lastScan.surveyed() != survey
-          || (survey && state.hasSpaceToReclaim(settings.compactAt()))) {
+          || lastScan.surveyed() != usesFilter
+          || (usesFilter && state.hasSpaceToReclaim(settings.compactAt()))) {
         due.add(state);
       } else if (Long.compareUnsigned(safePoint, lastScan.safePoint()) > 0) {
         long entries = region.dataIndex() - lastScan.index();
-        if (Long.compareUnsigned(safePoint, lastScan.dueAt()) >= 0
-            || (entries != 0 && (!survey || entries * RECORDS_PER_ENTRY >= lastScan.records()))) {
+        if (Long.compareUnsigned(safePoint, lastScan.nextScanTs()) >= 0
+            || (entries != 0
+                && (!usesFilter || entries * RECORDS_PER_ENTRY >= lastScan.records()))) {
           due.add(state);
         } else if (entries != 0) {
           changed.add(Map.entry(lastScan, state));
@@ -251,7 +253,7 @@ final class SurveySchedule {
             lastScan.safePoint(),
             region.dataIndex(),
             lastScan.records(),
-            lastScan.dueAt(),
+            lastScan.nextScanTs(),
             lastScan.estimate())
         : lastScan;
   }

@@ -129,7 +129,7 @@ public final class VersionFilter implements CompactionFilter {
     private long safePoint;
     private long lastTimestamp;
     private final LiveRecords live;
-    private long seen;
+    private long recordCount;
     private byte[] currentKey = Bytes.EMPTY;
 
     /** The row's newest Put or Delete at or below the safe point, unless known to be deleted. */
@@ -153,7 +153,7 @@ public final class VersionFilter implements CompactionFilter {
 
     @Override
     public boolean needsValue(byte[] key) {
-      if (++seen % RECORDS_PER_ITERATOR == 0) {
+      if (++recordCount % RECORDS_PER_ITERATOR == 0) {
         live.close();
       }
       currentKey = key;
@@ -190,17 +190,17 @@ public final class VersionFilter implements CompactionFilter {
         return true;
       }
       hidden = hidden || (newestKey != null && live.contains(newestKey, newestValue));
-      boolean newest = !hidden;
-      if (newest) {
+      boolean isNewest = !hidden;
+      if (isNewest) {
         newestKey = currentKey;
         newestValue = value;
       }
-      if (needsWorker(write, newest)) {
+      if (needsWorker(write, isNewest)) {
         report(key);
         return false;
       }
-      dropped += newest ? 0 : 1;
-      return !newest;
+      dropped += isNewest ? 0 : 1;
+      return !isNewest;
     }
 
     private void report(byte[] key) {

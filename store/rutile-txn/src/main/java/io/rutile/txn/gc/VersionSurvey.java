@@ -46,7 +46,7 @@ final class VersionSurvey {
   // The current row (user key), the commit_ts of the last Put or Delete seen above the safe point,
   // and whether a Put or Delete at or below the safe point has been seen.
   private byte @Nullable [] row;
-  private long newerChange;
+  private long newerChangeTs;
   private boolean hidden;
 
   VersionSurvey(long safePoint) {
@@ -60,10 +60,10 @@ final class VersionSurvey {
    */
   byte @Nullable [] scan(EngineReader reader, byte[] from, byte[] end, long maxRecords) {
     try (EngineIterator writes = reader.iterator(Cf.WRITE, from, end, SCAN)) {
-      long seen = 0;
+      long scanned = 0;
       for (boolean valid = writes.seek(from); valid; valid = writes.next()) {
         byte[] key = writes.key();
-        if (seen++ == maxRecords) {
+        if (scanned++ == maxRecords) {
           return key;
         }
         count(reader, key, write.parse(writes.value()).type());
@@ -77,7 +77,7 @@ final class VersionSurvey {
     if (current == null || !KeyCodec.isVersionOf(key, current)) {
       current = KeyCodec.truncateTimestamp(key);
       row = current;
-      newerChange = 0;
+      newerChangeTs = 0;
       hidden = false;
     }
     records++;
@@ -86,15 +86,15 @@ final class VersionSurvey {
     }
     long ts = KeyCodec.timestamp(key);
     if (Long.compareUnsigned(ts, safePoint) > 0) {
-      recordFutureGarbage(type == WriteType.PUT ? newerChange : ts);
-      newerChange = type.changesValue() ? ts : newerChange;
+      recordFutureGarbage(type == WriteType.PUT ? newerChangeTs : ts);
+      newerChangeTs = type.changesValue() ? ts : newerChangeTs;
       return;
     }
     if (hidden || type != WriteType.PUT) {
       garbage++;
       unfilterable += VersionFilter.needsWorker(write, !hidden) ? 1 : 0;
     } else {
-      recordFutureGarbage(newerChange);
+      recordFutureGarbage(newerChangeTs);
     }
     hidden |= type.changesValue();
   }
@@ -102,7 +102,7 @@ final class VersionSurvey {
   private void countValue(EngineReader reader, byte[] encodedKey) {
     values++;
     garbageValues += hidden ? 1 : 0;
-    if ((hidden || newerChange != 0) && Long.bitCount(++supersededValues) == 1) {
+    if ((hidden || newerChangeTs != 0) && Long.bitCount(++supersededValues) == 1) {
       byte[] value = reader.get(Cf.DEFAULT, KeyCodec.appendTimestamp(encodedKey, write.startTs()));
       samples++;
       sampledBytes += value == null ? 0 : value.length;
@@ -157,7 +157,7 @@ final class VersionSurvey {
    *
    * @param collected whether the current garbage has been removed since the survey
    */
-  long compactionDueAt(GcSettings.CompactionThresholds thresholds, boolean collected) {
+  long nextCompactionTs(GcSettings.CompactionThresholds thresholds, boolean collected) {
     long total = collected ? records - garbage : records;
     long sum = collected ? 0 : garbage;
     long valueSum = collected ? 0 : garbageValues;

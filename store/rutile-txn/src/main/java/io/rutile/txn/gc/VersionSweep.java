@@ -51,7 +51,7 @@ final class VersionSweep {
     private long scanned;
     private long removed;
     private int keys;
-    private long dueAt = TimeStamp.MAX;
+    private long nextGarbageTs = TimeStamp.MAX;
 
     Run(EngineReader reader, GarbageSweep.Params params, boolean onlyUnfilterable) {
       this.onlyUnfilterable = onlyUnfilterable;
@@ -73,7 +73,7 @@ final class VersionSweep {
         }
       }
       return new GarbageSweep.Batch(
-          changes.modifies(), changes.sizeBytes(), next, scanned, removed, dueAt);
+          changes.modifies(), changes.sizeBytes(), next, scanned, removed, nextGarbageTs);
     }
 
     private boolean isFull() {
@@ -88,8 +88,8 @@ final class VersionSweep {
      * @return false if the batch is full and the key must be scanned again
      */
     private boolean scanVersions(EngineIterator writes, byte[] key) {
-      long newerChange = 0;
-      boolean kept = false;
+      long newerChangeTs = 0;
+      boolean isHidden = false;
       boolean valid = true;
       while (valid) {
         byte[] versionKey = writes.key();
@@ -100,19 +100,19 @@ final class VersionSweep {
         long ts = KeyCodec.timestamp(versionKey);
         WriteType type = write.parse(writes.value()).type();
         boolean belowSafePoint = Long.compareUnsigned(ts, params.safePoint()) <= 0;
-        boolean garbage = belowSafePoint && (kept || type != WriteType.PUT);
-        if (garbage && (!onlyUnfilterable || VersionFilter.needsWorker(write, !kept))) {
+        boolean garbage = belowSafePoint && (isHidden || type != WriteType.PUT);
+        if (garbage && (!onlyUnfilterable || VersionFilter.needsWorker(write, !isHidden))) {
           boolean complete = collect(key);
           writes.seek(Bytes.next(KeyCodec.appendTimestamp(key, 0)));
           return complete;
         }
         if (type.changesValue()) {
-          updateDueAt(newerChange);
-          newerChange = ts;
-          kept = belowSafePoint;
+          updateNextGarbageTs(newerChangeTs);
+          newerChangeTs = ts;
+          isHidden = belowSafePoint;
         }
         if (type != WriteType.PUT) {
-          updateDueAt(ts);
+          updateNextGarbageTs(ts);
         }
         valid = writes.next();
       }
@@ -128,9 +128,9 @@ final class VersionSweep {
       return progress.complete();
     }
 
-    private void updateDueAt(long timestamp) {
-      if (timestamp != 0 && Long.compareUnsigned(timestamp, dueAt) < 0) {
-        dueAt = timestamp;
+    private void updateNextGarbageTs(long timestamp) {
+      if (timestamp != 0 && Long.compareUnsigned(timestamp, nextGarbageTs) < 0) {
+        nextGarbageTs = timestamp;
       }
     }
   }

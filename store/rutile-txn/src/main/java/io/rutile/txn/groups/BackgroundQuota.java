@@ -69,7 +69,7 @@ public final class BackgroundQuota {
   private boolean jobIsNext;
   private double estimateNanos = MIN_STEP_NANOS;
   private double prepaidNanos;
-  private long releasedNanos;
+  private long lastReleaseNanos;
 
   /** The maximum rate, in cores. */
   private double maxRate;
@@ -178,7 +178,7 @@ public final class BackgroundQuota {
         }
         queue.add(step);
         if (waiting() == 1) {
-          releasedNanos = clock.monotonicNanos();
+          lastReleaseNanos = clock.monotonicNanos();
           releaseLater();
         }
         return true;
@@ -194,10 +194,10 @@ public final class BackgroundQuota {
     synchronized (this) {
       while (waiting() > 0 && delayNanos() == 0) {
         prepay();
-        releasedNanos = clock.monotonicNanos();
-        boolean job = requests.isEmpty() || (jobIsNext && !jobs.isEmpty());
-        due.add((job ? jobs : requests).remove());
-        jobIsNext = !job;
+        lastReleaseNanos = clock.monotonicNanos();
+        boolean isJob = requests.isEmpty() || (jobIsNext && !jobs.isEmpty());
+        due.add((isJob ? jobs : requests).remove());
+        jobIsNext = !isJob;
       }
       if (waiting() > 0) {
         releaseLater();
@@ -220,7 +220,8 @@ public final class BackgroundQuota {
     refill();
     long delay = (long) Math.ceil(-balanceNanos / rate());
     if (isPaced() && waiting() > 0) {
-      delay = Math.min(delay, releasedNanos + PACED_MAX_WAIT_NANOS / waiting() - lastRefillNanos);
+      delay =
+          Math.min(delay, lastReleaseNanos + PACED_MAX_WAIT_NANOS / waiting() - lastRefillNanos);
     }
     return Math.max(0, delay);
   }

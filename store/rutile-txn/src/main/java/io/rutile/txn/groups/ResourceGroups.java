@@ -73,22 +73,22 @@ public final class ResourceGroups {
   }
 
   /** Replaces the known groups. */
-  public void update(List<ResourceGroup> all) {
+  public void update(List<ResourceGroup> resourceGroups) {
     Set<String> jobs = Set.of();
     long limitPercent = 0;
-    for (ResourceGroup group : all) {
+    for (ResourceGroup group : resourceGroups) {
       if (group.getName().equalsIgnoreCase(DEFAULT)) {
         jobs = Set.copyOf(group.getBackgroundSettings().getJobTypesList());
         limitPercent = group.getBackgroundSettings().getUtilizationLimit();
       }
     }
     Map<String, Group> byName = new HashMap<>();
-    boolean hasNonDefault = all.size() > 1;
+    boolean hasNonDefault = resourceGroups.size() > 1;
     Map<Priority, Long> maxRates = new EnumMap<>(Priority.class);
-    for (ResourceGroup group : all) {
+    for (ResourceGroup group : resourceGroups) {
       maxRates.merge(toPriority(rankOf(group), Priority.NORMAL), rateOf(group), Math::max);
     }
-    for (ResourceGroup group : all) {
+    for (ResourceGroup group : resourceGroups) {
       String name = group.getName().toLowerCase(Locale.ROOT);
       long rank = rankOf(group);
       double rate = rateOf(group);

@@ -16,7 +16,7 @@ import java.util.List;
 public final class LatchRequest {
   private final long[] latches;
   private final Runnable onAcquired;
-  private int owned;
+  private int acquiredCount;
 
   private LatchRequest(long[] latches, Runnable onAcquired) {
     this.latches = latches;
@@ -64,15 +64,15 @@ public final class LatchRequest {
   }
 
   boolean isComplete() {
-    return owned == latches.length;
+    return acquiredCount == latches.length;
   }
 
   long nextLatch() {
-    return latches[owned];
+    return latches[acquiredCount];
   }
 
   void onLatchAcquired() {
-    owned++;
+    acquiredCount++;
   }
 
   void wake() {

@@ -125,12 +125,12 @@ public final class Latches {
     contended.compute(
         slot,
         (_, existing) -> {
-          Map<Integer, ArrayDeque<LatchRequest>> held =
+          Map<Integer, ArrayDeque<LatchRequest>> waitersByTag =
               existing == null ? markContended(slot) : existing;
-          if (held != null) {
-            attempt[0] = takeOrQueue(held, tag, request);
+          if (waitersByTag != null) {
+            attempt[0] = acquireOrEnqueue(waitersByTag, tag, request);
           }
-          return held;
+          return waitersByTag;
         });
     return attempt[0];
   }
@@ -144,16 +144,16 @@ public final class Latches {
     if (holder == FREE || !slots.compareAndSet(slot, holder, CONTENDED)) {
       return null;
     }
-    Map<Integer, ArrayDeque<LatchRequest>> held = HashMap.newHashMap(2);
-    held.put(holder, new ArrayDeque<>(1));
-    return held;
+    Map<Integer, ArrayDeque<LatchRequest>> waitersByTag = HashMap.newHashMap(2);
+    waitersByTag.put(holder, new ArrayDeque<>(1));
+    return waitersByTag;
   }
 
-  private static Attempt takeOrQueue(
-      Map<Integer, ArrayDeque<LatchRequest>> held, int tag, LatchRequest request) {
-    ArrayDeque<LatchRequest> waiters = held.get(tag);
+  private static Attempt acquireOrEnqueue(
+      Map<Integer, ArrayDeque<LatchRequest>> waitersByTag, int tag, LatchRequest request) {
+    ArrayDeque<LatchRequest> waiters = waitersByTag.get(tag);
     if (waiters == null) {
-      held.put(tag, new ArrayDeque<>(1));
+      waitersByTag.put(tag, new ArrayDeque<>(1));
       return Attempt.ACQUIRED;
     }
     waiters.add(request);
@@ -170,18 +170,18 @@ public final class Latches {
     LatchRequest[] next = new LatchRequest[1];
     contended.compute(
         slot,
-        (_, held) -> {
-          ArrayDeque<LatchRequest> waiters = held == null ? null : held.get(tag);
-          if (held == null || waiters == null) {
+        (_, waitersByTag) -> {
+          ArrayDeque<LatchRequest> waiters = waitersByTag == null ? null : waitersByTag.get(tag);
+          if (waitersByTag == null || waiters == null) {
             throw new IllegalStateException(
                 "latch slot " + slot + " released by a command that does not hold it");
           }
           next[0] = waiters.poll();
           if (next[0] == null) {
-            held.remove(tag);
+            waitersByTag.remove(tag);
           }
-          if (!held.isEmpty()) {
-            return held;
+          if (!waitersByTag.isEmpty()) {
+            return waitersByTag;
           }
           slots.set(slot, FREE);
           return null;

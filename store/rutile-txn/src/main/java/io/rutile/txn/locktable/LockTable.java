@@ -68,48 +68,48 @@ public final class LockTable {
    *     has been applied
    */
   public boolean apply(List<Modify> modifies, boolean mayBeLost, RegionSnapshot snapshot) {
-    boolean acquires = mayBeLost && budget.isEnabled();
+    boolean canAcquire = mayBeLost && budget.isEnabled();
     for (Modify modify : modifies) {
-      boolean local =
+      boolean isInMemory =
           switch (modify) {
             case Modify.Put put ->
-                acquires && put.cf() == Cf.LOCK && snapshot.get(Cf.LOCK, put.key()) == null;
+                canAcquire && put.cf() == Cf.LOCK && snapshot.get(Cf.LOCK, put.key()) == null;
             case Modify.Delete delete -> delete.cf() == Cf.LOCK && locks.get(delete.key()) != null;
             case Modify.DeleteRange _ -> false;
           };
-      if (!local) {
+      if (!isInMemory) {
         return false;
       }
     }
-    return change(modifies, true);
+    return applyChanges(modifies, true);
   }
 
   /** Drops the in-memory locks that a replicated write has replaced or removed. */
   public void onReplicated(List<Modify> modifies) {
     if (locks.size() > 0) {
-      change(modifies, false);
+      applyChanges(modifies, false);
     }
   }
 
-  private synchronized boolean change(List<Modify> modifies, boolean keepsPuts) {
+  private synchronized boolean applyChanges(List<Modify> modifies, boolean shouldKeepPuts) {
     SortedTree<byte[]> changed = locks;
     long growth = 0;
-    boolean puts = false;
+    boolean hasPuts = false;
     for (Modify modify : modifies) {
       byte[] key = lockKey(modify);
       if (key == null) {
         continue;
       }
       growth -= sizeOf(key, changed.get(key));
-      if (keepsPuts && modify instanceof Modify.Put put) {
+      if (shouldKeepPuts && modify instanceof Modify.Put put) {
         changed = changed.put(key, put.value());
         growth += sizeOf(key, put.value());
-        puts = true;
+        hasPuts = true;
       } else {
         changed = changed.remove(key);
       }
     }
-    if (!puts) {
+    if (!hasPuts) {
       budget.release(-growth);
     } else if (closed || !budget.reserve(bytes, growth)) {
       return false;

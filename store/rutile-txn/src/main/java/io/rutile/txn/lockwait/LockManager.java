@@ -68,7 +68,7 @@ public final class LockManager implements LockEvents {
   private final Histogram.Child queueLengths;
   private final CompatCounter.Child waits;
   private final CompatCounter.Child wakeUps;
-  private final AtomicInteger waiting = new AtomicInteger();
+  private final AtomicInteger waiterCount = new AtomicInteger();
   private final Map<ByteString, KeyQueue> queues = new ConcurrentHashMap<>();
   private volatile Duration waitTimeout;
   private volatile Duration wakeUpDelay;
@@ -102,18 +102,18 @@ public final class LockManager implements LockEvents {
     metrics
         .gauge("tikv_lock_wait_queue_entries", "Requests waiting for pessimistic locks")
         .labels()
-        .setSource(waiting::get);
+        .setSource(waiterCount::get);
     Gauge table =
         metrics.gauge(
             "tikv_lock_manager_wait_table_status", "Size of the lock wait table, by type", "type");
-    table.labels("txns").setSource(waiting::get);
+    table.labels("txns").setSource(waiterCount::get);
     table.labels("locks").setSource(this::awaitedKeys);
     Gauge entries =
         metrics.gauge(
             "tikv_lock_wait_queue_entries_gauge_vec",
             "Entries in the lock wait queues, by type",
             "type");
-    entries.labels("waiters").setSource(waiting::get);
+    entries.labels("waiters").setSource(waiterCount::get);
     entries.labels("keys").setSource(this::awaitedKeys);
     queueLengths =
         metrics
@@ -165,7 +165,7 @@ public final class LockManager implements LockEvents {
       queue.add(waiter);
       queueLengths.observe(queue.size());
       waits.increment();
-      waiting.incrementAndGet();
+      waiterCount.incrementAndGet();
       lockMemory.charge(waiter.lockBytes);
       waiter.timeout = timers.after(timeoutNanos, () -> onTimeout(waiter));
       reported = request.firstLock() ? List.of() : waiter.edges();
@@ -193,7 +193,7 @@ public final class LockManager implements LockEvents {
   }
 
   private <L> boolean isAnyAwaited(List<L> locks, Function<L, byte[]> encodedKey) {
-    if (waiting.get() > 0) {
+    if (waiterCount.get() > 0) {
       for (L lock : locks) {
         if (queues.containsKey(UnsafeByteOperations.unsafeWrap(encodedKey.apply(lock)))) {
           return true;
@@ -211,10 +211,10 @@ public final class LockManager implements LockEvents {
     queue.lastRelease = lock;
     queue.lastWakeNanos = clock.monotonicNanos();
     List<Waiter> head = queue.popHead();
-    boolean conflicted = wake(queue, head, actions);
+    boolean anyConflict = wake(queue, head, actions);
     if (queue.isEmpty()) {
       queues.remove(ByteString.copyFrom(lock.encodedKey()));
-    } else if (conflicted && !queue.delayedWakeUpScheduled) {
+    } else if (anyConflict && !queue.delayedWakeUpScheduled) {
       queue.delayedWakeUpScheduled = true;
       scheduleDelayedWakeUp(lock.encodedKey(), wakeUpDelay.toNanos());
     }
@@ -222,7 +222,7 @@ public final class LockManager implements LockEvents {
 
   /** Fails or resumes dequeued waiters. Returns whether any got a write conflict. */
   private boolean wake(KeyQueue queue, List<Waiter> woken, List<Runnable> actions) {
-    boolean conflicted = false;
+    boolean anyConflict = false;
     ReleasedLock release = queue.lastRelease;
     wakeUps.add(woken.size());
     for (Waiter waiter : woken) {
@@ -231,11 +231,11 @@ public final class LockManager implements LockEvents {
       if (request.resumable()) {
         actions.add(() -> request.callback().resume(() -> onReleased(List.of(release))));
       } else {
-        conflicted = true;
+        anyConflict = true;
         actions.add(() -> request.callback().fail(conflict(request, release)));
       }
     }
-    return conflicted;
+    return anyConflict;
   }
 
   private static TxnError conflict(WaitRequest request, ReleasedLock release) {
@@ -403,11 +403,11 @@ public final class LockManager implements LockEvents {
    * its TTL expired.
    */
   public void cancel(PessimisticRollbackRequest rollback) {
-    if (waiting.get() == 0) {
+    if (waiterCount.get() == 0) {
       return;
     }
     List<Waiter> cancelled = new ArrayList<>();
-    Consumer<Waiter> collect =
+    Consumer<Waiter> collector =
         waiter -> {
           WaitRequest request = waiter.request;
           if (request.regionId() == rollback.getContext().getRegionId()
@@ -417,14 +417,14 @@ public final class LockManager implements LockEvents {
           }
         };
     if (rollback.getKeysCount() == 0) {
-      forEachWaiter(collect);
+      forEachWaiter(collector);
     }
     for (ByteString key : rollback.getKeysList()) {
       KeyQueue queue =
           queues.get(UnsafeByteOperations.unsafeWrap(KeyCodec.encode(key.toByteArray())));
       if (queue != null) {
         synchronized (this) {
-          queue.all().forEach(collect);
+          queue.all().forEach(collector);
         }
       }
     }
@@ -455,7 +455,7 @@ public final class LockManager implements LockEvents {
   private void finish(Waiter waiter, List<Runnable> actions) {
     waiter.done = true;
     waiter.timeout.cancel();
-    waiting.decrementAndGet();
+    waiterCount.decrementAndGet();
     lockMemory.release(waiter.lockBytes);
     lifetimes.observeNanos(clock.monotonicNanos() - waiter.startNanos);
     List<WaitForEntry> reported = waiter.reported;

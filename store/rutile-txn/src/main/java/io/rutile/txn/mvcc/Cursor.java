@@ -17,7 +17,7 @@ final class Cursor implements AutoCloseable {
   /** The maximum number of consecutive keys to seek without first trying steps. */
   private static final int MAX_DIRECT_SEEKS = Threshold.of(16);
 
-  private final PrefixCursor entries;
+  private final PrefixCursor inner;
   private final CfStatistics statistics;
   private int versionLength;
   private boolean valid;
@@ -32,8 +32,8 @@ final class Cursor implements AutoCloseable {
 
   private int nextDirectSeeks;
 
-  Cursor(PrefixCursor entries, CfStatistics statistics) {
-    this.entries = entries;
+  Cursor(PrefixCursor inner, CfStatistics statistics) {
+    this.inner = inner;
     this.statistics = statistics;
   }
 
@@ -49,7 +49,7 @@ final class Cursor implements AutoCloseable {
   byte[] value() {
     byte[] current = value;
     if (current == null) {
-      current = entries.value();
+      current = inner.value();
       statistics.flowBytes += current.length;
       value = current;
     }
@@ -60,7 +60,7 @@ final class Cursor implements AutoCloseable {
   void seekVersion(byte[] target) {
     statistics.seek++;
     versionLength = target.length;
-    onMoved(entries.seek(target, target.length - KeyCodec.TIMESTAMP_LENGTH));
+    onMoved(inner.seek(target, target.length - KeyCodec.TIMESTAMP_LENGTH));
   }
 
   /** Like {@link #seekVersion}, for a target that is probably a few entries ahead. */
@@ -96,16 +96,16 @@ final class Cursor implements AutoCloseable {
    * Tries to reach the target by steps alone. If it returns false, the next move must be a seek.
    */
   boolean stepTo(byte[] target, int maxSteps) {
-    int steps = entries.trySteps(target, target.length - KeyCodec.TIMESTAMP_LENGTH, maxSteps);
+    int steps = inner.trySteps(target, target.length - KeyCodec.TIMESTAMP_LENGTH, maxSteps);
     statistics.next += steps < 0 ? ~steps : steps;
     versionLength = target.length;
-    onMoved(entries.valid());
+    onMoved(inner.valid());
     return steps >= 0;
   }
 
   void next() {
     statistics.next++;
-    onMoved(entries.next());
+    onMoved(inner.next());
   }
 
   /**
@@ -116,7 +116,7 @@ final class Cursor implements AutoCloseable {
     value = null;
     valid = false;
     if (hasEntry) {
-      byte[] key = entries.key();
+      byte[] key = inner.key();
       statistics.flowBytes += key.length;
       valid = key.length == versionLength;
       commitTs = valid ? KeyCodec.timestamp(key) : 0;
@@ -125,6 +125,6 @@ final class Cursor implements AutoCloseable {
 
   @Override
   public void close() {
-    entries.close();
+    inner.close();
   }
 }

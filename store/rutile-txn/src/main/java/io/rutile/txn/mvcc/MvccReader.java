@@ -87,7 +87,7 @@ public final class MvccReader implements AutoCloseable {
    */
   public @Nullable VersionedWrite newestChange(byte[] encodedKey, long timestamp, long fenceTs) {
     Cursor writes = seek(encodedKey, timestamp);
-    long commitTs = versions.walkToChange(writes, encodedKey);
+    long commitTs = versions.findLatestPutOrDelete(writes, encodedKey);
     if (commitTs == 0 || !versions.write().isUsableAt(fenceTs)) {
       return null;
     }
@@ -96,25 +96,25 @@ public final class MvccReader implements AutoCloseable {
   }
 
   /**
-   * Returns the last-change hint for a record that will commit above {@code seenTs}. The hint is
-   * unknown if the key may have changed since {@code seenTs}, because the record could commit below
+   * Returns the last-change hint for a record that will commit above {@code readTs}. The hint is
+   * unknown if the key may have changed since {@code readTs}, because the record could commit below
    * that change.
    */
-  public LastChange lastChange(byte[] encodedKey, long seenTs) {
+  public LastChange lastChange(byte[] encodedKey, long readTs) {
     Cursor writes = seek(encodedKey, TimeStamp.MAX);
     for (long distance = 1; writes.valid(); distance++) {
       long commitTs = writes.commitTs();
       if (write.parse(writes.value()).type().changesValue()) {
-        return hintOrUnknown(new LastChange.Exist(commitTs, distance), commitTs, seenTs);
+        return hintOrUnknown(new LastChange.Exist(commitTs, distance), commitTs, readTs);
       }
       switch (write.lastChange()) {
         case LastChange.Exist(long changeTs, long versionsBelow) -> {
           return hintOrUnknown(
-              new LastChange.Exist(changeTs, distance + versionsBelow), changeTs, seenTs);
+              new LastChange.Exist(changeTs, distance + versionsBelow), changeTs, readTs);
         }
         case LastChange.NotExist none -> {
           return hintOrUnknown(
-              none, commitTs, seenTs); // TiKV also writes this hint after a Delete.
+              none, commitTs, readTs); // TiKV also writes this hint after a Delete.
         }
         case LastChange.Unknown _ -> writes.next();
       }
@@ -122,8 +122,8 @@ public final class MvccReader implements AutoCloseable {
     return LastChange.NOT_EXIST;
   }
 
-  private static LastChange hintOrUnknown(LastChange hint, long validFromTs, long seenTs) {
-    return Long.compareUnsigned(validFromTs, seenTs) <= 0 ? hint : LastChange.UNKNOWN;
+  private static LastChange hintOrUnknown(LastChange hint, long validFromTs, long readTs) {
+    return Long.compareUnsigned(validFromTs, readTs) <= 0 ? hint : LastChange.UNKNOWN;
   }
 
   /** The value of a Put, from its record or the default CF. */
@@ -141,7 +141,7 @@ public final class MvccReader implements AutoCloseable {
   /** Finds the record of the transaction {@code startTs} on a key. */
   public CommitRecord commitRecord(byte[] encodedKey, long startTs) {
     Cursor writes = seek(encodedKey, TimeStamp.MAX);
-    long newerChange = 0;
+    long newerChangeTs = 0;
     while (writes.valid()) {
       long commitTs = writes.commitTs();
       if (Long.compareUnsigned(commitTs, startTs) < 0) {
@@ -154,10 +154,10 @@ public final class MvccReader implements AutoCloseable {
       if (commitTs == startTs) {
         return write.hasOverlappedRollback()
             ? new CommitRecord.OverlappedRollback()
-            : new CommitRecord.None(new CommitRecord.Overlapped(write.toWrite(), newerChange));
+            : new CommitRecord.None(new CommitRecord.Overlapped(write.toWrite(), newerChangeTs));
       }
       if (write.type().changesValue()) {
-        newerChange = commitTs;
+        newerChangeTs = commitTs;
       }
       writes.next();
     }
@@ -177,10 +177,10 @@ public final class MvccReader implements AutoCloseable {
   private Cursor seek(byte[] encodedKey, long timestamp) {
     Cursor writes = cursor == null ? openCursor(snapshot.versionCursor()) : cursor;
     byte[] target = KeyCodec.appendTimestamp(encodedKey, timestamp);
-    int order = cursorKey == null ? -1 : Bytes.compare(encodedKey, cursorKey);
-    if (order > 0) {
+    int cmp = cursorKey == null ? -1 : Bytes.compare(encodedKey, cursorKey);
+    if (cmp > 0) {
       writes = advance(writes, target);
-    } else if (order == 0) {
+    } else if (cmp == 0) {
       writes.nearSeekVersion(target);
     } else {
       writes.seekVersion(target);

@@ -28,19 +28,19 @@ public final class PointGetter implements AutoCloseable {
   private final ReadSpec spec;
   private final ReadStatistics statistics;
   private final Versions versions;
-  private final boolean manyKeys;
+  private final boolean isBatch;
   private @Nullable Cursor cursor;
   private int seekCount;
-  private boolean lockFree;
+  private boolean isUnlocked;
   private boolean newest;
 
   private PointGetter(
-      EngineReader reader, ReadSpec spec, ReadStatistics statistics, boolean manyKeys) {
+      EngineReader reader, ReadSpec spec, ReadStatistics statistics, boolean isBatch) {
     this.reader = reader;
     this.spec = spec;
     this.statistics = statistics;
     this.versions = new Versions(reader, statistics);
-    this.manyKeys = manyKeys;
+    this.isBatch = isBatch;
   }
 
   public static PointGetter single(EngineReader reader, ReadSpec spec, ReadStatistics statistics) {
@@ -60,11 +60,11 @@ public final class PointGetter implements AutoCloseable {
    *     under RCCheckTS
    */
   public @Nullable KvRow get(byte[] encodedKey) {
-    lockFree = false;
-    if (spec.checksLocks()) {
+    isUnlocked = false;
+    if (spec.shouldCheckLocks()) {
       byte[] record = reader.get(Cf.LOCK, encodedKey);
       statistics.lock().get++;
-      lockFree = record == null;
+      isUnlocked = record == null;
       if (record != null
           && LockCodec.decode(record) instanceof Lock lock
           && LockCheck.check(encodedKey, lock, spec) == LockCheck.Verdict.READ_THROUGH) {
@@ -80,7 +80,7 @@ public final class PointGetter implements AutoCloseable {
    * read would return it until the key is written.
    */
   public boolean isLastRowCacheable() {
-    return lockFree && newest && !versions.write().isFenced();
+    return isUnlocked && newest && !versions.write().isFenced();
   }
 
   private @Nullable KvRow getCommitted(byte[] encodedKey) {
@@ -91,7 +91,7 @@ public final class PointGetter implements AutoCloseable {
         throw LockCheck.newerVersion(encodedKey, spec, 0, newest);
       }
     }
-    long commitTs = versions.walkToChange(writes, encodedKey);
+    long commitTs = versions.findLatestPutOrDelete(writes, encodedKey);
     if (commitTs == 0) {
       return null;
     }
@@ -107,12 +107,12 @@ public final class PointGetter implements AutoCloseable {
   private Cursor position(byte[] encodedKey) {
     long from = spec.failsOnNewerVersion() ? TimeStamp.MAX : spec.readTs();
     byte[] target = Versions.seekKey(encodedKey, from);
-    if (manyKeys) {
+    if (isBatch) {
       return positionInBatch(target);
     }
-    byte[] first = Versions.newestKey(encodedKey);
-    Cursor writes = cursorForKey(encodedKey, first);
-    writes.seekVersion(first);
+    byte[] newestKey = Versions.newestKey(encodedKey);
+    Cursor writes = cursorForKey(encodedKey, newestKey);
+    writes.seekVersion(newestKey);
     newest = writes.valid() && Long.compareUnsigned(writes.commitTs(), spec.readTs()) <= 0;
     if (writes.valid() && !newest) {
       writes.nearSeekVersion(target);
@@ -147,7 +147,7 @@ public final class PointGetter implements AutoCloseable {
    * lookup must have checked that the key is in range.
    */
   private boolean canReuseCursor() {
-    return spec.checksLocks() && spec.fillCache();
+    return spec.shouldCheckLocks() && spec.fillCache();
   }
 
   private Cursor open(byte[] lower, byte[] upper) {

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 public final class RangeProperties {
   private static final ReadOptions SCAN = ReadOptions.DEFAULT.withFillCache(false);
 
-  private long oldest = -1;
-  private long newest;
+  private long minTimestamp = -1;
+  private long maxTimestamp;
   private long rows;
   private long puts;
   private long deletes;
@@ -33,9 +33,9 @@ public final class RangeProperties {
     RangeProperties properties = new RangeProperties();
     properties.count(engine, start, end);
     Map<String, String> result = new LinkedHashMap<>();
-    long minTs = properties.versions == 0 ? 0 : properties.oldest;
+    long minTs = properties.versions == 0 ? 0 : properties.minTimestamp;
     result.put("mvcc.min_ts", Long.toUnsignedString(minTs));
-    result.put("mvcc.max_ts", Long.toUnsignedString(properties.newest));
+    result.put("mvcc.max_ts", Long.toUnsignedString(properties.maxTimestamp));
     result.put("mvcc.num_rows", Long.toString(properties.rows));
     result.put("mvcc.num_puts", Long.toString(properties.puts));
     result.put("mvcc.num_deletes", Long.toString(properties.deletes));
@@ -59,8 +59,8 @@ public final class RangeProperties {
         maxRowVersions = Math.max(maxRowVersions, ++rowVersions);
         versions++;
         long timestamp = KeyCodec.timestamp(key);
-        oldest = Long.compareUnsigned(timestamp, oldest) < 0 ? timestamp : oldest;
-        newest = Long.compareUnsigned(timestamp, newest) > 0 ? timestamp : newest;
+        minTimestamp = Long.compareUnsigned(timestamp, minTimestamp) < 0 ? timestamp : minTimestamp;
+        maxTimestamp = Long.compareUnsigned(timestamp, maxTimestamp) > 0 ? timestamp : maxTimestamp;
         switch (write.parse(writes.value()).type()) {
           case PUT -> puts++;
           case DELETE -> deletes++;

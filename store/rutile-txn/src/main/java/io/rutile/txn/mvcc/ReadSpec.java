@@ -65,7 +65,7 @@ public record ReadSpec(
             readTs, isolation, resolvedLocks, List.of(), replicaRead, fillCache, needCommitTs);
   }
 
-  public boolean checksLocks() {
+  public boolean shouldCheckLocks() {
     return isolation != IsolationLevel.RC;
   }
 

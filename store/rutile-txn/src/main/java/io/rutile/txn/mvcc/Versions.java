@@ -25,7 +25,7 @@ final class Versions {
     this.statistics = statistics;
   }
 
-  /** The record that the last successful {@link #walkToChange} found. */
+  /** The record that the last successful {@link #findLatestPutOrDelete} found. */
   WriteRef write() {
     return write;
   }
@@ -38,7 +38,7 @@ final class Versions {
    * @return the commit_ts of the record now in {@link #write()}, or 0 if there is none. The cursor
    *     is left on that record, past the key's versions, or on the record whose hint was followed
    */
-  long walkToChange(Cursor cursor, byte[] encodedKey) {
+  long findLatestPutOrDelete(Cursor cursor, byte[] encodedKey) {
     while (cursor.valid()) {
       write.parse(cursor.value());
       switch (write.type()) {
@@ -50,7 +50,7 @@ final class Versions {
             return 0;
           }
           if (write.lastChangeVersions() >= Cursor.SEEK_BOUND) {
-            return jump(encodedKey, write.lastChangeTs());
+            return loadLastChange(encodedKey, write.lastChangeTs());
           }
           cursor.next();
         }
@@ -59,7 +59,7 @@ final class Versions {
     return 0;
   }
 
-  private long jump(byte[] encodedKey, long commitTs) {
+  private long loadLastChange(byte[] encodedKey, long commitTs) {
     byte[] engineKey = KeyCodec.appendTimestamp(encodedKey, commitTs);
     byte[] record = reader.get(Cf.WRITE, engineKey);
     statistics.write().get++;

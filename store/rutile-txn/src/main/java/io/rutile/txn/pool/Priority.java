@@ -8,8 +8,8 @@ public enum Priority {
   NORMAL,
   LOW;
 
-  public static Priority of(CommandPri wire) {
-    return switch (wire) {
+  public static Priority of(CommandPri commandPriority) {
+    return switch (commandPriority) {
       case High -> HIGH;
       case Low -> LOW;
       case Normal, UNRECOGNIZED -> NORMAL;

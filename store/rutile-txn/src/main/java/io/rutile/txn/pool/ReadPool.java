@@ -45,7 +45,7 @@ final class ReadPool implements TaskPool {
 
   private static final class Job extends ReadScheduler.Task {
     final Runnable body;
-    final long queuedNanos;
+    final long enqueuedNanos;
 
     /** The worker that runs the job; null until the job starts. */
     @Nullable Worker worker;
@@ -60,10 +60,10 @@ final class ReadPool implements TaskPool {
     long totalNanos;
     long suspendedNanos;
 
-    Job(TaskSpec spec, Runnable body, long queuedNanos) {
+    Job(TaskSpec spec, Runnable body, long enqueuedNanos) {
       super(spec);
       this.body = body;
-      this.queuedNanos = queuedNanos;
+      this.enqueuedNanos = enqueuedNanos;
     }
   }
 
@@ -143,7 +143,7 @@ final class ReadPool implements TaskPool {
   }
 
   @Override
-  public void pace(double cores) {
+  public void setPacingLimit(double cores) {
     update(() -> scheduler.setPacedSlots(cores > 0 ? (int) Math.ceil(cores) : Integer.MAX_VALUE));
   }
 
@@ -215,7 +215,7 @@ final class ReadPool implements TaskPool {
       Worker worker = group.idle.poll();
       if (worker == null) {
         scheduler.finish(job, 0);
-        scheduler.add(new Job(job.spec, job.body, job.queuedNanos), true);
+        scheduler.add(new Job(job.spec, job.body, job.enqueuedNanos), true);
         return;
       }
       group.queued--;
@@ -322,15 +322,15 @@ final class ReadPool implements TaskPool {
     @Override
     public void run() {
       for (Job next = finishAndTake(null); next != null; next = finishAndTake(next)) {
-        long started = clock.monotonicNanos();
-        next.sliceStartNanos = started;
-        next.nextYieldNanos = started + ReadScheduler.SLICE_NANOS;
+        long startNanos = clock.monotonicNanos();
+        next.sliceStartNanos = startNanos;
+        next.nextYieldNanos = startNanos + ReadScheduler.SLICE_NANOS;
         WorkerPool.run(next.body);
-        if (executed++ % TaskTimes.TIMED == 0) {
+        if (executed++ % TaskTimes.SAMPLE_INTERVAL == 0) {
           long lastSlice = clock.monotonicNanos() - next.sliceStartNanos;
-          group.times.waited(next.spec.priority(), started - next.queuedNanos);
-          group.times.executed(next.spec.priority(), next.totalNanos + lastSlice);
-          group.times.ran(next.totalNanos + lastSlice, lastSlice);
+          group.times.recordWait(next.spec.priority(), startNanos - next.enqueuedNanos);
+          group.times.recordExecution(next.spec.priority(), next.totalNanos + lastSlice);
+          group.times.recordRun(next.totalNanos + lastSlice, lastSlice);
         }
       }
     }
@@ -398,7 +398,7 @@ final class ReadPool implements TaskPool {
   }
 
   @Override
-  public boolean closed() {
+  public boolean isClosed() {
     return closed;
   }
 
@@ -428,6 +428,6 @@ final class ReadPool implements TaskPool {
       lock.unlock();
     }
     unstarted.forEach(job -> WorkerPool.run(job.body));
-    WorkerPool.join(stopping, clock, WorkerPool.CLOSE_NANOS_MAX);
+    WorkerPool.join(stopping, clock, WorkerPool.MAX_CLOSE_NANOS);
   }
 }

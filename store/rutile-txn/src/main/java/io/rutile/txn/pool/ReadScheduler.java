@@ -54,7 +54,7 @@ final class ReadScheduler {
    * The number of slices that a task may run without a permit. A JVM pause, however long, uses up
    * only one of them.
    */
-  static final int TRIAL_SLICES = 3;
+  static final int MAX_SLICES_WITHOUT_PERMIT = 3;
 
   /**
    * How long a task runs before it yields to other statements of the same level. This avoids most
@@ -62,13 +62,13 @@ final class ReadScheduler {
    */
   private static final long QUANTUM_NANOS = 5 * SLICE_NANOS;
 
-  private static final long CHARGE_MIN_NANOS = MICROSECONDS.toNanos(1);
+  private static final long MIN_CHARGE_NANOS = MICROSECONDS.toNanos(1);
 
   /**
    * The maximum charge for one slice. A longer slice was caused by a JVM pause or a stalled disk,
    * for which the task's flow must not be penalized.
    */
-  private static final long CHARGE_MAX_NANOS = 10 * SLICE_NANOS;
+  private static final long MAX_CHARGE_NANOS = 10 * SLICE_NANOS;
 
   /**
    * While restarts have wasted more than 1/n of the running time, new queries may not start without
@@ -87,7 +87,7 @@ final class ReadScheduler {
   /** The pool has enough permits for this many flows to reach their limit. */
   static final int FULL_FLOWS = 4;
 
-  private static final int STATEMENTS_MAX = 4096;
+  private static final int MAX_STATEMENTS = 4096;
 
   /**
    * The levels of a multilevel feedback queue. A statement's level depends on the total running
@@ -131,15 +131,15 @@ final class ReadScheduler {
      * The queue that is charged for the current slice; null if the task is not running or is in a
      * reserved slot.
      */
-    private @Nullable Lane lane;
+    private @Nullable LevelQueue queue;
 
     private boolean active;
     private boolean hasPermit;
 
     /** Whether the task is among the oldest permit holders, which run even if memory is short. */
-    private boolean senior;
+    private boolean isAmongOldest;
 
-    private int trialSlices;
+    private int slicesWithoutPermit;
     private long ranNanos;
     private long quantumNanos;
     private long heldBytes;
@@ -173,7 +173,7 @@ final class ReadScheduler {
     @Nullable StatementKey key;
 
     /** The queue that the statement is in; null unless one of its tasks is waiting. */
-    @Nullable Lane lane;
+    @Nullable LevelQueue queue;
 
     /**
      * The number of the statement's tasks that are running, hold a permit or are waiting for one.
@@ -196,14 +196,14 @@ final class ReadScheduler {
   }
 
   /** The queue of waiting statements for one flow and level. */
-  private static final class Lane {
+  private static final class LevelQueue {
     final Level level;
     final SequencedSet<Statement> statements = new LinkedHashSet<>();
 
     /** Running time divided by weight. The queue with the lowest virtual time is served next. */
     double virtualTime;
 
-    Lane(Level level) {
+    LevelQueue(Level level) {
       this.level = level;
     }
   }
@@ -219,7 +219,7 @@ final class ReadScheduler {
   private static final class Flow {
     final Priority priority;
     final double weight;
-    final List<Lane> lanes = new ArrayList<>();
+    final List<LevelQueue> queues = new ArrayList<>();
 
     /**
      * Indexed by {@link Kind}. Each kind has its own permits, so that a slow lookup never waits for
@@ -234,7 +234,7 @@ final class ReadScheduler {
      * The virtual time of the queue that was served last. An idle queue is advanced to this time,
      * so it cannot accumulate credit.
      */
-    double laneClock;
+    double queueClock;
 
     Flow(FlowKey key) {
       priority = key.priority;
@@ -246,12 +246,12 @@ final class ReadScheduler {
                 case LOW -> 1;
               };
       for (Level level : Level.values()) {
-        lanes.add(new Lane(level));
+        queues.add(new LevelQueue(level));
       }
     }
 
-    Lane lane(Level level) {
-      return lanes.get(level.ordinal());
+    LevelQueue queue(Level level) {
+      return queues.get(level.ordinal());
     }
   }
 
@@ -294,7 +294,7 @@ final class ReadScheduler {
 
   void setSlots(int slots) {
     this.slots = slots;
-    markSeniors();
+    markOldest();
   }
 
   /** Limits the slots that long statements may occupy, unless they have high priority. */
@@ -321,7 +321,7 @@ final class ReadScheduler {
     flow.tasks++;
     if (!spec.isRestart()) {
       statement.waiting.addLast(task);
-      updateLane(statement);
+      updateQueue(statement);
       return;
     }
     activate(task);
@@ -342,16 +342,16 @@ final class ReadScheduler {
     if (statement == null) {
       statement = new Statement(flow, false);
       statement.key = id;
-      remember(statement);
+      cacheStatement(statement);
     }
     statement.flow = flow; // The statement's previous flow may have been dropped while it was idle.
     return statement;
   }
 
-  private void remember(Statement statement) {
+  private void cacheStatement(Statement statement) {
     if (statement.key != null) {
       statements.put(statement.key, statement);
-      if (statements.size() > STATEMENTS_MAX) {
+      if (statements.size() > MAX_STATEMENTS) {
         statements.pollFirstEntry();
       }
     }
@@ -376,13 +376,13 @@ final class ReadScheduler {
     }
     Task task = expedited.poll();
     if (task != null) {
-      return occupySlot(task, task.statement().flow.lane(Level.LOOKUP));
+      return occupySlot(task, task.statement().flow.queue(Level.LOOKUP));
     }
     Task best = null;
     for (Flow flow : flows.values()) {
       if (flow.tasks > 0
           && (best == null || flow.virtualTime < best.statement().flow.virtualTime)) {
-        Task candidate = nextOf(flow);
+        Task candidate = nextRunnable(flow);
         best = candidate == null ? best : candidate;
       }
     }
@@ -392,30 +392,30 @@ final class ReadScheduler {
   private @Nullable Task takeLookup() {
     Flow best = null;
     for (Flow flow : flows.values()) {
-      if (!flow.lane(Level.LOOKUP).statements.isEmpty()
+      if (!flow.queue(Level.LOOKUP).statements.isEmpty()
           && (best == null || flow.virtualTime < best.virtualTime)) {
         best = flow;
       }
     }
     return best == null
         ? null
-        : take(best.lane(Level.LOOKUP).statements.getFirst().waiting.getFirst());
+        : take(best.queue(Level.LOOKUP).statements.getFirst().waiting.getFirst());
   }
 
-  private @Nullable Task nextOf(Flow flow) {
+  private @Nullable Task nextRunnable(Flow flow) {
     Task best = null;
     double bestTime = Double.POSITIVE_INFINITY;
-    for (Lane lane : flow.lanes) {
-      if (lane.statements.isEmpty()
-          || lane.virtualTime >= bestTime
-          || (isPaced(flow, lane) && runningPaced >= pacedSlots)) {
+    for (LevelQueue queue : flow.queues) {
+      if (queue.statements.isEmpty()
+          || queue.virtualTime >= bestTime
+          || (isPaced(flow, queue) && runningPaced >= pacedSlots)) {
         continue;
       }
-      for (Statement statement : lane.statements) {
-        Task task = nextOf(statement);
+      for (Statement statement : queue.statements) {
+        Task task = nextRunnable(statement);
         if (task != null) {
           best = task;
-          bestTime = lane.virtualTime;
+          bestTime = queue.virtualTime;
           break;
         }
       }
@@ -423,16 +423,16 @@ final class ReadScheduler {
     return best;
   }
 
-  private static boolean isPaced(Flow flow, Lane lane) {
-    return lane.level == Level.LONG && flow.priority != Priority.HIGH;
+  private static boolean isPaced(Flow flow, LevelQueue queue) {
+    return queue.level == Level.LONG && flow.priority != Priority.HIGH;
   }
 
-  private @Nullable Task nextOf(Statement statement) {
+  private @Nullable Task nextRunnable(Statement statement) {
     for (Task task : statement.waiting) {
       if (!task.hasPermit) {
         return statement.isLookup || mayStart(task) ? task : null;
       }
-      if (task.senior || !isMemoryShort()) {
+      if (task.isAmongOldest || !isMemoryShort()) {
         return task;
       }
     }
@@ -449,39 +449,39 @@ final class ReadScheduler {
   private Task serve(Task task) {
     Statement statement = task.statement();
     Flow flow = statement.flow;
-    Lane lane = Objects.requireNonNull(statement.lane);
+    LevelQueue queue = Objects.requireNonNull(statement.queue);
     flowClock = Math.max(flowClock, flow.virtualTime);
     flow.virtualTime = flowClock;
-    flow.laneClock = Math.max(flow.laneClock, lane.virtualTime);
-    lane.virtualTime = flow.laneClock;
+    flow.queueClock = Math.max(flow.queueClock, queue.virtualTime);
+    queue.virtualTime = flow.queueClock;
     take(task);
     if (wasteCreditNanos < 0 && !task.hasPermit && !statement.isLookup) {
       grantPermit(task);
     }
-    return occupySlot(task, lane);
+    return occupySlot(task, queue);
   }
 
   /** Dequeues a task, and moves its statement to the back of its queue. */
   private static Task take(Task task) {
     Statement statement = task.statement();
     statement.waiting.remove(task);
-    Objects.requireNonNull(statement.lane).statements.remove(statement);
-    statement.lane = null;
-    updateLane(statement);
+    Objects.requireNonNull(statement.queue).statements.remove(statement);
+    statement.queue = null;
+    updateQueue(statement);
     return task;
   }
 
   /** Keeps a statement in the queue of its level for as long as it has a waiting task. */
-  private static void updateLane(Statement statement) {
-    Lane lane = statement.waiting.isEmpty() ? null : statement.flow.lane(statement.level());
-    if (lane != statement.lane) {
-      if (statement.lane != null) {
-        statement.lane.statements.remove(statement);
+  private static void updateQueue(Statement statement) {
+    LevelQueue queue = statement.waiting.isEmpty() ? null : statement.flow.queue(statement.level());
+    if (queue != statement.queue) {
+      if (statement.queue != null) {
+        statement.queue.statements.remove(statement);
       }
-      if (lane != null) {
-        lane.statements.add(statement);
+      if (queue != null) {
+        queue.statements.add(statement);
       }
-      statement.lane = lane;
+      statement.queue = queue;
     }
   }
 
@@ -492,21 +492,21 @@ final class ReadScheduler {
     }
   }
 
-  private Task occupySlot(Task task, Lane lane) {
+  private Task occupySlot(Task task, LevelQueue queue) {
     activate(task);
-    task.lane = lane;
+    task.queue = queue;
     running++;
-    runningPaced += isPaced(task.statement().flow, lane) ? 1 : 0;
+    runningPaced += isPaced(task.statement().flow, queue) ? 1 : 0;
     return task;
   }
 
   private void releaseSlot(Task task) {
-    if (task.lane == null) {
+    if (task.queue == null) {
       runningInReserve--;
     } else {
       running--;
-      runningPaced -= isPaced(task.statement().flow, task.lane) ? 1 : 0;
-      task.lane = null;
+      runningPaced -= isPaced(task.statement().flow, task.queue) ? 1 : 0;
+      task.queue = null;
     }
   }
 
@@ -521,7 +521,9 @@ final class ReadScheduler {
     Statement statement = task.statement();
     if (!task.hasPermit) {
       if (!hasSparePermit(task)) {
-        return ++task.trialSlices < TRIAL_SLICES ? Verdict.CONTINUE : restart(task);
+        return ++task.slicesWithoutPermit < MAX_SLICES_WITHOUT_PERMIT
+            ? Verdict.CONTINUE
+            : restart(task);
       }
       grantPermit(task);
     }
@@ -529,14 +531,14 @@ final class ReadScheduler {
     task.heldBytes = bytes;
     releaseSlot(task);
     statement.waiting.addFirst(task);
-    updateLane(statement);
+    updateQueue(statement);
     // The oldest tasks get about half of the time. With equal shares, a burst of long tasks would
     // all time out before any finished, and the same would happen when they were retried.
-    int quanta = task.senior ? Math.ceilDiv(task.permits().holders.size(), slots) : 1;
+    int quanta = task.isAmongOldest ? Math.ceilDiv(task.permits().holders.size(), slots) : 1;
     if (task.quantumNanos < quanta * QUANTUM_NANOS) {
-      Objects.requireNonNull(statement.lane).statements.addFirst(statement);
+      Objects.requireNonNull(statement.queue).statements.addFirst(statement);
     } else {
-      Objects.requireNonNull(statement.lane).statements.addLast(statement);
+      Objects.requireNonNull(statement.queue).statements.addLast(statement);
       task.quantumNanos = 0;
     }
     return Verdict.SUSPEND;
@@ -557,31 +559,32 @@ final class ReadScheduler {
     if (task.hasPermit) {
       task.permits().holders.remove(task);
       permits.remove(task);
-      markSeniors();
+      markOldest();
       heldBytes -= task.heldBytes;
-      remember(statement); // Many short statements may have evicted this one while the task ran.
+      cacheStatement(
+          statement); // Many short statements may have evicted this one while the task ran.
     }
   }
 
   private void charge(Task task, long nanos) {
-    long cost = Math.clamp(nanos, CHARGE_MIN_NANOS, CHARGE_MAX_NANOS);
+    long cost = Math.clamp(nanos, MIN_CHARGE_NANOS, MAX_CHARGE_NANOS);
     Statement statement = task.statement();
     task.ranNanos += cost;
     task.quantumNanos += cost;
     statement.ranNanos += cost;
-    updateLane(statement);
+    updateQueue(statement);
     wasteCreditNanos = Math.min(wasteCreditNanos + cost / WASTE_DIVISOR, WASTE_BURST_NANOS);
-    if (task.lane != null) {
-      task.lane.virtualTime += (double) cost / task.lane.level.weight;
+    if (task.queue != null) {
+      task.queue.virtualTime += (double) cost / task.queue.level.weight;
       statement.flow.virtualTime += cost / statement.flow.weight;
     }
   }
 
-  private boolean mayGrantPermit(Permits own) {
-    int flowMax = 2 * slots + EXTRA_PERMITS;
-    return own.holders.isEmpty()
-        || (own.holders.size() < flowMax
-            && permits.size() < FULL_FLOWS * flowMax
+  private boolean mayGrantPermit(Permits flowPermits) {
+    int maxPerFlow = 2 * slots + EXTRA_PERMITS;
+    return flowPermits.holders.isEmpty()
+        || (flowPermits.holders.size() < maxPerFlow
+            && permits.size() < FULL_FLOWS * maxPerFlow
             && (permits.size() < slots || !isMemoryShort()));
   }
 
@@ -593,15 +596,15 @@ final class ReadScheduler {
     task.hasPermit = true;
     task.permits().holders.add(task);
     permits.add(task);
-    markSeniors();
+    markOldest();
   }
 
-  private void markSeniors() {
-    permits.stream().limit(slots).forEach(task -> task.senior = true);
+  private void markOldest() {
+    permits.stream().limit(slots).forEach(task -> task.isAmongOldest = true);
     for (Flow flow : flows.values()) {
-      for (Permits own : flow.permits) {
-        if (!own.holders.isEmpty()) {
-          own.holders.getFirst().senior = true;
+      for (Permits flowPermits : flow.permits) {
+        if (!flowPermits.holders.isEmpty()) {
+          flowPermits.holders.getFirst().isAmongOldest = true;
         }
       }
     }
@@ -617,9 +620,11 @@ final class ReadScheduler {
       Permits best = null;
       double bestTime = Double.POSITIVE_INFINITY;
       for (Flow flow : flows.values()) {
-        for (Permits own : flow.permits) {
-          if (!own.waiting.isEmpty() && mayGrantPermit(own) && flow.virtualTime < bestTime) {
-            best = own;
+        for (Permits flowPermits : flow.permits) {
+          if (!flowPermits.waiting.isEmpty()
+              && mayGrantPermit(flowPermits)
+              && flow.virtualTime < bestTime) {
+            best = flowPermits;
             bestTime = flow.virtualTime;
           }
         }
@@ -631,7 +636,7 @@ final class ReadScheduler {
       awaitingPermit--;
       grantPermit(task);
       task.statement().waiting.addFirst(task);
-      updateLane(task.statement());
+      updateQueue(task.statement());
     }
   }
 
@@ -652,15 +657,15 @@ final class ReadScheduler {
   private void expedite(Predicate<Task> filter) {
     Predicate<Task> move = task -> filter.test(task) && expedited.add(task);
     for (Flow flow : flows.values()) {
-      for (Permits own : flow.permits) {
-        awaitingPermit -= own.waiting.size();
-        own.waiting.removeIf(move);
-        awaitingPermit += own.waiting.size();
+      for (Permits flowPermits : flow.permits) {
+        awaitingPermit -= flowPermits.waiting.size();
+        flowPermits.waiting.removeIf(move);
+        awaitingPermit += flowPermits.waiting.size();
       }
-      for (Lane lane : flow.lanes) {
-        for (Statement statement : List.copyOf(lane.statements)) {
+      for (LevelQueue queue : flow.queues) {
+        for (Statement statement : List.copyOf(queue.statements)) {
           statement.waiting.removeIf(move);
-          updateLane(statement);
+          updateQueue(statement);
         }
       }
     }

@@ -45,7 +45,7 @@ public interface TaskPool extends AutoCloseable {
   }
 
   /** Limits long tasks to about this many cores, if the pool can suspend them; 0 for no limit. */
-  default void pace(double cores) {}
+  default void setPacingLimit(double cores) {}
 
   /** Estimates how long a new task would wait, based on recent tasks. */
   long estimatedWaitNanos();
@@ -77,7 +77,7 @@ public interface TaskPool extends AutoCloseable {
   }
 
   /** Whether the pool is closed or closing, in which case long tasks should stop. */
-  default boolean closed() {
+  default boolean isClosed() {
     return false;
   }
 

@@ -10,7 +10,7 @@ import java.util.Map;
  */
 final class TaskTimes {
   /** The sampling interval, in tasks. Must be a power of two. */
-  static final int TIMED = 32;
+  static final int SAMPLE_INTERVAL = 32;
 
   private static final double[] SECONDS = Histogram.exponentialBuckets(0.00001, 2.0, 20);
   private static final Map<String, String> NAMES =
@@ -46,12 +46,12 @@ final class TaskTimes {
     return registry.histogram(metric, "Execution time of tasks.", SECONDS, "name", "level");
   }
 
-  void waited(Priority priority, long nanos) {
-    waits.labels(name, level(priority)).observeNanos(nanos, TIMED);
+  void recordWait(Priority priority, long nanos) {
+    waits.labels(name, level(priority)).observeNanos(nanos, SAMPLE_INTERVAL);
   }
 
-  void executed(Priority priority, long nanos) {
-    executions.labels(name, level(priority)).observeNanos(nanos, TIMED);
+  void recordExecution(Priority priority, long nanos) {
+    executions.labels(name, level(priority)).observeNanos(nanos, SAMPLE_INTERVAL);
   }
 
   private static String level(Priority priority) {
@@ -62,8 +62,8 @@ final class TaskTimes {
     };
   }
 
-  void ran(long totalNanos, long lastSliceNanos) {
-    runs.observeNanos(totalNanos, TIMED);
-    slices.observeNanos(lastSliceNanos, TIMED);
+  void recordRun(long totalNanos, long lastSliceNanos) {
+    runs.observeNanos(totalNanos, SAMPLE_INTERVAL);
+    slices.observeNanos(lastSliceNanos, SAMPLE_INTERVAL);
   }
 }

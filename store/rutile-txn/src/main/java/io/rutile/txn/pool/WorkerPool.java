@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * <p>New tasks are rejected when the queues are full, but continuations of accepted work are always
  * queued. The semaphore counts queued tasks, and a worker acquires one permit per task.
  *
- * <p>Thread-safe. {@link #close} waits a total of at most {@link #CLOSE_NANOS_MAX} for the workers
+ * <p>Thread-safe. {@link #close} waits a total of at most {@link #MAX_CLOSE_NANOS} for the workers
  * to finish, and then runs any tasks left in the queues.
  */
 public final class WorkerPool implements TaskPool {
@@ -36,14 +36,14 @@ public final class WorkerPool implements TaskPool {
    * Tasks, including reads, end quickly once the pool is closed. This limit keeps a stuck task from
    * blocking the shutdown.
    */
-  static final long CLOSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
+  static final long MAX_CLOSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** Weight of the newest task in the moving average of run times is 1/2^4. */
   private static final int AVERAGE_SHIFT = 4;
 
   private final Map<Priority, Queue<Runnable>> queues = new EnumMap<>(Priority.class);
   private final Semaphore available = new Semaphore(0);
-  private final Semaphore dismissals = new Semaphore(0);
+  private final Semaphore exitPermits = new Semaphore(0);
   private final AtomicInteger queued = new AtomicInteger();
   private final LongAdder handled = new LongAdder();
   private final Clock clock;
@@ -52,7 +52,7 @@ public final class WorkerPool implements TaskPool {
   /** Guarded by itself. */
   private final List<Thread> workers = new ArrayList<>();
 
-  private final long closeNanosMax;
+  private final long maxCloseNanos;
   private final TaskTimes times;
 
   /** Counts submitted tasks, to select the ones that are timed. Lost updates are harmless. */
@@ -74,12 +74,12 @@ public final class WorkerPool implements TaskPool {
         maxTasksPerWorker,
         clock,
         new TaskTimes(new MetricRegistry(), ""),
-        CLOSE_NANOS_MAX);
+        MAX_CLOSE_NANOS);
   }
 
   WorkerPool(
       ThreadFactory factory, int threads, int maxTasksPerWorker, Clock clock, TaskTimes times) {
-    this(factory, threads, maxTasksPerWorker, clock, times, CLOSE_NANOS_MAX);
+    this(factory, threads, maxTasksPerWorker, clock, times, MAX_CLOSE_NANOS);
   }
 
   WorkerPool(
@@ -88,9 +88,9 @@ public final class WorkerPool implements TaskPool {
       int maxTasksPerWorker,
       Clock clock,
       TaskTimes times,
-      long closeNanosMax) {
+      long maxCloseNanos) {
     this.times = times;
-    this.closeNanosMax = closeNanosMax;
+    this.maxCloseNanos = maxCloseNanos;
     this.clock = clock;
     this.factory = factory;
     for (Priority priority : Priority.values()) {
@@ -104,22 +104,22 @@ public final class WorkerPool implements TaskPool {
    * such permit, one worker finds no task and exits.
    */
   @Override
-  public void resize(int wanted, int maxTasksPerThread) {
+  public void resize(int newThreads, int maxTasksPerThread) {
     synchronized (workers) {
       if (closed) {
         return;
       }
-      maxQueued = Math.multiplyExact(wanted, maxTasksPerThread);
+      maxQueued = Math.multiplyExact(newThreads, maxTasksPerThread);
       workers.removeIf(worker -> !worker.isAlive());
-      for (int i = threads; i < wanted; i++) {
+      for (int i = threads; i < newThreads; i++) {
         Thread worker = factory.newThread(this::work);
         workers.add(worker);
         worker.start();
       }
-      int spare = Math.max(0, threads - wanted);
-      dismissals.release(spare);
-      available.release(spare);
-      threads = wanted;
+      int excess = Math.max(0, threads - newThreads);
+      exitPermits.release(excess);
+      available.release(excess);
+      threads = newThreads;
     }
   }
 
@@ -165,15 +165,15 @@ public final class WorkerPool implements TaskPool {
   }
 
   private Runnable timed(Priority priority, Runnable task) {
-    if ((offered++ & TaskTimes.TIMED - 1) != 0) {
+    if ((offered++ & TaskTimes.SAMPLE_INTERVAL - 1) != 0) {
       return task;
     }
-    long began = clock.monotonicNanos();
+    long enqueuedNanos = clock.monotonicNanos();
     return () -> {
-      long started = clock.monotonicNanos();
-      times.waited(priority, started - began);
+      long startNanos = clock.monotonicNanos();
+      times.recordWait(priority, startNanos - enqueuedNanos);
       task.run();
-      times.executed(priority, clock.monotonicNanos() - started);
+      times.recordExecution(priority, clock.monotonicNanos() - startNanos);
     };
   }
 
@@ -183,7 +183,7 @@ public final class WorkerPool implements TaskPool {
   }
 
   @Override
-  public boolean closed() {
+  public boolean isClosed() {
     return closed;
   }
 
@@ -205,15 +205,15 @@ public final class WorkerPool implements TaskPool {
       if (task == null) {
         return;
       }
-      long started = clock.monotonicNanos();
+      long startNanos = clock.monotonicNanos();
       run(task);
       handled.increment();
-      long spent = clock.monotonicNanos() - started;
+      long elapsedNanos = clock.monotonicNanos() - startNanos;
       // An estimate: losing a sample to another worker does no harm.
       long average = averageTaskNanos;
-      averageTaskNanos = average + ((spent - average) >> AVERAGE_SHIFT);
-      if ((polls & TaskTimes.TIMED - 1) == 1) {
-        times.ran(spent, spent);
+      averageTaskNanos = average + ((elapsedNanos - average) >> AVERAGE_SHIFT);
+      if ((polls & TaskTimes.SAMPLE_INTERVAL - 1) == 1) {
+        times.recordRun(elapsedNanos, elapsedNanos);
       }
     }
   }
@@ -225,7 +225,7 @@ public final class WorkerPool implements TaskPool {
    */
   private @Nullable Runnable next(boolean lowFirst) {
     Runnable task = take(lowFirst);
-    while (task == null && !closed && !dismissals.tryAcquire()) {
+    while (task == null && !closed && !exitPermits.tryAcquire()) {
       task = take(lowFirst);
     }
     return task;
@@ -270,13 +270,13 @@ public final class WorkerPool implements TaskPool {
   /** Rejects new tasks, waits for the workers to exit, and runs the remaining tasks. */
   @Override
   public void close() {
-    List<Thread> ending;
+    List<Thread> stopping;
     synchronized (workers) {
       closed = true;
-      ending = List.copyOf(workers);
+      stopping = List.copyOf(workers);
     }
-    available.release(ending.size() + queued.get());
-    join(ending, clock, closeNanosMax);
+    available.release(stopping.size() + queued.get());
+    join(stopping, clock, maxCloseNanos);
     drain();
   }
 
@@ -285,14 +285,14 @@ public final class WorkerPool implements TaskPool {
     boolean interrupted = false;
     long deadline = clock.monotonicNanos() + timeoutNanos;
     for (Thread worker : threads) {
-      long rest = deadline - clock.monotonicNanos();
-      while (worker.isAlive() && rest > 0) {
+      long remainingNanos = deadline - clock.monotonicNanos();
+      while (worker.isAlive() && remainingNanos > 0) {
         try {
-          worker.join(Duration.ofNanos(rest));
+          worker.join(Duration.ofNanos(remainingNanos));
         } catch (InterruptedException e) {
           interrupted = true;
         }
-        rest = deadline - clock.monotonicNanos();
+        remainingNanos = deadline - clock.monotonicNanos();
       }
       if (worker.isAlive()) {
         LOG.atWarn()

@@ -46,7 +46,7 @@ public final class BatchedCausalTimestamps implements CausalTimestamps {
   private boolean fetching;
 
   /** Whether a fetch has exceeded {@link #MAX_WAIT}, and none has succeeded since. */
-  private boolean stalled;
+  private boolean hasTimedOut;
 
   /**
    * @param oracle fetches that many consecutive timestamps from the TSO, and returns the last
@@ -65,7 +65,7 @@ public final class BatchedCausalTimestamps implements CausalTimestamps {
       if (waiting.isEmpty() && remaining > 0 && !isExpired()) {
         return CompletableFuture.completedFuture(take());
       }
-      if (stalled) {
+      if (hasTimedOut) {
         reply.completeExceptionally(RegionErrors.noTimestampFromPd());
       } else {
         waiting.add(reply);
@@ -111,7 +111,7 @@ public final class BatchedCausalTimestamps implements CausalTimestamps {
       requestEpoch = epoch;
     }
     CompletableFuture<Long> request = oracle.apply(count).toCompletableFuture();
-    Timers.Timeout timeout = timers.after(MAX_WAIT.toNanos(), () -> onStalled(request));
+    Timers.Timeout timeout = timers.after(MAX_WAIT.toNanos(), () -> onFetchTimeout(request));
     Async.whenComplete(
         request,
         (last, failure) -> {
@@ -120,17 +120,17 @@ public final class BatchedCausalTimestamps implements CausalTimestamps {
         });
   }
 
-  private void onStalled(CompletableFuture<Long> request) {
-    List<CompletableFuture<Long>> refused;
+  private void onFetchTimeout(CompletableFuture<Long> request) {
+    List<CompletableFuture<Long>> rejected;
     synchronized (this) {
       if (request.isDone()) {
         return;
       }
-      stalled = true;
-      refused = List.copyOf(waiting);
+      hasTimedOut = true;
+      rejected = List.copyOf(waiting);
       waiting.clear();
     }
-    refused.forEach(reply -> reply.completeExceptionally(RegionErrors.noTimestampFromPd()));
+    rejected.forEach(reply -> reply.completeExceptionally(RegionErrors.noTimestampFromPd()));
   }
 
   private void onFetched(
@@ -139,7 +139,7 @@ public final class BatchedCausalTimestamps implements CausalTimestamps {
     Queue<Long> timestamps = new ArrayDeque<>();
     boolean fetchAgain;
     synchronized (this) {
-      stalled &= last == null;
+      hasTimedOut &= last == null;
       fetchAgain = last != null && requestEpoch != epoch;
       if (last != null && !fetchAgain) {
         nextTs = last - count + 1;

@@ -38,15 +38,15 @@ final class CompareAndSwap extends RawWork<RawCASResponse> {
     RawReader reader =
         new RawReader(settings.format(), snapshot, request().cf(), now, ReadOptions.DEFAULT);
     RawValue current = reader.get(cas.getKey().toByteArray());
-    boolean expected = matches(current);
-    RawCASResponse.Builder response = RawCASResponse.newBuilder().setSucceed(expected);
+    boolean isMatch = matches(current);
+    RawCASResponse.Builder response = RawCASResponse.newBuilder().setSucceed(isMatch);
     if (current == null) {
       response.setPreviousNotExist(true);
     } else {
       response.setPreviousValue(unsafeWrap(current.value()));
     }
     WriteResult.Builder<RawCASResponse> result = WriteResult.builder();
-    if (expected) {
+    if (isMatch) {
       result.modifies(modifies(settings.ttlStartSeconds()));
     }
     return result.build(response.build());

@@ -33,7 +33,7 @@ final class ExpiredVersionSweep implements GarbageSweep {
     Run run = new Run(params);
     RawVersionSweep.scan(snapshot, from, run::scan);
     return new Batch(
-        run.modifies, run.bytes, run.next, run.scanned, run.modifies.size(), run.dueAt);
+        run.modifies, run.bytes, run.next, run.scanned, run.modifies.size(), run.nextGarbageTs);
   }
 
   /** The state of one batch. Owned by one thread. */
@@ -43,7 +43,7 @@ final class ExpiredVersionSweep implements GarbageSweep {
     private long bytes;
     private long scanned;
     private int keys;
-    private long dueAt = TimeStamp.MAX;
+    private long nextGarbageTs = TimeStamp.MAX;
     private byte @Nullable [] next;
 
     Run(Params params) {
@@ -74,16 +74,16 @@ final class ExpiredVersionSweep implements GarbageSweep {
         scanned++;
         byte[] version = versions.key();
         long ts = KeyCodec.timestamp(version);
-        RawValue written = RawFormatV2.INSTANCE.visible(versions.value(), 0);
+        RawValue rawValue = RawFormatV2.INSTANCE.visibleValue(versions.value(), 0);
         if (Long.compareUnsigned(ts, params.safePoint()) > 0
-            || (written != null
-                && !RawFormat.expired(written.expireSeconds(), params.nowSeconds()))) {
+            || (rawValue != null
+                && !RawFormat.isExpired(rawValue.expireSeconds(), params.nowSeconds()))) {
           oldestFirst.clear();
           anyExpired = false;
           complete = true;
-          blockedUntil = written == null ? ts : removableAt(ts, written.expireSeconds());
+          blockedUntil = rawValue == null ? ts : removableAt(ts, rawValue.expireSeconds());
         } else {
-          anyExpired |= written != null;
+          anyExpired |= rawValue != null;
           oldestFirst.addFirst(version);
           if (oldestFirst.size() > capacity) {
             oldestFirst.removeLast();
@@ -91,7 +91,8 @@ final class ExpiredVersionSweep implements GarbageSweep {
           }
         }
       }
-      dueAt = Long.compareUnsigned(blockedUntil, dueAt) < 0 ? blockedUntil : dueAt;
+      nextGarbageTs =
+          Long.compareUnsigned(blockedUntil, nextGarbageTs) < 0 ? blockedUntil : nextGarbageTs;
       if (!anyExpired) {
         return true;
       }

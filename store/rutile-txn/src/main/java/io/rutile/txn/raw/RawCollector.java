@@ -81,10 +81,10 @@ public final class RawCollector implements GcJob {
    * The result of a region's last complete sweep.
    *
    * @param unchangedIndex the applied index at which the result was accurate, or -1 for none
-   * @param dueAt the lowest safe point at which a kept version becomes garbage, as in {@link
-   *     GarbageSweep.Batch}
+   * @param nextGarbageTs the lowest safe point at which a kept version becomes garbage, as in
+   *     {@link GarbageSweep.Batch}
    */
-  private record SweepResult(long safePoint, long unchangedIndex, long dueAt) {}
+  private record SweepResult(long safePoint, long unchangedIndex, long nextGarbageTs) {}
 
   private final GcRuntime gc;
   private final GcMetrics metrics;
@@ -139,7 +139,7 @@ public final class RawCollector implements GcJob {
       return false;
     }
     return last.unchangedIndex() < region.dataIndex()
-        || Long.compareUnsigned(safePoint, last.dueAt()) >= 0;
+        || Long.compareUnsigned(safePoint, last.nextGarbageTs()) >= 0;
   }
 
   private void nextRegion(Deque<RegionRun> due) {
@@ -159,8 +159,8 @@ public final class RawCollector implements GcJob {
     private Deque<RegionRun> remaining = new ArrayDeque<>();
     private byte @Nullable [] from;
     private long firstVersion = -1;
-    private boolean wrote;
-    private long dueAt = TimeStamp.MAX;
+    private boolean hasDeleted;
+    private long nextGarbageTs = TimeStamp.MAX;
     private long startedNanos;
 
     RegionRun(LeaderRegion region, long safePoint) {
@@ -209,8 +209,8 @@ public final class RawCollector implements GcJob {
         return;
       }
       metrics.scannedRecords.add(batch.scanned());
-      if (Long.compareUnsigned(batch.dueAt(), dueAt) < 0) {
-        dueAt = batch.dueAt();
+      if (Long.compareUnsigned(batch.nextGarbageTs(), nextGarbageTs) < 0) {
+        nextGarbageTs = batch.nextGarbageTs();
       }
       if (batch.modifies().isEmpty()) {
         advance(batch);
@@ -229,7 +229,7 @@ public final class RawCollector implements GcJob {
     }
 
     private void write(GarbageSweep.Batch batch, long term) {
-      wrote = true;
+      hasDeleted = true;
       CompletableFuture<Applied> applied =
           raftKv
               .propose(
@@ -266,7 +266,8 @@ public final class RawCollector implements GcJob {
     private void finish() {
       metrics.processed.add(1);
       tasks.seconds().observeNanos(gc.clock().monotonicNanos() - startedNanos);
-      lastSweeps.put(region.id(), new SweepResult(safePoint, wrote ? -1 : firstVersion, dueAt));
+      lastSweeps.put(
+          region.id(), new SweepResult(safePoint, hasDeleted ? -1 : firstVersion, nextGarbageTs));
       nextRegion(remaining);
     }
 

@@ -26,7 +26,7 @@ public record RawEntries(APIVersion version) {
     RawFormat format = RawFormat.of(version);
     long expiry = RawFormat.expireSeconds(ttlSeconds, nowSeconds);
     return (Modify.Put)
-        format.put(Cf.DEFAULT, userKey, value, expiry, format.versioned() ? timestamp : 0);
+        format.put(Cf.DEFAULT, userKey, value, expiry, format.isVersioned() ? timestamp : 0);
   }
 
   /** The column family that a request's {@code cf} refers to. */
@@ -49,19 +49,19 @@ public record RawEntries(APIVersion version) {
   }
 
   /** The user's value; null if the entry is deleted or expired. */
-  public byte @Nullable [] visible(byte[] stored, long nowSeconds) {
-    RawValue value = RawFormat.of(version).visible(stored, nowSeconds);
+  public byte @Nullable [] visibleValue(byte[] stored, long nowSeconds) {
+    RawValue value = RawFormat.of(version).visibleValue(stored, nowSeconds);
     return value == null ? null : value.value();
   }
 
   /** The value that was put, even if it has expired; null for a deletion. */
   public @Nullable RawValue decodeIgnoringTtl(byte[] stored) {
-    return RawFormat.of(version).visible(stored, 0);
+    return RawFormat.of(version).visibleValue(stored, 0);
   }
 
   /** Converts a visible stored value to the API V2 format. */
   public byte[] valueForV2(byte[] stored, long nowSeconds) {
-    RawValue value = RawFormat.of(version).visible(stored, nowSeconds);
+    RawValue value = RawFormat.of(version).visibleValue(stored, nowSeconds);
     if (value == null) {
       throw new IllegalArgumentException("the value is not visible");
     }

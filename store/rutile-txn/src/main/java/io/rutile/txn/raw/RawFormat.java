@@ -23,10 +23,10 @@ sealed interface RawFormat permits RawFormatV1, RawFormatV1Ttl, RawFormatV2 {
   boolean ttlSupported();
 
   /** Whether each write is a new version of its key, stamped with a causal timestamp. */
-  boolean versioned();
+  boolean isVersioned();
 
   /** Whether keys and values are stored unchanged, so that a scan can return them in place. */
-  default boolean verbatim() {
+  default boolean isVerbatim() {
     return false;
   }
 
@@ -43,14 +43,14 @@ sealed interface RawFormat permits RawFormatV1, RawFormatV1Ttl, RawFormatV2 {
 
   /**
    * @param expireSeconds 0 for never
-   * @param timestamp causal timestamp, 0 unless {@link #versioned()}
+   * @param timestamp causal timestamp, 0 unless {@link #isVersioned()}
    */
   Modify put(Cf cf, byte[] userKey, byte[] value, long expireSeconds, long timestamp);
 
   Modify delete(Cf cf, byte[] userKey, long timestamp);
 
   /** The value as readers see it at {@code nowSeconds}; null when it is expired or deleted. */
-  @Nullable RawValue visible(byte[] stored, long nowSeconds);
+  @Nullable RawValue visibleValue(byte[] stored, long nowSeconds);
 
   /** The expiry time of an entry that is written now, or 0 if {@code ttl} is 0. */
   static long expireSeconds(long ttl, long nowSeconds) {
@@ -61,7 +61,7 @@ sealed interface RawFormat permits RawFormatV1, RawFormatV1Ttl, RawFormatV2 {
     return Long.compareUnsigned(sum, nowSeconds) < 0 ? -1L : sum;
   }
 
-  static boolean expired(long expireSeconds, long nowSeconds) {
+  static boolean isExpired(long expireSeconds, long nowSeconds) {
     return expireSeconds != 0 && Long.compareUnsigned(expireSeconds, nowSeconds) <= 0;
   }
 

@@ -15,12 +15,12 @@ final class RawFormatV1 implements RawFormat {
   }
 
   @Override
-  public boolean versioned() {
+  public boolean isVersioned() {
     return false;
   }
 
   @Override
-  public boolean verbatim() {
+  public boolean isVerbatim() {
     return true;
   }
 
@@ -55,7 +55,7 @@ final class RawFormatV1 implements RawFormat {
   }
 
   @Override
-  public RawValue visible(byte[] stored, long nowSeconds) {
+  public RawValue visibleValue(byte[] stored, long nowSeconds) {
     return new RawValue(stored, 0);
   }
 }

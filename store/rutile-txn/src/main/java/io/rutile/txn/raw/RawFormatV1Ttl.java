@@ -19,7 +19,7 @@ final class RawFormatV1Ttl implements RawFormat {
   }
 
   @Override
-  public boolean versioned() {
+  public boolean isVersioned() {
     return false;
   }
 
@@ -56,9 +56,9 @@ final class RawFormatV1Ttl implements RawFormat {
   }
 
   @Override
-  public @Nullable RawValue visible(byte[] stored, long nowSeconds) {
+  public @Nullable RawValue visibleValue(byte[] stored, long nowSeconds) {
     long expire = expireSecondsOf(stored);
-    return RawFormat.expired(expire, nowSeconds)
+    return RawFormat.isExpired(expire, nowSeconds)
         ? null
         : new RawValue(Arrays.copyOf(stored, stored.length - Long.BYTES), expire);
   }

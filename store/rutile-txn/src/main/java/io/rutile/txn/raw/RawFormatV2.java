@@ -28,7 +28,7 @@ final class RawFormatV2 implements RawFormat {
   }
 
   @Override
-  public boolean versioned() {
+  public boolean isVersioned() {
     return true;
   }
 
@@ -73,7 +73,7 @@ final class RawFormatV2 implements RawFormat {
   }
 
   @Override
-  public @Nullable RawValue visible(byte[] stored, long nowSeconds) {
+  public @Nullable RawValue visibleValue(byte[] stored, long nowSeconds) {
     int flags = stored.length == 0 ? ~KNOWN_FLAGS : stored[stored.length - 1];
     if ((flags & ~KNOWN_FLAGS) != 0) {
       throw new CorruptionException(
@@ -93,7 +93,7 @@ final class RawFormatV2 implements RawFormat {
       }
       expire = Numbers.getLong(stored, length);
     }
-    return RawFormat.expired(expire, nowSeconds)
+    return RawFormat.isExpired(expire, nowSeconds)
         ? null
         : new RawValue(Arrays.copyOf(stored, length), expire);
   }

@@ -74,7 +74,7 @@ final class RawPuts {
     for (int i = 0; i < puts.size(); i++) {
       RawPut put = puts.get(i);
       try {
-        RawChange change = service.change(put);
+        RawChange change = service.toChange(put);
         // Most batches are for one region, with the same context in each request.
         if (last == null || !last.accepts(put)) {
           Route route = new Route(put.context(), put.cf());

@@ -25,8 +25,8 @@ final class RawRanges {
   static void check(List<KeyRange> ranges, boolean reverse) {
     for (KeyRange range : ranges) {
       byte[] end = range.getEndKey().toByteArray();
-      int order = Arrays.compareUnsigned(range.getStartKey().toByteArray(), end);
-      if (end.length > 0 && (reverse ? order <= 0 : order >= 0)) {
+      int cmp = Arrays.compareUnsigned(range.getStartKey().toByteArray(), end);
+      if (end.length > 0 && (reverse ? cmp <= 0 : cmp >= 0)) {
         throw RawException.invalidRanges();
       }
     }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RawReader {
   /** A scan briefly unpins the engine each time it has read this many entries. */
-  private static final int ENTRIES_PER_PAUSE = Threshold.of(512);
+  private static final int ENTRIES_PER_PIN = Threshold.of(512);
 
   /** Copying this many bytes costs about as much as one iterator step. */
   private static final int BYTES_PER_STEP = 1024;
@@ -33,7 +33,7 @@ final class RawReader {
   private final Cf cf;
   private final long nowSeconds;
   private final ReadOptions options;
-  private int untilPause = ENTRIES_PER_PAUSE;
+  private int entriesUntilUnpin = ENTRIES_PER_PIN;
 
   RawReader(
       RawFormat format, RegionSnapshot snapshot, Cf cf, long nowSeconds, ReadOptions options) {
@@ -46,13 +46,13 @@ final class RawReader {
 
   @Nullable RawValue get(byte[] userKey) {
     byte[] key = format.encodeKey(userKey);
-    byte[] stored = format.versioned() ? newestVersion(key) : snapshot.get(cf, key);
-    return stored == null ? null : format.visible(stored, nowSeconds);
+    byte[] stored = format.isVersioned() ? newestVersion(key) : snapshot.get(cf, key);
+    return stored == null ? null : format.visibleValue(stored, nowSeconds);
   }
 
   /** Like {@link #get}, and offers the entry to the row cache. */
   @Nullable RawValue getCached(byte[] userKey) {
-    if (format.versioned() || cf != Cf.DEFAULT) {
+    if (format.isVersioned() || cf != Cf.DEFAULT) {
       return get(userKey);
     }
     byte[] key = format.encodeKey(userKey);
@@ -63,7 +63,7 @@ final class RawReader {
     if (options.fillCache()) {
       snapshot.cacheRow(cf, key, new CachedRow(0, stored));
     }
-    return format.visible(stored, nowSeconds);
+    return format.visibleValue(stored, nowSeconds);
   }
 
   /**
@@ -72,13 +72,13 @@ final class RawReader {
    */
   List<@Nullable RawValue> getAll(List<byte[]> userKeys) {
     List<@Nullable RawValue> values = new ArrayList<>(userKeys.size());
-    if (format.versioned()) {
+    if (format.isVersioned()) {
       values.add(get(userKeys.getFirst()));
       return values;
     }
     List<byte[]> keys = userKeys.stream().map(format::encodeKey).toList();
     for (byte @Nullable [] stored : snapshot.multiGet(cf, keys)) {
-      values.add(stored == null ? null : format.visible(stored, nowSeconds));
+      values.add(stored == null ? null : format.visibleValue(stored, nowSeconds));
     }
     return values;
   }
@@ -116,21 +116,21 @@ final class RawReader {
     try (InPlaceCursor cursor = snapshot.inPlaceCursor(cf, lower, upper, scanOptions)) {
       cursor.hold();
       for (boolean valid = cursor.seekToFirst(); valid; valid = cursor.next()) {
-        if (format.verbatim()) {
+        if (format.isVerbatim()) {
           int valueLength = keyOnly ? 0 : cursor.valueLength();
           long value = keyOnly ? 0 : cursor.valueAddress();
           sink.add(cursor.keyAddress(), cursor.keyLength(), value, valueLength);
           found++;
         } else {
           byte[] key = format.encodedKeyOf(cursor.key());
-          boolean older = format.versioned() && Arrays.equals(key, previous);
+          boolean isOlderVersion = format.isVersioned() && Arrays.equals(key, previous);
           previous = key;
-          found += !older && emit(key, copyValue(cursor), keyOnly, sink) ? 1 : 0;
+          found += !isOlderVersion && emit(key, copyValue(cursor), keyOnly, sink) ? 1 : 0;
         }
         if (found == limit) {
           break;
         }
-        pause(cursor);
+        onEntryRead(cursor);
       }
     }
   }
@@ -145,10 +145,10 @@ final class RawReader {
   }
 
   /** Adds one entry to the scan's cost, and briefly unpins the engine every few hundred entries. */
-  private void pause(InPlaceCursor cursor) {
+  private void onEntryRead(InPlaceCursor cursor) {
     cursor.charge(1);
-    if (--untilPause == 0) {
-      untilPause = ENTRIES_PER_PAUSE;
+    if (--entriesUntilUnpin == 0) {
+      entriesUntilUnpin = ENTRIES_PER_PIN;
       cursor.release();
       cursor.hold();
     }
@@ -175,12 +175,12 @@ final class RawReader {
         byte[] key = format.encodedKeyOf(cursor.key());
         byte[] stored = copyValue(cursor);
         valid = cursor.prev();
-        while (valid && format.versioned() && isVersionOf(cursor, key)) {
+        while (valid && format.isVersioned() && isVersionOf(cursor, key)) {
           stored = copyValue(cursor);
           valid = cursor.prev();
-          pause(cursor);
+          onEntryRead(cursor);
         }
-        pause(cursor);
+        onEntryRead(cursor);
         found += emit(key, stored, keyOnly, sink) ? 1 : 0;
       }
     }
@@ -197,7 +197,7 @@ final class RawReader {
 
   /** Passes the entry to the sink unless it is expired or deleted. Returns whether it did. */
   private boolean emit(byte[] encodedKey, byte[] stored, boolean keyOnly, PairSink sink) {
-    RawValue value = format.visible(stored, nowSeconds);
+    RawValue value = format.visibleValue(stored, nowSeconds);
     if (value != null) {
       sink.add(format.decodeKey(encodedKey), keyOnly ? Bytes.EMPTY : value.value());
     }

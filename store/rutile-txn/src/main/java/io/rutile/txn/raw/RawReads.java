@@ -64,7 +64,7 @@ public final class RawReads {
   /** Serves a get from the row cache. Returns null on a miss, or if the request would fail. */
   public @Nullable RawGetResponse fromCache(RawGet request, RowCacheReader rows) {
     byte[] key = request.key();
-    if (format.versioned()
+    if (format.isVersioned()
         || !isDefaultCf(request.cf())
         || settings.gate().checkRawKey("raw_get", request.context().getApiVersion(), key) != null) {
       return null;
@@ -73,7 +73,7 @@ public final class RawReads {
     if (row == null) {
       return null;
     }
-    RawValue value = format.visible(row.value(), settings.nowSeconds());
+    RawValue value = format.visibleValue(row.value(), settings.nowSeconds());
     return value == null
         ? NOT_FOUND
         : RawGetResponse.newBuilder().setValue(unsafeWrap(value.value())).build();
@@ -103,7 +103,7 @@ public final class RawReads {
 
   /** The single key that a get looks up. Null for versioned keys, which need a seek. */
   private Read.@Nullable PointKey pointKey(String cfName, byte[] userKey) {
-    return isDefaultCf(cfName) && !format.versioned()
+    return isDefaultCf(cfName) && !format.isVersioned()
         ? new Read.PointKey(Cf.DEFAULT, format.encodeKey(userKey))
         : null;
   }
@@ -121,7 +121,7 @@ public final class RawReads {
             (snapshot, memory) -> {
               RawReader reader = reader(snapshot, request.getCf(), context);
               RawBatchGetResponse.Builder response = RawBatchGetResponse.newBuilder();
-              Consumer<KvPair> sink = reserving(memory, response::addPairs);
+              Consumer<KvPair> sink = withMemoryReservation(memory, response::addPairs);
               for (int from = 0; from < keys.size(); ) {
                 from +=
                     getAll(
@@ -133,7 +133,7 @@ public final class RawReads {
             },
             error -> RawBatchGetResponse.newBuilder().setRegionError(error).build(),
             text -> RawBatchGetResponse.newBuilder().addPairs(failure(text)).build())
-        .shortIf(keys.size() <= Dispatcher.SHORT_KEYS_MAX);
+        .shortIf(keys.size() <= Dispatcher.MAX_SHORT_KEYS);
   }
 
   /** Returns how many of the leading keys it read; see {@link RawReader#getAll}. */
@@ -153,7 +153,8 @@ public final class RawReads {
   }
 
   /** A sink that reserves memory for each pair. */
-  private static Consumer<KvPair> reserving(RequestMemory memory, Consumer<KvPair> pairs) {
+  private static Consumer<KvPair> withMemoryReservation(
+      RequestMemory memory, Consumer<KvPair> pairs) {
     return pair -> {
       memory.reserveRow(pair.getKey().size() + (long) pair.getValue().size());
       pairs.accept(pair);

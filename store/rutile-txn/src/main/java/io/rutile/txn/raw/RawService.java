@@ -92,13 +92,13 @@ public final class RawService {
         RawPuts::errorResponse,
         () -> {
           RawPut put = RawPut.of(request);
-          RawChange change = change(put);
+          RawChange toChange = toChange(put);
           return write(
               new RawWriteRequest<>(
                   request.getForCas() ? "raw_atomic_store" : "raw_put",
                   put.context(),
                   format.resolveCf(put.cf()),
-                  List.of(change),
+                  List.of(toChange),
                   RawPutResponse.getDefaultInstance(),
                   error -> RawPutResponse.newBuilder().setRegionError(error).build(),
                   RawPuts::errorResponse),
@@ -115,7 +115,7 @@ public final class RawService {
   }
 
   /** Validates a put and returns its change, or throws {@link RawException}. */
-  RawChange change(RawPut put) {
+  RawChange toChange(RawPut put) {
     settings.checkTtl(put.ttl());
     RawException.check(
         settings.gate().checkRawKey("raw_put", put.context().getApiVersion(), put.key()));
@@ -272,14 +272,14 @@ public final class RawService {
     if (request.changes().isEmpty()) {
       return CompletableFuture.completedFuture(request.success());
     }
-    if (atomic || format.versioned()) {
+    if (atomic || format.isVersioned()) {
       return schedule(new RawWork.BlindWrite<>(request, settings, timestamps, atomic));
     }
     return proposePlain(request);
   }
 
   private <R extends Message> CompletionStage<R> schedule(RawWork<R> work) {
-    return format.versioned()
+    return format.isVersioned()
         ? timestamps.track(() -> scheduler.schedule(work))
         : scheduler.schedule(work);
   }
@@ -292,8 +292,8 @@ public final class RawService {
     }
     long now = settings.ttlStartSeconds();
     List<Modify> modifies = new ArrayList<>(request.changes().size());
-    for (RawChange change : request.changes()) {
-      modifies.add(RawWork.encode(format, request.cf(), change, now, 0));
+    for (RawChange toChange : request.changes()) {
+      modifies.add(RawWork.encode(format, request.cf(), toChange, now, 0));
     }
     WriteBatchData data = WriteBatchData.of(modifies).withRequests(request.requests());
     return propose(request.context(), data, request.success(), request.regionErrors())

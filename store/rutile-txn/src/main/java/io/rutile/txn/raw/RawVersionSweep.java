@@ -62,7 +62,7 @@ public final class RawVersionSweep implements GarbageSweep {
     private long bytes;
     private long scanned;
     private int keys;
-    private long dueAt = TimeStamp.MAX;
+    private long nextGarbageTs = TimeStamp.MAX;
     private byte @Nullable [] next;
 
     Run(Params params) {
@@ -70,7 +70,7 @@ public final class RawVersionSweep implements GarbageSweep {
     }
 
     Batch batch() {
-      return new Batch(modifies, bytes, next, scanned, modifies.size(), dueAt);
+      return new Batch(modifies, bytes, next, scanned, modifies.size(), nextGarbageTs);
     }
 
     void scanAll(EngineIterator versions) {
@@ -90,9 +90,9 @@ public final class RawVersionSweep implements GarbageSweep {
 
     /** Scans the versions of a key. Returns false if it must be scanned again in the next batch. */
     private boolean scanVersions(EngineIterator versions, byte[] key) {
-      long newer = 0;
+      long newerTs = 0;
       boolean newestSeen = false;
-      byte @Nullable [] dead = null;
+      byte @Nullable [] deadVersionKey = null;
       int sizeBefore = modifies.size();
       boolean valid = true;
       while (valid && KeyCodec.isVersionOf(versions.key(), key)) {
@@ -106,16 +106,16 @@ public final class RawVersionSweep implements GarbageSweep {
           }
           remove(versionKey);
         } else {
-          updateDueAt(newer);
-          boolean gone = isDeletedOrExpired(versions.value(), ts);
-          dead = belowSafePoint && gone ? versionKey : null;
+          updateNextGarbageTs(newerTs);
+          boolean isDead = isDeletedOrExpired(versions.value(), ts);
+          deadVersionKey = belowSafePoint && isDead ? versionKey : null;
           newestSeen = belowSafePoint;
-          newer = ts;
+          newerTs = ts;
         }
         valid = versions.next();
       }
-      if (dead != null) {
-        remove(dead);
+      if (deadVersionKey != null) {
+        remove(deadVersionKey);
       }
       keys += modifies.size() > sizeBefore ? 1 : 0;
       return true;
@@ -123,13 +123,13 @@ public final class RawVersionSweep implements GarbageSweep {
 
     /** Whether the version is deleted or expired. Also records when it becomes garbage. */
     private boolean isDeletedOrExpired(byte[] stored, long ts) {
-      RawValue value = RawFormatV2.INSTANCE.visible(stored, params.nowSeconds());
+      RawValue value = RawFormatV2.INSTANCE.visibleValue(stored, params.nowSeconds());
       if (value == null) {
-        updateDueAt(ts);
+        updateNextGarbageTs(ts);
         return true;
       }
       if (value.expireSeconds() != 0) {
-        updateDueAt(
+        updateNextGarbageTs(
             Math.max(ts, TimeStamp.compose(TimeUnit.SECONDS.toMillis(value.expireSeconds()), 0)));
       }
       return false;
@@ -140,10 +140,10 @@ public final class RawVersionSweep implements GarbageSweep {
       bytes += versionedKey.length;
     }
 
-    private void updateDueAt(long timestamp) {
+    private void updateNextGarbageTs(long timestamp) {
       if (Long.compareUnsigned(timestamp, params.safePoint()) > 0
-          && Long.compareUnsigned(timestamp, dueAt) < 0) {
-        dueAt = timestamp;
+          && Long.compareUnsigned(timestamp, nextGarbageTs) < 0) {
+        nextGarbageTs = timestamp;
       }
     }
   }

@@ -30,14 +30,15 @@ abstract class RawWork<R extends Message> implements Work<R> {
   private final RawWriteRequest<R> request;
   private final RawFormat format;
   private final CausalFence timestamps;
-  private final boolean latched;
+  private final boolean needsLatches;
   private @Nullable CompletableFuture<Long> timestamp;
 
-  RawWork(RawWriteRequest<R> request, RawFormat format, CausalFence timestamps, boolean latched) {
+  RawWork(
+      RawWriteRequest<R> request, RawFormat format, CausalFence timestamps, boolean needsLatches) {
     this.request = request;
     this.format = format;
     this.timestamps = timestamps;
-    this.latched = latched;
+    this.needsLatches = needsLatches;
   }
 
   @Override
@@ -52,7 +53,7 @@ abstract class RawWork<R extends Message> implements Work<R> {
 
   @Override
   public final List<byte[]> latchKeys() {
-    return latched
+    return needsLatches
         ? request.changes().stream().map(change -> format.encodeKey(change.userKey())).toList()
         : List.of();
   }
@@ -68,7 +69,7 @@ abstract class RawWork<R extends Message> implements Work<R> {
   }
 
   @Override
-  public final boolean allowedOnAlmostFullDisk() {
+  public final boolean isAllowedOnAlmostFullDisk() {
     return true;
   }
 
@@ -78,8 +79,8 @@ abstract class RawWork<R extends Message> implements Work<R> {
   }
 
   @Override
-  public final @Nullable CompletionStage<?> ready(RegionSnapshot snapshot) {
-    if (!format.versioned()) {
+  public final @Nullable CompletionStage<?> prepare(RegionSnapshot snapshot) {
+    if (!format.isVersioned()) {
       return null;
     }
     if (!snapshot.maxTsSynced()) {
@@ -137,8 +138,11 @@ abstract class RawWork<R extends Message> implements Work<R> {
     private final RawSettings settings;
 
     BlindWrite(
-        RawWriteRequest<R> request, RawSettings settings, CausalFence timestamps, boolean latched) {
-      super(request, settings.format(), timestamps, latched);
+        RawWriteRequest<R> request,
+        RawSettings settings,
+        CausalFence timestamps,
+        boolean needsLatches) {
+      super(request, settings.format(), timestamps, needsLatches);
       this.settings = settings;
     }
 

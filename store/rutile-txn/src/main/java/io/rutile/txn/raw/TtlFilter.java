@@ -35,7 +35,7 @@ public final class TtlFilter implements CompactionFilter {
    */
   static boolean isExpired(byte[] stored, long nowSeconds) {
     return stored.length >= Long.BYTES
-        && RawFormat.expired(RawFormatV1Ttl.expireSecondsOf(stored), nowSeconds);
+        && RawFormat.isExpired(RawFormatV1Ttl.expireSecondsOf(stored), nowSeconds);
   }
 
   @Override

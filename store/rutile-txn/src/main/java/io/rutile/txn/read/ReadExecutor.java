@@ -115,7 +115,7 @@ public final class ReadExecutor {
             priority.share(),
             kind,
             group.first().statement(),
-            () -> dispatcher.cancellation(request) != null,
+            () -> dispatcher.cancellationError(request) != null,
             false);
     admit(group, request, spec, group.isShort());
   }
@@ -205,7 +205,7 @@ public final class ReadExecutor {
   }
 
   private boolean failIfCancelled(ReadGroup<?> group, RequestContext request) {
-    RegionErrorException cancellation = dispatcher.cancellation(request);
+    RegionErrorException cancellation = dispatcher.cancellationError(request);
     if (cancellation != null) {
       group.failAll(cancellation);
     }

@@ -50,7 +50,7 @@ final class ReadGroup<R> {
         return false;
       }
     }
-    return reads.size() <= Dispatcher.SHORT_KEYS_MAX;
+    return reads.size() <= Dispatcher.MAX_SHORT_KEYS;
   }
 
   boolean isEmpty() {

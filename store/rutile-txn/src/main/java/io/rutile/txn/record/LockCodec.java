@@ -160,9 +160,9 @@ public final class LockCodec {
     if (in.hasRemaining()) {
       lock.ttl(in.readVarint());
     }
-    boolean known = true;
-    while (known && in.hasRemaining()) {
-      known = decodeField(in.readByte(), in, lock);
+    boolean isKnownTag = true;
+    while (isKnownTag && in.hasRemaining()) {
+      isKnownTag = decodeField(in.readByte(), in, lock);
     }
     return lock.build();
   }

@@ -59,9 +59,9 @@ public final class WriteCodec {
     target.reset();
     target.type = type;
     target.startTs = in.readVarint();
-    boolean known = true;
-    while (known && in.hasRemaining()) {
-      known = parseField(in.readByte(), in, target);
+    boolean isKnownTag = true;
+    while (isKnownTag && in.hasRemaining()) {
+      isKnownTag = parseField(in.readByte(), in, target);
     }
   }
 

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Dispatcher {
   /** The maximum number of keys, rows or ranges in a request that counts as short. */
-  public static final int SHORT_KEYS_MAX = Threshold.of(128);
+  public static final int MAX_SHORT_KEYS = Threshold.of(128);
 
   /** A step of a request; {@code inline} says whether it runs on an event loop. */
   @FunctionalInterface
@@ -74,7 +74,7 @@ public final class Dispatcher {
    * reading SST blocks in place, which only the pool may do, than from running inline.
    */
   public static boolean isShortScan(int limit) {
-    return Integer.compareUnsigned(limit, SHORT_KEYS_MAX) <= 0;
+    return Integer.compareUnsigned(limit, MAX_SHORT_KEYS) <= 0;
   }
 
   public TaskPriority priorityOf(Context proto) {
@@ -117,13 +117,14 @@ public final class Dispatcher {
    */
   public boolean start(RequestContext request, boolean isShort, Step step) {
     return (isShort && mayRunInline(request) && tryInline(request, step))
-        || pool.offer(request.priority().queue(), charged(request, () -> step.run(false)));
+        || pool.offer(
+            request.priority().queue(), meterIfBackground(request, () -> step.run(false)));
   }
 
   /** Like {@link #start(RequestContext, boolean, Step)}, for a read. */
   public boolean start(RequestContext request, TaskSpec spec, boolean isShort, Step step) {
     return (isShort && mayRunInline(request) && tryInline(request, step))
-        || pool.offer(spec, charged(request, () -> step.run(false)));
+        || pool.offer(spec, meterIfBackground(request, () -> step.run(false)));
   }
 
   /**
@@ -144,12 +145,12 @@ public final class Dispatcher {
 
   /** Resumes a request on the pool. Never rejects it. */
   public void resume(RequestContext request, Runnable step) {
-    pool.resume(request.priority().queue(), charged(request, step));
+    pool.resume(request.priority().queue(), meterIfBackground(request, step));
   }
 
   /** Resumes a read on the pool. Never rejects it. */
   public void resume(RequestContext request, TaskSpec spec, Runnable step) {
-    pool.resume(spec, charged(request, step));
+    pool.resume(spec, meterIfBackground(request, step));
   }
 
   /**
@@ -157,12 +158,12 @@ public final class Dispatcher {
    *
    * @return the monotonic time on entry
    * @throws IncompleteReadException if the read must restart
-   * @throws RegionErrorException if the read is {@linkplain #cancellation cancelled}
+   * @throws RegionErrorException if the read is {@linkplain #cancellationError cancelled}
    */
   public long checkpoint(RequestContext request, boolean inline, RequestMemory memory) {
     long now = clock.monotonicNanos();
     boolean mayContinue = inline || pool.checkpoint(now, memory.reservedBytes());
-    RegionErrorException cancellation = cancellation(request);
+    RegionErrorException cancellation = cancellationError(request);
     if (cancellation != null) {
       throw cancellation;
     }
@@ -173,12 +174,12 @@ public final class Dispatcher {
   }
 
   private boolean tryInline(RequestContext request, Step step) {
-    if (!request.scope().hasInlineBudget() || backoff.skips()) {
+    if (!request.scope().hasInlineBudget() || backoff.shouldSkip()) {
       return false;
     }
-    long began = clock.monotonicNanos();
+    long startNanos = clock.monotonicNanos();
     step.run(true);
-    request.scope().chargeInline(clock.monotonicNanos() - began);
+    request.scope().chargeInline(clock.monotonicNanos() - startNanos);
     return true;
   }
 
@@ -196,8 +197,8 @@ public final class Dispatcher {
    * Returns the error for a read that should stop because its deadline has passed, its client has
    * cancelled it, or the store is shutting down. Otherwise returns null.
    */
-  public @Nullable RegionErrorException cancellation(RequestContext request) {
-    if (pool.closed()) {
+  public @Nullable RegionErrorException cancellationError(RequestContext request) {
+    if (pool.isClosed()) {
       return RegionErrors.closing();
     }
     return request.region().isExpired(clock) || request.scope().isCancelled()
@@ -217,7 +218,7 @@ public final class Dispatcher {
     return !request.priority().background() && request.priority().queue() != Priority.LOW;
   }
 
-  private Runnable charged(RequestContext request, Runnable task) {
+  private Runnable meterIfBackground(RequestContext request, Runnable task) {
     return request.priority().background()
         ? groups.quota().metered(task, pool::suspendedNanos)
         : task;

@@ -12,32 +12,32 @@ import io.rutile.base.threshold.Threshold;
  */
 final class InlineBackoff {
   /** An abandoned attempt adds this to the penalty, and a completed attempt subtracts one. */
-  private static final int ABANDON_COST = Threshold.of(4);
+  private static final int ABANDON_PENALTY = Threshold.of(4);
 
-  private static final int DEBT_MAX = Threshold.of(128);
+  private static final int MAX_PENALTY = Threshold.of(128);
 
-  private volatile int debt;
-  private volatile int toSkip;
+  private volatile int penalty;
+  private volatile int skipsRemaining;
 
   /** Whether the next request should skip its inline attempt. Each true result uses up one skip. */
-  boolean skips() {
-    int left = toSkip;
-    if (left > 0) {
-      toSkip = left - 1;
+  boolean shouldSkip() {
+    int remaining = skipsRemaining;
+    if (remaining > 0) {
+      skipsRemaining = remaining - 1;
     }
-    return left > 0;
+    return remaining > 0;
   }
 
   void onCompleted() {
-    int owed = debt;
-    if (owed > 0) {
-      debt = owed - 1;
+    int current = penalty;
+    if (current > 0) {
+      penalty = current - 1;
     }
   }
 
   void onAbandoned() {
-    int owed = debt;
-    toSkip = owed;
-    debt = Math.min(owed + ABANDON_COST, DEBT_MAX);
+    int current = penalty;
+    skipsRemaining = current;
+    penalty = Math.min(current + ABANDON_PENALTY, MAX_PENALTY);
   }
 }

@@ -16,27 +16,27 @@ public final class InlineLoop {
   private static final long BUDGET_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   /** A budget reset takes an event loop task, so it is scheduled only after this much is spent. */
-  private static final long RENEWAL_NANOS = BUDGET_NANOS / 8;
+  private static final long RESET_THRESHOLD_NANOS = BUDGET_NANOS / 8;
 
   /**
    * The maximum charge for one request. If a short request took longer, its thread was probably
    * preempted, and the pools would not have had CPU time either.
    */
-  private static final long CHARGE_MAX_NANOS = BUDGET_NANOS / 4;
+  private static final long MAX_CHARGE_NANOS = BUDGET_NANOS / 4;
 
   private final Executor tasks;
-  private final Executor afterPass;
+  private final Executor afterIteration;
   private long spentNanos;
 
   /**
    * Wraps an event loop.
    *
    * @param tasks runs a task on the loop
-   * @param afterPass runs a task on the loop just before it polls its sockets again
+   * @param afterIteration runs a task on the loop just before it polls its sockets again
    */
-  public InlineLoop(Executor tasks, Executor afterPass) {
+  public InlineLoop(Executor tasks, Executor afterIteration) {
     this.tasks = tasks;
-    this.afterPass = afterPass;
+    this.afterIteration = afterIteration;
   }
 
   boolean hasBudget() {
@@ -44,10 +44,10 @@ public final class InlineLoop {
   }
 
   void charge(long nanos) {
-    boolean renewing = spentNanos >= RENEWAL_NANOS;
-    spentNanos += Math.min(nanos, CHARGE_MAX_NANOS);
-    if (!renewing && spentNanos >= RENEWAL_NANOS) {
-      offer(afterPass, () -> spentNanos = 0);
+    boolean isResetScheduled = spentNanos >= RESET_THRESHOLD_NANOS;
+    spentNanos += Math.min(nanos, MAX_CHARGE_NANOS);
+    if (!isResetScheduled && spentNanos >= RESET_THRESHOLD_NANOS) {
+      offer(afterIteration, () -> spentNanos = 0);
     }
   }
 

@@ -23,13 +23,13 @@ public final class RequestMemory implements MemoryAccount, AutoCloseable {
    * The increment for reads. The read pool limits the number of started reads, so each may hold
    * this much without charging the quota.
    */
-  private static final long READ_STEP_BYTES = 256 << 10;
+  private static final long READ_INCREMENT_BYTES = 256 << 10;
 
   /**
    * The increment for write commands. It is much smaller, since tens of thousands of commands may
    * be waiting for their proposals.
    */
-  private static final long COMMAND_STEP_BYTES = 1 << 10;
+  private static final long COMMAND_INCREMENT_BYTES = 1 << 10;
 
   /** The heap overhead of a row. */
   private static final int ROW_OVERHEAD_BYTES = 128;
@@ -40,22 +40,22 @@ public final class RequestMemory implements MemoryAccount, AutoCloseable {
    * The increment in which memory is acquired, so that most rows need not touch the shared quota.
    * The first increment is not charged.
    */
-  private final long stepBytes;
+  private final long incrementBytes;
 
   private long reserved;
   private long acquired;
 
   public RequestMemory(MemoryQuota quota) {
-    this(quota, READ_STEP_BYTES);
+    this(quota, READ_INCREMENT_BYTES);
   }
 
-  private RequestMemory(MemoryQuota quota, long stepBytes) {
+  private RequestMemory(MemoryQuota quota, long incrementBytes) {
     this.quota = quota;
-    this.stepBytes = stepBytes;
+    this.incrementBytes = incrementBytes;
   }
 
   public static RequestMemory forCommand(MemoryQuota quota) {
-    return new RequestMemory(quota, COMMAND_STEP_BYTES);
+    return new RequestMemory(quota, COMMAND_INCREMENT_BYTES);
   }
 
   public static RequestMemory unlimited() {
@@ -83,31 +83,32 @@ public final class RequestMemory implements MemoryAccount, AutoCloseable {
 
   @Override
   public void reserve(long bytes) {
-    long wanted = reserved + bytes;
-    if (wanted > acquired + stepBytes) {
-      acquire(wanted);
+    long neededBytes = reserved + bytes;
+    if (neededBytes > acquired + incrementBytes) {
+      acquire(neededBytes);
     }
-    reserved = wanted;
+    reserved = neededBytes;
   }
 
-  private void acquire(long wanted) {
-    if (wanted > READ_STEP_BYTES && CacheOnlyReads.isActive()) {
+  private void acquire(long neededBytes) {
+    if (neededBytes > READ_INCREMENT_BYTES && CacheOnlyReads.isActive()) {
       throw CacheOnlyReads.abandon(); // Too large for an event loop.
     }
-    if (wanted > quota.limitBytes()) {
-      throw new TxnError.RequestTooLarge(quota.tooLargeMessage(wanted)).exception();
+    if (neededBytes > quota.limitBytes()) {
+      throw new TxnError.RequestTooLarge(quota.tooLargeMessage(neededBytes)).exception();
     }
-    long more = Math.ceilDiv(wanted - acquired - stepBytes, stepBytes) * stepBytes;
-    if (!quota.tryGrow(acquired, more)) {
+    long additionalBytes =
+        Math.ceilDiv(neededBytes - acquired - incrementBytes, incrementBytes) * incrementBytes;
+    if (!quota.tryGrow(acquired, additionalBytes)) {
       throw RegionErrors.serverIsBusy(quota.quotaExceededMessage());
     }
-    acquired += more;
+    acquired += additionalBytes;
   }
 
   @Override
   public void release(long bytes) {
     reserved = Math.max(0, reserved - bytes);
-    if (acquired - reserved >= stepBytes) {
+    if (acquired - reserved >= incrementBytes) {
       quota.release(acquired - reserved);
       acquired = reserved;
     }

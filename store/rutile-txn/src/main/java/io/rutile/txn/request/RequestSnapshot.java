@@ -32,43 +32,43 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RequestSnapshot extends ForwardingReader implements RegionSnapshot {
   /** The maximum number of steps (lookups and cursor moves) between two checkpoints. */
-  private static final int STEPS_PER_CHECK = Threshold.of(256);
+  private static final int MAX_STEPS_PER_CHECK = Threshold.of(256);
 
-  private static final int FIRST_STEPS = Threshold.of(16);
+  private static final int INITIAL_STEPS_PER_CHECK = Threshold.of(16);
 
   /** Checkpoints get more frequent if two are further apart than this, as on disk reads. */
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-  private static final int BUDGET_STEPS = Threshold.of(4096);
+  private static final int STEP_BUDGET = Threshold.of(4096);
 
   /** The cost of opening a cursor over a range, in steps. */
   private static final int OPEN_STEPS = 8;
 
   /** The state that only a write command needs. */
-  private record ForCommand(MemoryAccount memory, NeighborLookup locks) {}
+  private record CommandState(MemoryAccount memory, NeighborLookup locks) {}
 
   private record Prefetched(Cf cf, byte[] key, byte @Nullable [] value) {}
 
   private final RegionSnapshot snapshot;
-  private final boolean budgeted;
+  private final boolean hasStepBudget;
   private final @Nullable LongSupplier checkpoint;
-  private final @Nullable ForCommand command;
+  private final @Nullable CommandState command;
   private SortedTree<byte[]> unreplicatedLocks;
   private @Nullable Prefetched prefetched;
   private long steps;
   private long checkedSteps;
-  private int stepsPerCheck = FIRST_STEPS;
+  private int stepsPerCheck = INITIAL_STEPS_PER_CHECK;
   private long checkedNanos;
   private boolean abandoned;
 
   private RequestSnapshot(
       RegionSnapshot snapshot,
-      boolean budgeted,
+      boolean hasStepBudget,
       @Nullable LongSupplier checkpoint,
-      @Nullable ForCommand command) {
+      @Nullable CommandState command) {
     super(snapshot);
     this.snapshot = snapshot;
-    this.budgeted = budgeted;
+    this.hasStepBudget = hasStepBudget;
     this.checkpoint = checkpoint;
     this.command = command;
     this.unreplicatedLocks = snapshot.unreplicatedLocks();
@@ -77,13 +77,13 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
   /**
    * Wraps a snapshot for a read.
    *
-   * @param budgeted whether a read that takes too many steps is aborted with {@link
+   * @param hasStepBudget whether a read that takes too many steps is aborted with {@link
    *     IncompleteReadException}, so that it can restart on the pool
    * @param checkpoint see {@link Dispatcher#checkpoint}
    */
   public static RequestSnapshot forRead(
-      RegionSnapshot snapshot, boolean budgeted, LongSupplier checkpoint) {
-    return new RequestSnapshot(snapshot, budgeted, checkpoint, null);
+      RegionSnapshot snapshot, boolean hasStepBudget, LongSupplier checkpoint) {
+    return new RequestSnapshot(snapshot, hasStepBudget, checkpoint, null);
   }
 
   /**
@@ -92,13 +92,16 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
    * record is charged to {@code memory}.
    */
   public static RequestSnapshot forCommand(
-      RegionSnapshot snapshot, boolean budgeted, MemoryAccount memory) {
+      RegionSnapshot snapshot, boolean hasStepBudget, MemoryAccount memory) {
     return new RequestSnapshot(
-        snapshot, budgeted, null, new ForCommand(memory, new NeighborLookup(snapshot, Cf.LOCK)));
+        snapshot,
+        hasStepBudget,
+        null,
+        new CommandState(memory, new NeighborLookup(snapshot, Cf.LOCK)));
   }
 
   /** Makes the leader's in-memory pessimistic locks visible through this snapshot. */
-  public void showLocks(SortedTree<byte[]> locks) {
+  public void setUnreplicatedLocks(SortedTree<byte[]> locks) {
     unreplicatedLocks = locks;
   }
 
@@ -141,7 +144,7 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
         });
   }
 
-  private void step(int count) {
+  private void countSteps(int count) {
     steps += count;
     if (steps - checkedSteps >= stepsPerCheck) {
       check();
@@ -153,8 +156,9 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
     checkedSteps = steps;
     checkpoint();
     boolean slow = previous != 0 && checkedNanos - previous > CHECK_INTERVAL_NANOS;
-    stepsPerCheck = Math.clamp(slow ? stepsPerCheck / 8 : stepsPerCheck * 2L, 1, STEPS_PER_CHECK);
-    if (budgeted && steps > BUDGET_STEPS) {
+    stepsPerCheck =
+        Math.clamp(slow ? stepsPerCheck / 8 : stepsPerCheck * 2L, 1, MAX_STEPS_PER_CHECK);
+    if (hasStepBudget && steps > STEP_BUDGET) {
       abandoned = true;
       throw CacheOnlyReads.isActive() ? CacheOnlyReads.abandon() : new IncompleteReadException();
     }
@@ -165,7 +169,7 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
     if (prefetched != null && cf == prefetched.cf && Arrays.equals(key, prefetched.key)) {
       return prefetched.value;
     }
-    step(1);
+    countSteps(1);
     if (command == null) {
       return snapshot.get(cf, key);
     }
@@ -181,13 +185,13 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
 
   @Override
   public byte[] @Nullable [] multiGet(Cf cf, List<byte[]> keys) {
-    step(keys.size());
+    countSteps(keys.size());
     return snapshot.multiGet(cf, keys);
   }
 
   @Override
   public EngineIterator iterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
-    return new Cursor(snapshot.iterator(cf, lower, upper, options));
+    return new MeteredIterator(snapshot.iterator(cf, lower, upper, options));
   }
 
   /**
@@ -196,8 +200,8 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
    */
   @Override
   public InPlaceCursor inPlaceCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
-    step(OPEN_STEPS);
-    return snapshot.inPlaceCursor(cf, lower, upper, options).withMeter(this::step);
+    countSteps(OPEN_STEPS);
+    return snapshot.inPlaceCursor(cf, lower, upper, options).withMeter(this::countSteps);
   }
 
   @Override
@@ -279,28 +283,28 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
 
     @Override
     public boolean seek(byte[] key, int prefix) {
-      step(1);
+      countSteps(1);
       return super.seek(key, prefix);
     }
 
     @Override
     public int trySteps(byte[] key, int prefix, int maxSteps) {
       int result = super.trySteps(key, prefix, maxSteps);
-      step(result < 0 ? ~result : result);
+      countSteps(result < 0 ? ~result : result);
       return result;
     }
 
     @Override
     public boolean next() {
-      step(1);
+      countSteps(1);
       return super.next();
     }
   }
 
-  private final class Cursor implements EngineIterator {
+  private final class MeteredIterator implements EngineIterator {
     private final EngineIterator cursor;
 
-    Cursor(EngineIterator cursor) {
+    MeteredIterator(EngineIterator cursor) {
       this.cursor = cursor;
     }
 
@@ -311,37 +315,37 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
 
     @Override
     public boolean seek(byte[] key) {
-      step(1);
+      countSteps(1);
       return cursor.seek(key);
     }
 
     @Override
     public boolean seekForPrev(byte[] key) {
-      step(1);
+      countSteps(1);
       return cursor.seekForPrev(key);
     }
 
     @Override
     public boolean seekToFirst() {
-      step(1);
+      countSteps(1);
       return cursor.seekToFirst();
     }
 
     @Override
     public boolean seekToLast() {
-      step(1);
+      countSteps(1);
       return cursor.seekToLast();
     }
 
     @Override
     public boolean next() {
-      step(1);
+      countSteps(1);
       return cursor.next();
     }
 
     @Override
     public boolean prev() {
-      step(1);
+      countSteps(1);
       return cursor.prev();
     }
 

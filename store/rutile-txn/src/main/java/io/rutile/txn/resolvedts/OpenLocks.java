@@ -28,7 +28,7 @@ final class OpenLocks {
       new TreeMap<>((Comparator<Long>) Long::compareUnsigned);
 
   /** The sentinel key of each summarized transaction. */
-  private final Map<Long, byte[]> summarized = new HashMap<>();
+  private final Map<Long, byte[]> sentinelByOwner = new HashMap<>();
 
   /** The sentinel keys that are still locked, with their start_ts. */
   private final TreeMap<byte[], Long> sentinels = new TreeMap<>(Bytes.ORDER);
@@ -38,7 +38,7 @@ final class OpenLocks {
   /** Adds a lock. A transaction with more than {@code maxKeys} keys is summarized. */
   void put(byte[] encodedKey, long startTs, int maxKeys) {
     Long owner = startTs;
-    byte[] previous = summarized.get(owner);
+    byte[] previous = sentinelByOwner.get(owner);
     if (previous == null && keyCountByOwner.merge(owner, 1, Integer::sum) <= maxKeys) {
       sentinels.remove(encodedKey);
       owners.put(encodedKey, startTs).ifPresent(this::decrementCount);
@@ -51,7 +51,7 @@ final class OpenLocks {
       sentinels.remove(previous, owner);
     }
     summaryBytes += encodedKey.length + (previous == null ? 2 * OWNER_BYTES : -previous.length);
-    summarized.put(owner, encodedKey);
+    sentinelByOwner.put(owner, encodedKey);
     sentinels.put(encodedKey, owner);
   }
 
@@ -62,12 +62,12 @@ final class OpenLocks {
 
   /** Whether {@link #list} includes every lock, which is so unless a transaction is summarized. */
   boolean isComplete() {
-    return summarized.isEmpty();
+    return sentinelByOwner.isEmpty();
   }
 
   /** Whether any summarized transaction's sentinel was released, so it may have no locks left. */
   boolean anyMayHaveEnded() {
-    return sentinels.size() < summarized.size();
+    return sentinels.size() < sentinelByOwner.size();
   }
 
   boolean oldestMayHaveEnded() {
@@ -75,7 +75,7 @@ final class OpenLocks {
       return false;
     }
     Long oldest = keyCountByOwner.firstKey();
-    return summarized.containsKey(oldest) && !sentinels.containsValue(oldest);
+    return sentinelByOwner.containsKey(oldest) && !sentinels.containsValue(oldest);
   }
 
   /** Removes [start, end); an empty end means no bound. */

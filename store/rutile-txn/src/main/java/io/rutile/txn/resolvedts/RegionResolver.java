@@ -80,7 +80,7 @@ public final class RegionResolver {
   private final MemoryQuota quota;
   private @Nullable Locks locks;
   private @Nullable Scan scan;
-  private long readIndex;
+  private long scannedIndex;
   private long chargedBytes;
 
   /** The ID of the latest scan, so that results from an abandoned scan can be ignored. */
@@ -116,7 +116,7 @@ public final class RegionResolver {
         scan.buffered.add(new Change(index, modify));
         scan.bufferedBytes += CHANGE_OVERHEAD_BYTES + sizeOf(modify);
       }
-      if (locks != null && index > readIndex) {
+      if (locks != null && index > scannedIndex) {
         track(locks, modify);
       }
       updateCharge();
@@ -196,7 +196,7 @@ public final class RegionResolver {
     }
     locks = finished.found;
     scan = null;
-    readIndex = index;
+    scannedIndex = index;
     overQuota = false;
     updateCharge();
   }
@@ -219,8 +219,8 @@ public final class RegionResolver {
   }
 
   /** The index of the last Raft entry in the snapshot from which the locks were read. */
-  public synchronized long readIndex() {
-    return readIndex;
+  public synchronized long scannedIndex() {
+    return scannedIndex;
   }
 
   /** Whether the region's locks have been read. */
@@ -245,7 +245,7 @@ public final class RegionResolver {
       return 0;
     }
     OptionalLong oldest = locks.ordinary.oldest();
-    return belowPipelined(
+    return capByPipelinedTxns(
         locks.pipelined, oldest.isPresent() ? minTs(oldest.getAsLong(), timestamp) : timestamp);
   }
 
@@ -261,7 +261,7 @@ public final class RegionResolver {
         || locks.ordinary.size() > MAX_SEARCHED_LOCKS) {
       return _ -> regionResolvedTs;
     }
-    long limit = belowPipelined(locks.pipelined, timestamp);
+    long limit = capByPipelinedTxns(locks.pipelined, timestamp);
     List<Map.Entry<byte[], Long>> open = locks.ordinary.list();
     return range -> {
       long resolved = limit;
@@ -274,7 +274,7 @@ public final class RegionResolver {
     };
   }
 
-  private long belowPipelined(OpenLocks pipelined, long timestamp) {
+  private long capByPipelinedTxns(OpenLocks pipelined, long timestamp) {
     long resolved = timestamp;
     for (long startTs : pipelined.owners()) {
       resolved = minTs(resolved, pipelinedFloor.applyAsLong(startTs));

@@ -67,7 +67,7 @@ final class DeadRun {
     }
     start = row;
     deletedTs = Math.max(deletedTs, commitTs);
-    DeadRanges.Range range = ++walkedRows % LOOKUP_ROWS == 0 ? usableAt(row) : null;
+    DeadRanges.Range range = ++walkedRows % LOOKUP_ROWS == 0 ? findSkippableRange(row) : null;
     return range == null ? null : range.start();
   }
 
@@ -88,14 +88,16 @@ final class DeadRun {
 
   private byte @Nullable [] skipFrom(byte[] key) {
     byte[] end = null;
-    for (DeadRanges.Range range = usableAt(key); range != null; range = usableAt(range.end())) {
+    for (DeadRanges.Range range = findSkippableRange(key);
+        range != null;
+        range = findSkippableRange(range.end())) {
       end = range.end();
     }
     return end;
   }
 
   /** Returns a skippable range around the key, which becomes part of the run, or null. */
-  private DeadRanges.@Nullable Range usableAt(byte[] key) {
+  private DeadRanges.@Nullable Range findSkippableRange(byte[] key) {
     DeadRanges.Range range = ranges.rangeContaining(key);
     if (range == null || Long.compareUnsigned(range.deletedTs(), readTs) > 0) {
       return null;

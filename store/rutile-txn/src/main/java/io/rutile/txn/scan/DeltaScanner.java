@@ -68,7 +68,7 @@ public final class DeltaScanner implements AutoCloseable {
   private byte @Nullable [] position;
 
   /** The key whose versions are being read backwards, if any. */
-  private byte @Nullable [] longHistory;
+  private byte @Nullable [] backwardScanKey;
 
   private DeltaScanner(
       EngineReader snapshot,
@@ -229,8 +229,8 @@ public final class DeltaScanner implements AutoCloseable {
       for (int keys = 0;
           position != null && keys < READ_AHEAD_KEYS && readAheadBytes < READ_AHEAD_BYTES;
           keys++) {
-        if (longHistory != null) {
-          readBackwards(longHistory);
+        if (backwardScanKey != null) {
+          readBackwards(backwardScanKey);
         } else if (latestOnly) {
           readLatest(KeyCodec.truncateTimestamp(position));
         } else {
@@ -247,7 +247,7 @@ public final class DeltaScanner implements AutoCloseable {
    * of the scan.
    */
   private void resumeAt(byte[] versionedKey) {
-    byte[] key = longHistory;
+    byte[] key = backwardScanKey;
     if (key == null) {
       onMoved(records().seek(versionedKey));
       return;
@@ -257,14 +257,14 @@ public final class DeltaScanner implements AutoCloseable {
   }
 
   private void readLatest(byte[] key) {
-    for (int steps = 1; Long.compareUnsigned(timestampIn(key), upToTs) > 0; steps++) {
+    for (int steps = 1; Long.compareUnsigned(currentTimestamp(key), upToTs) > 0; steps++) {
       onMoved(
           steps == STEPS_BEFORE_SEEK
               ? records().seek(KeyCodec.appendTimestamp(key, upToTs))
               : records().next());
     }
     for (; isNew(key); onMoved(records().next())) {
-      Change.Commit commit = commit(key);
+      Change.Commit commit = readCommit(key);
       if (commit != null) {
         if (parsed.isUsableAt(upToTs)) {
           add(commit);
@@ -281,13 +281,13 @@ public final class DeltaScanner implements AutoCloseable {
    */
   private void readForwards(byte[] key) {
     List<Change.Commit> newestFirst = new ArrayList<>();
-    for (int read = 0; isNew(key); read++, onMoved(records().next())) {
-      if (read == READ_AHEAD_VERSIONS) {
-        longHistory = key;
+    for (int recordsRead = 0; isNew(key); recordsRead++, onMoved(records().next())) {
+      if (recordsRead == READ_AHEAD_VERSIONS) {
+        backwardScanKey = key;
         onMoved(records().seekForPrev(KeyCodec.appendTimestamp(key, afterTs + 1)));
         return;
       }
-      Change.Commit commit = commit(key);
+      Change.Commit commit = readCommit(key);
       if (commit != null) {
         newestFirst.add(commit);
       }
@@ -297,10 +297,10 @@ public final class DeltaScanner implements AutoCloseable {
   }
 
   private void readBackwards(byte[] key) {
-    for (int read = 0;
-        read < READ_AHEAD_VERSIONS && isNew(key);
-        read++, onMoved(records().prev())) {
-      Change.Commit commit = commit(key);
+    for (int recordsRead = 0;
+        recordsRead < READ_AHEAD_VERSIONS && isNew(key);
+        recordsRead++, onMoved(records().prev())) {
+      Change.Commit commit = readCommit(key);
       if (commit != null) {
         add(commit);
       }
@@ -310,16 +310,16 @@ public final class DeltaScanner implements AutoCloseable {
 
   private void skipIfExhausted(byte[] key) {
     if (!isNew(key)) {
-      longHistory = null;
+      backwardScanKey = null;
       seekPast(key);
     }
   }
 
   /** The record under the cursor, or null if it changes no value. */
-  private Change.@Nullable Commit commit(byte[] key) {
+  private Change.@Nullable Commit readCommit(byte[] key) {
     byte[] record = records().value();
     return parsed.parse(record).type().changesValue()
-        ? new Change.Commit(key, timestampIn(key), parsed.toWrite(), record)
+        ? new Change.Commit(key, currentTimestamp(key), parsed.toWrite(), record)
         : null;
   }
 
@@ -355,11 +355,11 @@ public final class DeltaScanner implements AutoCloseable {
   }
 
   private boolean isNew(byte[] key) {
-    return Long.compareUnsigned(timestampIn(key), afterTs) > 0;
+    return Long.compareUnsigned(currentTimestamp(key), afterTs) > 0;
   }
 
   /** The timestamp of the version under the cursor; 0 once the cursor has left the key. */
-  private long timestampIn(byte[] key) {
+  private long currentTimestamp(byte[] key) {
     return position != null && isOn(key) ? KeyCodec.timestamp(position) : 0;
   }
 

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * check costs one field read. Owned by the scan.
  */
 final class LockCursor implements AutoCloseable {
-  private final boolean descends;
+  private final boolean isReverse;
   private final CfStatistics statistics;
   private final OffHeapBuffer keyBuffer = new OffHeapBuffer();
   private @Nullable EngineIterator locks;
@@ -26,14 +26,14 @@ final class LockCursor implements AutoCloseable {
       ReadOptions options,
       boolean enabled,
       CfStatistics statistics,
-      boolean descends) {
-    this.descends = descends;
+      boolean isReverse) {
+    this.isReverse = isReverse;
     this.statistics = statistics;
     if (enabled) {
       EngineIterator opened = reader.iterator(Cf.LOCK, range.lower(), range.upper(), options);
       locks = opened;
       try {
-        if (descends) {
+        if (isReverse) {
           statistics.countSeekForPrev();
           onMoved(opened, opened.seekToLast());
         } else {
@@ -68,7 +68,7 @@ final class LockCursor implements AutoCloseable {
     }
     byte[] record = iterator.value();
     statistics.countFlow(record.length);
-    if (descends) {
+    if (isReverse) {
       statistics.countPrev();
       onMoved(iterator, iterator.prev());
     } else {

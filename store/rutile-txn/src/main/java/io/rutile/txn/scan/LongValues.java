@@ -22,7 +22,7 @@ final class LongValues implements AutoCloseable {
   private final ReadOptions options;
   private final CfStatistics statistics;
   private final OffHeapBuffer target = new OffHeapBuffer();
-  private final OffHeapBuffer lookedUp = new OffHeapBuffer();
+  private final OffHeapBuffer lookupBuffer = new OffHeapBuffer();
   private @Nullable InPlaceCursor cursor;
   private boolean valid;
   private boolean first = true;
@@ -62,7 +62,8 @@ final class LongValues implements AutoCloseable {
    * @throws io.rutile.txn.error.TxnException DefaultNotFound if it is missing
    */
   void find(long key, int keyLength, long startTs) {
-    boolean found = first ? lookUp(key, keyLength, startTs) : walk(key, keyLength, startTs);
+    boolean found =
+        first ? lookUp(key, keyLength, startTs) : findWithCursor(key, keyLength, startTs);
     if (!found) {
       byte[] encodedKey = OffHeap.toArray(key, keyLength);
       throw new TxnError.DefaultNotFound(KeyCodec.decode(encodedKey), startTs).exception();
@@ -79,12 +80,12 @@ final class LongValues implements AutoCloseable {
     if (value == null) {
       return false;
     }
-    address = lookedUp.set(value);
+    address = lookupBuffer.set(value);
     length = value.length;
     return true;
   }
 
-  private boolean walk(long key, int keyLength, long startTs) {
+  private boolean findWithCursor(long key, int keyLength, long startTs) {
     int targetLength = keyLength + KeyCodec.TIMESTAMP_LENGTH;
     long targetAddress = target.reserve(targetLength);
     OffHeap.copy(key, targetAddress, keyLength);
@@ -95,7 +96,7 @@ final class LongValues implements AutoCloseable {
       cursor = iterator;
       iterator.hold();
     } else if (valid) {
-      valid = step(iterator, targetAddress, targetLength);
+      valid = stepToward(iterator, targetAddress, targetLength);
     }
     if (!valid
         || OffHeap.compare(iterator.keyAddress(), iterator.keyLength(), targetAddress, targetLength)
@@ -114,16 +115,16 @@ final class LongValues implements AutoCloseable {
   }
 
   /** Takes a few steps toward the target key, in either direction. */
-  private boolean step(InPlaceCursor iterator, long targetAddress, int targetLength) {
-    int first =
+  private boolean stepToward(InPlaceCursor iterator, long targetAddress, int targetLength) {
+    int initialCmp =
         OffHeap.compare(iterator.keyAddress(), iterator.keyLength(), targetAddress, targetLength);
-    int order = first;
-    for (int steps = 0; steps < NewestRows.SEEK_BOUND && order != 0; steps++) {
-      if (order < 0 != first < 0) {
+    int cmp = initialCmp;
+    for (int steps = 0; steps < MvccScanner.SEEK_BOUND && cmp != 0; steps++) {
+      if (cmp < 0 != initialCmp < 0) {
         return true;
       }
       boolean moved;
-      if (order < 0) {
+      if (cmp < 0) {
         statistics.countNext();
         moved = iterator.next();
       } else {
@@ -133,7 +134,7 @@ final class LongValues implements AutoCloseable {
       if (!moved) {
         return false;
       }
-      order =
+      cmp =
           OffHeap.compare(iterator.keyAddress(), iterator.keyLength(), targetAddress, targetLength);
     }
     return true;
@@ -145,6 +146,6 @@ final class LongValues implements AutoCloseable {
       cursor.close();
     }
     target.close();
-    lookedUp.close();
+    lookupBuffer.close();
   }
 }

@@ -22,9 +22,9 @@ public final class RowBlocks implements BlockScanner {
   private final boolean keyOnly;
   private final ReadStatistics statistics;
   private final RowBuffer buffer = new RowBuffer();
-  private @Nullable NewestRows range;
+  private @Nullable MvccScanner scanner;
   private @Nullable PointGetter getter;
-  private byte[] lastPoint = Bytes.EMPTY;
+  private byte[] lastPointKey = Bytes.EMPTY;
   private boolean metNewerData;
 
   /**
@@ -49,15 +49,15 @@ public final class RowBlocks implements BlockScanner {
     closeRange();
     byte[] upper = KeyCodec.encodeBound(end);
     ScanRange scanRange = new ScanRange(KeyCodec.encode(start), upper, keyOnly);
-    range =
+    scanner =
         backward
-            ? NewestRows.descending(reader, spec, scanRange, statistics)
-            : NewestRows.ascending(reader, spec, scanRange, statistics);
+            ? MvccScanner.backward(reader, spec, scanRange, statistics)
+            : MvccScanner.forward(reader, spec, scanRange, statistics);
   }
 
   @Override
   public boolean fill(RowSink sink, int rows) {
-    NewestRows current = range;
+    MvccScanner current = scanner;
     if (current == null) {
       return false;
     }
@@ -94,29 +94,29 @@ public final class RowBlocks implements BlockScanner {
   /** A getter serves keys in ascending order only, so a smaller key needs a new one. */
   private PointGetter getterFor(byte[] encodedKey) {
     PointGetter current = getter;
-    if (current == null || Bytes.compare(lastPoint, encodedKey) > 0) {
-      closePoints();
+    if (current == null || Bytes.compare(lastPointKey, encodedKey) > 0) {
+      closeGetter();
       current = PointGetter.ascending(reader, spec, statistics);
       getter = current;
     }
-    lastPoint = encodedKey;
+    lastPointKey = encodedKey;
     return current;
   }
 
   @Override
   public boolean metNewerData() {
-    return metNewerData || (range != null && range.metNewerData());
+    return metNewerData || (scanner != null && scanner.metNewerData());
   }
 
   private void closeRange() {
-    if (range != null) {
-      metNewerData |= range.metNewerData();
-      range.close();
-      range = null;
+    if (scanner != null) {
+      metNewerData |= scanner.metNewerData();
+      scanner.close();
+      scanner = null;
     }
   }
 
-  private void closePoints() {
+  private void closeGetter() {
     if (getter != null) {
       getter.close();
       getter = null;
@@ -126,7 +126,7 @@ public final class RowBlocks implements BlockScanner {
   @Override
   public void close() {
     closeRange();
-    closePoints();
+    closeGetter();
     buffer.close();
   }
 }

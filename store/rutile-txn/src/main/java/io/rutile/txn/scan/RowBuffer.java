@@ -23,7 +23,7 @@ final class RowBuffer implements AutoCloseable {
   }
 
   /** Adds the scanner's current row. A long row is not copied, but passed to the sink at once. */
-  void add(NewestRows row, RowSink sink) {
+  void add(MvccScanner row, RowSink sink) {
     if (rows.size() == 0) {
       rows.clear(ROWS);
     }

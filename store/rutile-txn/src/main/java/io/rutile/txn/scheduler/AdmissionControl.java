@@ -39,7 +39,7 @@ final class AdmissionControl {
         !exempt
             && (pendingWriteBytes.get() >= pendingWriteThreshold
                 || memoryBytes.get() >= memoryQuota
-                || !flow.admits(bytes));
+                || !flow.tryAdmit(bytes));
     if (busy) {
       return false;
     }

@@ -81,7 +81,8 @@ final class CommandRun<R extends Message> {
     this.context = request.region();
     this.dispatcher = scheduler.deps().dispatcher();
     MemoryQuota quota = scheduler.deps().memory();
-    this.memory = work.resolvesLocks() ? new RequestMemory(quota) : RequestMemory.forCommand(quota);
+    this.memory =
+        work.isLockMaintenance() ? new RequestMemory(quota) : RequestMemory.forCommand(quota);
     List<byte[]> latchKeys = work.latchKeys();
     this.keys = latchKeys.size();
     this.latches =
@@ -201,7 +202,7 @@ final class CommandRun<R extends Message> {
       if (flashbackError != null) {
         throw flashbackError;
       }
-      ready = work.ready(snapshot);
+      ready = work.prepare(snapshot);
     } catch (RuntimeException | Error e) {
       snapshot.close();
       fail(e);
@@ -241,7 +242,7 @@ final class CommandRun<R extends Message> {
       if (isExpired()) {
         throw RegionErrors.deadlineExceeded();
       }
-      if (!work.resolvesLocks() && request.isBacklogged()) {
+      if (!work.isLockMaintenance() && request.isBacklogged()) {
         throw RequestContext.backloggedError();
       }
       tracker.startProcessing();
@@ -280,7 +281,7 @@ final class CommandRun<R extends Message> {
   private Processed<R> execute(RegionSnapshot region, boolean inline) {
     try (RequestSnapshot snapshot = RequestSnapshot.forCommand(region, inline, memory)) {
       LockTable locks = scheduler.deps().lockTables().of(context.proto(), snapshot);
-      snapshot.showLocks(locks.locks());
+      snapshot.setUnreplicatedLocks(locks.locks());
       WriteResult<R> result = work.process(snapshot, tracker.statistics(), memory);
       boolean inMemory =
           result.modifies().isEmpty()
@@ -413,7 +414,7 @@ final class CommandRun<R extends Message> {
           case AllowedOnAlmostFull -> DiskFull.ALMOST_FULL;
           case NotAllowedOnFull, UNRECOGNIZED -> DiskFull.NOT_ALLOWED;
         };
-    return allowed == DiskFull.NOT_ALLOWED && work.allowedOnAlmostFullDisk()
+    return allowed == DiskFull.NOT_ALLOWED && work.isAllowedOnAlmostFullDisk()
         ? DiskFull.ALMOST_FULL
         : allowed;
   }

@@ -79,13 +79,13 @@ public record CommandWork<R extends Message>(
   }
 
   @Override
-  public boolean resolvesLocks() {
-    return command.isSystem() || command.allowedOnAlmostFullDisk();
+  public boolean isLockMaintenance() {
+    return command.isSystem() || command.isAllowedOnAlmostFullDisk();
   }
 
   @Override
-  public boolean allowedOnAlmostFullDisk() {
-    return command.allowedOnAlmostFullDisk();
+  public boolean isAllowedOnAlmostFullDisk() {
+    return command.isAllowedOnAlmostFullDisk();
   }
 
   @Override
@@ -94,7 +94,7 @@ public record CommandWork<R extends Message>(
   }
 
   @Override
-  public @Nullable CompletionStage<?> ready(RegionSnapshot snapshot) {
+  public @Nullable CompletionStage<?> prepare(RegionSnapshot snapshot) {
     return null;
   }
 

@@ -100,12 +100,12 @@ public final class EngineFlowControl implements FlowControl {
   private double discardRatio;
   private double discardAccumulator;
   private int lastLevel0;
-  private long observedNanos;
+  private long lastSampleNanos;
 
   public EngineFlowControl(Clock clock, MetricRegistry metrics, Settings settings) {
     this.clock = clock;
     this.settings = settings;
-    this.observedNanos = clock.monotonicNanos();
+    this.lastSampleNanos = clock.monotonicNanos();
     rejections =
         metrics
             .counter(
@@ -141,8 +141,8 @@ public final class EngineFlowControl implements FlowControl {
   }
 
   @Override
-  public boolean admits(long bytes) {
-    if (!unthrottled && !admitsUnderPressure(bytes)) {
+  public boolean tryAdmit(long bytes) {
+    if (!unthrottled && !tryAdmitUnderPressure(bytes)) {
       rejections.increment();
       return false;
     }
@@ -150,7 +150,7 @@ public final class EngineFlowControl implements FlowControl {
     return true;
   }
 
-  private synchronized boolean admitsUnderPressure(long bytes) {
+  private synchronized boolean tryAdmitUnderPressure(long bytes) {
     discardAccumulator += discardRatio;
     if (discardAccumulator >= 1) {
       discardAccumulator -= 1;
@@ -173,8 +173,8 @@ public final class EngineFlowControl implements FlowControl {
   /** Samples the engine's statistics, and adjusts the limits. */
   public synchronized void observe(EngineStatistics engine) {
     long now = clock.monotonicNanos();
-    double seconds = Math.max(1, now - observedNanos) / (double) TimeUnit.SECONDS.toNanos(1);
-    observedNanos = now;
+    double seconds = Math.max(1, now - lastSampleNanos) / (double) TimeUnit.SECONDS.toNanos(1);
+    lastSampleNanos = now;
     long flow = (long) (admitted.sumThenReset() / seconds);
     Settings current = settings;
     adaptLimit(current, engine.level0Files(), flow, now);

@@ -4,5 +4,5 @@ package io.rutile.txn.scheduler;
 @FunctionalInterface
 public interface FlowControl {
   /** Whether a write of about {@code bytes} is admitted now. */
-  boolean admits(long bytes);
+  boolean tryAdmit(long bytes);
 }

@@ -95,7 +95,7 @@ public final class SchedulerMetrics {
     Objects.requireNonNull(priorities.get(priority)).increment();
   }
 
-  void tooBusy(String tag) {
+  void recordTooBusy(String tag) {
     kind(tag).busy.increment();
   }
 

@@ -173,7 +173,7 @@ public final class TxnScheduler {
   }
 
   private RegionErrorException tooBusy(String tag) {
-    deps.metrics().tooBusy(tag);
+    deps.metrics().recordTooBusy(tag);
     return RegionErrors.serverIsBusy("scheduler is busy");
   }
 

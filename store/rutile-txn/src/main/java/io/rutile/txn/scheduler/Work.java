@@ -44,12 +44,12 @@ public interface Work<R extends Message> {
   boolean isSystem();
 
   /** Whether the work resolves or maintains a transaction's locks, and returns no values. */
-  default boolean resolvesLocks() {
+  default boolean isLockMaintenance() {
     return false;
   }
 
   /** Whether the write is allowed on an almost full disk. */
-  boolean allowedOnAlmostFullDisk();
+  boolean isAllowedOnAlmostFullDisk();
 
   /** Whether this is a flashback step, the only work that a region in flashback accepts. */
   boolean isFlashback();
@@ -58,7 +58,7 @@ public interface Work<R extends Message> {
    * A stage that {@link #process} must wait for, once the latches are held and the snapshot is
    * taken; null for none. A failed stage fails the work.
    */
-  @Nullable CompletionStage<?> ready(RegionSnapshot snapshot);
+  @Nullable CompletionStage<?> prepare(RegionSnapshot snapshot);
 
   /**
    * Computes what to write, under the latches, and throws to fail the request. Short work may be

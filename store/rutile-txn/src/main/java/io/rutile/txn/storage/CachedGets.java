@@ -39,7 +39,7 @@ final class CachedGets<Q, R> {
    * The index of the first response that {@link RowCacheReader#validate} has not covered yet. All
    * responses from this index on are for the same region.
    */
-  private int runStart;
+  private int firstUnvalidated;
 
   /**
    * @param lookup serves a request from the row cache, or returns null
@@ -79,7 +79,7 @@ final class CachedGets<Q, R> {
       Q request = requests.get(i);
       Context context = contexts.apply(request);
       if (last == null || !sameRegion(last, context)) {
-        endRun(rows);
+        validateResponses(rows);
         rows = raftKv.rowCacheReader(RegionContext.of(context));
         last = context;
       }
@@ -97,21 +97,21 @@ final class CachedGets<Q, R> {
         responses.add(response);
       }
     }
-    endRun(rows);
+    validateResponses(rows);
     if (!responses.isEmpty()) {
       sink.accept(Arrays.copyOf(hits, responses.size()), responses);
     }
     return Arrays.copyOf(misses, missCount);
   }
 
-  private void endRun(@Nullable RowCacheReader rows) {
-    if (responses.size() > runStart && rows != null && !rows.validate()) {
-      for (int i = runStart; i < responses.size(); i++) {
+  private void validateResponses(@Nullable RowCacheReader rows) {
+    if (responses.size() > firstUnvalidated && rows != null && !rows.validate()) {
+      for (int i = firstUnvalidated; i < responses.size(); i++) {
         misses[missCount++] = hits[i];
       }
-      responses.subList(runStart, responses.size()).clear();
+      responses.subList(firstUnvalidated, responses.size()).clear();
     }
-    runStart = responses.size();
+    firstUnvalidated = responses.size();
   }
 
   private static boolean sameRegion(Context a, Context b) {

@@ -60,7 +60,7 @@ final class FlashbackRequests {
       return CompletableFuture.completedFuture(errorResponse);
     }
     try {
-      command.check();
+      command.validate();
     } catch (TxnException e) {
       return CompletableFuture.completedFuture(command.failure(e));
     }

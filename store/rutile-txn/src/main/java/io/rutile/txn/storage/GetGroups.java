@@ -101,16 +101,16 @@ final class GetGroups {
   private static final class Group<R> implements ReadExecutor.Sink<R> {
     private final Context context;
     private final BatchSink<R> sink;
-    private final Function<Throwable, R> broken;
+    private final Function<Throwable, R> errorResponse;
     private final List<Read<R>> reads = new ArrayList<>();
     private int[] indexes = new int[INITIAL_READS];
     private List<R> responses = new ArrayList<>();
-    private int[] answered = new int[INITIAL_READS];
+    private int[] responseIndexes = new int[INITIAL_READS];
 
-    Group(Context context, BatchSink<R> sink, Function<Throwable, R> broken) {
+    Group(Context context, BatchSink<R> sink, Function<Throwable, R> errorResponse) {
       this.context = context;
       this.sink = sink;
-      this.broken = broken;
+      this.errorResponse = errorResponse;
     }
 
     void add(int index, Read<R> read) {
@@ -123,16 +123,16 @@ final class GetGroups {
 
     @Override
     public void onResponse(int position, R response) {
-      if (responses.size() == answered.length) {
-        answered = Arrays.copyOf(answered, 2 * answered.length);
+      if (responses.size() == responseIndexes.length) {
+        responseIndexes = Arrays.copyOf(responseIndexes, 2 * responseIndexes.length);
       }
-      answered[responses.size()] = indexes[position];
+      responseIndexes[responses.size()] = indexes[position];
       responses.add(response);
     }
 
     @Override
     public void onFailure(int position, Throwable cause) {
-      onResponse(position, broken.apply(cause));
+      onResponse(position, errorResponse.apply(cause));
     }
 
     @Override
@@ -142,7 +142,7 @@ final class GetGroups {
       }
       List<R> done = responses;
       responses = new ArrayList<>();
-      sink.accept(Arrays.copyOf(answered, done.size()), done);
+      sink.accept(Arrays.copyOf(responseIndexes, done.size()), done);
     }
   }
 }

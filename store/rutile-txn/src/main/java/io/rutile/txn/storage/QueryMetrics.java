@@ -101,7 +101,7 @@ final class QueryMetrics {
         : kind;
   }
 
-  void regionError(Error error) {
+  void recordRegionError(Error error) {
     String reason =
         error.getAllFields().keySet().stream()
             .map(field -> field.getName())
@@ -148,7 +148,7 @@ final class QueryMetrics {
       duration.observeNanos(nanos);
     }
 
-    void read(long waitedNanos, long handledNanos, int bytes, ReadStatistics statistics) {
+    void recordRead(long waitedNanos, long handledNanos, int bytes, ReadStatistics statistics) {
       wait.observeNanos(waitedNanos);
       handle.observeNanos(handledNanos);
       responseBytes.add(bytes);

@@ -72,7 +72,7 @@ record QueryRead<R extends Message>(
     }
     R response = read.read(snapshot, memory);
     Tracker tracker = read.tracker();
-    kind.read(
+    kind.recordRead(
         tracker.waitedNanos(),
         tracker.processingNanos(),
         response.getSerializedSize(),
@@ -82,7 +82,7 @@ record QueryRead<R extends Message>(
 
   @Override
   public R regionError(Error error) {
-    metrics.regionError(error);
+    metrics.recordRegionError(error);
     return read.regionError(error);
   }
 

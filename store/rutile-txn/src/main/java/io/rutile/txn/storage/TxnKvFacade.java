@@ -170,7 +170,7 @@ final class TxnKvFacade implements TxnKv {
             services.concurrency(),
             rows,
             statistics ->
-                services.trackers().cacheHit(request.getContext(), statistics, startNanos));
+                services.trackers().recordCacheHit(request.getContext(), statistics, startNanos));
     if (response != null) {
       deps.metrics().recordRequest(command.tag());
     }

@@ -75,7 +75,7 @@ final class TxnRead<R> implements Read<R> {
     }
     tracker.onReadStarted();
     command.beforeSnapshot(services.concurrency());
-    if (command.listsLocks()) {
+    if (command.needsPessimisticLocks()) {
       inMemoryLocks = services.lockTables().capture(context());
     }
   }
@@ -84,14 +84,14 @@ final class TxnRead<R> implements Read<R> {
   public R read(RequestSnapshot snapshot, RequestMemory memory) {
     long flashback = snapshot.flashbackStartTs();
     if (flashback != 0
-        && !command.runsInFlashback()
+        && !command.isAllowedInFlashback()
         && Long.compareUnsigned(command.readTs(), flashback) >= 0) {
       throw RegionErrors.flashbackInProgress(snapshot.regionId(), flashback);
     }
     tracker.startProcessing();
     try {
       if (inMemoryLocks != null) {
-        snapshot.showLocks(inMemoryLocks.apply(snapshot));
+        snapshot.setUnreplicatedLocks(inMemoryLocks.apply(snapshot));
       }
       R response = command.read(new TrackedEnv(snapshot, memory, tracker));
       checkRetention(snapshot);
@@ -106,7 +106,7 @@ final class TxnRead<R> implements Read<R> {
 
   private void checkRetention(RegionSnapshot snapshot) {
     RetentionGuard retention = services.retention();
-    if (retention.isEnabled() && command.readsVersions()) {
+    if (retention.isEnabled() && command.dependsOnVersions()) {
       retention.check(command.readTs(), snapshot.startKey(), snapshot.endKey());
     }
   }

@@ -161,8 +161,8 @@ final class OrphanScan {
       }
     }
     byte[] lock = snapshot.get(Cf.LOCK, row);
-    if (lock != null && LockCodec.decode(lock) instanceof Lock held) {
-      candidates.remove(held.startTs());
+    if (lock != null && LockCodec.decode(lock) instanceof Lock lockRecord) {
+      candidates.remove(lockRecord.startTs());
     }
   }
 }

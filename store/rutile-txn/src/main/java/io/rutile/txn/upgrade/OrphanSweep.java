@@ -126,8 +126,8 @@ public final class OrphanSweep {
   /** Starts or resumes the sweep, which ends with the GC worker. */
   public void start() {
     byte[] stored = engine.get(Cf.RAFT, host.progressKey());
-    boolean resumes = stored != null && !Checkpoint.decode(stored).isFinished();
-    remover.after(resumes ? RESUME_DELAY.toNanos() : 0, () -> run(this::poll));
+    boolean isResuming = stored != null && !Checkpoint.decode(stored).isFinished();
+    remover.after(isResuming ? RESUME_DELAY.toNanos() : 0, () -> run(this::poll));
   }
 
   private void pollLater() {
@@ -240,12 +240,12 @@ public final class OrphanSweep {
       double share = deletedBytes / (double) readBytes;
       compactions.submit(new Compaction(Cf.DEFAULT, swept, share, false, true), stopped, _ -> {});
     }
-    Checkpoint reached = new Checkpoint(last.horizon(), position);
-    save(reached);
+    Checkpoint checkpoint = new Checkpoint(last.horizon(), position);
+    save(checkpoint);
     if (deletedBytes > 0) {
       LOG.atInfo().addKeyValue("bytes", deletedBytes).log("deleted orphan values");
     }
-    if (reached.isFinished()) {
+    if (checkpoint.isFinished()) {
       LOG.info("orphan value sweep finished");
     }
     resetPosition();

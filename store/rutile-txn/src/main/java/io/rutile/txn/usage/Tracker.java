@@ -35,7 +35,7 @@ public final class Tracker {
   private long dequeuedNanos;
   private long startedNanos;
   private long endedNanos;
-  private long cpuMark;
+  private long startCpuNanos;
   private long cpuNanos;
   private boolean processed;
 
@@ -75,7 +75,7 @@ public final class Tracker {
   public void startProcessing() {
     startedNanos = clock.monotonicNanos();
     meter = meters.get();
-    cpuMark = meter.start(startedNanos);
+    startCpuNanos = meter.start(startedNanos);
     counters = engine.readCounters();
   }
 
@@ -86,7 +86,7 @@ public final class Tracker {
     }
     counters = engine.readCounters().since(counters);
     endedNanos = clock.monotonicNanos();
-    cpuNanos = meter.stop(cpuMark, startedNanos, endedNanos);
+    cpuNanos = meter.stop(startCpuNanos, startedNanos, endedNanos);
     meter = null;
     processed = true;
     topSql.record(context, cpuNanos, statistics.write().processedKeys(), writtenKeys);
@@ -165,11 +165,11 @@ public final class Tracker {
         .setRocksdbBlockReadByte(counters.blockReadBytes());
   }
 
-  private TimeDetailV2.Builder timeDetail(long answeredNanos) {
+  private TimeDetailV2.Builder timeDetail(long responseNanos) {
     return TimeDetailV2.newBuilder()
         .setWaitWallTimeNs(waitedNanos())
         .setProcessWallTimeNs(cpuNanos)
         .setProcessSuspendWallTimeNs(processingNanos() - cpuNanos)
-        .setTotalRpcWallTimeNs(answeredNanos - arrivedNanos);
+        .setTotalRpcWallTimeNs(responseNanos - arrivedNanos);
   }
 }

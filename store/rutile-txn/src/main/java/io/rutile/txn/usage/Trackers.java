@@ -27,7 +27,7 @@ public final class Trackers {
   }
 
   /** Accounts for a row cache hit, which neither waits nor touches the engine. */
-  public ExecDetailsV2 cacheHit(Context context, ReadStatistics statistics, long startNanos) {
+  public ExecDetailsV2 recordCacheHit(Context context, ReadStatistics statistics, long startNanos) {
     long nanos = clock.monotonicNanos() - startNanos;
     topSql.record(context, nanos, statistics.write().processedKeys(), 0);
     return ExecDetailsV2.newBuilder()

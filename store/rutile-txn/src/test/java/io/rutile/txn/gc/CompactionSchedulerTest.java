@@ -124,6 +124,6 @@ class CompactionSchedulerTest {
     submit(scheduler, "failing", 0.9, false);
     submit(scheduler, "sound", 0.5, false);
 
-    assertThat(events).containsExactly("failing ABANDONED", "sound DONE");
+    assertThat(events).containsExactly("failing ABORTED", "sound DONE");
   }
 }

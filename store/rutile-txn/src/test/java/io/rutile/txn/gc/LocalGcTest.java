@@ -238,7 +238,7 @@ class LocalGcTest {
     if (survey.reachesThresholds(thresholds)) {
       return;
     }
-    long worthAt = survey.compactionDueAt(thresholds, false);
+    long worthAt = survey.nextCompactionTs(thresholds, false);
     for (long later = surveySafePoint + 1; later <= VersionHistory.END_TS; later++) {
       VersionSurvey laterSurvey = survey(later);
       if (laterSurvey.reachesThresholds(thresholds)) {

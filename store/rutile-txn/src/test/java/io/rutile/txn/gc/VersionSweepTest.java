@@ -38,7 +38,7 @@ class VersionSweepTest {
       history.addKeys(random, 3);
       long safePoint = random.nextInt(100);
       collect(history, safePoint, 100, 1 << 20);
-      long dueAt = batch(history, safePoint, null, 100, 1 << 20).dueAt();
+      long dueAt = batch(history, safePoint, null, 100, 1 << 20).nextGarbageTs();
       if (dueAt == TimeStamp.MAX) {
         assertThat(batch(history, VersionHistory.END_TS, null, 100, 1 << 20).modifies()).isEmpty();
         return;

@@ -68,7 +68,7 @@ class RawVersionSweepTest {
       scan(
           raftKv,
           (key, ts, stored) -> {
-            if (ts > horizon || RawFormatV2.INSTANCE.visible(stored, NOW_SECONDS) != null) {
+            if (ts > horizon || RawFormatV2.INSTANCE.visibleValue(stored, NOW_SECONDS) != null) {
               firstKept.put(key, ts);
             }
           });
@@ -79,7 +79,7 @@ class RawVersionSweepTest {
           (key, ts, stored) -> {
             if (ts >= firstKept.getOrDefault(key, Long.MAX_VALUE)) {
               kept.add(key + "@" + ts);
-            } else if (RawFormatV2.INSTANCE.visible(stored, 0) != null) {
+            } else if (RawFormatV2.INSTANCE.visibleValue(stored, 0) != null) {
               expired.add(key + "@" + ts);
             }
           });
@@ -143,7 +143,7 @@ class RawVersionSweepTest {
         raftKv,
         (key, ts, stored) -> {
           if (seen.putIfAbsent(key, true) == null) {
-            RawValue value = RawFormatV2.INSTANCE.visible(stored, NOW_SECONDS);
+            RawValue value = RawFormatV2.INSTANCE.visibleValue(stored, NOW_SECONDS);
             if (value != null) {
               values.put(key, new String(value.value()));
             }

@@ -20,7 +20,7 @@ class InlineBackoffTest {
   private double inlineFraction(double missRate) {
     int attempts = 0;
     for (int i = 0; i < REQUESTS; i++) {
-      if (inline.skips()) {
+      if (inline.shouldSkip()) {
         continue;
       }
       attempts++;

@@ -215,10 +215,10 @@ class DeadRangesTest {
     ReadSpec spec = ReadSpec.at(readTs);
     List<Integer> found = new ArrayList<>();
     ScanRange range = new ScanRange(from, Bytes.EMPTY, true);
-    try (NewestRows rows =
+    try (MvccScanner rows =
         reverse
-            ? NewestRows.descending(region, spec, range, statistics)
-            : NewestRows.ascending(region, spec, range, statistics)) {
+            ? MvccScanner.backward(region, spec, range, statistics)
+            : MvccScanner.forward(region, spec, range, statistics)) {
       rows.hold();
       while (rows.next()) {
         byte[] key = KeyCodec.decode(OffHeap.toArray(rows.keyAddress(), rows.keyLength()));

@@ -72,7 +72,7 @@ class EngineFlowControlTest {
     long admitted = 0;
     for (long i = 0; i < bytes / MIB; i++) {
       clock.advanceNanos(1_000_000_000L * MIB / bytes);
-      admitted += flow.admits(MIB) ? MIB : 0;
+      admitted += flow.tryAdmit(MIB) ? MIB : 0;
     }
     flow.observe(new EngineStatistics(Map.of(), List.of(), 0, 0, pendingBytes, level0Files, false));
     return admitted;

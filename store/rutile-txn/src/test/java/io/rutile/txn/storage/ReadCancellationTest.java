@@ -78,7 +78,7 @@ class ReadCancellationTest {
                   store.storage().close();
                   stopped.complete(null);
                 });
-            while (!store.storage().readPool().closed()) {
+            while (!store.storage().readPool().isClosed()) {
               Thread.onSpinWait();
             }
           }

@@ -90,7 +90,7 @@ class TrackerTest {
       clock.compute(5_000);
       assertThat(tracker.readDetails().getTimeDetailV2().getProcessWallTimeNs()).isEqualTo(5_000);
     }
-    assertThat(clock.cpuReadings).isEqualTo(5 * MS / CpuMeter.READING_NANOS);
+    assertThat(clock.cpuReadings).isEqualTo(5 * MS / CpuMeter.MAX_READING_AGE_NANOS);
   }
 
   @Test

@@ -20,7 +20,7 @@ final class BackgroundCommits {
    */
   static final int FIRST_SLOT = 1 << 15;
 
-  private record Commit(int lane, byte[][] keys, long startTs, long commitTs) {}
+  private record Commit(int worker, byte[][] keys, long startTs, long commitTs) {}
 
   private record InFlight(Commit commit, Destination destination, BatchStream stream) {}
 
@@ -33,24 +33,25 @@ final class BackgroundCommits {
   }
 
   /** Commits the keys, which must be sorted, region by region. */
-  void send(int lane, byte[][] keys, long startTs, long commitTs) {
+  void send(int worker, byte[][] keys, long startTs, long commitTs) {
     if (keys.length == 0) {
       return;
     }
     Destination destination = run.routes().lookup(keys[0]);
     if (destination == null) {
-      run.retryAfterLocating(keys[0], () -> send(lane, keys, startTs, commitTs));
+      run.retryAfterLocating(keys[0], () -> send(worker, keys, startTs, commitTs));
       return;
     }
     byte[][] regionKeys = destination.keysWithin(keys);
-    long id = BatchStream.id(lane, FIRST_SLOT + Math.floorMod(sent.getAndIncrement(), FIRST_SLOT));
-    BatchStream stream = run.stream(destination.address(), lane);
+    long id =
+        BatchStream.id(worker, FIRST_SLOT + Math.floorMod(sent.getAndIncrement(), FIRST_SLOT));
+    BatchStream stream = run.stream(destination.address(), worker);
     inFlight.put(
-        id, new InFlight(new Commit(lane, regionKeys, startTs, commitTs), destination, stream));
+        id, new InFlight(new Commit(worker, regionKeys, startTs, commitTs), destination, stream));
     Request commit =
         run.commands().commit(regionKeys, destination.route().context(), startTs, commitTs);
     stream.send(List.of(commit), List.of(id));
-    send(lane, Arrays.copyOfRange(keys, regionKeys.length, keys.length), startTs, commitTs);
+    send(worker, Arrays.copyOfRange(keys, regionKeys.length, keys.length), startTs, commitTs);
   }
 
   void onResponse(long id, Response response) {
@@ -76,6 +77,6 @@ final class BackgroundCommits {
   }
 
   private void send(Commit commit) {
-    send(commit.lane, commit.keys, commit.startTs, commit.commitTs);
+    send(commit.worker, commit.keys, commit.startTs, commit.commitTs);
   }
 }

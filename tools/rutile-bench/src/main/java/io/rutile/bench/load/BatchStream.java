@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class BatchStream implements StreamObserver<BatchCommandsResponse> {
   /** Receives responses and stream failures. */
   interface Receiver {
-    void onResponse(int lane, int slot, Response response);
+    void onResponse(int worker, int slot, Response response);
 
     /** Called when the stream has failed, and again for each batch that is sent afterwards. */
     void onBroken(BatchStream stream, Throwable cause);
@@ -50,17 +50,17 @@ final class BatchStream implements StreamObserver<BatchCommandsResponse> {
             TikvGrpc.newStub(channel).batchCommands(this);
   }
 
-  static long id(int lane, int slot) {
-    return (long) lane << SLOT_BITS | slot;
+  static long id(int worker, int slot) {
+    return (long) worker << SLOT_BITS | slot;
   }
 
   void send(List<Request> commands, List<Long> ids) {
-    BatchCommandsRequest frame =
+    BatchCommandsRequest batch =
         BatchCommandsRequest.newBuilder().addAllRequests(commands).addAllRequestIds(ids).build();
     synchronized (requests) {
       if (!closed) {
         sent += ids.size();
-        requests.onNext(frame);
+        requests.onNext(batch);
       }
     }
     Throwable cause = failure;
@@ -103,13 +103,13 @@ final class BatchStream implements StreamObserver<BatchCommandsResponse> {
 
   @Override
   @SuppressWarnings("NonAtomicVolatileUpdate") // There is one writer.
-  public void onNext(BatchCommandsResponse frame) {
-    int count = frame.getResponsesCount();
+  public void onNext(BatchCommandsResponse batch) {
+    int count = batch.getResponsesCount();
     received += count;
     for (int i = 0; i < count; i++) {
-      long id = frame.getRequestIds(i);
+      long id = batch.getRequestIds(i);
       receiver.onResponse(
-          (int) (id >>> SLOT_BITS), (int) (id & ((1 << SLOT_BITS) - 1)), frame.getResponses(i));
+          (int) (id >>> SLOT_BITS), (int) (id & ((1 << SLOT_BITS) - 1)), batch.getResponses(i));
     }
   }
 

@@ -91,13 +91,13 @@ public final class EchoServer extends TikvGrpc.TikvImplBase {
       StreamObserver<BatchCommandsResponse> responses) {
     return new StreamObserver<>() {
       @Override
-      public void onNext(BatchCommandsRequest frame) {
+      public void onNext(BatchCommandsRequest request) {
         BatchCommandsResponse.Builder batch = BatchCommandsResponse.newBuilder();
-        int count = frame.getRequestsCount();
+        int count = request.getRequestsCount();
         for (int i = 0; i < count; i++) {
-          batch.addResponses(responseFor(frame.getRequests(i)));
+          batch.addResponses(responseFor(request.getRequests(i)));
         }
-        responses.onNext(batch.addAllRequestIds(frame.getRequestIdsList()).build());
+        responses.onNext(batch.addAllRequestIds(request.getRequestIdsList()).build());
       }
 
       @Override

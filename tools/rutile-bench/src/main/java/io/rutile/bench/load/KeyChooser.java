@@ -56,10 +56,10 @@ final class KeyChooser {
   private final Zipf zipf;
   private final SplittableRandom random;
 
-  KeyChooser(LoadConfig config, Zipf zipf, long lane) {
+  KeyChooser(LoadConfig config, Zipf zipf, long worker) {
     this.config = config;
     this.zipf = zipf;
-    this.random = new SplittableRandom(config.seed() * 1_000_003 + lane);
+    this.random = new SplittableRandom(config.seed() * 1_000_003 + worker);
   }
 
   Operation nextOperation() {

@@ -84,7 +84,7 @@ public record LoadConfig(
   }
 
   /** Returns the interval between one client's batches, or 0 if the rate is unlimited. */
-  long frameIntervalNanos() {
+  long batchIntervalNanos() {
     return rate == 0 ? 0 : Math.max(1, 1_000_000_000L * concurrency() / rate);
   }
 

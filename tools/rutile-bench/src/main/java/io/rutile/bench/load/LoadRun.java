@@ -35,7 +35,7 @@ final class LoadRun implements BatchStream.Receiver {
   private final Commands commands;
   private final Measurement measurement;
   private final ConcurrentHashMap<String, BatchStream> streams = new ConcurrentHashMap<>();
-  private final List<Lane> lanes = new ArrayList<>();
+  private final List<LoadWorker> workers = new ArrayList<>();
   private final BackgroundCommits backgroundCommits = new BackgroundCommits(this);
   private final CountDownLatch running;
 
@@ -65,8 +65,8 @@ final class LoadRun implements BatchStream.Receiver {
     this.measurement = measurement;
     this.running = new CountDownLatch(config.threads());
     KeyChooser.Zipf zipf = KeyChooser.Zipf.of(config.keys());
-    for (int lane = 0; lane < config.threads(); lane++) {
-      lanes.add(new Lane(lane, this, new KeyChooser(config, zipf, lane)));
+    for (int worker = 0; worker < config.threads(); worker++) {
+      workers.add(new LoadWorker(worker, this, new KeyChooser(config, zipf, worker)));
     }
   }
 
@@ -74,7 +74,7 @@ final class LoadRun implements BatchStream.Receiver {
     try {
       timer.scheduleWithFixedDelay(
           () -> streams.values().forEach(BatchStream::checkTimeout), 1, 1, TimeUnit.SECONDS);
-      lanes.forEach(Lane::sendNextFrame);
+      workers.forEach(LoadWorker::sendNextBatch);
       progress.runPhases(measurement, warmupSeconds, seconds, () -> false);
       finished = true;
       running.await(DRAIN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
@@ -108,12 +108,12 @@ final class LoadRun implements BatchStream.Receiver {
     return finished;
   }
 
-  void onLaneEnded() {
+  void onWorkerFinished() {
     running.countDown();
   }
 
-  BatchStream stream(String address, int lane) {
-    int connection = lane % config.connections();
+  BatchStream stream(String address, int worker) {
+    int connection = worker % config.connections();
     String key = address + '#' + connection;
     BatchStream stream = streams.get(key);
     if (stream != null && !stream.isBroken()) {
@@ -185,17 +185,17 @@ final class LoadRun implements BatchStream.Receiver {
   }
 
   @Override
-  public void onResponse(int lane, int slot, Response response) {
+  public void onResponse(int worker, int slot, Response response) {
     if (slot >= BackgroundCommits.FIRST_SLOT) {
-      backgroundCommits.onResponse(BatchStream.id(lane, slot), response);
+      backgroundCommits.onResponse(BatchStream.id(worker, slot), response);
     } else {
-      lanes.get(lane).onResponse(slot, response);
+      workers.get(worker).onResponse(slot, response);
     }
   }
 
   @Override
   public void onBroken(BatchStream stream, Throwable cause) {
-    lanes.forEach(lane -> lane.recoverFrom(stream, cause));
+    workers.forEach(worker -> worker.recoverFrom(stream, cause));
     backgroundCommits.recoverFrom(stream);
   }
 }

@@ -96,8 +96,8 @@ final class TsoBench implements Callable<Integer> {
       sleepLatch.await(durationSeconds, TimeUnit.SECONDS);
       calls.stop();
       stop.set(true);
-      for (Thread loop : threads) {
-        loop.join();
+      for (Thread thread : threads) {
+        thread.join();
       }
     }
     if (nonMonotonic.sum() > 0) {

@@ -55,8 +55,8 @@ final class Comparison {
             number(2, ratios[ratios.length - 1])));
   }
 
-  private static String cost(int decimals, List<Round> rounds, ToDoubleFunction<Cost> figure) {
-    return number(decimals, median(rounds.stream().map(Round::perTransaction).mapToDouble(figure)));
+  private static String cost(int decimals, List<Round> rounds, ToDoubleFunction<Cost> metric) {
+    return number(decimals, median(rounds.stream().map(Round::perTransaction).mapToDouble(metric)));
   }
 
   private static double median(DoubleStream values) {

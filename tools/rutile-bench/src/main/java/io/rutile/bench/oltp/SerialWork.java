@@ -12,10 +12,10 @@ import java.util.regex.Pattern;
 /**
  * A store's CPU time, and the serial parts of it, which cannot be spread over more cores.
  *
- * @param micros the CPU time of each serial part, by name: the busiest thread of each pool, and the
- *     time spent holding each lock
+ * @param serialMicros the CPU time of each serial part, by name: the busiest thread of each pool,
+ *     and the time spent holding each lock
  */
-record SerialWork(double totalMicros, Map<String, Double> micros) {
+record SerialWork(double totalMicros, Map<String, Double> serialMicros) {
   /** The methods that hold each lock, since a profile does not show which locks are held. */
   private static final Map<String, Pattern> LOCKS =
       Map.of(
@@ -39,7 +39,7 @@ record SerialWork(double totalMicros, Map<String, Double> micros) {
    */
   static SerialWork between(
       Map<String, ThreadUsage> before, Map<String, ThreadUsage> after, List<String> profile) {
-    Map<String, Double> micros = new HashMap<>();
+    Map<String, Double> serialMicros = new HashMap<>();
     double total = 0;
     for (Map.Entry<String, ThreadUsage> entry : after.entrySet()) {
       ThreadUsage thread = entry.getValue();
@@ -48,13 +48,13 @@ record SerialWork(double totalMicros, Map<String, Double> micros) {
           thread.isJit() ? 0 : thread.cpuMicros() - (previous == null ? 0 : previous.cpuMicros());
       total += used;
       if (!SHARED_POOLS.matcher(thread.name()).lookingAt()) {
-        micros.merge("thread: " + thread.name().replaceAll("[-\\d]+$", ""), used, Math::max);
+        serialMicros.merge("thread: " + thread.name().replaceAll("[-\\d]+$", ""), used, Math::max);
       }
     }
     double perSample = total / Math.max(1, samples(profile, stack -> !stack.contains("Compile")));
-    LOCKS.forEach(
-        (lock, methods) -> micros.put(lock, perSample * samples(profile, methods.asPredicate())));
-    return new SerialWork(total, micros);
+    LOCKS.forEach((lock, methods) ->
+        serialMicros.put(lock, perSample * samples(profile, methods.asPredicate())));
+    return new SerialWork(total, serialMicros);
   }
 
   private static long samples(List<String> profile, Predicate<String> filter) {
@@ -65,8 +65,8 @@ record SerialWork(double totalMicros, Map<String, Double> micros) {
   }
 
   SerialWork plus(SerialWork other) {
-    Map<String, Double> sum = new HashMap<>(micros);
-    other.micros.forEach((name, used) -> sum.merge(name, used, Double::sum));
+    Map<String, Double> sum = new HashMap<>(serialMicros);
+    other.serialMicros.forEach((name, used) -> sum.merge(name, used, Double::sum));
     return new SerialWork(totalMicros + other.totalMicros, sum);
   }
 
@@ -77,7 +77,7 @@ record SerialWork(double totalMicros, Map<String, Double> micros) {
   List<String> report(long transactions) {
     List<String> lines = new ArrayList<>();
     lines.add(row("all threads", totalMicros, transactions));
-    micros.entrySet().stream()
+    serialMicros.entrySet().stream()
         .filter(entry -> entry.getValue() >= totalMicros / 200)
         .sorted(Map.Entry.<String, Double>comparingByValue().reversed())
         .forEach(entry -> lines.add(row(entry.getKey(), entry.getValue(), transactions)));
@@ -85,7 +85,7 @@ record SerialWork(double totalMicros, Map<String, Double> micros) {
         String.format(
             Locale.ROOT,
             "estimated ceiling: %.0f cores",
-            totalMicros / Collections.max(micros.values())));
+            totalMicros / Collections.max(serialMicros.values())));
     return lines;
   }
 

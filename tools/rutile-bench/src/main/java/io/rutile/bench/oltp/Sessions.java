@@ -37,11 +37,11 @@ final class Sessions {
 
   /** Splits the tables' rows and indexes evenly into about this many regions. */
   void split(int regions) {
-    int parts = Math.ceilDiv(regions, 2 * Table.ALL.size());
+    int rangeCount = Math.ceilDiv(regions, 2 * Table.ALL.size());
     Set<ByteString> keys = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
     for (Table table : Table.ALL) {
-      for (long part = 0; part < parts; part++) {
-        int id = (int) (part * rows / parts);
+      for (long rangeIndex = 0; rangeIndex < rangeCount; rangeIndex++) {
+        int id = (int) (rangeIndex * rows / rangeCount);
         keys.add(table.rowKey(id));
         keys.add(table.indexKey(new Table.Row(id, ByteString.EMPTY, ByteString.EMPTY), 0));
       }

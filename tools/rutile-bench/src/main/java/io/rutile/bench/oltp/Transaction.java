@@ -205,7 +205,7 @@ final class Transaction {
       locked = false;
       List<Response> responses =
           database.send(keys, (ctx, group) -> prewrite(ctx, group, minCommitTs));
-      if (responses.stream().anyMatch(Transaction::reportsLostLock)) {
+      if (responses.stream().anyMatch(Transaction::isLockLost)) {
         throw rollBack(keys);
       }
       for (Response regionResponse : responses) {
@@ -240,7 +240,7 @@ final class Transaction {
    * Returns whether a prewrite failed because its pessimistic lock was lost. These locks are kept
    * in memory, so a failover loses them.
    */
-  private static boolean reportsLostLock(Response regionResponse) {
+  private static boolean isLockLost(Response regionResponse) {
     return regionResponse.getPrewrite().getErrorsList().stream()
         .anyMatch(error -> error.getAbort().contains("PessimisticLockNotFound"));
   }

@@ -73,22 +73,22 @@ public final class RegionScale {
    */
   public static void main(String[] arguments) {
     int regions = arguments.length > 0 ? Integer.parseInt(arguments[0]) : 1_000_000;
-    RegionScale run = new RegionScale(regions);
-    run.addStores();
+    RegionScale benchmark = new RegionScale(regions);
+    benchmark.addStores();
     long before = usedHeap();
-    double first = run.measureHeartbeats(1);
+    double initialRate = benchmark.measureHeartbeats(1);
     long heap = usedHeap() - before;
-    double steadyRate = run.measureHeartbeats(2);
+    double steadyRate = benchmark.measureHeartbeats(2);
     System.out.printf(
         Locale.ROOT,
         "RESULT RegionScale regions=%d heap_mib=%d first_reports_per_s=%.0f reports_per_s=%.0f%n",
         regions,
         heap >> 20,
-        first,
+        initialRate,
         steadyRate);
-    run.measureLookups();
-    run.measureScans();
-    run.measureScheduling();
+    benchmark.measureLookups();
+    benchmark.measureScans();
+    benchmark.measureScheduling();
   }
 
   private static long usedHeap() {

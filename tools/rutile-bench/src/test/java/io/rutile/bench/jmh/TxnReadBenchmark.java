@@ -19,7 +19,7 @@ import io.rutile.txn.mvcc.ReadSpec;
 import io.rutile.txn.mvcc.ReadStatistics;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
-import io.rutile.txn.scan.NewestRows;
+import io.rutile.txn.scan.MvccScanner;
 import io.rutile.txn.scan.ScanRange;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -154,8 +154,8 @@ public class TxnReadBenchmark {
   public void forwardScan(Blackhole sink) {
     byte[] start = encodedKeys[random.nextInt(KEYS - ROWS)];
     ScanRange range = new ScanRange(start, Bytes.EMPTY, false);
-    try (NewestRows rows =
-        NewestRows.ascending(reader(), ReadSpec.at(READ_TS), range, new ReadStatistics())) {
+    try (MvccScanner rows =
+        MvccScanner.forward(reader(), ReadSpec.at(READ_TS), range, new ReadStatistics())) {
       rows.hold();
       for (int row = 0; row < ROWS && rows.next(); row++) {
         sink.consume(OffHeap.getByte(rows.keyAddress()));

@@ -199,7 +199,7 @@ abstract class KvSubcommand implements Callable<Integer>, HelpRequests.AcceptsUs
     return value;
   }
 
-  final boolean readsTuples() {
+  final boolean isTupleInput() {
     return input == Encoding.TUPLE;
   }
 

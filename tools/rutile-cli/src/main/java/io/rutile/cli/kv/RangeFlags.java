@@ -39,7 +39,7 @@ final class RangeFlags {
    */
   String tupleHint(KvSubcommand command) {
     List<String> arguments = Stream.of(prefix, from, to).filter(key -> !key.isEmpty()).toList();
-    return arguments.isEmpty() || (command.readsTuples() && arguments.getFirst().startsWith("("))
+    return arguments.isEmpty() || (command.isTupleInput() && arguments.getFirst().startsWith("("))
         ? ""
         : " If the keys are tuples, as in a Subspace, select them like this: '(\"name\")' -i tuple";
   }

@@ -17,12 +17,12 @@ final class AccessCommands {
 
   static void addTo(SubcommandTable table) {
     table
-        .add("access show", "", "show the access rules", (pd, a) -> pd.get(ACCESS))
+        .add("access show", "", "show the access rules", (pd, args) -> pd.get(ACCESS))
         .add(
             "access servers",
             "",
             "show each server's certificate name and policy version",
-            (pd, a) -> pd.get(ACCESS + "/servers"))
+            (pd, args) -> pd.get(ACCESS + "/servers"))
         .add(
             "access grant",
             "<name> <cluster|admin|read-write|read|monitor> " + KEY_SCOPE_OPTIONS,
@@ -32,17 +32,17 @@ final class AccessCommands {
             "access revoke",
             "<name> " + KEY_SCOPE_OPTIONS,
             "remove one grant of a certificate name, or its whole rule",
-            (pd, a) -> pd.post(ACCESS + "/revoke", rule(a)))
+            (pd, args) -> pd.post(ACCESS + "/revoke", rule(args)))
         .add(
             "access enable",
             "[--force]",
             "enforce the rules; --force skips servers that are down or cannot enforce them",
-            (pd, a) -> pd.post(ACCESS + "/enable", Map.of("force", a.flag("force"))))
+            (pd, args) -> pd.post(ACCESS + "/enable", Map.of("force", args.flag("force"))))
         .add(
             "access disable",
             "",
             "stop enforcing the rules, and keep them",
-            (pd, a) -> pd.post(ACCESS + "/disable", Map.of()));
+            (pd, args) -> pd.post(ACCESS + "/disable", Map.of()));
   }
 
   private static String grant(PdHttp pd, Arguments arguments) {
@@ -76,10 +76,10 @@ final class AccessCommands {
    * turn into a grant of every key.
    */
   private static String requireNonEmptyOption(Arguments arguments, String option) {
-    String requireNonEmptyOption = arguments.option(option, "");
-    if (requireNonEmptyOption.isEmpty()) {
+    String value = arguments.option(option, "");
+    if (value.isEmpty()) {
       throw new PdCtlException("--" + option + " is empty; use --all-keys to mean every key");
     }
-    return requireNonEmptyOption;
+    return value;
   }
 }

@@ -18,110 +18,110 @@ final class ClusterCommands {
 
   static void addTo(SubcommandTable table) {
     table
-        .add("cluster", "", "show cluster information", (pd, a) -> pd.get(V1 + "/cluster"))
+        .add("cluster", "", "show cluster information", (pd, args) -> pd.get(V1 + "/cluster"))
         .add(
             "cluster status",
             "",
             "show the cluster status",
-            (pd, a) -> pd.get(V1 + "/cluster/status"))
+            (pd, args) -> pd.get(V1 + "/cluster/status"))
         .add(
             "health",
             "",
             "show the health of all PD members",
-            (pd, a) -> pd.getFromMember(V1 + "/health"))
-        .add("ping", "", "measure the round-trip time to PD", (pd, a) -> ping(pd))
-        .add("member", "", "show all PD members", (pd, a) -> pd.getFromMember(V1 + "/members"))
-        .add("member leader show", "", "show the PD leader", (pd, a) -> pd.get(V1 + "/leader"))
+            (pd, args) -> pd.getFromMember(V1 + "/health"))
+        .add("ping", "", "measure the round-trip time to PD", (pd, args) -> ping(pd))
+        .add("member", "", "show all PD members", (pd, args) -> pd.getFromMember(V1 + "/members"))
+        .add("member leader show", "", "show the PD leader", (pd, args) -> pd.get(V1 + "/leader"))
         .add(
             "member leader resign",
             "",
             "make the PD leader resign",
-            (pd, a) -> pd.post(V1 + "/leader/resign", Map.of()))
+            (pd, args) -> pd.post(V1 + "/leader/resign", Map.of()))
         .add(
             "member leader transfer",
             "<name>",
             "transfer PD leadership to a member",
-            (pd, a) -> pd.post(V1 + "/leader/transfer/" + PdHttp.encode(a.text(0)), Map.of()))
+            (pd, args) -> pd.post(V1 + "/leader/transfer/" + PdHttp.encode(args.text(0)), Map.of()))
         .add(
             "member leader_priority",
             "<name> <priority>",
             "set a member's leader priority; the highest is preferred",
-            (pd, a) ->
+            (pd, args) ->
                 pd.post(
-                    V1 + "/members/name/" + PdHttp.encode(a.text(0)),
-                    Map.of("leader-priority", a.number(1))))
+                    V1 + "/members/name/" + PdHttp.encode(args.text(0)),
+                    Map.of("leader-priority", args.number(1))))
         .add(
             "member delete name",
             "<name>",
             "remove a PD member by name",
-            (pd, a) -> pd.delete(V1 + "/members/name/" + PdHttp.encode(a.text(0))))
+            (pd, args) -> pd.delete(V1 + "/members/name/" + PdHttp.encode(args.text(0))))
         .add(
             "member delete id",
             "<id>",
             "remove a PD member by ID",
-            (pd, a) -> pd.delete(V1 + "/members/id/" + a.text(0)))
+            (pd, args) -> pd.delete(V1 + "/members/id/" + args.text(0)))
         .add(
             "log",
             "<level>",
             "set the log level of the PD member",
-            (pd, a) -> pd.post(V1 + "/admin/log", a.text(0)))
+            (pd, args) -> pd.post(V1 + "/admin/log", args.text(0)))
         .add(
             "tso",
             "<timestamp>",
             "parse a TSO into its physical and logical time",
-            (pd, a) -> tso(a.number(0)))
+            (pd, args) -> tso(args.number(0)))
         .add(
             "min-resolved-ts",
             "",
             "show the cluster's minimum resolved ts",
-            (pd, a) -> pd.get(V1 + "/min-resolved-ts"))
+            (pd, args) -> pd.get(V1 + "/min-resolved-ts"))
         .add(
             "service-gc-safepoint",
             "",
             "show the GC safe point and all service safe points",
-            (pd, a) -> pd.get(V1 + "/gc/safepoint"))
+            (pd, args) -> pd.get(V1 + "/gc/safepoint"))
         .add(
             "service-gc-safepoint delete",
             "<service>",
             "delete a service's GC safe point",
-            (pd, a) -> pd.delete(V1 + "/gc/safepoint/" + PdHttp.encode(a.text(0))))
+            (pd, args) -> pd.delete(V1 + "/gc/safepoint/" + PdHttp.encode(args.text(0))))
         .add(
             "resource-manager config controller show",
             "",
             "show the resource controller's configuration, including request unit costs",
-            (pd, a) -> pd.get(CONTROLLER))
+            (pd, args) -> pd.get(CONTROLLER))
         .add(
             "resource-manager config controller set",
             "<key> <value>",
             "set a resource controller configuration item",
-            (pd, a) -> pd.post(CONTROLLER, Map.of(a.text(0), numberOrText(a.text(1)))))
-        .add("label", "", "show all store labels", (pd, a) -> pd.get(V1 + "/labels"))
+            (pd, args) -> pd.post(CONTROLLER, Map.of(args.text(0), numberOrText(args.text(1)))))
+        .add("label", "", "show all store labels", (pd, args) -> pd.get(V1 + "/labels"))
         .add(
             "label store",
             "<key> [<value>]",
             "show the stores that have a label",
-            (pd, a) ->
+            (pd, args) ->
                 pd.get(
                     V1
                         + "/labels/stores?name="
-                        + PdHttp.encode(a.text(0))
+                        + PdHttp.encode(args.text(0))
                         + "&value="
-                        + PdHttp.encode(a.text(1, ""))))
+                        + PdHttp.encode(args.text(1, ""))))
         .add(
             "hot read",
             "[<store id>...]",
             "show read hotspots",
-            (pd, a) -> showHotRegions(pd, a, "read"))
+            (pd, args) -> showHotRegions(pd, args, "read"))
         .add(
             "hot write",
             "[<store id>...]",
             "show write hotspots",
-            (pd, a) -> showHotRegions(pd, a, "write"))
+            (pd, args) -> showHotRegions(pd, args, "write"))
         .add(
             "hot buckets",
             "[<region id>...]",
             "show hot buckets of regions",
-            (pd, a) -> pd.get(V1 + "/hotspot/buckets" + idQuery("region_id", a)))
+            (pd, args) -> pd.get(V1 + "/hotspot/buckets" + idQuery("region_id", args)))
         .add(
             "hot history",
             "<start time> <end time> [<key> <value>...]",
@@ -133,7 +133,7 @@ final class ClusterCommands {
             "hot store",
             "",
             "show the read and write flow of each store",
-            (pd, a) -> pd.get(V1 + "/hotspot/stores"));
+            (pd, args) -> pd.get(V1 + "/hotspot/stores"));
     addKeyspaces(table);
   }
 
@@ -151,23 +151,23 @@ final class ClusterCommands {
             "keyspace list",
             "[--limit=N] [--page_token=ID]",
             "list keyspaces",
-            (pd, a) ->
+            (pd, args) ->
                 pd.get(
                     KEYSPACES
                         + "?limit="
-                        + a.option("limit", "100")
+                        + args.option("limit", "100")
                         + "&page_token="
-                        + a.option("page_token", "")))
+                        + args.option("page_token", "")))
         .add(
             "keyspace show name",
             "<name>",
             "show a keyspace by name",
-            (pd, a) -> pd.get(KEYSPACES + "/" + PdHttp.encode(a.text(0))))
+            (pd, args) -> pd.get(KEYSPACES + "/" + PdHttp.encode(args.text(0))))
         .add(
             "keyspace show id",
             "<id>",
             "show a keyspace by ID",
-            (pd, a) -> pd.get(KEYSPACES + "/id/" + a.number(0)))
+            (pd, args) -> pd.get(KEYSPACES + "/id/" + args.number(0)))
         .add(
             "keyspace create",
             "<name> [--config=key=value,...] [--id=ID]",
@@ -177,22 +177,22 @@ final class ClusterCommands {
             "keyspace update-config",
             "<name> --update=key=value,...",
             "update a keyspace's configuration",
-            (pd, a) ->
+            (pd, args) ->
                 PdHttp.formatSuccess(
                     pd.send(
                         "PATCH",
-                        KEYSPACES + "/" + PdHttp.encode(a.text(0)) + "/config",
-                        Map.of("config", parsePairs(a.option("update", ""))))))
+                        KEYSPACES + "/" + PdHttp.encode(args.text(0)) + "/config",
+                        Map.of("config", parsePairs(args.option("update", ""))))))
         .add(
             "keyspace update-state",
             "<name> <state>",
             "set a keyspace's state: enabled, disabled, archived or tombstone",
-            (pd, a) ->
+            (pd, args) ->
                 PdHttp.formatSuccess(
                     pd.send(
                         "PUT",
-                        KEYSPACES + "/" + PdHttp.encode(a.text(0)) + "/state",
-                        Map.of("state", a.text(1)))));
+                        KEYSPACES + "/" + PdHttp.encode(args.text(0)) + "/state",
+                        Map.of("state", args.text(1)))));
   }
 
   private static String createKeyspace(PdHttp pd, Arguments arguments) {

@@ -17,42 +17,42 @@ final class ConfigCommands {
             "",
             "show the scheduling and replication configuration",
             ConfigCommands::show)
-        .add("config show all", "", "show the entire configuration", (pd, a) -> pd.get(CONFIG))
+        .add("config show all", "", "show the entire configuration", (pd, args) -> pd.get(CONFIG))
         .add(
             "config show schedule",
             "",
             "show the scheduling configuration",
-            (pd, a) -> pd.get(CONFIG + "/schedule"))
+            (pd, args) -> pd.get(CONFIG + "/schedule"))
         .add(
             "config show replication",
             "",
             "show the replication configuration",
-            (pd, a) -> pd.get(CONFIG + "/replicate"))
+            (pd, args) -> pd.get(CONFIG + "/replicate"))
         .add(
             "config show cluster-version",
             "",
             "show the cluster version (the lowest store version)",
-            (pd, a) -> pd.get(CONFIG + "/cluster-version"))
+            (pd, args) -> pd.get(CONFIG + "/cluster-version"))
         .add(
             "config show server",
             "",
             "show the PD server configuration",
-            (pd, a) -> pd.get(CONFIG + "/pd-server"))
+            (pd, args) -> pd.get(CONFIG + "/pd-server"))
         .add(
             "config show label-property",
             "",
             "show label properties, such as reject-leader",
-            (pd, a) -> pd.get(PROPERTY))
+            (pd, args) -> pd.get(PROPERTY))
         .add(
             "config show replication-mode",
             "",
             "show the replication mode",
-            (pd, a) -> pd.get(CONFIG + "/replication-mode"))
+            (pd, args) -> pd.get(CONFIG + "/replication-mode"))
         .add(
             "config set",
             "<item> <value>",
             "set a configuration item",
-            (pd, a) -> pd.post(CONFIG, Map.of(a.text(0), a.text(1))))
+            (pd, args) -> pd.post(CONFIG, Map.of(args.text(0), args.text(1))))
         .add(
             "config set replication-mode",
             "majority|dr-auto-sync [<item> <value>]",
@@ -62,17 +62,18 @@ final class ConfigCommands {
             "config set cluster-version",
             "<version>",
             "set the TiKV version that PD and the stores report",
-            (pd, a) -> pd.post(CONFIG + "/cluster-version", Map.of("cluster-version", a.text(0))))
+            (pd, args) ->
+                pd.post(CONFIG + "/cluster-version", Map.of("cluster-version", args.text(0))))
         .add(
             "config set label-property",
             "reject-leader <key> <value>",
             "set a label property, to keep leaders off stores with that label",
-            (pd, a) -> property(pd, a, "set"))
+            (pd, args) -> property(pd, args, "set"))
         .add(
             "config delete label-property",
             "reject-leader <key> <value>",
             "delete a label property, to allow leaders on those stores again",
-            (pd, a) -> property(pd, a, "delete"));
+            (pd, args) -> property(pd, args, "delete"));
   }
 
   private static String show(PdHttp pd, Arguments arguments) {

@@ -16,32 +16,34 @@ final class OperatorCommands {
             "operator show",
             "[<kind>]",
             "show pending operators",
-            (pd, a) -> pd.get(OPERATORS + (a.has(0) ? "?kind=" + PdHttp.encode(a.text(0)) : "")))
+            (pd, args) ->
+                pd.get(OPERATORS + (args.has(0) ? "?kind=" + PdHttp.encode(args.text(0)) : "")))
         .add(
             "operator check",
             "<region id>",
             "show a region's current or most recent operator",
-            (pd, a) -> pd.get(OPERATORS + "/" + a.number(0) + "?object=true"))
+            (pd, args) -> pd.get(OPERATORS + "/" + args.number(0) + "?object=true"))
         .add(
             "operator history",
             "",
             "show finished operators",
-            (pd, a) -> pd.get(OPERATORS + "/records"))
+            (pd, args) -> pd.get(OPERATORS + "/records"))
         .add(
             "operator remove",
             "<region id>",
             "cancel a region's operator",
-            (pd, a) -> pd.delete(OPERATORS + "/" + a.number(0)))
+            (pd, args) -> pd.delete(OPERATORS + "/" + args.number(0)))
         .add(
             "operator add transfer-leader",
             "<region id> <to store>",
             "transfer a region's leader to a store",
-            (pd, a) -> add(pd, a, "transfer-leader", "region_id", "to_store_id"))
+            (pd, args) -> add(pd, args, "transfer-leader", "region_id", "to_store_id"))
         .add(
             "operator add transfer-peer",
             "<region id> <from store> <to store>",
             "move a region's peer to another store",
-            (pd, a) -> add(pd, a, "transfer-peer", "region_id", "from_store_id", "to_store_id"))
+            (pd, args) ->
+                add(pd, args, "transfer-peer", "region_id", "from_store_id", "to_store_id"))
         .add(
             "operator add transfer-region",
             "<region id> <store>...",
@@ -51,27 +53,27 @@ final class OperatorCommands {
             "operator add add-peer",
             "<region id> <store>",
             "add a voter peer on a store",
-            (pd, a) -> add(pd, a, "add-peer", "region_id", "store_id"))
+            (pd, args) -> add(pd, args, "add-peer", "region_id", "store_id"))
         .add(
             "operator add add-learner",
             "<region id> <store>",
             "add a learner peer on a store",
-            (pd, a) -> add(pd, a, "add-learner", "region_id", "store_id"))
+            (pd, args) -> add(pd, args, "add-learner", "region_id", "store_id"))
         .add(
             "operator add remove-peer",
             "<region id> <store>",
             "remove a region's peer from a store",
-            (pd, a) -> add(pd, a, "remove-peer", "region_id", "store_id"))
+            (pd, args) -> add(pd, args, "remove-peer", "region_id", "store_id"))
         .add(
             "operator add remove-damaged-peers",
             "<store>",
             "remove a store's corrupt peers, even if only one intact replica remains",
-            (pd, a) -> add(pd, a, "remove-damaged-peers", "store_id"))
+            (pd, args) -> add(pd, args, "remove-damaged-peers", "store_id"))
         .add(
             "operator add merge-region",
             "<source region> <target region>",
             "merge two adjacent regions",
-            (pd, a) -> add(pd, a, "merge-region", "source_region_id", "target_region_id"))
+            (pd, args) -> add(pd, args, "merge-region", "source_region_id", "target_region_id"))
         .add(
             "operator add split-region",
             "<region id> [--policy=scan|approximate|usekey] [--keys=hex,...]",
@@ -81,7 +83,7 @@ final class OperatorCommands {
             "operator add scatter-region",
             "<region id>",
             "scatter a region's peers and leader across stores",
-            (pd, a) -> add(pd, a, "scatter-region", "region_id"));
+            (pd, args) -> add(pd, args, "scatter-region", "region_id"));
   }
 
   private static String add(PdHttp pd, Arguments arguments, String name, String... fields) {

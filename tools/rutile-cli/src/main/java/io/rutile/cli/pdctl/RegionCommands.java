@@ -20,63 +20,63 @@ final class RegionCommands {
             "region key",
             "[--format=raw|encode|hex] <key>",
             "show the region that contains a key",
-            (pd, a) -> pd.get(V1 + "/region/key/" + hex(a, a.text(0)) + "?format=hex"))
+            (pd, args) -> pd.get(V1 + "/region/key/" + hex(args, args.text(0)) + "?format=hex"))
         .add(
             "region keys",
             "[--format=raw|encode|hex] <start> [<end>] [<limit>]",
             "show regions starting from a key",
-            (pd, a) ->
+            (pd, args) ->
                 pd.get(
                     REGIONS
                         + "/key?format=hex&key="
-                        + hex(a, a.text(0))
+                        + hex(args, args.text(0))
                         + "&end_key="
-                        + hex(a, a.text(1, ""))
+                        + hex(args, args.text(1, ""))
                         + "&limit="
-                        + a.text(2, "16")))
-        .add("region scan", "[--jq=QUERY]", "scan all regions in batches", (pd, a) -> scan(pd))
+                        + args.text(2, "16")))
+        .add("region scan", "[--jq=QUERY]", "scan all regions in batches", (pd, args) -> scan(pd))
         .add(
             "region keyspace id",
             "<keyspace id> [<limit>]",
             "show the regions of a keyspace",
-            (pd, a) ->
-                pd.get(REGIONS + "/keyspace/id/" + a.number(0) + "?limit=" + a.text(1, "16")))
+            (pd, args) ->
+                pd.get(REGIONS + "/keyspace/id/" + args.number(0) + "?limit=" + args.text(1, "16")))
         .add(
             "region store",
             "<store id>",
             "show regions on a store",
-            (pd, a) -> pd.get(REGIONS + "/store/" + a.number(0)))
+            (pd, args) -> pd.get(REGIONS + "/store/" + args.number(0)))
         .add(
             "region sibling",
             "<id>",
             "show a region's adjacent regions",
-            (pd, a) -> pd.get(REGIONS + "/sibling/" + a.number(0)))
+            (pd, args) -> pd.get(REGIONS + "/sibling/" + args.number(0)))
         .add(
             "region check",
             "miss-peer|extra-peer|down-peer|pending-peer|learner-peer|empty-region [--jq=QUERY]",
             "show regions in the given state, such as miss-peer",
-            (pd, a) -> pd.get(REGIONS + "/check/" + PdHttp.encode(a.text(0))))
+            (pd, args) -> pd.get(REGIONS + "/check/" + PdHttp.encode(args.text(0))))
         .add(
             "region range-holes",
             "",
             "show key ranges that no region covers",
-            (pd, a) -> pd.get(REGIONS + "/range-holes"))
+            (pd, args) -> pd.get(REGIONS + "/range-holes"))
         .add(
             "region topread",
             "[byte|query] [<limit>] [--jq=QUERY]",
             "show the regions with the highest read flow",
-            (pd, a) -> showTopFlow(pd, a, "read"))
+            (pd, args) -> showTopFlow(pd, args, "read"))
         .add(
             "region topwrite",
             "[byte|query] [<limit>] [--jq=QUERY]",
             "show the regions with the highest write flow",
-            (pd, a) -> showTopFlow(pd, a, "write"));
+            (pd, args) -> showTopFlow(pd, args, "write"));
     for (String metric : new String[] {"confver", "version", "size", "keys", "cpu"}) {
       table.add(
           "region top" + metric,
           "[<limit>] [--jq=QUERY]",
           "show the top regions by " + metric,
-          (pd, a) -> pd.get(REGIONS + "/" + metric + "?limit=" + a.text(0, "16")));
+          (pd, args) -> pd.get(REGIONS + "/" + metric + "?limit=" + args.text(0, "16")));
     }
   }
 

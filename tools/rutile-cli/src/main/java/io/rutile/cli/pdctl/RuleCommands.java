@@ -19,12 +19,12 @@ final class RuleCommands {
 
   static void addTo(SubcommandTable table) {
     table
-        .add(PREFIX + " enable", "", "enable placement rules", (pd, a) -> enable(pd, true))
+        .add(PREFIX + " enable", "", "enable placement rules", (pd, args) -> enable(pd, true))
         .add(
             PREFIX + " disable",
             "",
             "disable placement rules and use max-replicas",
-            (pd, a) -> enable(pd, false))
+            (pd, args) -> enable(pd, false))
         .add(
             PREFIX + " show",
             "[--group=G [--id=ID]] [--region=ID]",
@@ -44,32 +44,32 @@ final class RuleCommands {
             PREFIX + " rule-group show",
             "[<id>]",
             "show rule groups",
-            (pd, a) ->
+            (pd, args) ->
                 pd.get(
-                    a.has(0)
-                        ? CONFIG + "/rule_group/" + PdHttp.encode(a.text(0))
+                    args.has(0)
+                        ? CONFIG + "/rule_group/" + PdHttp.encode(args.text(0))
                         : CONFIG + "/rule_groups"))
         .add(
             PREFIX + " rule-group set",
             "<id> <index> <override>",
             "set a rule group's index and override",
-            (pd, a) ->
+            (pd, args) ->
                 pd.post(
                     CONFIG + "/rule_group",
                     Map.of(
-                        "id", a.text(0),
-                        "index", a.number(1),
-                        "override", Boolean.parseBoolean(a.text(2)))))
+                        "id", args.text(0),
+                        "index", args.number(1),
+                        "override", Boolean.parseBoolean(args.text(2)))))
         .add(
             PREFIX + " rule-group delete",
             "<id>",
             "reset a rule group's index and override",
-            (pd, a) -> pd.delete(CONFIG + "/rule_group/" + PdHttp.encode(a.text(0))))
+            (pd, args) -> pd.delete(CONFIG + "/rule_group/" + PdHttp.encode(args.text(0))))
         .add(
             PREFIX + " rule-bundle get",
             "<group>",
             "show a rule group and its rules",
-            (pd, a) -> pd.get(CONFIG + "/placement-rule/" + PdHttp.encode(a.text(0))))
+            (pd, args) -> pd.get(CONFIG + "/placement-rule/" + PdHttp.encode(args.text(0))))
         .add(
             PREFIX + " rule-bundle set",
             "[--in=FILE]",
@@ -79,17 +79,17 @@ final class RuleCommands {
             PREFIX + " rule-bundle delete",
             "<group> [--regexp]",
             "delete rule groups and their rules",
-            (pd, a) ->
+            (pd, args) ->
                 pd.delete(
                     CONFIG
                         + "/placement-rule/"
-                        + PdHttp.encode(a.text(0))
-                        + (a.flag("regexp") ? "?regexp" : "")))
+                        + PdHttp.encode(args.text(0))
+                        + (args.flag("regexp") ? "?regexp" : "")))
         .add(
             PREFIX + " rule-bundle load",
             "[--out=FILE]",
             "export all rule groups and their rules to a file",
-            (pd, a) -> write(a, pd.get(CONFIG + "/placement-rule")))
+            (pd, args) -> write(args, pd.get(CONFIG + "/placement-rule")))
         .add(
             PREFIX + " rule-bundle save",
             "[--in=FILE] [--partial]",
@@ -99,7 +99,7 @@ final class RuleCommands {
             "region-label show",
             "",
             "show region label rules",
-            (pd, a) -> pd.get(CONFIG + "/region-label/rules"));
+            (pd, args) -> pd.get(CONFIG + "/region-label/rules"));
   }
 
   private static String enable(PdHttp pd, boolean on) {

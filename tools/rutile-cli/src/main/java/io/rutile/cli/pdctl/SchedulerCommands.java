@@ -19,8 +19,10 @@ final class SchedulerCommands {
             "scheduler show",
             "[--status=paused|disabled]",
             "show schedulers",
-            (pd, a) ->
-                pd.get(SCHEDULERS + (a.flag("status") ? "?status=" + a.option("status", "") : "")))
+            (pd, args) ->
+                pd.get(
+                    SCHEDULERS
+                        + (args.flag("status") ? "?status=" + args.option("status", "") : "")))
         .add(
             "scheduler add",
             "<name> [<store id>]",
@@ -45,22 +47,22 @@ final class SchedulerCommands {
             "scheduler remove",
             "<name>[-<store id>]",
             "remove a scheduler, or remove a store from one",
-            (pd, a) -> pd.delete(SCHEDULERS + "/" + PdHttp.encode(a.text(0))))
+            (pd, args) -> pd.delete(SCHEDULERS + "/" + PdHttp.encode(args.text(0))))
         .add(
             "scheduler pause",
             "<name>|all <duration>",
             "pause a scheduler, for a number of seconds or a duration such as 10m",
-            (pd, a) -> pause(pd, a.text(0), Arguments.seconds(a.text(1))))
+            (pd, args) -> pause(pd, args.text(0), Arguments.seconds(args.text(1))))
         .add(
             "scheduler resume",
             "<name>|all",
             "resume a paused scheduler",
-            (pd, a) -> pause(pd, a.text(0), 0))
+            (pd, args) -> pause(pd, args.text(0), 0))
         .add(
             "scheduler describe",
             "<name>",
             "show a scheduler's status and why it creates no operators",
-            (pd, a) -> pd.get(SCHEDULERS + "/diagnostic/" + PdHttp.encode(a.text(0))))
+            (pd, args) -> pd.get(SCHEDULERS + "/diagnostic/" + PdHttp.encode(args.text(0))))
         .add(
             "scheduler config",
             "<name> [set|add-store|delete-store <item or store id> [<value>]]",

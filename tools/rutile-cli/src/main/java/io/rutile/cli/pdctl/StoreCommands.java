@@ -17,7 +17,7 @@ final class StoreCommands {
             "stores",
             "[--state=Up,Offline,Tombstone] [--jq=QUERY]",
             "show stores",
-            (pd, a) -> stores(pd, a))
+            (pd, args) -> stores(pd, args))
         .add(
             "store",
             "[<id>] [--state=Up,Offline,Tombstone] [--jq=QUERY]",
@@ -28,27 +28,27 @@ final class StoreCommands {
             "<id> [--force]",
             "take a store offline and move its regions to other stores; --force declares its data"
                 + " lost, so that an empty store can replace it, and cannot be canceled",
-            (pd, a) -> delete(pd, a.number(0), a))
+            (pd, args) -> delete(pd, args.number(0), args))
         .add(
             "store delete addr",
             "<address> [--force]",
             "take the store at an address offline and move its regions to other stores",
-            (pd, a) -> delete(pd, storeIdByAddress(pd, a.text(0)), a))
+            (pd, args) -> delete(pd, storeIdByAddress(pd, args.text(0)), args))
         .add(
             "store addr",
             "<address>",
             "show the store at an address",
-            (pd, a) -> pd.get(STORE + "/" + storeIdByAddress(pd, a.text(0))))
+            (pd, args) -> pd.get(STORE + "/" + storeIdByAddress(pd, args.text(0))))
         .add(
             "store check",
             "up|offline|tombstone|disconnected|down",
             "show stores in the given state",
-            (pd, a) -> pd.get(STORES + "/check?state=" + PdHttp.encode(a.text(0))))
+            (pd, args) -> pd.get(STORES + "/check?state=" + PdHttp.encode(args.text(0))))
         .add(
             "store cancel-delete",
             "<id>",
             "cancel the deletion of an offline store",
-            (pd, a) -> pd.post(STORE + "/" + a.number(0) + "/state?state=Up", Map.of()))
+            (pd, args) -> pd.post(STORE + "/" + args.number(0) + "/state?state=Up", Map.of()))
         .add(
             "store label",
             "<id> <key>=<value>... [--rewrite]",
@@ -58,17 +58,17 @@ final class StoreCommands {
             "store label delete",
             "<id> <key>",
             "delete a store's label",
-            (pd, a) ->
+            (pd, args) ->
                 PdHttp.formatSuccess(
-                    pd.send("DELETE", STORE + "/" + a.number(0) + "/label", a.text(1))))
+                    pd.send("DELETE", STORE + "/" + args.number(0) + "/label", args.text(1))))
         .add(
             "store weight",
             "<id> <leader> <region>",
             "set a store's leader weight and region weight",
-            (pd, a) ->
+            (pd, args) ->
                 pd.post(
-                    STORE + "/" + a.number(0) + "/weight",
-                    Map.of("leader", a.decimal(1), "region", a.decimal(2))))
+                    STORE + "/" + args.number(0) + "/weight",
+                    Map.of("leader", args.decimal(1), "region", args.decimal(2))))
         .add(
             "store limit",
             "[<id>|all <rate>|auto [add-peer|remove-peer]]",
@@ -78,12 +78,12 @@ final class StoreCommands {
             "store progress",
             "",
             "show the progress and time left of stores being filled, rebalanced, removed or repaired",
-            (pd, a) -> pd.get(STORES + "/progress?all"))
+            (pd, args) -> pd.get(STORES + "/progress?all"))
         .add(
             "store remove-tombstone",
             "",
             "delete the records of tombstone stores",
-            (pd, a) -> pd.delete(STORES + "/remove-tombstone"));
+            (pd, args) -> pd.delete(STORES + "/remove-tombstone"));
   }
 
   private static String delete(PdHttp pd, long id, Arguments arguments) {

@@ -23,7 +23,7 @@ final class UnsafeCommands {
             "unsafe remove-failed-stores show",
             "",
             "show the progress of unsafe recovery",
-            (pd, a) -> pd.get(FAILED_STORES + "/show"));
+            (pd, args) -> pd.get(FAILED_STORES + "/show"));
   }
 
   private static String removeFailedStores(PdHttp pd, Arguments arguments) {

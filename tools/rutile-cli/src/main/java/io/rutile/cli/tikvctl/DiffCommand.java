@@ -54,7 +54,7 @@ final class DiffCommand implements Callable<Integer> {
     @Nullable String dataDir;
   }
 
-  private int differing;
+  private int differenceCount;
 
   @Override
   public Integer call() {
@@ -73,8 +73,8 @@ final class DiffCommand implements Callable<Integer> {
         });
       }
     });
-    ctl.print(differing == 0 ? "no difference" : differing + " keys differ");
-    return differing == 0 ? 0 : 1;
+    ctl.print(differenceCount == 0 ? "no difference" : differenceCount + " keys differ");
+    return differenceCount == 0 ? 0 : 1;
   }
 
   private void compare(StoreView thisStore, StoreView otherStore) {
@@ -102,7 +102,7 @@ final class DiffCommand implements Callable<Integer> {
   }
 
   private void report(byte[] key, String description) {
-    differing++;
+    differenceCount++;
     ctl.print("key: " + KeyText.escape(key) + " " + description);
   }
 

@@ -38,7 +38,7 @@ import java.util.function.Supplier;
  * @param out receives progress messages
  */
 record FlashbackRun(
-    Leaders leaders, FlashbackGcHold gc, long version, String flags, Consumer<String> out) {
+    Leaders leaders, FlashbackGcHold gcHold, long version, String flags, Consumer<String> out) {
   /**
    * Starts or resumes the flashback.
    *
@@ -50,9 +50,9 @@ record FlashbackRun(
           "timestamp " + Long.toUnsignedString(version) + " is in the future");
     }
     FlashbackJob job = FlashbackJob.load(leaders.pd()).orElse(null);
-    List<KeyRange> closed = job == null ? List.of() : findClosedRanges(job.ranges());
-    if (job != null && shouldResume(job, closed)) {
-      complete(job, job.isPrepared() ? closed : job.ranges());
+    List<KeyRange> blockedRanges = job == null ? List.of() : findBlockedRanges(job.ranges());
+    if (job != null && shouldResume(job, blockedRanges)) {
+      complete(job, job.isPrepared() ? blockedRanges : job.ranges());
     } else {
       FlashbackJob newJob = begin(selection.get());
       complete(newJob, newJob.ranges());
@@ -66,18 +66,18 @@ record FlashbackRun(
    * @throws TikvCtlException if this flashback has already finished, the GC safe point has passed
    *     the job's version, or the job is a different, unfinished flashback
    */
-  private boolean shouldResume(FlashbackJob job, List<KeyRange> closed) {
+  private boolean shouldResume(FlashbackJob job, List<KeyRange> blockedRanges) {
     boolean sameFlashback = job.version() == version && job.flags().equals(flags);
-    if (closed.isEmpty()) {
-      drop(job);
+    if (blockedRanges.isEmpty()) {
+      deleteJob(job);
       if (sameFlashback && job.isPrepared()) {
         throw new TikvCtlException(
             "this flashback has already finished; run it again only to undo the writes made since");
       }
       return false;
     }
-    if (gc.tryHold(job.version()) > job.version()) {
-      drop(job);
+    if (gcHold.tryHold(job.version()) > job.version()) {
+      deleteJob(job);
       throw new TikvCtlException(
           "GC has overtaken the unfinished "
               + job.command()
@@ -98,7 +98,7 @@ record FlashbackRun(
     try {
       new FlashbackLocks(leaders).resolve(ranges);
     } catch (RutileException e) {
-      gc.release(version);
+      gcHold.release(version);
       throw e;
     }
     return new FlashbackJob(version, flags, ranges, timestamp(), 0).save(leaders.pd(), null);
@@ -109,7 +109,7 @@ record FlashbackRun(
       FlashbackJob prepared = job.isPrepared() ? job : prepareAll(job);
       forEachRegion(
           remaining, (store, slice) -> finish(store, slice, job.startTs(), prepared.commitTs()));
-      drop(prepared);
+      deleteJob(prepared);
     } catch (RutileException e) {
       throw new TikvCtlException(
           e.getMessage() + "; regions stay closed until you resume with: " + job.command());
@@ -122,13 +122,13 @@ record FlashbackRun(
         .save(leaders.pd(), job);
   }
 
-  private void drop(FlashbackJob job) {
-    gc.release(job.version());
+  private void deleteJob(FlashbackJob job) {
+    gcHold.release(job.version());
     job.delete(leaders.pd());
   }
 
-  private List<KeyRange> findClosedRanges(List<KeyRange> ranges) {
-    List<KeyRange> closed = new ArrayList<>();
+  private List<KeyRange> findBlockedRanges(List<KeyRange> ranges) {
+    List<KeyRange> blockedRanges = new ArrayList<>();
     forEachRegion(
         ranges,
         (store, slice) -> {
@@ -136,10 +136,10 @@ record FlashbackRun(
           if (!error.hasFlashbackInProgress()) {
             return retryReason(error, "");
           }
-          closed.add(new KeyRange(slice.start().toByteArray(), slice.end().toByteArray()));
+          blockedRanges.add(new KeyRange(slice.start().toByteArray(), slice.end().toByteArray()));
           return Optional.empty();
         });
-    return closed;
+    return blockedRanges;
   }
 
   /** Sends a read that no lock can block. Returns its region error, or the default instance. */
@@ -185,7 +185,7 @@ record FlashbackRun(
    * like a row that did not exist, so the flashback would delete the row.
    */
   private void holdGc() {
-    long safePoint = gc.tryHold(version);
+    long safePoint = gcHold.tryHold(version);
     if (safePoint > version) {
       throw new TikvCtlException(
           "GC safe point "

@@ -44,7 +44,7 @@ final class MvccCommands {
         description = "Show only records with this commit_ts")
     @Nullable Long commitTs;
 
-    boolean shows(Cf cf) {
+    boolean isCfSelected(Cf cf) {
       return cfNames.contains(cf.wireName());
     }
 
@@ -145,10 +145,10 @@ final class MvccCommands {
   /** Formats the selected records of a key, one per line. */
   private static List<String> formatRecords(MvccInfo info, Filter filter) {
     List<String> lines = new ArrayList<>();
-    if (info.hasLock() && filter.shows(Cf.LOCK) && filter.commitTs == null) {
+    if (info.hasLock() && filter.isCfSelected(Cf.LOCK) && filter.commitTs == null) {
       lines.add("\tlock cf value: " + format(info.getLock()));
     }
-    if (filter.shows(Cf.WRITE)) {
+    if (filter.isCfSelected(Cf.WRITE)) {
       for (MvccWrite write : info.getWritesList()) {
         if (filter.matchesStartTs(write.getStartTs())
             && filter.matchesCommitTs(write.getCommitTs())) {
@@ -156,7 +156,7 @@ final class MvccCommands {
         }
       }
     }
-    if (filter.shows(Cf.DEFAULT) && filter.commitTs == null) {
+    if (filter.isCfSelected(Cf.DEFAULT) && filter.commitTs == null) {
       for (MvccValue value : info.getValuesList()) {
         if (filter.matchesStartTs(value.getStartTs())) {
           lines.add(

@@ -79,9 +79,9 @@ final class RecoveryCommands {
     public Integer call() {
       TikvCtlCommand ctl = parent.ctl;
       return ctl.withLocalStore(store -> {
-        OfflineRepair surgery = new OfflineRepair(store.records());
+        OfflineRepair repair = new OfflineRepair(store.records());
         List<OfflineRepair.Change> changes =
-            surgery.removeFailedStores(stores, regions.selectedIds(), promoteLearner);
+            repair.removeFailedStores(stores, regions.selectedIds(), promoteLearner);
         for (OfflineRepair.Change change : changes) {
           ctl.print(
               "region "
@@ -92,7 +92,7 @@ final class RecoveryCommands {
                   + formatPeers(change.after()));
         }
         ctl.print("removed the failed stores from " + changes.size() + " regions");
-        for (long id : surgery.unappliedMemberChanges(regions.selectedIds())) {
+        for (long id : repair.unappliedMemberChanges(regions.selectedIds())) {
           ctl.print(
               "warning: the Raft log of region "
                   + id
@@ -177,11 +177,11 @@ final class RecoveryCommands {
               ? List.of()
               : ctl.withPd(pd, client -> ids.stream().map(id -> regionOf(client, id)).toList());
       return ctl.withLocalStore(store -> {
-        OfflineRepair surgery = new OfflineRepair(store.records());
+        OfflineRepair repair = new OfflineRepair(store.records());
         if (pd == null) {
-          surgery.tombstoneByForce(ids);
+          repair.tombstoneByForce(ids);
         } else {
-          surgery.tombstone(pdRegions);
+          repair.tombstone(pdRegions);
         }
         ctl.print("set " + ids.size() + " regions to tombstone");
       });

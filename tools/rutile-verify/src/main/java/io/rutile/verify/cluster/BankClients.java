@@ -260,7 +260,7 @@ final class BankClients implements SimGarbage.Clients {
     long commitTs;
     committingAccounts = List.copyOf(writes.keySet());
     try {
-      commitTs = commit.decide();
+      commitTs = commit.runToCommitPoint();
     } catch (TxnCalls.GivenUp | TxnCalls.Refused | BankCommit.Died e) {
       if (commit.maybeCommitted()) {
         garbage.begin(startTs);
@@ -269,7 +269,7 @@ final class BankClients implements SimGarbage.Clients {
       return; // Other clients resolve the locks that are left behind.
     }
     history.add(new Transaction(startTs, commitTs, reads, writes, beginNanos, world.now()));
-    commit.finish(commitTs);
+    commit.commitRemainingKeys(commitTs);
   }
 
   private void sum(Fiber self) {

@@ -124,7 +124,7 @@ final class BankCommit {
   }
 
   /** Whether the transaction has fallen back to another commit protocol. */
-  boolean hasChangedKind() {
+  boolean hasFallenBack() {
     return kind != plannedKind;
   }
 
@@ -138,7 +138,7 @@ final class BankCommit {
    * @throws TxnCalls.GivenUp on a timeout
    * @throws TxnCalls.Refused if the transaction can no longer commit
    */
-  long decide() {
+  long runToCommitPoint() {
     if (kind == Kind.ONE_PHASE) {
       long commitTs = tryOnePhaseCommit();
       if (commitTs != 0) {
@@ -158,7 +158,7 @@ final class BankCommit {
     return commitPrimary();
   }
 
-  /** Runs only the prewrite phase. Fails as {@link #decide} does. */
+  /** Runs only the prewrite phase. Fails as {@link #runToCommitPoint} does. */
   void prewriteAll() {
     for (String key : prewriteOrder()) {
       maybePauseOrCrash();
@@ -226,7 +226,7 @@ final class BankCommit {
       if (kind == Kind.ASYNC && key.equals(primary)) {
         writes.keySet().stream()
             .filter(other -> !other.equals(primary))
-            .forEach(other -> request.addSecondaries(Latin1.wire(other)));
+            .forEach(other -> request.addSecondaries(Latin1.toByteString(other)));
       }
       PrewriteResponse response = calls.prewrite(request.build(), untilNanos);
       if (response.getErrorsCount() > 0) {
@@ -244,7 +244,7 @@ final class BankCommit {
   private PrewriteRequest.Builder request(Iterable<String> keys) {
     PrewriteRequest.Builder request =
         PrewriteRequest.newBuilder()
-            .setPrimaryLock(Latin1.wire(primary))
+            .setPrimaryLock(Latin1.toByteString(primary))
             .setStartVersion(startTs)
             .setLockTtl(LOCK_TTL_MILLIS)
             .setTxnSize(writes.size());
@@ -253,8 +253,8 @@ final class BankCommit {
       request.addMutations(
           Mutation.newBuilder()
               .setOp(value.isEmpty() ? Op.Del : Op.Put)
-              .setKey(Latin1.wire(key))
-              .setValue(value.map(Latin1::wire).orElse(ByteString.EMPTY)));
+              .setKey(Latin1.toByteString(key))
+              .setValue(value.map(Latin1::toByteString).orElse(ByteString.EMPTY)));
     }
     if (kind != Kind.TWO_PHASES) {
       request
@@ -298,7 +298,7 @@ final class BankCommit {
    *
    * @throws IllegalStateException if a key fails to commit
    */
-  void finish(long commitTs) {
+  void commitRemainingKeys(long commitTs) {
     if (kind == Kind.ONE_PHASE) {
       return;
     }

@@ -39,7 +39,10 @@ public final class ClusterMutants {
             "revoke",
             doNothing()),
         new Mutant(
-            "lease never ends", "io.rutile.raft.core.LeaderLease", "validAt", returnBoolean(true)),
+            "lease never ends",
+            "io.rutile.raft.core.LeaderLease",
+            "isValidAt",
+            returnBoolean(true)),
         new Mutant(
             "leader reads without lease",
             STORE + "peer.request.PeerRequests",
@@ -97,7 +100,7 @@ public final class ClusterMutants {
             "heartbeats extend the lease during a leader transfer",
             "io.rutile.raft.core.LeaderLease",
             "onProgress",
-            replaceCall("RaftNode", "leaseRevoked", code -> code.pop().iconst_0())),
+            replaceCall("RaftNode", "isLeaseRevoked", code -> code.pop().iconst_0())),
         new Mutant(
             "reads pass by locks",
             "io.rutile.txn.mvcc.LockCheck",

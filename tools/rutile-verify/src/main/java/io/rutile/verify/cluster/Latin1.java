@@ -17,12 +17,12 @@ final class Latin1 {
     return text.getBytes(ISO_8859_1);
   }
 
-  static ByteString wire(String text) {
+  static ByteString toByteString(String text) {
     return ByteString.copyFrom(text, ISO_8859_1);
   }
 
-  static List<ByteString> wire(Collection<String> texts) {
-    return texts.stream().map(Latin1::wire).toList();
+  static List<ByteString> toByteString(Collection<String> texts) {
+    return texts.stream().map(Latin1::toByteString).toList();
   }
 
   static String text(ByteString bytes) {

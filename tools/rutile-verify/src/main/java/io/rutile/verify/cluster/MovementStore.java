@@ -295,8 +295,8 @@ final class MovementStore implements SimTxnLayer.Extension {
       throw new ClusterViolation("store " + id() + " saw " + lateCommits.recent().get());
     }
     checkQuota("CDC", feeds.memoryBytes(), feeds.memoryLimitBytes());
-    checkQuota("log backup", log.heldBytes(), log.quotaBytes());
-    if (log.heldBytes() >= settings.log().maxBytes()) {
+    checkQuota("log backup", log.usedBytes(), log.quotaBytes());
+    if (log.usedBytes() >= settings.log().maxBytes()) {
       cluster.world.probes.hit("log memory full");
     }
     checkQuota("backup and import", memory.usedBytes(), memory.limitBytes());
@@ -311,7 +311,7 @@ final class MovementStore implements SimTxnLayer.Extension {
   }
 
   long accountedBytes() {
-    return feeds.memoryBytes() + log.heldBytes() + memory.usedBytes();
+    return feeds.memoryBytes() + log.usedBytes() + memory.usedBytes();
   }
 
   long id() {

@@ -22,7 +22,8 @@ import java.util.stream.Stream;
  */
 public final class ProcessTables implements AutoCloseable {
   /** Keys at which regions must start, so that a flashback does not stop other workloads. */
-  public static final List<ByteString> BORDERS = Latin1.wire(List.of("t\200", "u", "x\0\0\1"));
+  public static final List<ByteString> BORDERS =
+      Latin1.toByteString(List.of("t\200", "u", "x\0\0\1"));
 
   /** A run in real time performs fewer operations, so it has more readers than the simulation. */
   private static final int EXTRA_READERS = 3;
@@ -63,7 +64,7 @@ public final class ProcessTables implements AutoCloseable {
 
   /** Returns candidate split keys: each key of the tables, and its immediate successor. */
   public List<ByteString> splitKeys() {
-    return Latin1.wire(
+    return Latin1.toByteString(
         source.layout.keys().stream().flatMap(key -> Stream.of(key, key + '\0')).toList());
   }
 
@@ -131,7 +132,7 @@ public final class ProcessTables implements AutoCloseable {
               .flatMap(key -> oldestGarbage(key).stream())
               .findFirst()
               .filter(version -> isDropped(slice, version))
-              .ifPresent(_ -> source.garbage.dropped(1));
+              .ifPresent(_ -> source.garbage.recordDropped(1));
           return true;
         });
   }
@@ -149,7 +150,7 @@ public final class ProcessTables implements AutoCloseable {
     MvccGetByKeyRequest request =
         MvccGetByKeyRequest.newBuilder()
             .setContext(slice.context())
-            .setKey(Latin1.wire(version.key()))
+            .setKey(Latin1.toByteString(version.key()))
             .build();
     MvccGetByKeyResponse response =
         world.call(

@@ -45,7 +45,7 @@ final class RawWriter {
     }
 
     ByteString value(String key) {
-      return Latin1.wire(Objects.requireNonNull(values.get(key)).orElseThrow());
+      return Latin1.toByteString(Objects.requireNonNull(values.get(key)).orElseThrow());
     }
   }
 
@@ -123,8 +123,8 @@ final class RawWriter {
     if (keys.size() > 1 || random.nextInt(3) == 0) {
       RawBatchPutRequest.Builder request =
           RawBatchPutRequest.newBuilder().setContext(slice.context()).addTtls(write.ttl());
-      keys.forEach(
-          key -> request.addPairsBuilder().setKey(Latin1.wire(key)).setValue(write.value(key)));
+      keys.forEach(key ->
+          request.addPairsBuilder().setKey(Latin1.toByteString(key)).setValue(write.value(key)));
       return succeeds(slice, raw -> raw.batchPut(request.build()));
     }
     if (random.nextInt(3) == 0) {
@@ -134,7 +134,7 @@ final class RawWriter {
     RawPutRequest request =
         RawPutRequest.newBuilder()
             .setContext(slice.context())
-            .setKey(Latin1.wire(key))
+            .setKey(Latin1.toByteString(key))
             .setValue(write.value(key))
             .setTtl(write.ttl())
             .setForCas(random.nextBoolean())
@@ -151,7 +151,7 @@ final class RawWriter {
     RawCASRequest.Builder request =
         RawCASRequest.newBuilder()
             .setContext(slice.context())
-            .setKey(Latin1.wire(key))
+            .setKey(Latin1.toByteString(key))
             .setValue(write.value(key))
             .setTtl(write.ttl())
             .setPreviousNotExist(true);
@@ -171,13 +171,13 @@ final class RawWriter {
   private boolean delete(Slice slice, Write write) {
     if (write.keysIn(slice).size() == 1) {
       var request = RawDeleteRequest.newBuilder().setContext(slice.context());
-      request.setKey(Latin1.wire(write.keysIn(slice).getFirst()));
+      request.setKey(Latin1.toByteString(write.keysIn(slice).getFirst()));
       return succeeds(slice, raw -> raw.delete(request.build()));
     }
     RawBatchDeleteRequest request =
         RawBatchDeleteRequest.newBuilder()
             .setContext(slice.context())
-            .addAllKeys(Latin1.wire(write.keysIn(slice)))
+            .addAllKeys(Latin1.toByteString(write.keysIn(slice)))
             .build();
     return succeeds(slice, raw -> raw.batchDelete(request));
   }
@@ -215,8 +215,8 @@ final class RawWriter {
           RawWriteBatch.Builder batch =
               RawWriteBatch.newBuilder().setTtl(write.ttl()).setTs(versionTs);
           List<String> keys = write.keysIn(slice);
-          keys.forEach(
-              key -> batch.addPairsBuilder().setKey(Latin1.wire(key)).setValue(write.value(key)));
+          keys.forEach(key ->
+              batch.addPairsBuilder().setKey(Latin1.toByteString(key)).setValue(write.value(key)));
           return TableImport.ingest(
               cluster,
               slice,

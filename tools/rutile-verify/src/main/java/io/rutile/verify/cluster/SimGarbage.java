@@ -126,7 +126,7 @@ final class SimGarbage {
   }
 
   /** Records that a compaction on one store has dropped versions. */
-  void dropped(long versions) {
+  void recordDropped(long versions) {
     if (versions > 0) {
       probes.hit("versions dropped by a compaction");
       onDropped.run();

@@ -234,7 +234,7 @@ final class SimTxnLayer implements SimCluster.UpperLayer {
           int salt = random.nextInt();
           int files = 1 + random.nextInt(4);
           try {
-            garbage.dropped(
+            garbage.recordDropped(
                 engine.compact(
                     Bytes.EMPTY,
                     Bytes.EMPTY,

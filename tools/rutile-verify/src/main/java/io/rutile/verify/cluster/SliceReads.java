@@ -78,7 +78,7 @@ record SliceReads(
   }
 
   Map<String, String> gets() {
-    List<ByteString> keys = Latin1.wire(slice.keys());
+    List<ByteString> keys = Latin1.toByteString(slice.keys());
     if (random.nextBoolean()) {
       return rowsOf(slice.table().raw() ? rawBatchGet(keys) : batchGet(keys));
     }
@@ -131,12 +131,12 @@ record SliceReads(
         break;
       }
       ByteString last = page.getLast().getKey();
-      from = reverse ? last : last.concat(Latin1.wire("\0"));
+      from = reverse ? last : last.concat(Latin1.toByteString("\0"));
     }
     Map<String, String> rows = rowsOf(pairs);
     List<ByteString> keys = pairs.stream().map(KvPair::getKey).toList();
     require(
-        Latin1.wire(rows.keySet()).equals(reverse ? keys.reversed() : keys),
+        Latin1.toByteString(rows.keySet()).equals(reverse ? keys.reversed() : keys),
         "a scan is out of order");
     return rows;
   }
@@ -227,7 +227,7 @@ record SliceReads(
         .addRanges(
             KeyRange.newBuilder()
                 .setStart(ByteString.copyFrom(slice.start()))
-                .setEnd(Latin1.wire(slice.keys().getLast() + '\0')));
+                .setEnd(Latin1.toByteString(slice.keys().getLast() + '\0')));
   }
 
   private Response serve(Request.Builder request) {

@@ -70,11 +70,11 @@ record Table(String prefix, boolean raw, List<String> keys) {
   }
 
   /** Returns a random delete, short value or long value. */
-  static Optional<String> anyValue(SplittableRandom random, String key) {
-    return anyValue(random, key, random.nextBoolean());
+  static Optional<String> randomValue(SplittableRandom random, String key) {
+    return randomValue(random, key, random.nextBoolean());
   }
 
-  static Optional<String> anyValue(SplittableRandom random, String key, boolean isLong) {
+  static Optional<String> randomValue(SplittableRandom random, String key, boolean isLong) {
     return random.nextInt(5) == 0 ? Optional.empty() : Optional.of(randomRow(random, key, isLong));
   }
 

@@ -37,7 +37,7 @@ final class TableImport {
     long commitTs = cluster.world().timestamp();
     cluster.garbage.begin(commitTs);
     Map<String, Optional<String>> writes = new TreeMap<>();
-    table.keys().forEach(key -> writes.put(key, Table.anyValue(random, key)));
+    table.keys().forEach(key -> writes.put(key, Table.randomValue(random, key)));
     cluster.forEachRegion(
         table,
         slice -> {
@@ -61,9 +61,9 @@ final class TableImport {
       Optional<String> value = Objects.requireNonNull(writes.get(key));
       batch
           .addPairsBuilder()
-          .setKey(Latin1.wire(key))
+          .setKey(Latin1.toByteString(key))
           .setOp(value.isEmpty() ? Pair.OP.Delete : Pair.OP.Put)
-          .setValue(Latin1.wire(value.orElse("")));
+          .setValue(Latin1.toByteString(value.orElse("")));
     }
     return batch.build();
   }
@@ -103,7 +103,10 @@ final class TableImport {
     random.nextBytes(uuid);
     boolean encoded = !slice.table().raw() || api == APIVersion.V2;
     Function<String, ByteString> stored =
-        key -> encoded ? ByteString.copyFrom(KeyCodec.encode(Latin1.bytes(key))) : Latin1.wire(key);
+        key ->
+            encoded
+                ? ByteString.copyFrom(KeyCodec.encode(Latin1.bytes(key)))
+                : Latin1.toByteString(key);
     return SSTMeta.newBuilder()
         .setUuid(ByteString.copyFrom(uuid))
         .setRegionId(slice.region().id())

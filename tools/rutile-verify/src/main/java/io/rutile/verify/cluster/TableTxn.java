@@ -40,10 +40,10 @@ final class TableTxn {
           Change.LARGE_TRANSACTION);
 
   private static final long TXN_NANOS = 15 * World.SECOND;
-  private static final long PAUSE_NANOS_MAX = 1500 * World.MILLI;
+  private static final long MAX_PAUSE_NANOS = 1500 * World.MILLI;
   private static final long LOCK_TTL_MILLIS = 3_000;
-  private static final int KEYS_MAX = 3;
-  private static final int GENERATIONS_MAX = 3;
+  private static final int MAX_KEYS = 3;
+  private static final int MAX_GENERATIONS = 3;
   private static final int REPEATS_KEY_ONE_IN = 6;
 
   final Table table;
@@ -61,7 +61,7 @@ final class TableTxn {
   private final SequencedMap<String, Optional<String>> writes = new LinkedHashMap<>();
 
   /** Keys that the transaction locks in shared mode, and does not write. */
-  private final Set<String> shared = new TreeSet<>();
+  private final Set<String> sharedLockKeys = new TreeSet<>();
 
   private @Nullable BankCommit commit;
   private long forUpdateTs;
@@ -86,19 +86,19 @@ final class TableTxn {
     this.untilNanos = world.now() + TXN_NANOS;
     this.mostlyLong = random.nextBoolean();
     for (String key :
-        protocol == Change.LARGE_TRANSACTION ? keys : Draws.someOf(random, keys, KEYS_MAX)) {
-      writes.put(key, anyValue(key));
+        protocol == Change.LARGE_TRANSACTION ? keys : Draws.someOf(random, keys, MAX_KEYS)) {
+      writes.put(key, randomValue(key));
     }
     // TiKV refuses to check the status of a transaction whose primary key has a shared lock of
     // another transaction.
     if (protocol == Change.SHARED_LOCK && cluster.coverage == Coverage.ALL) {
-      shared.addAll(Draws.someOf(random, keys, KEYS_MAX));
-      shared.removeAll(writes.keySet());
+      sharedLockKeys.addAll(Draws.someOf(random, keys, MAX_KEYS));
+      sharedLockKeys.removeAll(writes.keySet());
     }
   }
 
-  private Optional<String> anyValue(String key) {
-    return Table.anyValue(random, key, random.nextInt(8) == 0 ? !mostlyLong : mostlyLong);
+  private Optional<String> randomValue(String key) {
+    return Table.randomValue(random, key, random.nextInt(8) == 0 ? !mostlyLong : mostlyLong);
   }
 
   String primary() {
@@ -115,15 +115,15 @@ final class TableTxn {
    */
   long decide() {
     return switch (protocol) {
-      case ASYNC_COMMIT -> committer(BankCommit.Kind.ASYNC).decide();
-      case ONE_PHASE_COMMIT -> committer(BankCommit.Kind.ONE_PHASE).decide();
+      case ASYNC_COMMIT -> committer(BankCommit.Kind.ASYNC).runToCommitPoint();
+      case ONE_PHASE_COMMIT -> committer(BankCommit.Kind.ONE_PHASE).runToCommitPoint();
       case PESSIMISTIC -> {
         lockAll();
-        yield committer(Draws.oneOf(random, List.of(BankCommit.Kind.values()))).decide();
+        yield committer(Draws.oneOf(random, List.of(BankCommit.Kind.values()))).runToCommitPoint();
       }
       case SHARED_LOCK -> {
         lockAll();
-        yield committer(BankCommit.Kind.TWO_PHASES).decide();
+        yield committer(BankCommit.Kind.TWO_PHASES).runToCommitPoint();
       }
       case PIPELINED -> {
         flushAll();
@@ -137,7 +137,7 @@ final class TableTxn {
         }
         yield large.commitPrimary();
       }
-      default -> committer(BankCommit.Kind.TWO_PHASES).decide();
+      default -> committer(BankCommit.Kind.TWO_PHASES).runToCommitPoint();
     };
   }
 
@@ -158,13 +158,13 @@ final class TableTxn {
   void record(History history, long commitTs) {
     boolean fellBack =
         (protocol == Change.ASYNC_COMMIT || protocol == Change.ONE_PHASE_COMMIT)
-            && Objects.requireNonNull(commit).hasChangedKind();
+            && Objects.requireNonNull(commit).hasFallenBack();
     Change change =
         fellBack
             ? Change.TWO_PHASE_COMMIT
             : protocol == Change.SHARED_LOCK ? Change.PESSIMISTIC : protocol;
     history.add(change, commitTs, commitTs, writes);
-    shared.forEach(key -> history.addSharedLock(key, commitTs));
+    sharedLockKeys.forEach(key -> history.addSharedLock(key, commitTs));
   }
 
   /** Commits the secondary keys, unless the client dies. */
@@ -172,19 +172,19 @@ final class TableTxn {
     if (protocol == Change.PIPELINED) {
       broadcast(TxnStatus.newBuilder().setCommitTs(commitTs));
     }
-    Objects.requireNonNull(commit).finish(commitTs);
+    Objects.requireNonNull(commit).commitRemainingKeys(commitTs);
   }
 
   private BankCommit committer(BankCommit.Kind kind) {
     SequencedMap<String, Optional<String>> all = new LinkedHashMap<>(writes);
-    shared.forEach(key -> all.put(key, Optional.empty()));
+    sharedLockKeys.forEach(key -> all.put(key, Optional.empty()));
     var plan =
         new BankCommit.Plan(kind, startTs, all, untilNanos, protocol != Change.LARGE_TRANSACTION);
-    commit = new BankCommit(world, Fiber.current(), random, plan, this::amend);
+    commit = new BankCommit(world, Fiber.current(), random, plan, this::customizePrewrite);
     return commit;
   }
 
-  private void amend(PrewriteRequest.Builder request) {
+  private void customizePrewrite(PrewriteRequest.Builder request) {
     if (protocol == Change.LARGE_TRANSACTION) {
       // A min_commit_ts lets readers push the lock.
       request.setMinCommitTs(startTs + 1).setLockTtl(ttlMillis());
@@ -192,7 +192,7 @@ final class TableTxn {
       request.setForUpdateTs(forUpdateTs).setLockTtl(ttlMillis());
       for (Mutation.Builder mutation : request.getMutationsBuilderList()) {
         request.addPessimisticActions(PrewriteRequest.PessimisticAction.DO_PESSIMISTIC_CHECK);
-        if (shared.contains(Latin1.text(mutation.getKey()))) {
+        if (sharedLockKeys.contains(Latin1.text(mutation.getKey()))) {
           mutation.setOp(Op.SharedLock);
         }
       }
@@ -200,7 +200,7 @@ final class TableTxn {
       // Repeat a key, but only without TiKV stores: TiKV's CDC and resolved ts panic on such a
       // prewrite.
       String key = Latin1.text(request.getMutations(0).getKey());
-      request.addMutations(0, mutation(key, anyValue(key)));
+      request.addMutations(0, mutation(key, randomValue(key)));
       world.probes.hit("key repeated in a prewrite");
     }
   }
@@ -214,14 +214,14 @@ final class TableTxn {
   private static Mutation mutation(String key, Optional<String> value) {
     return Mutation.newBuilder()
         .setOp(value.isEmpty() ? Op.Del : Op.Put)
-        .setKey(Latin1.wire(key))
-        .setValue(Latin1.wire(value.orElse("")))
+        .setKey(Latin1.toByteString(key))
+        .setValue(Latin1.toByteString(value.orElse("")))
         .build();
   }
 
   private void lockAll() {
     writes.keySet().forEach(key -> lock(key, Op.PessimisticLock));
-    shared.forEach(key -> lock(key, Op.SharedPessimisticLock));
+    sharedLockKeys.forEach(key -> lock(key, Op.SharedPessimisticLock));
   }
 
   private void lock(String key, Op op) {
@@ -229,14 +229,14 @@ final class TableTxn {
       forUpdateTs = world.timestamp();
       PessimisticLockRequest.Builder request =
           PessimisticLockRequest.newBuilder()
-              .addMutations(Mutation.newBuilder().setOp(op).setKey(Latin1.wire(key)))
-              .setPrimaryLock(Latin1.wire(primary()))
+              .addMutations(Mutation.newBuilder().setOp(op).setKey(Latin1.toByteString(key)))
+              .setPrimaryLock(Latin1.toByteString(primary()))
               .setStartVersion(startTs)
               .setForUpdateTs(forUpdateTs)
               .setLockTtl(ttlMillis())
               .setWaitTimeout(random.nextBoolean() ? -1 : 0);
       PessimisticLockResponse response =
-          calls.ask(
+          calls.call(
               key,
               untilNanos,
               (txn, context) -> txn.pessimisticLock(request.setContext(context).build()),
@@ -255,12 +255,12 @@ final class TableTxn {
    */
   private void flushAll() {
     List<String> keys = writtenKeys();
-    int generations = random.nextInt(2, GENERATIONS_MAX + 1);
+    int generations = random.nextInt(2, MAX_GENERATIONS + 1);
     keys.forEach(key -> flush(key, 1));
     for (int generation = 2; generation <= generations; generation++) {
       keepAlive();
-      for (String key : Draws.someOf(random, keys, KEYS_MAX)) {
-        writes.put(key, anyValue(key));
+      for (String key : Draws.someOf(random, keys, MAX_KEYS)) {
+        writes.put(key, randomValue(key));
         flush(key, generation);
         world.probes.hit("key flushed again");
       }
@@ -271,14 +271,14 @@ final class TableTxn {
     FlushRequest.Builder request =
         FlushRequest.newBuilder()
             .addMutations(mutation(key, Objects.requireNonNull(writes.get(key))))
-            .setPrimaryKey(Latin1.wire(primary()))
+            .setPrimaryKey(Latin1.toByteString(primary()))
             .setStartTs(startTs)
             .setMinCommitTs(startTs + 1)
             .setGeneration(generation)
             .setLockTtl(ttlMillis());
     while (true) {
       FlushResponse response =
-          calls.ask(
+          calls.call(
               key,
               untilNanos,
               (txn, context) -> txn.flush(request.setContext(context).build()),
@@ -298,12 +298,12 @@ final class TableTxn {
     long minCommitTs = protocol == Change.PIPELINED ? world.timestamp() : 0;
     TxnHeartBeatRequest.Builder request =
         TxnHeartBeatRequest.newBuilder()
-            .setPrimaryLock(Latin1.wire(primary()))
+            .setPrimaryLock(Latin1.toByteString(primary()))
             .setStartVersion(startTs)
             .setMinCommitTs(minCommitTs)
             .setAdviseLockTtl(ttlMillis());
     TxnHeartBeatResponse response =
-        calls.ask(
+        calls.call(
             primary(),
             untilNanos,
             (txn, context) -> txn.txnHeartBeat(request.setContext(context).build()),
@@ -314,7 +314,7 @@ final class TableTxn {
     if (protocol == Change.PIPELINED) {
       broadcast(TxnStatus.newBuilder().setMinCommitTs(minCommitTs));
     }
-    Fiber.current().sleep(random.nextLong(PAUSE_NANOS_MAX));
+    Fiber.current().sleep(random.nextLong(MAX_PAUSE_NANOS));
   }
 
   private void broadcast(TxnStatus.Builder status) {

@@ -85,7 +85,7 @@ final class TxnCalls {
   }
 
   private GetResponse read(String key, long timestamp, boolean anyReplica, long untilNanos) {
-    return ask(
+    return call(
         key,
         untilNanos,
         (txn, context) -> {
@@ -96,7 +96,7 @@ final class TxnCalls {
           return txn.get(
               GetRequest.newBuilder()
                   .setContext(context.toBuilder().setReplicaRead(anyReplica))
-                  .setKey(Latin1.wire(key))
+                  .setKey(Latin1.toByteString(key))
                   .setVersion(timestamp)
                   .build());
         },
@@ -120,7 +120,7 @@ final class TxnCalls {
    * Prewrites keys of one region, retrying until there is a response, which may have key errors.
    */
   PrewriteResponse prewrite(PrewriteRequest request, long untilNanos) {
-    return ask(
+    return call(
         Latin1.text(request.getMutations(0).getKey()),
         untilNanos,
         (txn, context) -> txn.prewrite(request.toBuilder().setContext(context).build()),
@@ -146,14 +146,14 @@ final class TxnCalls {
   /** Commits one key, and returns its error, or null on success. */
   @Nullable KeyError commit(String key, long startTs, long commitTs, long untilNanos) {
     CommitResponse response =
-        ask(
+        call(
             key,
             untilNanos,
             (txn, context) ->
                 txn.commit(
                     CommitRequest.newBuilder()
                         .setContext(context)
-                        .addKeys(Latin1.wire(key))
+                        .addKeys(Latin1.toByteString(key))
                         .setStartVersion(startTs)
                         .setCommitVersion(commitTs)
                         .build()),
@@ -164,14 +164,14 @@ final class TxnCalls {
   /** Rolls back one key of a transaction that never tried to commit. */
   void rollBack(String key, long startTs, long untilNanos) {
     BatchRollbackResponse response =
-        ask(
+        call(
             key,
             untilNanos,
             (txn, context) ->
                 txn.batchRollback(
                     BatchRollbackRequest.newBuilder()
                         .setContext(context)
-                        .addKeys(Latin1.wire(key))
+                        .addKeys(Latin1.toByteString(key))
                         .setStartVersion(startTs)
                         .build()),
             r -> r.hasRegionError() ? r.getRegionError() : null);
@@ -190,7 +190,7 @@ final class TxnCalls {
   void resolveAll(String key, long maxTs, long untilNanos) {
     while (true) {
       ScanLockResponse response =
-          ask(
+          call(
               key,
               untilNanos,
               (txn, context) ->
@@ -198,8 +198,8 @@ final class TxnCalls {
                       ScanLockRequest.newBuilder()
                           .setContext(context)
                           .setMaxVersion(maxTs)
-                          .setStartKey(Latin1.wire(key))
-                          .setEndKey(Latin1.wire(key + '\0'))
+                          .setStartKey(Latin1.toByteString(key))
+                          .setEndKey(Latin1.toByteString(key + '\0'))
                           .build()),
               r -> r.hasRegionError() ? r.getRegionError() : null);
       if (response.hasError()) {
@@ -225,13 +225,13 @@ final class TxnCalls {
 
   private static CheckTxnStatusRequest.Builder statusRequest(String primary, long startTs) {
     return CheckTxnStatusRequest.newBuilder()
-        .setPrimaryKey(Latin1.wire(primary))
+        .setPrimaryKey(Latin1.toByteString(primary))
         .setLockTs(startTs);
   }
 
   private CheckTxnStatusResponse checkTxnStatus(
       CheckTxnStatusRequest.Builder request, long untilNanos) {
-    return ask(
+    return call(
         Latin1.text(request.getPrimaryKey()),
         untilNanos,
         (txn, context) -> txn.checkTxnStatus(request.setContext(context).build()),
@@ -321,7 +321,7 @@ final class TxnCalls {
             .setStartVersion(lock.getLockVersion())
             .setForUpdateTs(TimeStamp.MAX)
             .addKeys(lock.getKey());
-    ask(
+    call(
         Latin1.text(lock.getKey()),
         untilNanos,
         (txn, context) -> txn.pessimisticRollback(request.setContext(context).build()),
@@ -337,7 +337,7 @@ final class TxnCalls {
     long commitTs = primary.getMinCommitTs();
     for (ByteString key : primary.getSecondariesList()) {
       CheckSecondaryLocksResponse response =
-          ask(
+          call(
               Latin1.text(key),
               untilNanos,
               (txn, context) ->
@@ -379,7 +379,7 @@ final class TxnCalls {
   private void resolveLock(LockInfo lock, long commitTs, long untilNanos) {
     world.probes.hit(commitTs > 0 ? "lock resolved by commit" : "lock resolved by rollback");
     ResolveLockResponse resolved =
-        ask(
+        call(
             Latin1.text(lock.getKey()),
             untilNanos,
             (txn, context) ->
@@ -408,7 +408,7 @@ final class TxnCalls {
    *
    * @throws GivenUp at the deadline
    */
-  <R> R ask(
+  <R> R call(
       String key,
       long untilNanos,
       BiFunction<TxnKv, Context, CompletionStage<R>> request,

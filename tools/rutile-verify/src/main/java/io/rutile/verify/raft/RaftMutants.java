@@ -50,11 +50,11 @@ public final class RaftMutants {
             "truncateFrom",
             dropAssignment("lastIndex")),
         new Mutant("lease kept over a transfer", CORE + "LeaderLease", "revoke", doNothing()),
-        new Mutant("lease never ends", CORE + "LeaderLease", "validAt", returnBoolean(true)),
+        new Mutant("lease never ends", CORE + "LeaderLease", "isValidAt", returnBoolean(true)),
         new Mutant(
             "votes not withheld from a live leader's rivals",
             CORE + "Elections",
-            "withholdsVote",
+            "isUnderVoteEmbargo",
             returnBoolean(false)),
         new Mutant(
             "restart forgets the leader's lease",

@@ -155,7 +155,7 @@ final class SimNode {
         && raft().isLeader()
         && raft().replication().commitToCurrentTerm()
         && lease.term() == raft().term()
-        && lease.validAt(localTime(now));
+        && lease.isValidAt(localTime(now));
   }
 
   boolean isWriting() {

@@ -47,7 +47,7 @@ public final class ClusterFollower implements AutoCloseable {
     Span(byte[] start, byte[] end, long resolved) {
       this.start = start;
       this.end = end;
-      this.matcher = new FeedMatcher(resolved, ClusterFollower.this::committed, wrong::add);
+      this.matcher = new FeedMatcher(resolved, ClusterFollower.this::onCommitted, violations::add);
       if (besideTikv) {
         matcher.tolerateTikv();
       }
@@ -63,7 +63,7 @@ public final class ClusterFollower implements AutoCloseable {
      * Whether the stream has ended. If the store is down, it may fail before it is added to {@code
      * feeds}.
      */
-    private boolean isOver;
+    private boolean closed;
 
     @Override
     public void onNext(ChangeDataEvent message) {
@@ -81,9 +81,9 @@ public final class ClusterFollower implements AutoCloseable {
     }
 
     @Override
-    public void onError(Throwable ended) {
+    public void onError(Throwable failure) {
       synchronized (ClusterFollower.this) {
-        isOver = true;
+        closed = true;
         feeds.values().remove(this);
         uncovered.addAll(spans.values());
         spans.clear();
@@ -102,10 +102,10 @@ public final class ClusterFollower implements AutoCloseable {
   private final Map<Long, Feed> feeds = new HashMap<>();
   private final List<Span> uncovered = new ArrayList<>();
   private final TreeMap<Long, Map<ByteString, Row>> commits = new TreeMap<>();
-  private final List<String> wrong = new ArrayList<>();
+  private final List<String> violations = new ArrayList<>();
   private final Thread subscriber;
   private long nextRequest = 1;
-  private long taken;
+  private long lastTakenTs;
 
   /** Starts following from the first change. */
   public ClusterFollower(PdClient pd, ChannelPool channels) {
@@ -192,7 +192,7 @@ public final class ClusterFollower implements AutoCloseable {
                       .eventFeedV2(opened);
               return opened;
             });
-    if (feed.isOver) {
+    if (feed.closed) {
       feeds.remove(storeId);
       uncovered.add(span);
       return;
@@ -212,9 +212,9 @@ public final class ClusterFollower implements AutoCloseable {
                 .build());
   }
 
-  private void check(boolean right, String otherwise) {
-    if (!right) {
-      wrong.add(otherwise);
+  private void check(boolean condition, String violation) {
+    if (!condition) {
+      violations.add(violation);
     }
   }
 
@@ -232,22 +232,22 @@ public final class ClusterFollower implements AutoCloseable {
     event.getEntries().getEntriesList().forEach(span.matcher::onRow);
   }
 
-  private void committed(Row row) {
+  private void onCommitted(Row row) {
     commits.computeIfAbsent(row.getCommitTs(), timestamp -> new HashMap<>()).put(row.getKey(), row);
   }
 
   /** The minimum resolved ts over all ranges. */
   public synchronized long resolved() {
-    long least = Long.MAX_VALUE;
+    long minimum = Long.MAX_VALUE;
     for (Span span : uncovered) {
-      least = Math.min(least, span.matcher.resolvedTs());
+      minimum = Math.min(minimum, span.matcher.resolvedTs());
     }
     for (Feed feed : feeds.values()) {
       for (Span span : feed.spans.values()) {
-        least = Math.min(least, span.matcher.resolvedTs());
+        minimum = Math.min(minimum, span.matcher.resolvedTs());
       }
     }
-    return least;
+    return minimum;
   }
 
   /**
@@ -262,14 +262,14 @@ public final class ClusterFollower implements AutoCloseable {
       changes.putAll(ready.next());
       ready.remove();
     }
-    check(timestamp >= taken, "timestamp regressed");
-    taken = timestamp;
+    check(timestamp >= lastTakenTs, "timestamp regressed");
+    lastTakenTs = timestamp;
     return changes;
   }
 
   /** The protocol violations so far. */
-  public synchronized List<String> wrong() {
-    return List.copyOf(wrong);
+  public synchronized List<String> violations() {
+    return List.copyOf(violations);
   }
 
   @Override

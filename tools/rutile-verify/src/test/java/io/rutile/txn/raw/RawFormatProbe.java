@@ -48,21 +48,21 @@ public final class RawFormatProbe {
   }
 
   private static void check(RawFormat format, byte[] stored) {
-    @Nullable RawValue read = format.visible(stored, NEVER);
+    @Nullable RawValue read = format.visibleValue(stored, NEVER);
     if (read == null) {
-      assertThat(format.versioned()).as("only the versioned format has tombstones").isTrue();
+      assertThat(format.isVersioned()).as("only the versioned format has tombstones").isTrue();
       return;
     }
     byte[] written = encode(format, read.value(), read.expireSeconds());
-    RawValue reread = Objects.requireNonNull(format.visible(written, NEVER));
+    RawValue reread = Objects.requireNonNull(format.visibleValue(written, NEVER));
     assertThat(reread.value()).isEqualTo(read.value());
     assertThat(reread.expireSeconds()).isEqualTo(read.expireSeconds());
-    if (!format.versioned() || read.expireSeconds() != NEVER) {
+    if (!format.isVersioned() || read.expireSeconds() != NEVER) {
       assertThat(written).isEqualTo(stored);
     }
     if (read.expireSeconds() != NEVER) {
-      assertThat(format.visible(stored, read.expireSeconds() - 1)).isNotNull();
-      assertThat(format.visible(stored, read.expireSeconds())).isNull();
+      assertThat(format.visibleValue(stored, read.expireSeconds() - 1)).isNotNull();
+      assertThat(format.visibleValue(stored, read.expireSeconds())).isNull();
     }
   }
 

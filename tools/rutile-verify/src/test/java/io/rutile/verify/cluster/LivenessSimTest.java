@@ -107,7 +107,7 @@ class LivenessSimTest {
         new Mutant(
             "support does not bound the lease",
             RAFT + "LeaseBound",
-            "validAt",
+            "isValidAt",
             returnBoolean(true)),
         new Mutant(
             "released support still bounds the lease", RAFT + "LeaseBound", "end", doNothing()),

@@ -41,7 +41,7 @@ class StaleEpochScenarioTest {
                 new Mutant(
                     "entries are applied whatever their epoch",
                     "io.rutile.store.region.Epochs",
-                    "admitsWrites",
+                    "matchesVersion",
                     returnBoolean(true))));
   }
 }

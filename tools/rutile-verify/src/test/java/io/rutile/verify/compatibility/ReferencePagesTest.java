@@ -147,7 +147,7 @@ class ReferencePagesTest {
     });
     page.append(
         "\n## Other keys of " + original + "\n\n| key | handling | note |\n|---|---|---|\n");
-    for (OtherKeys.Entry other : mapper.others().entries()) {
+    for (OtherKeys.Entry other : mapper.otherKeys().entries()) {
       String handling =
           switch (other.type()) {
             case "refused" -> "refused";

@@ -99,7 +99,7 @@ class ReleasedNamesTest {
       effective.add(item.section().isEmpty() ? item.name() : item.section() + "." + item.name());
     }
     Set<String> ignored = new HashSet<>();
-    for (OtherKeys.Entry other : mapper.others().entries()) {
+    for (OtherKeys.Entry other : mapper.otherKeys().entries()) {
       if (other.isRenamed()) {
         effective.add(other.key());
       } else if (!other.type().equals("refused")) {

@@ -208,7 +208,7 @@ class TidbInteropTest {
       assertThat(changes.get(ByteString.copyFrom(row.key().toByteArray())).getValue().toByteArray())
           .isEqualTo(row.value().toByteArray());
     }
-    assertThat(feed.wrong()).isEmpty();
+    assertThat(feed.violations()).isEmpty();
   }
 
   private static byte[] tableKey(long table, String suffix) {

@@ -37,7 +37,7 @@ final class ChangeFeed implements Workload {
   }
 
   void step() {
-    assertThat(follower.wrong()).as("violations of the CDC protocol").isEmpty();
+    assertThat(follower.violations()).as("violations of the CDC protocol").isEmpty();
     Testbed.attempt(() -> bed.holdGc("feed", Math.max(1, follower.resolved() - 1)));
   }
 
@@ -90,7 +90,7 @@ final class ChangeFeed implements Workload {
         .keySet()
         .removeIf(key -> key.toUtf8().contains("/ingest/") && !replayed.containsKey(key));
     Testbed.assertSameRows("the change feed", replayed, stored);
-    assertThat(follower.wrong()).as("violations of the CDC protocol").isEmpty();
+    assertThat(follower.violations()).as("violations of the CDC protocol").isEmpty();
   }
 
   @Override

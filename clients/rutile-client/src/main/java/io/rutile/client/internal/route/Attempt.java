@@ -33,8 +33,8 @@ final class Attempt<Q extends MessageLite, R> {
       "; if the store is up, connect through `rutile gateway`, or give it an"
           + " --advertise-addr that clients can reach";
 
-  private static final long STALLED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-  private static final long RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long LEADER_CHECK_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long LEADER_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final Router router;
   private final Route route;
@@ -75,7 +75,7 @@ final class Attempt<Q extends MessageLite, R> {
     }
     // The longer a request has been running, the longer it waits before checking for a new leader,
     // in case PD's leader information is stale.
-    nextCheckNanos = now + Math.max(STALLED_NANOS, now - backoff.startNanos());
+    nextCheckNanos = now + Math.max(LEADER_CHECK_DELAY_NANOS, now - backoff.startNanos());
     ServerTarget store = new ServerTarget(cluster.pd().clusterId(), storeId(), address);
     Call<R> call = cluster.transport().send(store, rpc, request);
     cluster.watchdog().watch(nowNanos -> poll(call, nowNanos));
@@ -88,13 +88,13 @@ final class Attempt<Q extends MessageLite, R> {
     if (call.isDone()) {
       return true;
     }
-    boolean stalled = now - nextCheckNanos >= 0;
-    if (backoff.isPastDeadline(now) || (stalled && isReplicaRead())) {
+    boolean isLeaderCheckDue = now - nextCheckNanos >= 0;
+    if (backoff.isPastDeadline(now) || (isLeaderCheckDue && isReplicaRead())) {
       call.abandon("no response");
       return true;
     }
-    if (stalled) {
-      nextCheckNanos = now + RECHECK_NANOS;
+    if (isLeaderCheckDue) {
+      nextCheckNanos = now + LEADER_CHECK_INTERVAL_NANOS;
       Async.thenAccept(
           router.regions().refresh(route),
           found -> {

@@ -176,7 +176,7 @@ final class Committer {
     minCommitTs = prewriter.twoPcMinCommitTs();
     Backoff backoff = backoffWithCommitWindow();
     CompletableFuture<Long> earlierCommitTs =
-        prewriter.onePcUndetermined()
+        prewriter.isOnePcUndetermined()
             ? new StatusCheck(txn.router()).commitTs(prewriter.primary(), txn.startTs(), backoff)
             : completedFuture(0L);
     return earlierCommitTs
@@ -198,7 +198,7 @@ final class Committer {
                 // A long validation must not use up the timeout of the primary's commit request.
                 .thenCompose(unused ->
                     commitPrimary(
-                        commitTs, prewriter.validatesReads() ? backoff.fork() : backoff)));
+                        commitTs, prewriter.needsReadValidation() ? backoff.fork() : backoff)));
   }
 
   private CompletableFuture<Optional<Long>> commitPrimary(long commitTs, Backoff backoff) {
@@ -262,7 +262,7 @@ final class Committer {
 
   /** Fails the commit, and rolls back if the transaction cannot have committed. */
   private CompletableFuture<Long> abort(Throwable failure) {
-    if (!primaryCommitUndetermined && !prewriter.undetermined()) {
+    if (!primaryCommitUndetermined && !prewriter.isUndetermined()) {
       return failedFuture(rollBackAndTranslate(failure));
     }
     if (!RequestException.hasKind(failure, Kind.CONFLICT, Kind.ALREADY_EXISTS)) {

@@ -55,7 +55,7 @@ final class Prewriter {
   private final ByteString primary;
   private final PessimisticLocks locks;
   private final Set<ByteString> protectedByLocks;
-  private final boolean validatesReads;
+  private final boolean needsReadValidation;
   private final boolean mayUseOnePc;
   private boolean async;
   private boolean onePcUndetermined;
@@ -74,7 +74,7 @@ final class Prewriter {
 
   /**
    * @param protectedByLocks the keys that need no check for versions after the start ts
-   * @param validatesReads whether reads are validated between the prewrite and the commit
+   * @param needsReadValidation whether reads are validated between the prewrite and the commit
    */
   Prewriter(
       TxnContext txn,
@@ -82,16 +82,16 @@ final class Prewriter {
       ByteString primary,
       PessimisticLocks locks,
       Set<ByteString> protectedByLocks,
-      boolean validatesReads) {
+      boolean needsReadValidation) {
     this.txn = txn;
     this.mutations = mutations;
     this.primary = primary;
     this.locks = locks;
     this.protectedByLocks = protectedByLocks;
-    this.validatesReads = validatesReads;
-    this.mayUseOnePc = !validatesReads && txn.settings().onePc();
+    this.needsReadValidation = needsReadValidation;
+    this.mayUseOnePc = !needsReadValidation && txn.settings().onePc();
     this.async =
-        !validatesReads
+        !needsReadValidation
             && txn.settings().asyncCommit()
             && mutations.size() <= MAX_ASYNC_KEYS
             && mutations.stream().mapToInt(m -> m.getKey().size()).sum() <= MAX_ASYNC_KEY_BYTES;
@@ -101,8 +101,8 @@ final class Prewriter {
     return primary;
   }
 
-  boolean validatesReads() {
-    return validatesReads;
+  boolean needsReadValidation() {
+    return needsReadValidation;
   }
 
   List<ByteString> keys() {
@@ -127,12 +127,12 @@ final class Prewriter {
   }
 
   /** Returns whether a prewrite that could commit the transaction went unanswered. */
-  synchronized boolean undetermined() {
+  synchronized boolean isUndetermined() {
     return undetermined;
   }
 
   /** Returns whether a 1PC request went unanswered. */
-  synchronized boolean onePcUndetermined() {
+  synchronized boolean isOnePcUndetermined() {
     return onePcUndetermined;
   }
 
@@ -209,7 +209,7 @@ final class Prewriter {
             .setLockTtl(txn.lockTtlMillis())
             .setTxnSize(mutations.size())
             .setForUpdateTs(locks.forUpdateTs())
-            .setMinCommitTs(validatesReads ? 0 : minCommitTs)
+            .setMinCommitTs(needsReadValidation ? 0 : minCommitTs)
             .setUseAsyncCommit(async);
     for (Mutation mutation : batch) {
       if (async && mutation.getKey().equals(primary)) {
@@ -268,7 +268,7 @@ final class Prewriter {
   private CompletableFuture<Boolean> onKeyErrors(
       List<KeyError> errors, List<Mutation> batch, Backoff backoff) {
     if (backoff.isUndetermined()
-        && undetermined()
+        && isUndetermined()
         && errors.stream().anyMatch(this::mayRegainLock)) {
       throw new RequestException(
           Kind.UNDETERMINED, "a pessimistic lock was lost while a prewrite was in flight");

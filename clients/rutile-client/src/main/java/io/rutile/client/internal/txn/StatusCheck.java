@@ -27,7 +27,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * passed is decided here: it is rolled back, unless it used async commit and all its prewrites have
  * succeeded. Stateless.
  */
-record StatusCheck(Router router, boolean ignoresTtls) {
+record StatusCheck(Router router, boolean ignoreTtls) {
   StatusCheck(Router router) {
     this(router, false);
   }
@@ -44,7 +44,7 @@ record StatusCheck(Router router, boolean ignoresTtls) {
     return router
         .cluster()
         .timestamp(backoff)
-        .thenApply(now -> ignoresTtls ? TimeStamp.MAX : now)
+        .thenApply(now -> ignoreTtls ? TimeStamp.MAX : now)
         .thenCompose(now -> {
           CheckTxnStatusRequest.Builder request =
               CheckTxnStatusRequest.newBuilder()

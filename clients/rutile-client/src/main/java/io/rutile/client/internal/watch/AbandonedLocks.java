@@ -68,7 +68,7 @@ final class AbandonedLocks {
           List<LockInfo> locks = response.getLocksList();
           CompletableFuture<?> done = CompletableFuture.completedFuture(null);
           for (LockInfo lock : locks) {
-            if (changesValue(lock) && checked.add(lock.getLockVersion())) {
+            if (isPutOrDelete(lock) && checked.add(lock.getLockVersion())) {
               // A failure, such as an unavailable primary key, must not keep the remaining locks
               // from being resolved.
               done =
@@ -87,7 +87,7 @@ final class AbandonedLocks {
   }
 
   /** Returns whether the lock is a put or delete. Other locks do not hold back the resolved ts. */
-  private static boolean changesValue(LockInfo lock) {
+  private static boolean isPutOrDelete(LockInfo lock) {
     return lock.getLockType() == Op.Put || lock.getLockType() == Op.Del;
   }
 }

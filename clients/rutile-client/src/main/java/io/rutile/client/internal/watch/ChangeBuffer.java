@@ -83,7 +83,7 @@ public final class ChangeBuffer {
   }
 
   /** Evicts the newest quarter of the changes, by size. */
-  synchronized void shed() {
+  synchronized void evict() {
     long target = bytes - bytes / 4;
     while (changes.size() > 1 && bytes >= target) {
       dropLast();

@@ -202,17 +202,17 @@ public final class RangeWatch implements Subscription.Owner {
     return stalled;
   }
 
-  /** Returns how much memory repeated calls to {@link #shed} could free. */
-  long sheddableBytes() {
+  /** Returns how much memory repeated calls to {@link #evict} could free. */
+  long evictableBytes() {
     return memory.bytes() - buffer.pinnedBytes();
   }
 
   /** Evicts either the buffered prewrites or some committed changes, whichever use more memory. */
-  void shed() {
+  void evict() {
     if (memory.bytes() - buffer.bytes() >= buffer.bytes() - buffer.pinnedBytes()) {
       subscriptions.values().forEach(Subscription::shed);
     } else {
-      buffer.shed();
+      buffer.evict();
     }
     applyBackpressure();
   }

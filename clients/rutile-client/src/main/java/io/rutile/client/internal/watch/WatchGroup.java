@@ -68,11 +68,11 @@ public final class WatchGroup {
   void enforceLimit() {
     while (usedBytes.get() > limitBytes) {
       Optional<RangeWatch> largest =
-          watches.stream().max(Comparator.comparingLong(RangeWatch::sheddableBytes));
-      if (largest.isEmpty() || largest.get().sheddableBytes() <= 0) {
+          watches.stream().max(Comparator.comparingLong(RangeWatch::evictableBytes));
+      if (largest.isEmpty() || largest.get().evictableBytes() <= 0) {
         return;
       }
-      largest.get().shed();
+      largest.get().evict();
     }
   }
 

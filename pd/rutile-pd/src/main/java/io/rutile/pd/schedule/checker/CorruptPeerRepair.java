@@ -73,7 +73,7 @@ public final class CorruptPeerRepair {
    *
    * @param previous the result for the store's previous heartbeat
    */
-  public Map<Long, Long> firstReported(StoreInfo store, Map<Long, Long> previous) {
+  public Map<Long, Long> firstReportedPeers(StoreInfo store, Map<Long, Long> previous) {
     Map<Long, Long> peers = new HashMap<>();
     store.corruptRegions().forEach(id -> peers.put(id, previous.getOrDefault(id, 0L)));
     for (CorruptPeer corruptPeer : corruptPeersOn(store)) {
@@ -94,7 +94,7 @@ public final class CorruptPeerRepair {
   /**
    * Returns the removals that may begin on a store that has just sent its heartbeat.
    *
-   * @param firstReported the result of {@link #firstReported}
+   * @param firstReported the result of {@link #firstReportedPeers}
    * @param makeUpDisabledReason why adding missing peers is disabled, or null if it is enabled
    */
   public Removals removals(
@@ -141,25 +141,25 @@ public final class CorruptPeerRepair {
           + store.id()
           + "`";
     }
-    boolean orphan =
+    boolean isOrphan =
         planning.usesPlacementRules() && planning.fit(region).of(corrupt.peer().getId()) == null;
-    if (orphan && RegionInfo.isLearner(corrupt.peer())) {
+    if (isOrphan && RegionInfo.isLearner(corrupt.peer())) {
       return null;
     }
-    Proposal simulateRefill = simulateRefill(corrupt, orphan);
+    Proposal refill = simulateRefill(corrupt, isOrphan);
     if (planning.usesPlacementRules() && planning.rules().of(region).isEmpty()) {
       return "the region spans a placement rule boundary";
     }
-    if (simulateRefill.isEmpty() && !simulateRefill.blocked()) {
+    if (refill.isEmpty() && !refill.blocked()) {
       return null; // The peer is surplus.
     }
     if (makeUpDisabledReason != null) {
       return makeUpDisabledReason;
     }
-    if (simulateRefill.blocked()) {
-      return simulateRefill.reason();
+    if (refill.blocked()) {
+      return refill.reason();
     }
-    if (orphan) {
+    if (isOrphan) {
       return "the region's missing peer must be added first";
     }
     return RegionInfo.isLearner(corrupt.peer()) || leavesQuorumWithSpace(corrupt)
@@ -175,14 +175,14 @@ public final class CorruptPeerRepair {
    * not be the rule that this peer satisfies. Orphan peers are left out of the simulation: an
    * orphan that could take this peer's place is already treated as its replacement.
    */
-  private Proposal simulateRefill(CorruptPeer corrupt, boolean orphan) {
+  private Proposal simulateRefill(CorruptPeer corrupt, boolean isOrphan) {
     RegionInfo region = corrupt.region();
     Peer peer = corrupt.peer();
     Predicate<StoreInfo> targets =
         store ->
             store.id() == peer.getStoreId()
                 || (store.corruptRegions().isEmpty() && region.peerOnStore(store.id()) == null);
-    if (!planning.usesPlacementRules() || orphan) {
+    if (!planning.usesPlacementRules() || isOrphan) {
       return DryRun.simulateWithout(planning, region, peer::equals, targets, _ -> true);
     }
     RegionFit before = planning.fit(region);

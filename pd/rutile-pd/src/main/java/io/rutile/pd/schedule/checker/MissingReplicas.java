@@ -80,11 +80,13 @@ public record MissingReplicas(int repairable, int withoutQuorum) {
 
   /** The stores of the voters that do not count as missing. */
   private static List<StoreInfo> keptVoters(List<Peer> peers, ClusterImage image) {
-    boolean replaces = image.config().schedule().enableReplaceOfflineReplica();
+    boolean shouldReplaceOffline = image.config().schedule().enableReplaceOfflineReplica();
     List<StoreInfo> stores = new ArrayList<>();
     for (Peer peer : peers) {
       StoreInfo store = image.store(peer.getStoreId());
-      if (store != null && !RegionInfo.isLearner(peer) && !(replaces && isDestroyed(store))) {
+      if (store != null
+          && !RegionInfo.isLearner(peer)
+          && !(shouldReplaceOffline && isDestroyed(store))) {
         stores.add(store);
       }
     }

@@ -60,8 +60,8 @@ public final class ReplicaChecker {
     long maxDown = planning.schedule().maxStoreDownTime().duration().toNanos();
     for (PeerStats down : region.downPeers()) {
       StoreInfo store = image.store(down.getPeer().getStoreId());
-      boolean dead = store != null && store.silentNanos(image.nowNanos()) >= maxDown;
-      if (dead && region.peer(down.getPeer().getId()) != null) {
+      boolean isStoreDown = store != null && store.silentNanos(image.nowNanos()) >= maxDown;
+      if (isStoreDown && region.peer(down.getPeer().getId()) != null) {
         return replace(planning, region, down.getPeer(), "down");
       }
     }
@@ -113,7 +113,7 @@ public final class ReplicaChecker {
         planning
             .plan(description, OperatorKind.REPLICA, region)
             .addVoter(store.id())
-            .vacate(old.getStoreId());
+            .evacuate(old.getStoreId());
   }
 
   private static Proposal proposeOrBlock(@Nullable Operator operator, String blockReason) {

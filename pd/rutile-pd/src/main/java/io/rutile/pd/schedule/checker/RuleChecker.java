@@ -166,7 +166,7 @@ public final class RuleChecker {
       Proposal blocked = Proposal.blocked(choice.reason());
       // A dry run asks whether the peer itself can be added, and a store freed by a swap may be
       // unsuitable for it.
-      return choice.retryable() || planning.dryRun() != null
+      return choice.retryable() || planning.dryRunTargets() != null
           ? blocked
           : blocked.or(() -> swapToFreeStore(ruleFit.rule()));
     }
@@ -179,13 +179,13 @@ public final class RuleChecker {
   private Proposal swapToFreeStore(PlacementRule rule) {
     for (Peer peer : region.peers()) {
       StoreInfo store = planning.image().store(peer.getStoreId());
-      RuleFit occupant = fit.of(peer.getId());
+      RuleFit otherRuleFit = fit.of(peer.getId());
       if (store != null
           && rule.matchesStore(store)
-          && occupant != null
-          && occupant.rule() != rule
-          && occupant.isSatisfied()) {
-        Proposal moved = replace(occupant, peer, "swap-fit");
+          && otherRuleFit != null
+          && otherRuleFit.rule() != rule
+          && otherRuleFit.isSatisfied()) {
+        Proposal moved = replace(otherRuleFit, peer, "swap-fit");
         if (!moved.isEmpty()) {
           return moved;
         }
@@ -236,7 +236,7 @@ public final class RuleChecker {
   }
 
   private OperatorBuilder move(String description, PlacementRule rule, long from, StoreInfo to) {
-    return addWithRole(plan(description), rule.role(), to.id()).vacate(from);
+    return addWithRole(plan(description), rule.role(), to.id()).evacuate(from);
   }
 
   /** A healthy orphan peer that could satisfy this rule. */

@@ -82,8 +82,8 @@ record StoreSelector(
 
   /** Whether the store passes the filters, and is sufficiently isolated from {@code others}. */
   private boolean allows(List<StoreInfo> others, StoreInfo store) {
-    Predicate<StoreInfo> dryRun = planning.dryRun();
-    return (dryRun == null || dryRun.test(store))
+    Predicate<StoreInfo> dryRunTargets = planning.dryRunTargets();
+    return (dryRunTargets == null || dryRunTargets.test(store))
         && filter.test(store)
         && Locations.isIsolated(labels, isolationLevel, others, store);
   }

@@ -67,10 +67,10 @@ public final class Safeguard {
     if (region.peerOnStore(target.id()) != null) {
       return false;
     }
-    return fit == null ? keepsIsolation(from, target) : keepsFit(fit, from, target);
+    return fit == null ? preservesIsolation(from, target) : preservesFit(fit, from, target);
   }
 
-  private boolean keepsIsolation(long from, StoreInfo target) {
+  private boolean preservesIsolation(long from, StoreInfo target) {
     ClusterImage image = planning.image();
     ReplicationConfig replication = image.config().replication();
     List<String> labels = replication.locationLabels();
@@ -81,7 +81,7 @@ public final class Safeguard {
         && Locations.isIsolated(labels, replication.isolationLevel(), others, target);
   }
 
-  private boolean keepsFit(RegionFit current, long from, StoreInfo target) {
+  private boolean preservesFit(RegionFit current, long from, StoreInfo target) {
     if (losesIsolation(from, target)) {
       return false;
     }

@@ -64,7 +64,7 @@ public final class HotPeers {
   }
 
   private final Map<HotKind, Table> tables = new EnumMap<>(HotKind.class);
-  private final Map<Long, Boolean> reportsPeers = new HashMap<>();
+  private final Map<Long, Boolean> storesWithPeerStats = new HashMap<>();
   private long nextSweepNanos;
 
   public HotPeers() {
@@ -90,23 +90,23 @@ public final class HotPeers {
     }
     Load written =
         new Load(flow.bytesWritten(), flow.keysWritten(), Load.writeQueries(flow.queries()));
-    followMovedPeers(HotKind.WRITE, region);
+    migrateMovedPeers(HotKind.WRITE, region);
     for (Peer peer : region.peers()) {
       update(HotKind.WRITE, region, peer, written, flow.intervalSeconds(), nowNanos);
     }
     Peer leader = region.leader();
-    if (leader != null && !reportsPeers.containsKey(leader.getStoreId())) {
+    if (leader != null && !storesWithPeerStats.containsKey(leader.getStoreId())) {
       Load read = new Load(flow.bytesRead(), flow.keysRead(), Load.readQueries(flow.queries()));
-      followLeader(region);
+      migrateToLeader(region);
       update(HotKind.READ, region, leader, read, flow.intervalSeconds(), nowNanos);
     }
   }
 
   /** Updates the stores and roles of a region's hot peers, if a heartbeat has no traffic rate. */
   private void updateRoles(RegionInfo region) {
-    followMovedPeers(HotKind.WRITE, region);
-    if (!reportsPeers.containsKey(region.leaderStoreId())) {
-      followLeader(region);
+    migrateMovedPeers(HotKind.WRITE, region);
+    if (!storesWithPeerStats.containsKey(region.leaderStoreId())) {
+      migrateToLeader(region);
     }
     for (Table table : tables.values()) {
       for (long store : table.storesByRegion.getOrDefault(region.id(), List.of())) {
@@ -149,7 +149,7 @@ public final class HotPeers {
                 Load.writeQueries(stats.getQueryStats())),
             seconds);
     for (PeerStat peerStat : stats.getPeerStatsList()) {
-      reportsPeers.put(store, Boolean.TRUE);
+      storesWithPeerStats.put(store, Boolean.TRUE);
       RegionInfo region = regions.apply(peerStat.getRegionId());
       Peer peer = region == null ? null : region.peerOnStore(store);
       if (region != null && peer != null) {
@@ -158,7 +158,7 @@ public final class HotPeers {
                 peerStat.getReadBytes(),
                 peerStat.getReadKeys(),
                 Load.readQueries(peerStat.getQueryStats()));
-        followMovedPeers(HotKind.READ, region);
+        migrateMovedPeers(HotKind.READ, region);
         update(HotKind.READ, region, peer, read, seconds, nowNanos);
       }
     }
@@ -206,8 +206,9 @@ public final class HotPeers {
    * Whether the table has room for the peer. Under an even load every region is hot, so half of the
    * table is reserved for regions with at least twice the threshold.
    */
-  private static boolean hasRoom(Table table, RegionInfo region, Peer peer, boolean twiceAsHot) {
-    return table.storesByRegion.size() < (twiceAsHot ? MAX_REGIONS : MAX_REGIONS / 2)
+  private static boolean hasRoom(
+      Table table, RegionInfo region, Peer peer, boolean isAtTwiceThreshold) {
+    return table.storesByRegion.size() < (isAtTwiceThreshold ? MAX_REGIONS : MAX_REGIONS / 2)
         || table.storesByRegion.containsKey(region.id())
         || table.byStore.getOrDefault(peer.getStoreId(), Map.of()).size() < TOP_N;
   }
@@ -238,7 +239,7 @@ public final class HotPeers {
   }
 
   /** Moves the entries of stores that the region has left to stores that it has joined. */
-  private void followMovedPeers(HotKind kind, RegionInfo region) {
+  private void migrateMovedPeers(HotKind kind, RegionInfo region) {
     Table table = table(kind);
     List<Long> stores = table.storesByRegion.get(region.id());
     if (stores == null) {
@@ -256,7 +257,7 @@ public final class HotPeers {
   }
 
   /** Moves the read entry to the current leader, for stores that report only leaders' reads. */
-  private void followLeader(RegionInfo region) {
+  private void migrateToLeader(RegionInfo region) {
     Table table = table(HotKind.READ);
     List<Long> stores = table.storesByRegion.get(region.id());
     if (stores == null) {

@@ -142,12 +142,12 @@ public final class Operator {
 
   /** The timeout of a step. A merge moves no data, but may wait for the other region. */
   private long timeoutNanos(OperatorStep step) {
-    boolean merges = step instanceof OperatorStep.MergeRegion;
+    boolean isMerge = step instanceof OperatorStep.MergeRegion;
     double seconds =
-        step.isSlow() && !merges
+        step.isSlow() && !isMerge
             ? Math.max(SLOW_STEP_SECONDS, SLOW_SECONDS_PER_MIB * sizeMib)
             : Math.max(FAST_STEP_SECONDS, FAST_SECONDS_PER_MIB * sizeMib);
-    return (long) (seconds * NANOS_PER_SECOND) * (merges ? MERGE_FACTOR : 1);
+    return (long) (seconds * NANOS_PER_SECOND) * (isMerge ? MERGE_FACTOR : 1);
   }
 
   /** How much of the region's conf_ver increase this operator's steps account for. */

@@ -44,7 +44,7 @@ public final class OperatorBuilder {
   private final Map<Long, PeerRole> target = new TreeMap<>();
   private LongPredicate mayLead = store -> true;
   private long targetLeader;
-  private boolean evictsLeader;
+  private boolean shouldEvictLeader;
   private @Nullable Peer corruptPeer;
 
   /**
@@ -89,8 +89,8 @@ public final class OperatorBuilder {
    * transferred first; otherwise that store would have to send the snapshots of all the regions
    * that it leads.
    */
-  public OperatorBuilder vacate(long store) {
-    evictsLeader |= store == region.leaderStoreId() && !stores.mayTakePeer(store);
+  public OperatorBuilder evacuate(long store) {
+    shouldEvictLeader |= store == region.leaderStoreId() && !stores.mayTakePeer(store);
     return remove(store);
   }
 
@@ -110,7 +110,7 @@ public final class OperatorBuilder {
 
   /** Transfers leadership to the best other voter, before any other step. */
   public OperatorBuilder evictLeader() {
-    evictsLeader = true;
+    shouldEvictLeader = true;
     return this;
   }
 
@@ -158,7 +158,7 @@ public final class OperatorBuilder {
                 region.leaderStoreId(),
                 leaders.getFirst(),
                 List.copyOf(leaders.subList(1, leaders.size())));
-    if (transfer != null && evictsLeader && isHealthyVoter(transfer.toStore())) {
+    if (transfer != null && shouldEvictLeader && isHealthyVoter(transfer.toStore())) {
       steps.add(transfer);
       transfer = null;
     }
@@ -197,12 +197,12 @@ public final class OperatorBuilder {
     // remaining voters need if they crash and forget a change that lowers the quorum.
     int remainingVoters = Collections.frequency(target.values(), PeerRole.Voter);
     boolean lowersQuorum = remainingVoters / 2 < region.voters().size() / 2;
-    boolean demotesFirst =
+    boolean shouldDemoteFirst =
         joint && (!promoted.isEmpty() || kind != OperatorKind.ADMIN || lowersQuorum);
     for (Peer peer : region.peers()) {
       if (!target.containsKey(peer.getStoreId())) {
         removed.add(peer);
-        if (demotesFirst && !RegionInfo.isLearner(peer)) {
+        if (shouldDemoteFirst && !RegionInfo.isLearner(peer)) {
           demoted.add(peer);
         }
       }
@@ -221,7 +221,7 @@ public final class OperatorBuilder {
           ? List.of(targetLeader)
           : List.of();
     }
-    if (target.get(currentLeader) == PeerRole.Voter && !evictsLeader) {
+    if (target.get(currentLeader) == PeerRole.Voter && !shouldEvictLeader) {
       return List.of(currentLeader);
     }
     List<Long> existingVoters = new ArrayList<>();

@@ -46,7 +46,7 @@ public final class OperatorController {
    */
   private static final long RESTART_NANOS = 20_000_000_000L;
 
-  private final MemoryQuota splitKeys = new MemoryQuota(Share.REQUESTS.bytes() / 8);
+  private final MemoryQuota splitKeyQuota = new MemoryQuota(Share.REQUESTS.bytes() / 8);
   private final CommandSender sender;
   private final OperatorJournal journal;
   private final StoreLimits limits = new StoreLimits();
@@ -200,7 +200,7 @@ public final class OperatorController {
     if (!operator.kind().isUrgent() && !isWithinStoreLimits(image, operator)) {
       return "store limit exceeded";
     }
-    if (splitKeys.isExhausted() && operator.splitKeyBytes() > 0) {
+    if (splitKeyQuota.isExhausted() && operator.splitKeyBytes() > 0) {
       return "too many split keys are pending";
     }
     return unsafeRemovalReason(image, region, operator);
@@ -229,7 +229,7 @@ public final class OperatorController {
     operator.start(now);
     journal.started(operator);
     countTransfers(operator, 1);
-    splitKeys.charge(operator.splitKeyBytes());
+    splitKeyQuota.charge(operator.splitKeyBytes());
     for (OperatorStep step : operator.steps()) {
       step.receivingStores().forEach(store -> consumeStoreLimit(image, store, true, operator));
       step.losingStores().forEach(store -> consumeStoreLimit(image, store, false, operator));
@@ -329,9 +329,9 @@ public final class OperatorController {
    */
   private static boolean isRedundantTransfer(
       Operator operator, OperatorStep step, RegionInfo region) {
-    boolean balances =
+    boolean isBalanceOperator =
         operator.kind() == OperatorKind.LEADER || operator.kind() == OperatorKind.HOT_REGION;
-    return balances
+    return isBalanceOperator
         && operator.steps().size() == 1
         && step instanceof OperatorStep.MoveLeader move
         && region.leaderStoreId() != move.fromStore();
@@ -340,7 +340,7 @@ public final class OperatorController {
   private void record(Operator operator) {
     journal.ended(operator);
     countTransfers(operator, -1);
-    splitKeys.release(operator.splitKeyBytes());
+    splitKeyQuota.release(operator.splitKeyBytes());
     operator.dropSplitKeys();
     records.remove(operator.regionId());
     records.put(operator.regionId(), operator);

@@ -248,18 +248,18 @@ public final class PlacementRules {
     if (!updated.enablePlacementRules()) {
       return;
     }
-    boolean same =
+    boolean isUnchanged =
         old.maxReplicas() == updated.maxReplicas()
             && old.locationLabels().equals(updated.locationLabels())
             && old.isolationLevel().equals(updated.isolationLevel());
     PlacementRule rule = defaultRule();
-    if (rule == null && !same) {
+    if (rule == null && !isUnchanged) {
       throw new ConfigException(
           "cannot update MaxReplicas, LocationLabels or IsolationLevel when placement rules feature"
               + " is enabled and the default rule does not cover all keys, please update rule instead");
     }
     // The section may have changed while the rules were off.
-    if (rule != null && !(same && old.enablePlacementRules())) {
+    if (rule != null && !(isUnchanged && old.enablePlacementRules())) {
       change(
           meta.exemptUpTo(MetaKv.MAX_DOCUMENT_BYTES),
           draft -> draft.put(rule.withReplicationConfig(old, updated)));

@@ -95,7 +95,7 @@ public final class RegionFitter {
    * best fit improved.
    */
   private boolean fitFrom(int first) {
-    boolean better = false;
+    boolean improved = false;
     int[] candidates = new int[peers.size()];
     // Only a rule that takes a peer recurses, so the depth does not grow with the number of rules.
     for (int index = first; index < rules.size(); index++) {
@@ -109,18 +109,18 @@ public final class RegionFitter {
       }
       int[] chosen = new int[Math.min(count, rule.count())];
       if (chosen.length > 0) {
-        return choose(index, candidates, count, 0, chosen, 0) || better;
+        return choose(index, candidates, count, 0, chosen, 0) || improved;
       }
       RuleFit empty = fitOf(rule, chosen);
       RuleFit known = best[index];
       if (known == null) {
         best[index] = empty;
-        better = true;
+        improved = true;
       } else if (empty.compareTo(known) < 0) {
         break;
       }
     }
-    return better;
+    return improved;
   }
 
   private boolean choose(
@@ -128,14 +128,14 @@ public final class RegionFitter {
     if (filled == chosen.length) {
       return tryAssignment(index, chosen);
     }
-    boolean better = false;
+    boolean improved = false;
     for (int i = from; i <= count - (chosen.length - filled); i++) {
       chosen[filled] = candidates[i];
       taken[candidates[i]] = true;
-      better |= choose(index, candidates, count, i + 1, chosen, filled + 1);
+      improved |= choose(index, candidates, count, i + 1, chosen, filled + 1);
       taken[candidates[i]] = false;
     }
-    return better;
+    return improved;
   }
 
   private boolean tryAssignment(int index, int[] chosen) {

@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  * @param pinsHotRegions whether a scheduler controls the placement of all hot regions
  * @param rules the placement rules, used only if they are enabled
  * @param hot load statistics; read-only here
- * @param dryRun in a {@linkplain #asDryRun dry run}, selects the only stores that may get a peer;
- *     otherwise null
+ * @param dryRunTargets in a {@linkplain #asDryRun dry run}, selects the only stores that may get a
+ *     peer; otherwise null
  */
 public record Planning(
     ClusterImage image,
@@ -46,7 +46,7 @@ public record Planning(
     RuleSet rules,
     RegionLabels labels,
     HotPeers hot,
-    @Nullable Predicate<StoreInfo> dryRun) {
+    @Nullable Predicate<StoreInfo> dryRunTargets) {
   /**
    * Returns a copy for simulating what the replica checkers would do once stores are no longer busy
    * or at their limit. It consumes no IDs, and reads nothing that the cluster loop changes, so any
@@ -140,7 +140,7 @@ public record Planning(
 
     @Override
     public int leaders(long store) {
-      int incoming = planning.dryRun == null ? planning.operators.incomingLeaders(store) : 0;
+      int incoming = planning.dryRunTargets == null ? planning.operators.incomingLeaders(store) : 0;
       return planning.image.regions().onStore(store).leaderCount() + incoming;
     }
   }

@@ -14,7 +14,7 @@ public final class StoreFilters {
 
   /** Checks the target of a new peer. */
   public static @Nullable String peerTarget(Planning planning, StoreInfo store) {
-    if (planning.dryRun() != null) {
+    if (planning.dryRunTargets() != null) {
       return permanentPeerTarget(planning, store);
     }
     String reason = peerTargetIgnoringLimit(planning, store);

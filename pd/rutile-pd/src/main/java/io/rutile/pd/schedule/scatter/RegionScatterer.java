@@ -146,8 +146,8 @@ public final class RegionScatterer {
               !chosen.contains(store.id())
                   && StoreFilters.peerTargetIgnoringLimit(planning, store) == null
                   && safeguard.allowsMove(currentStore, store);
-      boolean free = !chosen.contains(currentStore);
-      long store = leastPicked(planning.image(), group, currentStore, free, eligible);
+      boolean isCurrentStoreFree = !chosen.contains(currentStore);
+      long store = leastPicked(planning.image(), group, currentStore, isCurrentStoreFree, eligible);
       chosen.add(store);
       if (store != peer.getStoreId()) {
         builder.addVoter(store).remove(peer.getStoreId());

@@ -163,7 +163,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   }
 
   @Override
-  public boolean balances() {
+  public boolean isBalancer() {
     return true;
   }
 
@@ -428,7 +428,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
       }
       if (target == peer.storeId()
           || (!mayMovePeer && region.peerOnStore(target) == null)
-          || overloadsSecond(search, peer, target)) {
+          || wouldOverloadSecondDimension(search, peer, target)) {
         continue;
       }
       if (safeguard == null) {
@@ -452,7 +452,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     return peer.load().of(dimension) * regions < storeLoad * MIN_PEER_LOAD_RATIO;
   }
 
-  private boolean overloadsSecond(Search search, HotPeer peer, long target) {
+  private boolean wouldOverloadSecondDimension(Search search, HotPeer peer, long target) {
     double moved = peer.load().of(search.second);
     double allowed =
         Math.max(
@@ -503,8 +503,8 @@ public final class BalanceHotRegionScheduler implements Scheduler {
       return builder.addLearner(targetId).build();
     }
     builder.addVoter(targetId);
-    boolean movesLeader =
+    boolean shouldMoveLeader =
         loadKind == LoadKind.READ && StoreFilters.leaderTarget(planning, target) == null;
-    return movesLeader ? builder.leader(targetId).build() : builder.build();
+    return shouldMoveLeader ? builder.leader(targetId).build() : builder.build();
   }
 }

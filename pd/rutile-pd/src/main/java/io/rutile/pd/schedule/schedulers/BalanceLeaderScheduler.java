@@ -61,12 +61,12 @@ public final class BalanceLeaderScheduler implements Scheduler {
   }
 
   @Override
-  public boolean balances() {
+  public boolean isBalancer() {
     return true;
   }
 
   @Override
-  public boolean balancesSizes(ScheduleConfig config) {
+  public boolean needsRegionSizes(ScheduleConfig config) {
     return config.leaderSchedulePolicy().equals("size");
   }
 

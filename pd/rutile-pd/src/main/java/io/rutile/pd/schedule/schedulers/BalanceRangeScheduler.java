@@ -113,7 +113,7 @@ public final class BalanceRangeScheduler implements Scheduler {
   }
 
   @Override
-  public boolean balances() {
+  public boolean isBalancer() {
     return true;
   }
 

@@ -67,12 +67,12 @@ public final class BalanceRegionScheduler implements Scheduler {
   }
 
   @Override
-  public boolean balances() {
+  public boolean isBalancer() {
     return true;
   }
 
   @Override
-  public boolean balancesSizes(ScheduleConfig config) {
+  public boolean needsRegionSizes(ScheduleConfig config) {
     return true;
   }
 
@@ -173,7 +173,9 @@ public final class BalanceRegionScheduler implements Scheduler {
     Peer peer = region.peerOnStore(source.id());
     long tolerance =
         Math.max(region.sizeMib(), minTolerance)
-            * (recent.justMoved(region.id(), planning.image().nowNanos()) ? JUST_MOVED_FACTOR : 1);
+            * (recent.hasJustMoved(region.id(), planning.image().nowNanos())
+                ? JUST_MOVED_FACTOR
+                : 1);
     for (ScoredStore to : emptiestFirst) {
       StoreInfo target = to.store();
       boolean allowed =

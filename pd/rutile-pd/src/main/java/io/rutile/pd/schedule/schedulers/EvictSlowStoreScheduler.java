@@ -28,8 +28,8 @@ public final class EvictSlowStoreScheduler implements Scheduler {
 
   private final int recoverySeconds;
   private final int batch;
-  private final long persisted;
-  private long evicted;
+  private final long persistedStoreId;
+  private long evictedStoreId;
   private boolean isHealthy;
   private long healthySinceNanos;
 
@@ -37,11 +37,11 @@ public final class EvictSlowStoreScheduler implements Scheduler {
     this.recoverySeconds =
         Settings.integer(settings, RECOVERY, DEFAULT_RECOVERY_SECONDS, 0, Integer.MAX_VALUE);
     this.batch = LeaderEviction.batch(settings);
-    this.persisted =
+    this.persistedStoreId =
         settings.get(EVICTED) instanceof List<?> stores && !stores.isEmpty()
             ? Long.parseLong(String.valueOf(stores.getFirst()))
             : 0;
-    this.evicted = persisted;
+    this.evictedStoreId = persistedStoreId;
   }
 
   @Override
@@ -54,29 +54,29 @@ public final class EvictSlowStoreScheduler implements Scheduler {
     Map<String, Object> settings = new LinkedHashMap<>();
     settings.put(RECOVERY, recoverySeconds);
     settings.put(LeaderEviction.BATCH, batch);
-    settings.put(EVICTED, evicted == 0 ? List.of() : List.of(evicted));
+    settings.put(EVICTED, evictedStoreId == 0 ? List.of() : List.of(evictedStoreId));
     return settings;
   }
 
   @Override
   public @Nullable Map<String, Object> changedSettings(long wallMillis) {
-    return evicted == persisted ? null : settings();
+    return evictedStoreId == persistedStoreId ? null : settings();
   }
 
   @Override
   public boolean rejectsLeaders(StoreInfo store) {
-    return store.id() == evicted;
+    return store.id() == evictedStoreId;
   }
 
   @Override
   public Proposal propose(Planning planning) {
-    if (evicted == 0) {
-      evicted = slowStore(planning);
+    if (evictedStoreId == 0) {
+      evictedStoreId = slowStore(planning);
       isHealthy = false;
     } else if (hasRecovered(planning)) {
-      evicted = 0;
+      evictedStoreId = 0;
     }
-    return evicted == 0
+    return evictedStoreId == 0
         ? Proposal.nothing("no store is slow, or more than one is")
         : LeaderEviction.propose(planning, "evict-slow-store", this::rejectsLeaders, batch);
   }
@@ -97,7 +97,7 @@ public final class EvictSlowStoreScheduler implements Scheduler {
   }
 
   private boolean hasRecovered(Planning planning) {
-    StoreInfo store = planning.image().store(evicted);
+    StoreInfo store = planning.image().store(evictedStoreId);
     if (store == null || store.isRemoved()) {
       return true;
     }

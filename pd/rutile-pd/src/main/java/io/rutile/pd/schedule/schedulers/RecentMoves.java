@@ -39,7 +39,7 @@ final class RecentMoves {
     }
   }
 
-  boolean justMoved(long region, long nowNanos) {
+  boolean hasJustMoved(long region, long nowNanos) {
     Move latest = latestByRegion.get(region);
     return latest != null && nowNanos - latest.nanos <= JUST_MOVED_NANOS;
   }

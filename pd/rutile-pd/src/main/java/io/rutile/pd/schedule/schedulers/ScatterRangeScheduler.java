@@ -48,7 +48,7 @@ public final class ScatterRangeScheduler implements Scheduler {
   }
 
   @Override
-  public boolean balances() {
+  public boolean isBalancer() {
     return true;
   }
 

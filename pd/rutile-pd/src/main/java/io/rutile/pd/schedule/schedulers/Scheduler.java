@@ -21,12 +21,12 @@ public interface Scheduler {
   }
 
   /** Whether this scheduler compares stores, and so must wait until every region has reported. */
-  default boolean balances() {
+  default boolean isBalancer() {
     return false;
   }
 
   /** Whether this scheduler also needs the sizes of all regions. */
-  default boolean balancesSizes(ScheduleConfig config) {
+  default boolean needsRegionSizes(ScheduleConfig config) {
     return false;
   }
 

@@ -52,7 +52,7 @@ final class BucketKeeper {
     RegionBuckets current = handle.buckets();
     if (current != null
         && current.epochVersion() == image.version()
-        && current.sameBounds(bounds)) {
+        && current.hasSameBounds(bounds)) {
       return;
     }
     lastVersion = Math.max(replica.node().term() << TERM_SHIFT, lastVersion) + 1;

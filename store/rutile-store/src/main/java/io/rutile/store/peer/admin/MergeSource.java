@@ -176,7 +176,7 @@ public final class MergeSource {
   }
 
   /** Whether the peer must freeze once it has applied its whole log. */
-  public boolean awaitsApplied() {
+  public boolean isWaitingForApply() {
     return catchUp != null;
   }
 

@@ -97,28 +97,28 @@ public final class Failover {
    * Whether no lease relies on this peer once its store's promises of support have expired: it
    * would vote now, or as soon as that support was withdrawn.
    */
-  public boolean owesOnlySupport() {
+  public boolean isBoundOnlyByStoreLiveness() {
     return !isInRestartEmbargo()
         && (node.elections().embargoTicks() == 0
             || (stamp.term() > lease.term() && stamp.isWatched(view())));
   }
 
   /**
-   * Shortens the vote embargo after a restart, for a peer for which {@link #owesOnlySupport} was
-   * true when its store stopped.
+   * Shortens the vote embargo after a restart, for a peer for which {@link
+   * #isBoundOnlyByStoreLiveness} was true when its store stopped.
    *
    * @param promise how long leases may rely on the store's support
-   * @param ledLast whether the peer was the last leader or candidate that it knows of. While all
-   *     voters are up, only such a peer campaigns early, since other peers most likely have a
+   * @param wasLastLeader whether the peer was the last leader or candidate that it knows of. While
+   *     all voters are up, only such a peer campaigns early, since other peers most likely have a
    *     leader that has yet to reach them
    */
-  public void shortenRestartEmbargo(Duration promise, boolean ledLast) {
+  public void shortenRestartEmbargo(Duration promise, boolean wasLastLeader) {
     long end = replica.store().clock().monotonicNanos() + promise.toNanos();
     if (end - restartEmbargoNanos < 0) {
       restartEmbargoNanos = end;
       contestedUntilNanos = end;
       waitUntilNanos = end;
-      expectsLeader = !ledLast;
+      expectsLeader = !wasLastLeader;
     }
   }
 
@@ -202,7 +202,7 @@ public final class Failover {
 
   /** Whether store liveness notices the failure of that member, even if this peer hibernates. */
   boolean isWatched(long peerId) {
-    return lease.isLeading() ? lease.watches(peerId) : stamp.isWatched(view());
+    return lease.isLeading() ? lease.isMonitored(peerId) : stamp.isWatched(view());
   }
 
   /** Whether the leader may be gone, as opposed to cut off from this store alone. */
@@ -328,20 +328,21 @@ public final class Failover {
     }
     // Once a later term has begun, the election must finish even if the leader's store is back.
     boolean deposing = withdrawn && node.term() == stamp.term();
-    List<Long> ready = new ArrayList<>();
+    List<Long> agreeingVoters = new ArrayList<>();
     for (Peer member : replica.image().region().getPeersList()) {
       long storeId = member.getStoreId();
       boolean agrees =
           view.canVote(storeId) && (!deposing || view.suspects(storeId, stamp.storeId()));
       if (RegionImage.isVoter(member) && (member.getId() == replica.peerId() || agrees)) {
-        ready.add(member.getId());
+        agreeingVoters.add(member.getId());
       }
     }
-    if (!ready.contains(replica.peerId()) || !node.elections().isQuorum(ready::contains)) {
+    if (!agreeingVoters.contains(replica.peerId())
+        || !node.elections().isQuorum(agreeingVoters::contains)) {
       return -1;
     }
-    int first = Math.floorMod(Hashing.hash(replica.regionId()), ready.size());
-    return Math.floorMod(ready.indexOf(replica.peerId()) - first, ready.size());
+    int first = Math.floorMod(Hashing.hash(replica.regionId()), agreeingVoters.size());
+    return Math.floorMod(agreeingVoters.indexOf(replica.peerId()) - first, agreeingVoters.size());
   }
 
   /**

@@ -192,12 +192,14 @@ public final class LeaderTransfer {
    */
   private boolean canServeAfterTransfer(Set<Long> accepted) {
     StoreHealth health = replica.store().health();
-    boolean logWorks = health.disk().pendingNanos(DiskActivity.Io.LOG) < RETRY_NANOS;
+    boolean isLogDiskResponsive = health.disk().pendingNanos(DiskActivity.Io.LOG) < RETRY_NANOS;
     return health.condition().isDiskStalled()
         && replica
             .image()
             .isMajority(member ->
-                member.getId() == replica.peerId() ? logWorks : accepted.contains(member.getId()));
+                member.getId() == replica.peerId()
+                    ? isLogDiskResponsive
+                    : accepted.contains(member.getId()));
   }
 
   /** Transfers to a successor that is ready, after the in-memory locks are replicated. */

@@ -187,7 +187,7 @@ public final class Leadership {
         .log(event);
   }
 
-  public boolean maxTsSynced() {
+  public boolean isMaxTsSynced() {
     return maxTsSynced;
   }
 

@@ -82,7 +82,7 @@ public final class LeaseKeeper {
   }
 
   /** Whether store liveness tells this leader when that member's store fails and returns. */
-  boolean watches(long peerId) {
+  boolean isMonitored(long peerId) {
     Peer member = image.peer(peerId);
     return covered && (member == null || view.state(member.getStoreId()) != State.LEGACY);
   }
@@ -105,7 +105,7 @@ public final class LeaseKeeper {
     view = replica.store().liveness().view();
     image = replica.image();
     revision = 0;
-    covered = allVotersTakePart() && hasQuorum();
+    covered = allVotersUseLiveness() && hasQuorum();
     down = downMembers();
     bounds = supportBounds();
     if (covered) {
@@ -178,7 +178,7 @@ public final class LeaseKeeper {
       node.elections().stepDown();
       return;
     }
-    covered = allVotersTakePart() && (supported || wasCovered);
+    covered = allVotersUseLiveness() && (supported || wasCovered);
     suspended = covered && !supported;
     down = downMembers();
     bounds = supportBounds();
@@ -210,7 +210,7 @@ public final class LeaseKeeper {
    * voting, since they may be able to elect another leader. Snapshots are not dropped, because Raft
    * resends a snapshot only after a reported failure.
    */
-  public boolean suppresses(Message message) {
+  public boolean shouldDrop(Message message) {
     MessageType type = message.getMsgType();
     return suspended && (type == MessageType.MsgAppend || type == MessageType.MsgHeartbeat);
   }
@@ -226,7 +226,7 @@ public final class LeaseKeeper {
     }
   }
 
-  private boolean allVotersTakePart() {
+  private boolean allVotersUseLiveness() {
     return !replica.node().elections().isOnlyVoter()
         && !hasVoter(State.LEGACY)
         && !hasVoter(State.PENDING);

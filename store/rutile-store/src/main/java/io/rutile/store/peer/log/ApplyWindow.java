@@ -23,7 +23,7 @@ final class ApplyWindow {
   private final Replica replica;
   private long inFlightBytes;
   private boolean full;
-  private boolean awaitsWorker;
+  private boolean waitingForWorker;
   private boolean hasWaited;
 
   ApplyWindow(Replica replica) {
@@ -35,7 +35,7 @@ final class ApplyWindow {
   }
 
   boolean isFull() {
-    return full || awaitsWorker;
+    return full || waitingForWorker;
   }
 
   /** Records entries that were sent to the apply worker. */
@@ -61,7 +61,7 @@ final class ApplyWindow {
     if (!isFull()
         && replica.node().commitIndex() > replica.applyingIndex()
         && host.isApplyBacklogged(regionId, hasWaited)) {
-      awaitsWorker = true;
+      waitingForWorker = true;
       host.apply(
           new ApplyCommand.Probe(
               regionId, () -> host.post(regionId, new PeerCommand.ApplyDrained(regionId))));
@@ -70,7 +70,7 @@ final class ApplyWindow {
   }
 
   void onWorkerDrained() {
-    awaitsWorker = false;
+    waitingForWorker = false;
     hasWaited = true;
     replica.markDirty();
   }

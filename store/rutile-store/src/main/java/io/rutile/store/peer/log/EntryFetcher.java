@@ -62,8 +62,8 @@ final class EntryFetcher {
         });
   }
 
-  /** Makes the page readable while {@code drive} runs, and then drops it. */
-  void onFetched(PeerCommand.EntriesFetched fetched, Runnable drive) {
+  /** Makes the page readable while {@code reader} runs, and then drops it. */
+  void onFetched(PeerCommand.EntriesFetched fetched, Runnable reader) {
     pending.remove(fetched.low());
     PeerStorage storage = replica.storage();
     boolean current = replica.node().isLeader() && replica.node().term() == fetched.term();
@@ -72,6 +72,6 @@ final class EntryFetcher {
       throw failure; // The entries have not been compacted meanwhile, so the failure is real.
     }
     replica.node().replication().onEntriesFetched();
-    storage.withPage(current ? fetched.entries() : List.of(), drive);
+    storage.withPage(current ? fetched.entries() : List.of(), reader);
   }
 }

@@ -371,15 +371,15 @@ public final class PeerLog {
    * @param awaited whether anything waits for the applied index
    */
   public void subscribe(boolean awaited) {
-    boolean forApplied = awaited || window.isFull();
+    boolean needsApplyProgress = awaited || window.isFull();
     if (oldest != null
         && replica.node().commitIndex() > replica.node().replication().persistedIndex()) {
       awaitLog();
     }
-    if (subscribed != forApplied) {
-      subscribed = forApplied;
-      handle.setSubscribed(forApplied);
-      if (forApplied && handle.appliedIndex() > replica.appliedIndex()) {
+    if (subscribed != needsApplyProgress) {
+      subscribed = needsApplyProgress;
+      handle.setSubscribed(needsApplyProgress);
+      if (needsApplyProgress && handle.appliedIndex() > replica.appliedIndex()) {
         replica.markDirty(); // Entries were applied before the worker saw the subscription.
       }
     }

@@ -63,14 +63,14 @@ final class SnapshotSender {
 
   /** Implements {@code RaftStorage.snapshot}. Throws until a recent enough snapshot is built. */
   Snapshot snapshot(long requestIndex, long truncatedIndex, long to) {
-    Snapshot ready = built;
-    if (ready != null) {
-      long index = ready.getMetadata().getIndex();
+    Snapshot builtSnapshot = built;
+    if (builtSnapshot != null) {
+      long index = builtSnapshot.getMetadata().getIndex();
       built = null;
       if (index >= requestIndex && index >= truncatedIndex) {
-        return ready;
+        return builtSnapshot;
       }
-      dropBuilt(ready);
+      dropBuilt(builtSnapshot);
     }
     if (building) {
       throttle().renewSlot(replica.regionId());

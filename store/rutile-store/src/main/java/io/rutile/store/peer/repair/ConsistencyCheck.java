@@ -93,11 +93,11 @@ final class ConsistencyCheck {
                 RegionErrors.serverIsBusy("the store list is not available from PD"));
             return;
           }
-          boolean mixed = stores.stream().anyMatch(ConsistencyCheck::runsTikv);
-          if (mixed && check.scrub()) {
+          boolean hasTikvStores = stores.stream().anyMatch(ConsistencyCheck::runsTikv);
+          if (hasTikvStores && check.scrub()) {
             done.completeExceptionally(RegionErrors.serverIsBusy("the cluster has TiKV stores"));
           } else {
-            host.post(regionId, new PeerCommand.ComputeHash(regionId, mixed, done));
+            host.post(regionId, new PeerCommand.ComputeHash(regionId, hasTikvStores, done));
           }
         });
   }
@@ -113,8 +113,8 @@ final class ConsistencyCheck {
         && StoreProgram.of(store.getGitHash(), engine) == StoreProgram.TIKV;
   }
 
-  void proposeComputeHash(PeerCommand.ComputeHash ask) {
-    CompletableFuture<HashComparison> done = ask.done();
+  void proposeComputeHash(PeerCommand.ComputeHash request) {
+    CompletableFuture<HashComparison> done = request.done();
     OptionalLong gcSafePoint = replica.store().hooks().gcSafePoint();
     if (gcSafePoint.isEmpty()) {
       done.completeExceptionally(RegionErrors.serverIsBusy("the GC safe point is not known yet"));
@@ -122,7 +122,7 @@ final class ConsistencyCheck {
     }
     String tikvMethod = replica.store().config().peers().consistencyMethod();
     ByteString context =
-        HashMethod.context(gcSafePoint.getAsLong(), ask.hasTikvStores(), tikvMethod);
+        HashMethod.context(gcSafePoint.getAsLong(), request.hasTikvStores(), tikvMethod);
     proposer.propose(
         AdminRequest.newBuilder()
             .setCmdType(AdminCmdType.ComputeHash)
@@ -163,19 +163,19 @@ final class ConsistencyCheck {
   }
 
   private void proposeVerifyHash(long index, RegionHash hash, List<PendingCheck> checks) {
-    Map<Long, CompletableFuture<Boolean>> unanswered = new TreeMap<>();
+    Map<Long, CompletableFuture<Boolean>> unknownMatches = new TreeMap<>();
     for (Peer other : replica.messenger().otherPeers()) {
-      unanswered.put(other.getStoreId(), new CompletableFuture<>());
+      unknownMatches.put(other.getStoreId(), new CompletableFuture<>());
     }
     Consumer<@Nullable RegionErrorException> onResult =
         error -> {
           if (error == null) {
-            complete(checks, index, unanswered, false);
+            complete(checks, index, unknownMatches, false);
           } else {
             skip(checks, "VerifyHash failed: " + error.getMessage());
           }
         };
-    RegionErrorException refusal =
+    RegionErrorException proposalError =
         proposer.propose(
             AdminRequest.newBuilder()
                 .setCmdType(AdminCmdType.VerifyHash)
@@ -185,8 +185,8 @@ final class ConsistencyCheck {
                         .setHash(UnsafeByteOperations.unsafeWrap(hash.hash())))
                 .build(),
             outcome -> onResult.accept(outcome.error()));
-    if (refusal != null) {
-      onResult.accept(refusal);
+    if (proposalError != null) {
+      onResult.accept(proposalError);
     }
   }
 
@@ -194,9 +194,9 @@ final class ConsistencyCheck {
       List<PendingCheck> checks,
       long index,
       Map<Long, CompletableFuture<Boolean>> matches,
-      boolean expectsAnswers) {
+      boolean expectsResponses) {
     for (PendingCheck check : checks) {
-      check.done().complete(new HashComparison(index, check.scope(), matches, expectsAnswers));
+      check.done().complete(new HashComparison(index, check.scope(), matches, expectsResponses));
     }
   }
 

@@ -375,11 +375,11 @@ public final class PeerRequests {
    * Fails the queued requests while the leader is suspended because store liveness has lost contact
    * with a quorum. The error names no leader, since no other is known.
    */
-  public void refuseUnproposed() {
+  public void rejectQueued() {
     if (isWaiting()) {
       RegionErrorException error = RegionErrors.notLeader(replica.regionId(), null);
       writes.failWaiting(error);
-      failHeldBack(error);
+      failDeferredWrites(error);
       reads.failUnconfirmed(error);
       failAppliedWaiters(error);
     }
@@ -405,10 +405,10 @@ public final class PeerRequests {
 
   private void failAdminCommands(RegionErrorException error) {
     replica.adminProposals().failAll(error);
-    failHeldBack(error);
+    failDeferredWrites(error);
   }
 
-  private void failHeldBack(RegionErrorException error) {
+  private void failDeferredWrites(RegionErrorException error) {
     deferredWrites.forEach(request -> request.fail(error));
     deferredWrites = List.of();
   }

@@ -121,13 +121,13 @@ final class WriteQueue {
   private void proposeBatch(List<WriteRequest> batch) {
     RegionImage image = replica.image();
     long nowNanos = replica.host().iterationNanos();
-    List<byte[]> runs = new ArrayList<>(batch.size());
+    List<byte[]> encodedRequests = new ArrayList<>(batch.size());
     List<CompletableFuture<Applied>> waiters = new ArrayList<>(batch.size());
     int bytes = 0;
     int requests = 0;
     for (WriteRequest request : batch) {
       requests += request.count();
-      runs.add(request.requests());
+      encodedRequests.add(request.requests());
       waiters.add(request.done());
       bytes += request.requests().length;
     }
@@ -139,7 +139,7 @@ final class WriteQueue {
             .setTerm(node.term())
             .setFlags(batch.getFirst().flags())
             .build();
-    ByteString data = EntryEncoder.command(header, runs, bytes);
+    ByteString data = EntryEncoder.command(header, encodedRequests, bytes);
     if (data.size() > store.config().log().entryMaxBytes()) {
       RegionErrorException error = RegionErrors.raftEntryTooLarge(image.id(), data.size());
       waiters.forEach(waiter -> waiter.completeExceptionally(error));

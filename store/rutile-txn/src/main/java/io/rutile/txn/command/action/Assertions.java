@@ -22,15 +22,15 @@ final class Assertions {
       MvccReader reader,
       PrewriteMutation mutation,
       @Nullable VersionedWrite newest,
-      boolean loaded) {
+      boolean isNewestLoaded) {
     Assertion assertion = mutation.assertion();
     if (assertion == Assertion.None
         || txn.assertionLevel() == AssertionLevel.Off
-        || (txn.assertionLevel() != AssertionLevel.Strict && !loaded)) {
+        || (txn.assertionLevel() != AssertionLevel.Strict && !isNewestLoaded)) {
       return null;
     }
     VersionedWrite change = newest;
-    if (!loaded || (newest != null && !newest.write().type().changesValue())) {
+    if (!isNewestLoaded || (newest != null && !newest.write().type().changesValue())) {
       change = reader.newestChange(mutation.encodedKey(), TimeStamp.MAX, TimeStamp.MAX);
     }
     boolean exists = change != null && change.write().type() == WriteType.PUT && !isFenced(change);

@@ -55,8 +55,8 @@ public final class CommitAction {
   /** The commit record of a lock. */
   static Write toWrite(Lock lock, WriteType type, long commitTs) {
     boolean overlapped = false;
-    for (long rolledBack : lock.rollbackTs()) {
-      overlapped |= rolledBack == commitTs;
+    for (long rollbackTs : lock.rollbackTs()) {
+      overlapped |= rollbackTs == commitTs;
     }
     return new Write(
         type,

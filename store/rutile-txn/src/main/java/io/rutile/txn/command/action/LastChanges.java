@@ -15,7 +15,7 @@ final class LastChanges {
   private LastChanges() {}
 
   /** The hint for a record that directly follows the key's newest record, which may be null. */
-  static LastChange above(@Nullable VersionedWrite newest) {
+  static LastChange after(@Nullable VersionedWrite newest) {
     if (newest == null) {
       return LastChange.NOT_EXIST;
     }
@@ -31,9 +31,9 @@ final class LastChanges {
    * The old value of a key that is about to be prewritten.
    *
    * @param newest the key's newest record; null if there is none or it was not read
-   * @param last the key's last-change hint
+   * @param lastChange the key's last-change hint
    */
-  static OldValue oldValue(byte[] key, @Nullable VersionedWrite newest, LastChange last) {
+  static OldValue oldValue(byte[] key, @Nullable VersionedWrite newest, LastChange lastChange) {
     if (newest != null && newest.write().gcFence() == null) {
       if (newest.write().type() == WriteType.DELETE) {
         return new OldValue.Known(key, Bytes.EMPTY);
@@ -45,7 +45,7 @@ final class LastChanges {
             : new OldValue.Known(key, value);
       }
     }
-    return switch (last) {
+    return switch (lastChange) {
       case LastChange.Unknown _ -> new OldValue.Unknown(key);
       case LastChange.NotExist _ -> new OldValue.Known(key, Bytes.EMPTY);
       case LastChange.Exist(long commitTs, long _) -> new OldValue.Version(key, commitTs);

@@ -72,14 +72,14 @@ public final class PessimisticLockAction {
       implements Result {}
 
   /** Another transaction holds the key. */
-  public record Held(LockRecord record) implements Result {}
+  public record LockedByOther(LockRecord record) implements Result {}
 
   /**
    * The key has a shared lock, which must be marked shrink-only so that it accepts no new holders.
    *
    * @param shrinkOnlyLock the record to write
    */
-  public record Shrinking(SharedLocks shrinkOnlyLock) implements Result {}
+  public record MarkShrinkOnly(SharedLocks shrinkOnlyLock) implements Result {}
 
   private final Spec spec;
   private final MvccReader reader;
@@ -102,7 +102,7 @@ public final class PessimisticLockAction {
     LockRecord record = reader.loadLock(key.encodedKey());
     return switch (record) {
       case null -> acquireNew(key, null, false);
-      case Lock lock when lock.startTs() != spec.startTs() -> new Held(lock);
+      case Lock lock when lock.startTs() != spec.startTs() -> new LockedByOther(lock);
       case Lock lock -> reacquire(key, lock, null);
       case SharedLocks shared -> acquireShared(key, shared);
     };
@@ -114,12 +114,14 @@ public final class PessimisticLockAction {
       if (ownLock != null) {
         return reacquire(key, ownLock, shared);
       }
-      return shared.shrinkOnly() ? new Held(shared) : acquireNew(key, shared, true);
+      return shared.shrinkOnly() ? new LockedByOther(shared) : acquireNew(key, shared, true);
     }
     if (ownLock != null && shared.members().size() == 1 && ownLock.isPessimistic()) {
       return acquireNew(key, null, true);
     }
-    return shared.shrinkOnly() ? new Held(shared) : new Shrinking(shared.withShrinkOnly());
+    return shared.shrinkOnly()
+        ? new LockedByOther(shared)
+        : new MarkShrinkOnly(shared.withShrinkOnly());
   }
 
   /** Refreshes a lock that the transaction holds, with the same result as for a new lock. */
@@ -185,7 +187,7 @@ public final class PessimisticLockAction {
     }
     long conflictTs = newer != null ? newer.commitTs() : 0;
     long forUpdateTs = newer != null ? conflictTs : spec.forUpdateTs();
-    Lock lock = newLock(forUpdateTs, LastChanges.above(newest), newer != null);
+    Lock lock = newLock(forUpdateTs, LastChanges.after(newest), newer != null);
     byte[] value = value(key, put, newer != null);
     LockRecord record = container == null ? newRecord(key, lock) : container.with(lock);
     return new Acquired(value, conflictTs, record, !wasShared && !key.shared());
@@ -193,23 +195,25 @@ public final class PessimisticLockAction {
 
   /** Fails if the transaction was rolled back on the key, since it must not lock the key again. */
   private void checkRolledBack(Key key, @Nullable VersionedWrite newest) {
-    VersionedWrite atStart = newest;
+    VersionedWrite writeAtStartTs = newest;
     if (newest != null && Long.compareUnsigned(newest.commitTs(), spec.startTs()) > 0) {
-      atStart = reader.newestWrite(key.encodedKey(), spec.startTs());
+      writeAtStartTs = reader.newestWrite(key.encodedKey(), spec.startTs());
     }
-    if (atStart != null
-        && atStart.commitTs() == spec.startTs()
-        && (atStart.write().type() == WriteType.ROLLBACK
-            || atStart.write().hasOverlappedRollback())) {
+    if (writeAtStartTs != null
+        && writeAtStartTs.commitTs() == spec.startTs()
+        && (writeAtStartTs.write().type() == WriteType.ROLLBACK
+            || writeAtStartTs.write().hasOverlappedRollback())) {
       throw new TxnError.PessimisticLockRolledBack(spec.startTs(), key.rawKey()).exception();
     }
   }
 
-  private byte @Nullable [] value(Key key, @Nullable VersionedWrite put, boolean load) {
-    if (put == null || !(load || spec.returnValues() || spec.checkExistence())) {
+  private byte @Nullable [] value(Key key, @Nullable VersionedWrite put, boolean forceLoad) {
+    if (put == null || !(forceLoad || spec.returnValues() || spec.checkExistence())) {
       return null;
     }
-    return load || spec.returnValues() ? reader.value(key.encodedKey(), put.write()) : Bytes.EMPTY;
+    return forceLoad || spec.returnValues()
+        ? reader.value(key.encodedKey(), put.write())
+        : Bytes.EMPTY;
   }
 
   private Lock newLock(long forUpdateTs, LastChange lastChange, boolean withConflict) {

@@ -57,29 +57,29 @@ public final class PrewriteAction {
       return done.minCommitTs();
     }
     VersionedWrite newest = null;
-    boolean loaded = false;
+    boolean isNewestLoaded = false;
     if (status instanceof LockStatus.Amended amended) {
       newest = amended.newest();
-      loaded = true;
-    } else if (!skipsConstraintCheck(mutation)) {
+      isNewestLoaded = true;
+    } else if (!shouldSkipConstraintCheck(mutation)) {
       newest = checkNewerVersions(mutation);
-      loaded = true;
+      isNewestLoaded = true;
     }
     if (!(status instanceof LockStatus.Flushed)) {
-      checkAssertion(mutation, newest, loaded);
+      checkAssertion(mutation, newest, isNewestLoaded);
     }
     LockType lockType = mutation.lockType();
     if (lockType == null) {
       return minCommitTsWithoutLock();
     }
-    LastChange lastChange = loaded ? LastChanges.above(newest) : status.lastChange();
+    LastChange lastChange = isNewestLoaded ? LastChanges.after(newest) : status.lastChange();
     if (lockType == LockType.LOCK && lastChange instanceof LastChange.Unknown) {
       // A Rollback record has no last-change hint. Compute it now, or every later Lock record would
       // inherit the unknown hint.
-      long seenTs = txn.isPessimistic() ? txn.forUpdateTs() : txn.startTs();
-      lastChange = reader.lastChange(mutation.encodedKey(), seenTs);
+      long readTs = txn.isPessimistic() ? txn.forUpdateTs() : txn.startTs();
+      lastChange = reader.lastChange(mutation.encodedKey(), readTs);
     }
-    if (lockType != LockType.LOCK && writer.recordsOldValues()) {
+    if (lockType != LockType.LOCK && writer.isRecordingOldValues()) {
       LastChange effective = txn.rangeEmpty() ? LastChange.NOT_EXIST : lastChange;
       writer.addOldValue(LastChanges.oldValue(mutation.encodedKey(), newest, effective));
     }
@@ -115,7 +115,7 @@ public final class PrewriteAction {
     record Amended(@Nullable VersionedWrite newest) implements LockStatus {
       @Override
       public LastChange lastChange() {
-        return LastChanges.above(newest);
+        return LastChanges.after(newest);
       }
     }
 
@@ -239,7 +239,7 @@ public final class PrewriteAction {
         .exception();
   }
 
-  private boolean skipsConstraintCheck(PrewriteMutation mutation) {
+  private boolean shouldSkipConstraintCheck(PrewriteMutation mutation) {
     if (!txn.isPessimistic()) {
       return txn.skipConstraintCheck();
     }
@@ -274,14 +274,14 @@ public final class PrewriteAction {
         && (isRollback || version.write().hasOverlappedRollback())) {
       throw conflict(mutation, version, Reason.SelfRolledBack);
     }
-    boolean newer = Long.compareUnsigned(version.commitTs(), txn.startTs()) > 0;
+    boolean isAfterStartTs = Long.compareUnsigned(version.commitTs(), txn.startTs()) > 0;
     if (!txn.isPessimistic()) {
-      if (newer) {
+      if (isAfterStartTs) {
         throw conflict(mutation, version, Reason.Optimistic);
       }
       return true;
     }
-    if (newer && mutation.action() == PessimisticAction.DO_CONSTRAINT_CHECK) {
+    if (isAfterStartTs && mutation.action() == PessimisticAction.DO_CONSTRAINT_CHECK) {
       throw conflict(mutation, version, Reason.LazyUniquenessCheck);
     }
     if (Long.compareUnsigned(version.commitTs(), txn.forUpdateTs()) > 0) {
@@ -311,12 +311,13 @@ public final class PrewriteAction {
   }
 
   private void checkAssertion(
-      PrewriteMutation mutation, @Nullable VersionedWrite newest, boolean loaded) {
-    TxnError.AssertionFailed failure = Assertions.check(txn, reader, mutation, newest, loaded);
+      PrewriteMutation mutation, @Nullable VersionedWrite newest, boolean isNewestLoaded) {
+    TxnError.AssertionFailed failure =
+        Assertions.check(txn, reader, mutation, newest, isNewestLoaded);
     if (failure == null) {
       return;
     }
-    if (skipsConstraintCheck(mutation)) {
+    if (shouldSkipConstraintCheck(mutation)) {
       // Prefer to report a write conflict or an existing key, which would explain the failure.
       checkNewerVersions(mutation);
     }

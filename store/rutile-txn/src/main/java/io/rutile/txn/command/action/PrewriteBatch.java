@@ -55,16 +55,16 @@ public final class PrewriteBatch {
         long timestamp = action.prewrite(mutation);
         minCommitTs = PrewriteLockWriter.unsignedMax(minCommitTs, timestamp);
         if (writer.needsMinCommitTs() && timestamp == 0) {
-          long committed = committedTs(mutation);
-          if (committed != 0) {
-            return alreadyCommitted(committed);
+          long commitTs = committedTs(mutation);
+          if (commitTs != 0) {
+            return alreadyCommitted(commitTs);
           }
           writer.fallBack();
         }
       } catch (TxnException e) {
-        long committed = mayBeLateRetry(e.error()) ? committedTs(mutation) : 0;
-        if (committed != 0) {
-          return alreadyCommitted(committed);
+        long commitTs = mayBeLateRetry(e.error()) ? committedTs(mutation) : 0;
+        if (commitTs != 0) {
+          return alreadyCommitted(commitTs);
         }
         switch (e.error()) {
           case TxnError.KeyIsLocked _ -> locked.add(KeyErrors.of(e));

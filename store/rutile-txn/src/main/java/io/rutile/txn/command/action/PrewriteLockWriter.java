@@ -59,8 +59,8 @@ public final class PrewriteLockWriter {
     return kind != CommitKind.TWO_PHASES;
   }
 
-  boolean recordsOldValues() {
-    return changes.recordsOldValues();
+  boolean isRecordingOldValues() {
+    return changes.isRecordingOldValues();
   }
 
   void addOldValue(OldValue oldValue) {

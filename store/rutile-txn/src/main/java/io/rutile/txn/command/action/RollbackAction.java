@@ -79,14 +79,14 @@ public final class RollbackAction {
    * Determines the status of a transaction that has no lock on the key, and handles a missing
    * record as {@code ifMissing} says.
    *
-   * @param mismatch another transaction's lock on the key, or null
+   * @param otherLock another transaction's lock on the key, or null
    */
   public static TxnStatusResult statusWithoutLock(
       TxnChanges changes,
       MvccReader reader,
       byte[] encodedKey,
       long startTs,
-      @Nullable LockRecord mismatch,
+      @Nullable LockRecord otherLock,
       IfMissing ifMissing,
       boolean resolvingPessimisticLock) {
     CommitRecord commitRecord = reader.commitRecord(encodedKey, startTs);
@@ -107,7 +107,7 @@ public final class RollbackAction {
       collapsePrevious(changes, reader, encodedKey, startTs);
     }
     if (none.overlapped() == null) {
-      recordInOtherTxnLock(changes, encodedKey, startTs, mismatch, isProtected);
+      recordInOtherTxnLock(changes, encodedKey, startTs, otherLock, isProtected);
     }
     putRollback(changes, encodedKey, startTs, isProtected, none.overlapped());
     return TxnStatusResult.ROLLED_BACK_NOW;
@@ -150,10 +150,10 @@ public final class RollbackAction {
       TxnChanges changes,
       byte[] encodedKey,
       long startTs,
-      @Nullable LockRecord mismatch,
+      @Nullable LockRecord otherLock,
       boolean isProtected) {
     if (isProtected
-        && mismatch instanceof Lock lock
+        && otherLock instanceof Lock lock
         && lock.useAsyncCommit()
         && Long.compareUnsigned(lock.minCommitTs(), startTs) <= 0) {
       long[] rollbackTs = Arrays.copyOf(lock.rollbackTs(), lock.rollbackTs().length + 1);

@@ -111,7 +111,7 @@ public final class TxnChanges {
         new ReleasedLock(encodedKey, ownLock.startTs(), commitTs, ownLock.isPessimistic()));
   }
 
-  boolean recordsOldValues() {
+  boolean isRecordingOldValues() {
     return recordOldValues;
   }
 

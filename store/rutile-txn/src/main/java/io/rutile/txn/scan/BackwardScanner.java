@@ -14,20 +14,20 @@ import io.rutile.txn.mvcc.ReadStatistics;
  * saving a copy of the last Put or Delete at or below the read timestamp. After {@link
  * #VERSION_BOUND} versions, it seeks directly to the visible version instead.
  */
-final class DescendingRows extends NewestRows {
+final class BackwardScanner extends MvccScanner {
   /** The number of versions of one key to step over before seeking. */
   private static final int VERSION_BOUND = Threshold.of(16);
 
   private final DeadRun deadRun;
   private boolean started;
 
-  DescendingRows(EngineReader reader, ReadSpec spec, ScanRange range, ReadStatistics statistics) {
+  BackwardScanner(EngineReader reader, ReadSpec spec, ScanRange range, ReadStatistics statistics) {
     super(reader, spec, range, statistics);
     this.deadRun = new DeadRun(reader.deadRanges(), spec.readTs());
   }
 
   @Override
-  boolean descends() {
+  boolean isReverse() {
     return true;
   }
 
@@ -47,7 +47,7 @@ final class DescendingRows extends NewestRows {
         deadRun.end();
         return false;
       } else {
-        holdKey();
+        saveKey();
         if (readVersions()) {
           return true;
         }
@@ -64,19 +64,19 @@ final class DescendingRows extends NewestRows {
     byte[] key = locks.key();
     byte[] record = locks.take();
     metNewerData = true;
-    holdKey(key);
-    boolean readsThrough;
+    saveKey(key);
+    boolean readFromLock;
     try {
-      readsThrough = readsThrough(key, record);
+      readFromLock = shouldReadFromLock(key, record);
     } catch (RuntimeException e) {
       skipVersions();
       throw e;
     }
-    if (readsThrough) {
+    if (readFromLock) {
       skipVersions();
-      return emitLocked(record);
+      return emitLockValue(record);
     }
-    return isOnHeldKey() && readVersions();
+    return isOnSavedKey() && readVersions();
   }
 
   /** Reads the saved key, starting at its oldest version, and moves to the previous key. */
@@ -84,8 +84,8 @@ final class DescendingRows extends NewestRows {
     long changeTs = 0;
     int changeLength = 0;
     for (int seen = 0; seen < VERSION_BOUND; seen++) {
-      if (!isOnHeldKey()) {
-        if (changeTs == 0 || OffHeap.getByte(heldRecord.address()) == 'D') {
+      if (!isOnSavedKey()) {
+        if (changeTs == 0 || OffHeap.getByte(savedRecord.address()) == 'D') {
           skipDeadRows(changeTs);
           return false;
         }
@@ -105,7 +105,7 @@ final class DescendingRows extends NewestRows {
       if (length > 0 && (OffHeap.getByte(record) == 'P' || OffHeap.getByte(record) == 'D')) {
         changeTs = timestamp;
         changeLength = length;
-        OffHeap.copy(record, heldRecord.reserve(length), length);
+        OffHeap.copy(record, savedRecord.reserve(length), length);
       }
       writeStatistics.countFlow(length);
       writeStatistics.countPrev();
@@ -118,18 +118,18 @@ final class DescendingRows extends NewestRows {
     if (changeTs == 0) {
       return false;
     }
-    if (plain.read(heldRecord.address(), changeLength)) {
-      return emitPlain(heldKey.address(), heldKeyLength(), changeTs);
+    if (plainPut.read(savedRecord.address(), changeLength)) {
+      return emitPlainPut(savedKey.address(), savedKeyLength(), changeTs);
     }
-    parse(OffHeap.toArray(heldRecord.address(), changeLength));
-    return emitHeld(changeTs);
+    parse(OffHeap.toArray(savedRecord.address(), changeLength));
+    return emitSavedRecord(changeTs);
   }
 
   /** Seeks to the visible version, for a key with many versions. */
   private boolean seekVersion() {
-    byte[] key = heldKeyBytes();
+    byte[] key = savedKeyBytes();
     seekTo(key, TimeStamp.MAX);
-    long newest = isOnHeldKey() ? cursorTimestamp() : 0;
+    long newest = isOnSavedKey() ? cursorTimestamp() : 0;
     boolean noNewerVersion = Long.compareUnsigned(newest, spec.readTs()) <= 0;
     if (!noNewerVersion) {
       metNewerData = true;
@@ -140,16 +140,16 @@ final class DescendingRows extends NewestRows {
       }
       seekTo(key, spec.readTs());
     }
-    long changeTs = walkToChange();
+    long changeTs = findLatestPutOrDelete();
     seekBefore(key);
-    if (noNewerVersion && (changeTs == 0 || holdsDelete())) {
+    if (noNewerVersion && (changeTs == 0 || isSavedRecordDelete())) {
       // The last-change hint "no earlier change" may follow a Delete, so readers at older
       // timestamps may still see a value.
       skipDeadRows(changeTs == 0 ? newest : changeTs);
       return false;
     }
     deadRun.end();
-    return emitHeld(changeTs);
+    return emitSavedRecord(changeTs);
   }
 
   private void seekTo(byte[] key, long timestamp) {
@@ -159,7 +159,7 @@ final class DescendingRows extends NewestRows {
 
   /** Records that the saved key is deleted, and skips any preceding rows known to be deleted. */
   private void skipDeadRows(long deletedTs) {
-    byte[] skipTo = deadRun.addBefore(heldKeyBytes(), deletedTs);
+    byte[] skipTo = deadRun.addBefore(savedKeyBytes(), deletedTs);
     if (skipTo != null && valid) {
       seekBefore(skipTo);
     }
@@ -167,15 +167,15 @@ final class DescendingRows extends NewestRows {
 
   private void checkNewerVersion(long timestamp) {
     if (spec.failsOnNewerVersion()) {
-      throw LockCheck.newerVersion(heldKeyBytes(), spec, 0, timestamp);
+      throw LockCheck.newerVersion(savedKeyBytes(), spec, 0, timestamp);
     }
   }
 
   /** Moves the write cursor before the versions of the saved key. */
   private void skipVersions() {
-    for (int step = 0; isOnHeldKey(); step++) {
+    for (int step = 0; isOnSavedKey(); step++) {
       if (step == SEEK_BOUND) {
-        seekBefore(heldKeyBytes());
+        seekBefore(savedKeyBytes());
       } else {
         writeStatistics.countPrev();
         onMoved(writes.prev());

@@ -44,13 +44,13 @@ import io.rutile.txn.record.WriteType;
  * record is copied and fully parsed, so the fast path needs little knowledge of the format. Owned
  * by one thread; closed before its snapshot.
  */
-public abstract sealed class NewestRows implements AutoCloseable
-    permits AscendingRows, DescendingRows {
+public abstract sealed class MvccScanner implements AutoCloseable
+    permits ForwardScanner, BackwardScanner {
   /** Steps to try before a seek. */
   static final int SEEK_BOUND = Threshold.of(8);
 
   /** The maximum number of entries to read before briefly unpinning the engine. */
-  private static final int ENTRIES_PER_PAUSE = Threshold.of(512);
+  private static final int ENTRIES_PER_PIN = Threshold.of(512);
 
   final ReadSpec spec;
   final EngineReader reader;
@@ -59,12 +59,12 @@ public abstract sealed class NewestRows implements AutoCloseable
   final LockCursor locks;
 
   /** A copy of the current encoded key, which stays valid when the cursor moves. */
-  final OffHeapBuffer heldKey = new OffHeapBuffer();
+  final OffHeapBuffer savedKey = new OffHeapBuffer();
 
   /** A copy of a write record, which stays valid when the cursor moves. */
-  final OffHeapBuffer heldRecord = new OffHeapBuffer();
+  final OffHeapBuffer savedRecord = new OffHeapBuffer();
 
-  final PlainPut plain = new PlainPut();
+  final PlainPut plainPut = new PlainPut();
 
   /** Whether the write cursor is on an entry. */
   boolean valid;
@@ -75,8 +75,8 @@ public abstract sealed class NewestRows implements AutoCloseable
   final boolean keyOnly;
   private final LongValues longValues;
   private final OffHeapBuffer lockValue = new OffHeapBuffer();
-  private int heldKeyLength;
-  private int untilPause = ENTRIES_PER_PAUSE;
+  private int savedKeyLength;
+  private int entriesUntilUnpin = ENTRIES_PER_PIN;
 
   private long keyAddress;
   private int keyLength;
@@ -84,7 +84,7 @@ public abstract sealed class NewestRows implements AutoCloseable
   private int valueLength;
   private long commitTs;
 
-  NewestRows(EngineReader reader, ReadSpec spec, ScanRange range, ReadStatistics statistics) {
+  MvccScanner(EngineReader reader, ReadSpec spec, ScanRange range, ReadStatistics statistics) {
     this.reader = reader;
     this.spec = spec;
     this.keyOnly = range.keyOnly();
@@ -95,7 +95,8 @@ public abstract sealed class NewestRows implements AutoCloseable
             Cf.WRITE, range.lower(), range.upper(), options.withEntries(range.rows()));
     try {
       this.locks =
-          new LockCursor(reader, range, options, spec.checksLocks(), statistics.lock(), descends());
+          new LockCursor(
+              reader, range, options, spec.shouldCheckLocks(), statistics.lock(), isReverse());
     } catch (RuntimeException e) {
       writes.close();
       throw e;
@@ -103,14 +104,14 @@ public abstract sealed class NewestRows implements AutoCloseable
     this.longValues = new LongValues(reader, range, options, statistics.data());
   }
 
-  public static NewestRows ascending(
+  public static MvccScanner forward(
       EngineReader reader, ReadSpec spec, ScanRange range, ReadStatistics statistics) {
-    return new AscendingRows(reader, spec, range, statistics);
+    return new ForwardScanner(reader, spec, range, statistics);
   }
 
-  public static NewestRows descending(
+  public static MvccScanner backward(
       EngineReader reader, ReadSpec spec, ScanRange range, ReadStatistics statistics) {
-    return new DescendingRows(reader, spec, range, statistics);
+    return new BackwardScanner(reader, spec, range, statistics);
   }
 
   /**
@@ -130,7 +131,7 @@ public abstract sealed class NewestRows implements AutoCloseable
    */
   void addInBulk(RowBuffer buffered, RowSink sink, int rows) {}
 
-  abstract boolean descends();
+  abstract boolean isReverse();
 
   /**
    * Whether the scan encountered a lock or a version above its timestamp, so that a read of the
@@ -184,8 +185,8 @@ public abstract sealed class NewestRows implements AutoCloseable
     writes.close();
     locks.close();
     longValues.close();
-    heldKey.close();
-    heldRecord.close();
+    savedKey.close();
+    savedRecord.close();
     lockValue.close();
   }
 
@@ -198,18 +199,18 @@ public abstract sealed class NewestRows implements AutoCloseable
       }
       writeStatistics.countFlow(writes.keyLength());
     }
-    pauseAfter(1);
+    onEntriesRead(1);
   }
 
   /**
    * Adds these entries to the request's cost, and briefly unpins the engine every few hundred
    * entries.
    */
-  final void pauseAfter(int entries) {
+  final void onEntriesRead(int entries) {
     writes.charge(entries);
-    untilPause -= entries;
-    if (untilPause <= 0) {
-      untilPause = ENTRIES_PER_PAUSE;
+    entriesUntilUnpin -= entries;
+    if (entriesUntilUnpin <= 0) {
+      entriesUntilUnpin = ENTRIES_PER_PIN;
       release();
       hold();
     }
@@ -225,47 +226,47 @@ public abstract sealed class NewestRows implements AutoCloseable
     return ~OffHeap.getBigEndianLong(writes.keyAddress() + cursorKeyLength());
   }
 
-  /** Copies the key that the write cursor is on into {@link #heldKey}. */
-  final void holdKey() {
+  /** Copies the key that the write cursor is on into {@link #savedKey}. */
+  final void saveKey() {
     int length = cursorKeyLength();
-    OffHeap.copy(writes.keyAddress(), heldKey.reserve(length), length);
-    heldKeyLength = length;
+    OffHeap.copy(writes.keyAddress(), savedKey.reserve(length), length);
+    savedKeyLength = length;
   }
 
-  final void holdKey(byte[] key) {
-    heldKey.set(key);
-    heldKeyLength = key.length;
+  final void saveKey(byte[] key) {
+    savedKey.set(key);
+    savedKeyLength = key.length;
   }
 
   /** Whether the write cursor is on a version of the saved key. */
-  final boolean isOnHeldKey() {
+  final boolean isOnSavedKey() {
     return valid
-        && cursorKeyLength() == heldKeyLength
-        && OffHeap.equal(writes.keyAddress(), heldKey.address(), heldKeyLength);
+        && cursorKeyLength() == savedKeyLength
+        && OffHeap.equal(writes.keyAddress(), savedKey.address(), savedKeyLength);
   }
 
-  final int heldKeyLength() {
-    return heldKeyLength;
+  final int savedKeyLength() {
+    return savedKeyLength;
   }
 
-  final byte[] heldKeyBytes() {
-    return OffHeap.toArray(heldKey.address(), heldKeyLength);
+  final byte[] savedKeyBytes() {
+    return OffHeap.toArray(savedKey.address(), savedKeyLength);
   }
 
-  /** Makes the Put in {@link #plain} the current row. Always returns true. */
-  final boolean emitPlain(long key, int length, long timestamp) {
+  /** Makes the Put in {@link #plainPut} the current row. Always returns true. */
+  final boolean emitPlainPut(long key, int length, long timestamp) {
     keyAddress = key;
     keyLength = length;
     commitTs = timestamp;
     if (keyOnly) {
       valueLength = 0;
-    } else if (plain.isShort()) {
-      valueAddress = plain.valueAddress();
-      valueLength = plain.valueLength();
+    } else if (plainPut.isShort()) {
+      valueAddress = plainPut.valueAddress();
+      valueLength = plainPut.valueLength();
     } else {
-      emitLong(plain.startTs());
+      loadValueFromDefaultCf(plainPut.startTs());
     }
-    writeStatistics.countProcessed(length + (plain.isShort() ? valueLength : 0));
+    writeStatistics.countProcessed(length + (plainPut.isShort() ? valueLength : 0));
     return true;
   }
 
@@ -275,9 +276,9 @@ public abstract sealed class NewestRows implements AutoCloseable
    *
    * @return the record's commit_ts, or 0 if there is none
    */
-  final long walkToChange() {
-    while (isOnHeldKey()) {
-      holdRecord(writes.value());
+  final long findLatestPutOrDelete() {
+    while (isOnSavedKey()) {
+      saveRecord(writes.value());
       if (parsed.type().changesValue()) {
         return cursorTimestamp();
       }
@@ -285,7 +286,7 @@ public abstract sealed class NewestRows implements AutoCloseable
         return 0;
       }
       if (parsed.lastChangeVersions() >= SEEK_BOUND) {
-        return jump(parsed.lastChangeTs());
+        return loadLastChange(parsed.lastChangeTs());
       }
       writeStatistics.countNext();
       onMoved(writes.next());
@@ -293,21 +294,21 @@ public abstract sealed class NewestRows implements AutoCloseable
     return 0;
   }
 
-  private long jump(long timestamp) {
-    byte[] engineKey = KeyCodec.appendTimestamp(heldKeyBytes(), timestamp);
+  private long loadLastChange(long timestamp) {
+    byte[] engineKey = KeyCodec.appendTimestamp(savedKeyBytes(), timestamp);
     writeStatistics.countGet();
     byte[] record = reader.get(Cf.WRITE, engineKey);
     if (record == null) {
       return 0;
     }
     writeStatistics.countFlow(engineKey.length);
-    holdRecord(record);
+    saveRecord(record);
     return parsed.type().changesValue() ? timestamp : 0;
   }
 
-  private void holdRecord(byte[] record) {
+  private void saveRecord(byte[] record) {
     writeStatistics.countFlow(record.length);
-    heldRecord.set(record);
+    savedRecord.set(record);
     parse(record);
   }
 
@@ -316,31 +317,31 @@ public abstract sealed class NewestRows implements AutoCloseable
     parsed.parse(record);
   }
 
-  final boolean holdsDelete() {
+  final boolean isSavedRecordDelete() {
     return parsed.type() == WriteType.DELETE;
   }
 
   /** Makes the saved record the current row, if it is a visible Put. */
-  final boolean emitHeld(long timestamp) {
+  final boolean emitSavedRecord(long timestamp) {
     if (timestamp == 0 || parsed.type() != WriteType.PUT || !parsed.isUsableAt(spec.readTs())) {
       return false;
     }
-    keyAddress = heldKey.address();
-    keyLength = heldKeyLength;
+    keyAddress = savedKey.address();
+    keyLength = savedKeyLength;
     commitTs = timestamp;
     if (keyOnly) {
       valueLength = 0;
     } else if (parsed.hasShortValue()) {
-      valueAddress = heldRecord.address() + parsed.shortValueOffset();
+      valueAddress = savedRecord.address() + parsed.shortValueOffset();
       valueLength = parsed.shortValueLength();
     } else {
-      emitLong(parsed.startTs());
+      loadValueFromDefaultCf(parsed.startTs());
     }
     writeStatistics.countProcessed(keyLength + (parsed.hasShortValue() ? valueLength : 0));
     return true;
   }
 
-  private void emitLong(long startTs) {
+  private void loadValueFromDefaultCf(long startTs) {
     longValues.find(keyAddress, keyLength, startTs);
     valueAddress = longValues.address();
     valueLength = longValues.length();
@@ -351,17 +352,17 @@ public abstract sealed class NewestRows implements AutoCloseable
    *
    * @throws io.rutile.txn.error.TxnException if the lock blocks the read
    */
-  final boolean readsThrough(byte[] key, byte[] lock) {
+  final boolean shouldReadFromLock(byte[] key, byte[] lock) {
     return LockCheck.check(key, LockCodec.decode(lock), spec) == LockCheck.Verdict.READ_THROUGH;
   }
 
   /** Makes the value in the saved key's lock the current row. Returns false for a deletion. */
-  final boolean emitLocked(byte[] record) {
+  final boolean emitLockValue(byte[] record) {
     if (!(LockCodec.decode(record) instanceof Lock lock) || lock.type() != LockType.PUT) {
       return false;
     }
-    keyAddress = heldKey.address();
-    keyLength = heldKeyLength;
+    keyAddress = savedKey.address();
+    keyLength = savedKeyLength;
     commitTs = 0;
     byte[] value = lock.shortValue();
     if (keyOnly) {
@@ -370,7 +371,7 @@ public abstract sealed class NewestRows implements AutoCloseable
       valueAddress = lockValue.set(value);
       valueLength = value.length;
     } else {
-      emitLong(lock.startTs());
+      loadValueFromDefaultCf(lock.startTs());
     }
     locks.countProcessed();
     return true;

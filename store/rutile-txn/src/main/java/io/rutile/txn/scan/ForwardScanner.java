@@ -15,7 +15,7 @@ import io.rutile.txn.mvcc.RowsInPlace;
  * A forward MVCC scan. It merges the lock and write CFs by key, though there are rarely any locks.
  * The write cursor stays on the current row's version until the next row is requested.
  */
-final class AscendingRows extends NewestRows {
+final class ForwardScanner extends MvccScanner {
   /** Whether the write cursor is on a key that has already been handled. */
   private boolean keyHandled;
 
@@ -25,14 +25,14 @@ final class AscendingRows extends NewestRows {
   private final byte[] lower;
   private final DeadRun deadRun;
 
-  AscendingRows(EngineReader reader, ReadSpec spec, ScanRange range, ReadStatistics statistics) {
+  ForwardScanner(EngineReader reader, ReadSpec spec, ScanRange range, ReadStatistics statistics) {
     super(reader, spec, range, statistics);
     this.lower = range.lower();
     this.deadRun = new DeadRun(reader.deadRanges(), spec.readTs());
   }
 
   @Override
-  boolean descends() {
+  boolean isReverse() {
     return false;
   }
 
@@ -70,7 +70,7 @@ final class AscendingRows extends NewestRows {
   void addInBulk(RowBuffer buffered, RowSink sink, int rows) {
     int maxRows = rows - sink.size() - buffered.size();
     // A long value is most likely followed by another, which would end the bulk read at once.
-    if (!keyHandled || !(keyOnly || plain.isShort()) || maxRows <= 0 || sink.isFull()) {
+    if (!keyHandled || !(keyOnly || plainPut.isShort()) || maxRows <= 0 || sink.isFull()) {
       return;
     }
     LookAheadBatch entries = writes.lookAhead(maxRows);
@@ -82,10 +82,10 @@ final class AscendingRows extends NewestRows {
     int consumed = collectRows(entries, rowsAhead);
     if (consumed > 0) {
       writes.skip(consumed);
-      count(entries, consumed);
+      updateStatistics(entries, consumed);
       writeStatistics.countProcessed(rowsAhead.size(), rowsAhead.bytes());
       sink.add(rowsAhead);
-      pauseAfter(consumed);
+      onEntriesRead(consumed);
     }
   }
 
@@ -93,7 +93,7 @@ final class AscendingRows extends NewestRows {
   private int collectRows(LookAheadBatch entries, RowsInPlace found) {
     long[] keys = entries.keys();
     int[] keyLengths = entries.keyLengths();
-    int[] shared = entries.sharedPrefixLengths();
+    int[] sharedPrefixLengths = entries.sharedPrefixLengths();
     long[] values = entries.values();
     int[] valueLengths = entries.valueLengths();
     int count = entries.size();
@@ -105,7 +105,7 @@ final class AscendingRows extends NewestRows {
         return i;
       }
       // No encoded key is a prefix of another, so this is an older version of the previous key.
-      if (shared[i] >= keyLength) {
+      if (sharedPrefixLengths[i] >= keyLength) {
         continue;
       }
       long timestamp = ~OffHeap.getBigEndianLong(keys[i] + keyLength);
@@ -116,20 +116,20 @@ final class AscendingRows extends NewestRows {
       if (valueLengths[i] > 0 && OffHeap.getByte(values[i]) == 'D') {
         continue;
       }
-      if (!plain.read(values[i], valueLengths[i]) || !(keyOnly || plain.isShort())) {
+      if (!plainPut.read(values[i], valueLengths[i]) || !(keyOnly || plainPut.isShort())) {
         return i;
       }
       if (keyOnly) {
         found.add(keys[i], keyLength, 0, 0, timestamp);
       } else {
-        found.add(keys[i], keyLength, plain.valueAddress(), plain.valueLength(), timestamp);
+        found.add(keys[i], keyLength, plainPut.valueAddress(), plainPut.valueLength(), timestamp);
       }
     }
     return count;
   }
 
   /** Updates the statistics as if the cursor had stepped to each entry. */
-  private void count(LookAheadBatch entries, int consumed) {
+  private void updateStatistics(LookAheadBatch entries, int consumed) {
     int[] keyLengths = entries.keyLengths();
     int[] valueLengths = entries.valueLengths();
     long bytes = 0;
@@ -149,11 +149,11 @@ final class AscendingRows extends NewestRows {
     byte[] key = locks.key();
     byte[] record = locks.take();
     metNewerData = true;
-    holdKey(key);
-    boolean hasVersions = isOnHeldKey();
+    saveKey(key);
+    boolean hasVersions = isOnSavedKey();
     keyHandled = hasVersions;
-    if (readsThrough(key, record)) {
-      return emitLocked(record);
+    if (shouldReadFromLock(key, record)) {
+      return emitLockValue(record);
     }
     return hasVersions && readVersions();
   }
@@ -163,32 +163,32 @@ final class AscendingRows extends NewestRows {
     keyHandled = true;
     long timestamp = cursorTimestamp();
     if (Long.compareUnsigned(timestamp, spec.readTs()) <= 0
-        && plain.read(writes.valueAddress(), writes.valueLength())) {
+        && plainPut.read(writes.valueAddress(), writes.valueLength())) {
       deadRun.end();
       writeStatistics.countFlow(writes.valueLength());
-      return emitPlain(writes.keyAddress(), cursorKeyLength(), timestamp);
+      return emitPlainPut(writes.keyAddress(), cursorKeyLength(), timestamp);
     }
-    holdKey();
+    saveKey();
     boolean noNewerVersion = Long.compareUnsigned(timestamp, spec.readTs()) <= 0;
     if (!noNewerVersion) {
       deadRun.end();
-      descendToReadTs();
+      skipNewerVersions();
     }
-    long changeTs = walkToChange();
-    keyHandled = isOnHeldKey();
-    if (noNewerVersion && (changeTs == 0 || holdsDelete())) {
+    long changeTs = findLatestPutOrDelete();
+    keyHandled = isOnSavedKey();
+    if (noNewerVersion && (changeTs == 0 || isSavedRecordDelete())) {
       // TiKV also writes the last-change hint "no earlier change" after a Delete, so readers at
       // older timestamps may still see a value.
       skipDeadRows(changeTs == 0 ? timestamp : changeTs);
       return false;
     }
     deadRun.end();
-    return emitHeld(changeTs);
+    return emitSavedRecord(changeTs);
   }
 
   /** Records that the saved key is deleted, and skips any following rows known to be deleted. */
   private void skipDeadRows(long deletedTs) {
-    byte[] skipTo = deadRun.add(heldKeyBytes(), deletedTs);
+    byte[] skipTo = deadRun.add(savedKeyBytes(), deletedTs);
     if (skipTo != null) {
       keyHandled = false;
       writeStatistics.countSeek();
@@ -197,16 +197,16 @@ final class AscendingRows extends NewestRows {
   }
 
   /** Skips the versions above the read timestamp: a few steps, then a seek. */
-  private void descendToReadTs() {
+  private void skipNewerVersions() {
     int steps = 0;
-    while (isOnHeldKey() && Long.compareUnsigned(cursorTimestamp(), spec.readTs()) > 0) {
+    while (isOnSavedKey() && Long.compareUnsigned(cursorTimestamp(), spec.readTs()) > 0) {
       metNewerData = true;
       if (spec.failsOnNewerVersion()) {
-        throw LockCheck.newerVersion(heldKeyBytes(), spec, 0, cursorTimestamp());
+        throw LockCheck.newerVersion(savedKeyBytes(), spec, 0, cursorTimestamp());
       }
       if (++steps == SEEK_BOUND) {
         writeStatistics.countSeek();
-        onMoved(writes.seek(KeyCodec.appendTimestamp(heldKeyBytes(), spec.readTs())));
+        onMoved(writes.seek(KeyCodec.appendTimestamp(savedKeyBytes(), spec.readTs())));
       } else {
         writeStatistics.countNext();
         onMoved(writes.next());
@@ -217,16 +217,16 @@ final class AscendingRows extends NewestRows {
   /** Moves the write cursor past the versions of its current key. */
   private void skipToNextKey() {
     keyHandled = false;
-    holdKey();
+    saveKey();
     int steps = 0;
     do {
       if (steps++ == SEEK_BOUND) {
         writeStatistics.countSeek();
-        onMoved(writes.seek(Bytes.next(KeyCodec.appendTimestamp(heldKeyBytes(), 0))));
+        onMoved(writes.seek(Bytes.next(KeyCodec.appendTimestamp(savedKeyBytes(), 0))));
       } else {
         writeStatistics.countNext();
         onMoved(writes.next());
       }
-    } while (isOnHeldKey());
+    } while (isOnSavedKey());
   }
 }

@@ -49,7 +49,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that a scan returns the same rows and errors as point gets of all its keys. */
-class NewestRowsTest {
+class MvccScannerTest {
   private static final int KEYS = 60;
   private static final long END_TS = 1000;
 
@@ -126,10 +126,10 @@ class NewestRowsTest {
     ReadSpec spec = ReadSpec.at(END_TS);
     ScanRange all = new ScanRange(Bytes.EMPTY, Bytes.EMPTY, false);
 
-    assertThatThrownBy(() -> NewestRows.ascending(corrupt, spec, all, new ReadStatistics()))
+    assertThatThrownBy(() -> MvccScanner.forward(corrupt, spec, all, new ReadStatistics()))
         .hasMessageContaining("bad block");
     assertThat(open).isEmpty();
-    assertThatThrownBy(() -> NewestRows.descending(corrupt, spec, all, new ReadStatistics()))
+    assertThatThrownBy(() -> MvccScanner.backward(corrupt, spec, all, new ReadStatistics()))
         .hasMessageContaining("bad block");
     assertThat(open).isEmpty();
   }
@@ -230,10 +230,10 @@ class NewestRowsTest {
     }
     ScanRange range = new ScanRange(lower, upper, false);
     ReadStatistics statistics = new ReadStatistics();
-    assertThat(scan(NewestRows.ascending(reader, spec, range, statistics)))
+    assertThat(scan(MvccScanner.forward(reader, spec, range, statistics)))
         .as(description + " up at " + readTs + " " + isolation)
         .isEqualTo(expected);
-    assertThat(scan(NewestRows.descending(reader, spec, range, statistics)))
+    assertThat(scan(MvccScanner.backward(reader, spec, range, statistics)))
         .as(description + " down at " + readTs + " " + isolation)
         .isEqualTo(expected.reversed());
     try (RowBlocks blocks = new RowBlocks(reader, spec, false, false, statistics)) {
@@ -285,9 +285,9 @@ class NewestRowsTest {
     }
   }
 
-  private static List<String> scan(NewestRows scanned) {
+  private static List<String> scan(MvccScanner scanned) {
     List<String> found = new ArrayList<>();
-    try (NewestRows rows = scanned) {
+    try (MvccScanner rows = scanned) {
       rows.hold();
       while (true) {
         try {

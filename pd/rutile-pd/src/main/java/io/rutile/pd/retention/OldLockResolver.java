@@ -39,8 +39,8 @@ import org.slf4j.spi.LoggingEventBuilder;
  * target safe point, below which locks are resolved. A transaction whose TTL has not expired is not
  * resolved, and blocks GC only in its own scope. Owned by one virtual thread.
  */
-final class OldLocks {
-  private static final Logger LOG = LoggerFactory.getLogger(OldLocks.class);
+final class OldLockResolver {
+  private static final Logger LOG = LoggerFactory.getLogger(OldLockResolver.class);
   private static final int SCAN_LIMIT = 256;
   private static final Duration REGION_TIMEOUT = Duration.ofSeconds(30);
 
@@ -51,7 +51,7 @@ final class OldLocks {
 
   private final Router router;
   private final LockResolver resolver;
-  private final LockResolver aborter;
+  private final LockResolver ttlIgnoringResolver;
   private final Map<GcScope, Long> targets;
   private final Set<Txn> running = new HashSet<>();
 
@@ -61,11 +61,11 @@ final class OldLocks {
   /** The maximum of {@link #resolvedTs} over all scopes. */
   private long maxScanTs;
 
-  OldLocks(Cluster cluster, Map<GcScope, Long> targets) {
+  OldLockResolver(Cluster cluster, Map<GcScope, Long> targets) {
     // Stores check only the API version of these requests, and V2 stores accept V1.
     this.router = new Router(cluster, Keyspace.TXN_V1);
     this.resolver = new LockResolver(router);
-    this.aborter = LockResolver.ignoringTtls(router);
+    this.ttlIgnoringResolver = LockResolver.ignoringTtls(router);
     this.targets = targets;
     this.resolvedTs = new LinkedHashMap<>(targets);
     this.maxScanTs = Collections.max(targets.values());
@@ -141,8 +141,8 @@ final class OldLocks {
         ended.add(txn);
       } else {
         running.add(txn);
-        holdSafePoint(scopeOf(lock.getKey()), lock);
-        holdSafePoint(scopeOf(lock.getPrimaryLock()), lock);
+        holdBackSafePoint(scopeOf(lock.getKey()), lock);
+        holdBackSafePoint(scopeOf(lock.getPrimaryLock()), lock);
       }
     }
     return !ended.isEmpty();
@@ -160,10 +160,10 @@ final class OldLocks {
     }
     withLockFields(LOG.atWarn(), lock)
         .log("ending a transaction that has blocked GC for over 24 hours");
-    return Futures.await(aborter.resolveRegion(lock, backoff));
+    return Futures.await(ttlIgnoringResolver.resolveRegion(lock, backoff));
   }
 
-  private void holdSafePoint(GcScope scope, LockInfo lock) {
+  private void holdBackSafePoint(GcScope scope, LockInfo lock) {
     if (lock.getLockVersion() < resolvedTs.getOrDefault(scope, 0L)) {
       resolvedTs.put(scope, lock.getLockVersion());
       maxScanTs = Collections.max(resolvedTs.values());

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by: the cluster loop. Any thread may read {@link #current}.
  */
-public final class Stalls {
+public final class StallDetector {
   private static final long SAMPLE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long STALL_NANOS = TimeUnit.MINUTES.toNanos(3);
 
@@ -54,7 +54,7 @@ public final class Stalls {
   private long sampledNanos;
   private volatile List<Stall> current = List.of();
 
-  Stalls(SchedulingCoordinator coordinator, long nowNanos) {
+  StallDetector(SchedulingCoordinator coordinator, long nowNanos) {
     this.coordinator = coordinator;
     this.sampledNanos = nowNanos;
   }

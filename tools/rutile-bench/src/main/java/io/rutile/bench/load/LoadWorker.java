@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the event loop that delivers its responses. If they arrive on several event loops,
  * the loop that handles the last outstanding response sends the next batch.
  */
-final class Lane {
+final class LoadWorker {
   /** The state of one request in the batch. */
   private static final class Slot {
     private Operation operation = Operation.GET;
@@ -49,7 +49,7 @@ final class Lane {
     private final AtomicReference<@Nullable BatchStream> pendingStream = new AtomicReference<>();
   }
 
-  private final int number;
+  private final int workerId;
   private final LoadRun run;
   private final KeyChooser chooser;
   private final Slot[] slots;
@@ -61,29 +61,29 @@ final class Lane {
   /** When the next batch is due. Used only at a fixed rate. */
   private long dueNanos;
 
-  Lane(int number, LoadRun run, KeyChooser chooser) {
-    this.number = number;
+  LoadWorker(int workerId, LoadRun run, KeyChooser chooser) {
+    this.workerId = workerId;
     this.run = run;
     this.chooser = chooser;
     this.slots = new Slot[run.config().batch()];
     Arrays.setAll(slots, i -> new Slot());
     // Stagger the workers.
     this.dueNanos =
-        System.nanoTime() + run.config().frameIntervalNanos() * number / run.config().threads();
+        System.nanoTime() + run.config().batchIntervalNanos() * workerId / run.config().threads();
   }
 
   /** Starts the next batch, unless the run is over. */
-  void sendNextFrame() {
+  void sendNextBatch() {
     if (run.isFinished()) {
-      run.onLaneEnded();
+      run.onWorkerFinished();
       return;
     }
     long now = System.nanoTime();
-    long interval = run.config().frameIntervalNanos();
+    long interval = run.config().batchIntervalNanos();
     if (interval == 0) {
       begin(now);
     } else if (dueNanos - now > 0) {
-      run.schedule(dueNanos - now, this::sendNextFrame);
+      run.schedule(dueNanos - now, this::sendNextBatch);
     } else {
       dueNanos += interval;
       begin(dueNanos - interval);
@@ -164,7 +164,7 @@ final class Lane {
       recordCompletion(slot);
     } else if (run.config().commit() == LoadConfig.Commit.ASYNC && response.getMinCommitTs() != 0) {
       recordCompletion(slot);
-      run.backgroundCommits().send(number, slot.keys, slot.startTs, response.getMinCommitTs());
+      run.backgroundCommits().send(workerId, slot.keys, slot.startTs, response.getMinCommitTs());
     } else {
       slot.prewritten = true;
     }
@@ -181,7 +181,7 @@ final class Lane {
       }
     }
     if (commits == 0) {
-      sendNextFrame();
+      sendNextBatch();
       return;
     }
     committing = true;
@@ -191,45 +191,45 @@ final class Lane {
 
   private void sendAll(long firstTs) {
     outstanding.set(slots.length);
-    Map<String, Frame> frames = new LinkedHashMap<>();
+    Map<String, StoreBatch> batches = new LinkedHashMap<>();
     for (int slotIndex = 0; slotIndex < slots.length; slotIndex++) {
       slots[slotIndex].startTs = firstTs + slotIndex;
-      add(frames, slotIndex);
+      add(batches, slotIndex);
     }
-    send(frames);
+    send(batches);
   }
 
   private void sendCommits(long timestamp) {
     commitTs = timestamp;
-    Map<String, Frame> frames = new LinkedHashMap<>();
+    Map<String, StoreBatch> batches = new LinkedHashMap<>();
     for (int slotIndex = 0; slotIndex < slots.length; slotIndex++) {
       if (slots[slotIndex].prewritten) {
-        add(frames, slotIndex);
+        add(batches, slotIndex);
       }
     }
-    send(frames);
+    send(batches);
   }
 
   private void resend(int slotIndex) {
-    Map<String, Frame> frames = new LinkedHashMap<>();
-    add(frames, slotIndex);
-    send(frames);
+    Map<String, StoreBatch> batches = new LinkedHashMap<>();
+    add(batches, slotIndex);
+    send(batches);
   }
 
-  private void add(Map<String, Frame> frames, int slotIndex) {
+  private void add(Map<String, StoreBatch> batches, int slotIndex) {
     Slot slot = slots[slotIndex];
     Destination destination = run.routes().lookup(slot.keys[0]);
     if (destination == null) {
       run.retryAfterLocating(slot.keys[0], () -> resend(slotIndex));
       return;
     }
-    Frame frame =
-        frames.computeIfAbsent(
-            destination.address(), address -> new Frame(run.stream(address, this.number)));
-    frame.ids.add(BatchStream.id(this.number, slotIndex));
-    frame.requests.add(request(slot, destination));
+    StoreBatch batch =
+        batches.computeIfAbsent(
+            destination.address(), address -> new StoreBatch(run.stream(address, this.workerId)));
+    batch.ids.add(BatchStream.id(this.workerId, slotIndex));
+    batch.requests.add(request(slot, destination));
     slot.destination = destination;
-    slot.pendingStream.setRelease(frame.stream);
+    slot.pendingStream.setRelease(batch.stream);
   }
 
   private Request request(Slot slot, Destination destination) {
@@ -247,7 +247,7 @@ final class Lane {
       if (slot.keys.length < allKeys.length) { // The region has split since the prewrite.
         run.backgroundCommits()
             .send(
-                number,
+                workerId,
                 Arrays.copyOfRange(allKeys, slot.keys.length, allKeys.length),
                 slot.startTs,
                 commitTs);
@@ -257,17 +257,17 @@ final class Lane {
     return commands.prewrite(slot.keys, context, slot.startTs);
   }
 
-  private static void send(Map<String, Frame> frames) {
-    frames.values().forEach(frame -> frame.stream.send(frame.requests, frame.ids));
+  private static void send(Map<String, StoreBatch> batches) {
+    batches.values().forEach(batch -> batch.stream.send(batch.requests, batch.ids));
   }
 
   /** The requests of a batch that go to one store. */
-  private static final class Frame {
+  private static final class StoreBatch {
     private final BatchStream stream;
     private final List<Request> requests = new ArrayList<>();
     private final List<Long> ids = new ArrayList<>();
 
-    Frame(BatchStream stream) {
+    StoreBatch(BatchStream stream) {
       this.stream = stream;
     }
   }

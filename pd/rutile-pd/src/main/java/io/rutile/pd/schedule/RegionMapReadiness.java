@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Owned by: the cluster loop.
  */
-final class MapReadiness {
+final class RegionMapReadiness {
   private static final double PREPARED_RATIO = 0.8;
   private static final long PREPARE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(5);
 
@@ -58,7 +58,7 @@ final class MapReadiness {
    */
   private Set<Long> unmeasured = new HashSet<>();
 
-  MapReadiness(long startNanos) {
+  RegionMapReadiness(long startNanos) {
     this.startNanos = startNanos;
     this.lastArrivalNanos = startNanos;
   }
@@ -107,7 +107,7 @@ final class MapReadiness {
             || hasReportedRatio(image, PREPARED_RATIO, startNanos);
     if (prepared && !sizesKnown) {
       // A region that has not reported counts twice, since it lacks both a report and a size.
-      long missing = 2 * missing(image) + unmeasured.size();
+      long missing = 2 * countMissing(image) + unmeasured.size();
       if (missingAtProgress - missing > image.regions().size() * PROGRESS_RATIO) {
         missingAtProgress = missing;
         progressNanos = now;
@@ -128,21 +128,21 @@ final class MapReadiness {
   private long timeoutNanos(ClusterImage image) {
     boolean awaitsStore =
         !complete
-            && missing(image) > image.regions().size() * PROGRESS_RATIO
+            && countMissing(image) > image.regions().size() * PROGRESS_RATIO
             && image.liveStores().stream().anyMatch(store -> !store.hasReported());
     long maxDownNanos = image.config().schedule().maxStoreDownTime().duration().toNanos();
     return Math.max(REPORT_TIMEOUT_NANOS, awaitsStore ? maxDownNanos : 0);
   }
 
   boolean allows(Scheduler scheduler, ScheduleConfig config) {
-    return scheduler.balancesSizes(config) ? sizesKnown : complete || !scheduler.balances();
+    return scheduler.needsRegionSizes(config) ? sizesKnown : complete || !scheduler.isBalancer();
   }
 
   /**
    * Whether PD is still waiting for region sizes, so that a region that looks empty may just not
    * have been measured yet.
    */
-  boolean awaitsSizes() {
+  boolean isAwaitingSizes() {
     return unmeasured.size() > 1;
   }
 
@@ -150,7 +150,7 @@ final class MapReadiness {
    * Counts the known regions that have not reported to this leader, plus the replicas that stores
    * report but the region map lacks.
    */
-  private static long missing(ClusterImage image) {
+  private static long countMissing(ClusterImage image) {
     long missing = image.regions().size();
     for (StoreInfo store : image.liveStores()) {
       StoreRegions known = image.regions().onStore(store.id());
