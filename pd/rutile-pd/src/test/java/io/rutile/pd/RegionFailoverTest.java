@@ -33,6 +33,7 @@ class RegionFailoverTest {
     try (PdGroup group = PdGroup.start(directory, 1)) {
       bootstrapAndReport(group);
       PdServer joined = group.join("pd2");
+      group.awaitReady();
       await().atMost(Duration.ofSeconds(30)).until(() -> joined.syncedRegions() == REGIONS.size());
       group.stop("pd2");
       group.stop("pd1");
