@@ -38,12 +38,15 @@ import org.jspecify.annotations.Nullable;
  * permit to keep running after its first few slices. Permits are limited, but every flow can get
  * one for its lookups and one for its queries. A task that gets no permit is restarted, and then
  * waits for a permit without holding any resources. Short tasks need no permit, so long tasks
- * cannot lock them out. The exception is while restarts waste too much time: every new query then
- * waits for a permit before it starts.
+ * cannot lock them out. The exception is while a flow's restarts waste too much time: each of its
+ * new tasks then waits for a permit before it starts.
  *
  * <p><b>Memory.</b> While the permit holders use over a quarter of the memory quota, no more tasks
  * are admitted and only the oldest holders run: one per slot, and one per flow. The other holders
  * stay suspended until these have finished, so their memory does not grow.
+ *
+ * <p>Lookups and queries have separate {@linkplain Budget budgets} of permits and memory, so that
+ * neither kind waits for the other to end.
  *
  * <p>Not thread-safe.
  */
@@ -71,8 +74,8 @@ final class ReadScheduler {
   private static final long MAX_CHARGE_NANOS = 10 * SLICE_NANOS;
 
   /**
-   * While restarts have wasted more than 1/n of the running time, new queries may not start without
-   * a permit.
+   * While restarts have wasted more than 1/n of a flow's running time, its new tasks may not start
+   * without a permit.
    */
   private static final int WASTE_DIVISOR = 32;
 
@@ -84,7 +87,7 @@ final class ReadScheduler {
    */
   static final int EXTRA_PERMITS = 32;
 
-  /** The pool has enough permits for this many flows to reach their limit. */
+  /** A budget has enough permits for this many flows to reach their limit. */
   static final int FULL_FLOWS = 4;
 
   private static final int MAX_STATEMENTS = 4096;
@@ -166,7 +169,11 @@ final class ReadScheduler {
     @SuppressWarnings("JdkObsolete") // Most statements have one task, which needs no array.
     final Deque<Task> waiting = new LinkedList<>();
 
+    final Kind kind;
+
+    /** Whether the statement is a lookup that is not known to be slow. */
     final boolean isLookup;
+
     Flow flow;
 
     /** Null if the statement has no ID, and so consists of a single task. */
@@ -182,9 +189,11 @@ final class ReadScheduler {
 
     long ranNanos;
 
-    Statement(Flow flow, boolean isLookup) {
+    Statement(Flow flow, TaskSpec spec) {
       this.flow = flow;
-      this.isLookup = isLookup;
+      this.kind = spec.kind();
+      this.isLookup =
+          kind == Kind.LOOKUP && spec.statement() == TaskSpec.NO_STATEMENT && !spec.isRestart();
     }
 
     Level level() {
@@ -195,7 +204,10 @@ final class ReadScheduler {
     }
   }
 
-  /** The queue of waiting statements for one flow and level. */
+  /**
+   * The queue of waiting statements for one flow, kind and level. If the kinds shared a queue, the
+   * time charged for its lookups would make its queries lose every free permit to other levels.
+   */
   private static final class LevelQueue {
     final Level level;
     final SequencedSet<Statement> statements = new LinkedHashSet<>();
@@ -214,9 +226,22 @@ final class ReadScheduler {
     final SequencedSet<Task> holders = new LinkedHashSet<>();
 
     final Deque<Task> waiting = new ArrayDeque<>();
+
+    /** How much more time restarts may waste. While it is negative, new tasks need a permit. */
+    long wasteCreditNanos = WASTE_BURST_NANOS;
+  }
+
+  /** What the tasks of one kind hold, over all flows. */
+  private static final class Budget {
+    /** The tasks that hold a permit, oldest first. */
+    final SequencedSet<Task> holders = new LinkedHashSet<>();
+
+    long heldBytes;
   }
 
   private static final class Flow {
+    private static final List<Level> LEVELS = List.of(Level.values());
+
     final Priority priority;
     final double weight;
     final List<LevelQueue> queues = new ArrayList<>();
@@ -245,13 +270,15 @@ final class ReadScheduler {
                 case NORMAL -> 8;
                 case LOW -> 1;
               };
-      for (Level level : Level.values()) {
-        queues.add(new LevelQueue(level));
+      for (Kind _ : Kind.values()) {
+        for (Level level : LEVELS) {
+          queues.add(new LevelQueue(level));
+        }
       }
     }
 
-    LevelQueue queue(Level level) {
-      return queues.get(level.ordinal());
+    LevelQueue queue(Kind kind, Level level) {
+      return queues.get(kind.ordinal() * LEVELS.size() + level.ordinal());
     }
   }
 
@@ -265,8 +292,8 @@ final class ReadScheduler {
   private final SequencedMap<StatementKey, Statement> statements =
       new LinkedHashMap<>(16, 0.75f, true);
 
-  /** The holders of permits, oldest first. */
-  private final SequencedSet<Task> permits = new LinkedHashSet<>();
+  /** Indexed by {@link Kind}. */
+  private final List<Budget> budgets = List.of(new Budget(), new Budget());
 
   private final Deque<Task> expedited = new ArrayDeque<>();
   private int slots;
@@ -275,8 +302,6 @@ final class ReadScheduler {
   private int runningInReserve;
   private int runningPaced;
   private int awaitingPermit;
-  private long heldBytes;
-  private long wasteCreditNanos = WASTE_BURST_NANOS;
 
   /**
    * The virtual time of the flow that was served last. An idle flow is advanced to this time, so it
@@ -335,12 +360,12 @@ final class ReadScheduler {
 
   private Statement statementOf(TaskSpec spec, FlowKey key, Flow flow) {
     if (spec.statement() == TaskSpec.NO_STATEMENT) {
-      return new Statement(flow, spec.kind() == Kind.LOOKUP);
+      return new Statement(flow, spec);
     }
     StatementKey id = new StatementKey(key, spec.statement());
     Statement statement = statements.get(id);
     if (statement == null) {
-      statement = new Statement(flow, false);
+      statement = new Statement(flow, spec);
       statement.key = id;
       cacheStatement(statement);
     }
@@ -376,7 +401,7 @@ final class ReadScheduler {
     }
     Task task = expedited.poll();
     if (task != null) {
-      return occupySlot(task, task.statement().flow.queue(Level.LOOKUP));
+      return occupySlot(task, task.statement().flow.queue(Kind.LOOKUP, Level.LOOKUP));
     }
     Task best = null;
     for (Flow flow : flows.values()) {
@@ -390,16 +415,14 @@ final class ReadScheduler {
   }
 
   private @Nullable Task takeLookup() {
-    Flow best = null;
+    Task best = null;
     for (Flow flow : flows.values()) {
-      if (!flow.queue(Level.LOOKUP).statements.isEmpty()
-          && (best == null || flow.virtualTime < best.virtualTime)) {
-        best = flow;
+      if (best == null || flow.virtualTime < best.statement().flow.virtualTime) {
+        Task candidate = nextRunnable(flow.queue(Kind.LOOKUP, Level.LOOKUP));
+        best = candidate == null ? best : candidate;
       }
     }
-    return best == null
-        ? null
-        : take(best.queue(Level.LOOKUP).statements.getFirst().waiting.getFirst());
+    return best == null ? null : take(best);
   }
 
   private @Nullable Task nextRunnable(Flow flow) {
@@ -411,16 +434,24 @@ final class ReadScheduler {
           || (isPaced(flow, queue) && runningPaced >= pacedSlots)) {
         continue;
       }
-      for (Statement statement : queue.statements) {
-        Task task = nextRunnable(statement);
-        if (task != null) {
-          best = task;
-          bestTime = queue.virtualTime;
-          break;
-        }
+      Task task = nextRunnable(queue);
+      if (task != null) {
+        best = task;
+        bestTime = queue.virtualTime;
       }
     }
     return best;
+  }
+
+  private @Nullable Task nextRunnable(LevelQueue queue) {
+    for (Statement statement : queue.statements) {
+      Task task = nextRunnable(statement);
+      // The lookup level has only new tasks, so if the first may not start, none may.
+      if (task != null || queue.level == Level.LOOKUP) {
+        return task;
+      }
+    }
+    return null;
   }
 
   private static boolean isPaced(Flow flow, LevelQueue queue) {
@@ -430,19 +461,19 @@ final class ReadScheduler {
   private @Nullable Task nextRunnable(Statement statement) {
     for (Task task : statement.waiting) {
       if (!task.hasPermit) {
-        return statement.isLookup || mayStart(task) ? task : null;
+        return mayStart(task) ? task : null;
       }
-      if (task.isAmongOldest || !isMemoryShort()) {
+      if (task.isAmongOldest || !isMemoryShort(budgetOf(task))) {
         return task;
       }
     }
     return null;
   }
 
-  /** Whether a query may start, given the risk that it will have to restart. */
+  /** Whether a task may start, given the risk that it will have to restart. */
   private boolean mayStart(Task task) {
     return task.statement().active == 0
-        ? wasteCreditNanos >= 0 || hasSparePermit(task)
+        ? task.permits().wasteCreditNanos >= 0 || hasSparePermit(task)
         : task.permits().holders.size() < 2 * slots && hasSparePermit(task);
   }
 
@@ -454,15 +485,17 @@ final class ReadScheduler {
     flow.virtualTime = flowClock;
     flow.queueClock = Math.max(flow.queueClock, queue.virtualTime);
     queue.virtualTime = flow.queueClock;
-    take(task);
-    if (wasteCreditNanos < 0 && !task.hasPermit && !statement.isLookup) {
-      grantPermit(task);
-    }
-    return occupySlot(task, queue);
+    return occupySlot(take(task), queue);
   }
 
-  /** Dequeues a task, and moves its statement to the back of its queue. */
-  private static Task take(Task task) {
+  /**
+   * Dequeues a task, and moves its statement to the back of its queue. Gives the task a permit if
+   * it may not start without one.
+   */
+  private Task take(Task task) {
+    if (!task.hasPermit && task.permits().wasteCreditNanos < 0) {
+      grantPermit(task);
+    }
     Statement statement = task.statement();
     statement.waiting.remove(task);
     Objects.requireNonNull(statement.queue).statements.remove(statement);
@@ -473,7 +506,10 @@ final class ReadScheduler {
 
   /** Keeps a statement in the queue of its level for as long as it has a waiting task. */
   private static void updateQueue(Statement statement) {
-    LevelQueue queue = statement.waiting.isEmpty() ? null : statement.flow.queue(statement.level());
+    LevelQueue queue =
+        statement.waiting.isEmpty()
+            ? null
+            : statement.flow.queue(statement.kind, statement.level());
     if (queue != statement.queue) {
       if (statement.queue != null) {
         statement.queue.statements.remove(statement);
@@ -527,15 +563,17 @@ final class ReadScheduler {
       }
       grantPermit(task);
     }
-    heldBytes += bytes - task.heldBytes;
+    budgetOf(task).heldBytes += bytes - task.heldBytes;
     task.heldBytes = bytes;
+    LevelQueue served = task.queue;
     releaseSlot(task);
     statement.waiting.addFirst(task);
     updateQueue(statement);
     // The oldest tasks get about half of the time. With equal shares, a burst of long tasks would
     // all time out before any finished, and the same would happen when they were retried.
     int quanta = task.isAmongOldest ? Math.ceilDiv(task.permits().holders.size(), slots) : 1;
-    if (task.quantumNanos < quanta * QUANTUM_NANOS) {
+    // A quantum ends with its level, or a stream of newcomers would starve the rest of the queue.
+    if (statement.queue == served && task.quantumNanos < quanta * QUANTUM_NANOS) {
       Objects.requireNonNull(statement.queue).statements.addFirst(statement);
     } else {
       Objects.requireNonNull(statement.queue).statements.addLast(statement);
@@ -545,7 +583,7 @@ final class ReadScheduler {
   }
 
   private Verdict restart(Task task) {
-    wasteCreditNanos -= task.ranNanos;
+    task.permits().wasteCreditNanos -= task.ranNanos;
     return Verdict.RESTART;
   }
 
@@ -558,9 +596,9 @@ final class ReadScheduler {
     statement.flow.tasks--;
     if (task.hasPermit) {
       task.permits().holders.remove(task);
-      permits.remove(task);
+      budgetOf(task).holders.remove(task);
       markOldest();
-      heldBytes -= task.heldBytes;
+      budgetOf(task).heldBytes -= task.heldBytes;
       cacheStatement(
           statement); // Many short statements may have evicted this one while the task ran.
     }
@@ -573,34 +611,44 @@ final class ReadScheduler {
     task.quantumNanos += cost;
     statement.ranNanos += cost;
     updateQueue(statement);
-    wasteCreditNanos = Math.min(wasteCreditNanos + cost / WASTE_DIVISOR, WASTE_BURST_NANOS);
+    Permits flowPermits = task.permits();
+    flowPermits.wasteCreditNanos =
+        Math.min(flowPermits.wasteCreditNanos + cost / WASTE_DIVISOR, WASTE_BURST_NANOS);
     if (task.queue != null) {
       task.queue.virtualTime += (double) cost / task.queue.level.weight;
       statement.flow.virtualTime += cost / statement.flow.weight;
     }
   }
 
-  private boolean mayGrantPermit(Permits flowPermits) {
+  private Budget budgetOf(Task task) {
+    return budgets.get(task.spec.kind().ordinal());
+  }
+
+  private boolean mayGrantPermit(Task task) {
+    Permits flowPermits = task.permits();
+    Budget budget = budgetOf(task);
     int maxPerFlow = 2 * slots + EXTRA_PERMITS;
     return flowPermits.holders.isEmpty()
         || (flowPermits.holders.size() < maxPerFlow
-            && permits.size() < FULL_FLOWS * maxPerFlow
-            && (permits.size() < slots || !isMemoryShort()));
+            && budget.holders.size() < FULL_FLOWS * maxPerFlow
+            && (budget.holders.size() < slots || !isMemoryShort(budget)));
   }
 
   private boolean hasSparePermit(Task task) {
-    return task.permits().waiting.isEmpty() && mayGrantPermit(task.permits());
+    return task.permits().waiting.isEmpty() && mayGrantPermit(task);
   }
 
   private void grantPermit(Task task) {
     task.hasPermit = true;
     task.permits().holders.add(task);
-    permits.add(task);
+    budgetOf(task).holders.add(task);
     markOldest();
   }
 
   private void markOldest() {
-    permits.stream().limit(slots).forEach(task -> task.isAmongOldest = true);
+    for (Budget budget : budgets) {
+      budget.holders.stream().limit(slots).forEach(task -> task.isAmongOldest = true);
+    }
     for (Flow flow : flows.values()) {
       for (Permits flowPermits : flow.permits) {
         if (!flowPermits.holders.isEmpty()) {
@@ -610,8 +658,8 @@ final class ReadScheduler {
     }
   }
 
-  private boolean isMemoryShort() {
-    return heldBytes > memoryQuota.getAsLong() / 4;
+  private boolean isMemoryShort(Budget budget) {
+    return budget.heldBytes > memoryQuota.getAsLong() / 4;
   }
 
   /** Gives free permits to restarted tasks, in the order of their arrival within each flow. */
@@ -622,7 +670,7 @@ final class ReadScheduler {
       for (Flow flow : flows.values()) {
         for (Permits flowPermits : flow.permits) {
           if (!flowPermits.waiting.isEmpty()
-              && mayGrantPermit(flowPermits)
+              && mayGrantPermit(flowPermits.waiting.getFirst())
               && flow.virtualTime < bestTime) {
             best = flowPermits;
             bestTime = flow.virtualTime;

@@ -221,6 +221,45 @@ class ReadSchedulerTest {
     assertThat(lookups).allMatch(client -> client.maxLatency < 60 * MILLIS);
   }
 
+  private List<Client> lookups(int count, long taskNanos) {
+    return IntStream.range(0, count)
+        .mapToObj(_ -> new Client(1, taskNanos).lookups().start())
+        .toList();
+  }
+
+  /** Batch gets on a cold disk, from more clients than there are permits. */
+  @ParameterizedTest
+  @CsvSource({"64, 7", "200, 7", "200, 12", "200, 40"})
+  void aFloodOfSlowLookupsLosesLittle(int clients, long taskMillis) {
+    lookups(clients, taskMillis * MILLIS);
+    time.advanceNanos(20 * SECONDS);
+    assertThat(wastedNanos).isLessThan(usedNanos / 20);
+  }
+
+  @Test
+  void aPastFloodOfSlowLookupsDoesNotDelayShortQueries() {
+    List<Client> flood = lookups(200, 7 * MILLIS);
+    time.advanceNanos(30 * SECONDS);
+    flood.forEach(client -> client.cancelled = true);
+    sessions(50, 1, 3 * SECONDS, NORMAL);
+    time.advanceNanos(10 * SECONDS);
+    Client client = new Client(1, 300 * MICROS).pausing(7 * MILLIS).start();
+    time.advanceNanos(60 * SECONDS);
+    assertThat(client.completed).isGreaterThan(5000);
+    assertThat(client.maxLatency).isLessThanOrEqualTo(2 * SLICE_NANOS + client.taskNanos);
+  }
+
+  @Test
+  void slowLookupsKeepTheirShareWhileQueriesHoldMuchMemory() {
+    for (int i = 0; i < SLOTS; i++) {
+      new Client(1, 20 * SECONDS).holding(QUOTA / 5).start();
+    }
+    time.advanceNanos(10 * SECONDS);
+    List<Client> lookups = lookups(8, 20 * MILLIS);
+    time.advanceNanos(5 * SECONDS);
+    assertThat(lookups.stream().mapToInt(client -> client.completed).sum()).isGreaterThan(700);
+  }
+
   /** With equal shares, all would reach their deadline unfinished, and again on every retry. */
   @Test
   void manyOfABurstOfLongQueriesMeetTheirDeadline() {
@@ -230,6 +269,19 @@ class ReadSchedulerTest {
             .toList();
     time.advanceNanos(60 * SECONDS);
     assertThat(burst.stream().filter(client -> client.completed > 0)).hasSizeGreaterThan(15);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"QUERY, 7", "QUERY, 9", "LOOKUP, 3", "LOOKUP, 5"})
+  void readsThatEnterALevelDoNotOvertakeThoseWaitingThere(Kind kind, long taskMillis) {
+    List<Client> clients = new ArrayList<>();
+    for (int i = 0; i < 30; i++) {
+      Client client = new Client(1, taskMillis * MILLIS + i * MICROS);
+      client.kind = kind;
+      clients.add(client.start());
+    }
+    time.advanceNanos(10 * SECONDS);
+    assertThat(clients.stream().map(client -> client.completed)).allMatch(count -> count > 100);
   }
 
   @Test
