@@ -3,7 +3,9 @@ package io.rutile.base.gap;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.codec.storage.KeyCodec;
 import java.time.Instant;
+import java.util.Arrays;
 
 /**
  * A gap in the change log: a data change, such as an SST ingest or a range deletion, that neither
@@ -14,6 +16,9 @@ import java.time.Instant;
  * @param range the affected range, in encoded keys
  */
 public record LogGap(Kind kind, long beginTs, long endTs, KeyRange range) {
+  /** The length of {@code t}, a table ID and {@code _i}. */
+  private static final int INDEX_PREFIX_LENGTH = 11;
+
   public enum Kind {
     INGEST("an SST ingest (ADD INDEX, IMPORT INTO, Lightning or a restore)"),
     LOG_RESTORE("a restore of another log"),
@@ -34,12 +39,32 @@ public record LogGap(Kind kind, long beginTs, long endTs, KeyRange range) {
     public boolean erasesHistory() {
       return this == DELETE_RANGE || this == UNSAFE_RECOVERY || this == UNKNOWN;
     }
+
+    /** Whether this kind of change adds versions that are older than the change itself. */
+    public boolean isImport() {
+      return this == INGEST || this == LOG_RESTORE;
+    }
   }
 
   /** Whether a user key belongs to a table of TiDB, with or without a keyspace prefix. */
   public static boolean isTableKey(byte[] key) {
-    int offset = key.length > 4 && key[0] == 'x' ? 4 : 0;
+    int offset = keyspacePrefixLength(key);
     return key.length > offset + 1 && key[offset] == 't' && key[offset + 1] == (byte) 0x80;
+  }
+
+  private static int keyspacePrefixLength(byte[] key) {
+    return key.length > 4 && key[0] == 'x' ? 4 : 0;
+  }
+
+  /** Whether the change affected only the indexes of one TiDB table, as ADD INDEX does. */
+  public boolean isWithinIndexes() {
+    byte[] start = KeyCodec.decodeBound(range.start());
+    byte[] end = KeyCodec.decodeBound(range.end());
+    int length = keyspacePrefixLength(start) + INDEX_PREFIX_LENGTH;
+    return isTableKey(start)
+        && Math.min(start.length, end.length) >= length
+        && start[length - 1] == 'i'
+        && Arrays.equals(start, 0, length, end, 0, length);
   }
 
   /** Whether the change affected any of the encoded keys in [start, end). */

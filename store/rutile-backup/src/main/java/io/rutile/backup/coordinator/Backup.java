@@ -13,20 +13,21 @@ import io.rutile.proto.backup.StorageBackend;
 import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * A completed backup: full, incremental or raw.
  *
  * @param meta lists all data files
  * @param keyspaces the source cluster's keyspaces, if the backup records them
- * @param erasures the changes that erased history between the backup ts and the end of the export
+ * @param gaps the erasures and imports between the backup ts and the end of the export
  */
 record Backup(
-    StorageBackend backend, BackupMeta meta, List<KeyspaceMeta> keyspaces, List<LogGap> erasures) {
+    StorageBackend backend, BackupMeta meta, List<KeyspaceMeta> keyspaces, List<LogGap> gaps) {
   static Backup read(StorageOpener storages, StorageBackend backend, CipherInfo cipher) {
     try (ObjectStorage storage = storages.open(backend)) {
       BackupStorage files = new BackupStorage(storage, backend, cipher);
-      return new Backup(backend, files.readMeta(), files.readKeyspaces(), files.readErasures());
+      return new Backup(backend, files.readMeta(), files.readKeyspaces(), files.readGaps());
     }
   }
 
@@ -58,10 +59,21 @@ record Backup(
 
   /** Returns a warning if the backup may be incomplete. */
   Optional<String> erasureWarning() {
-    return erasures.stream()
+    return gaps.stream()
+        .filter(gap -> gap.kind().erasesHistory())
         .findFirst()
         .map(gap ->
             this + " may lack rows that were erased after its timestamp, by " + gap.describe());
+  }
+
+  /** Returns a warning for each way in which the backup may differ from the data at its ts. */
+  List<String> warnings() {
+    Stream<String> imports =
+        gaps.stream()
+            .filter(gap -> gap.kind().isImport())
+            .limit(1)
+            .map(gap -> this + " may hold part of " + gap.describe() + ", after its timestamp");
+    return Stream.concat(erasureWarning().stream(), imports).toList();
   }
 
   List<FileGroup> groups() {

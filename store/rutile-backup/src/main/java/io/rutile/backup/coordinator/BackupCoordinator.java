@@ -33,10 +33,9 @@ public final class BackupCoordinator {
    * @param backupTs 0 for raw data
    * @param keys the number of keys, including the deletes of an incremental backup
    * @param bytes the total size of the files
-   * @param erasures range deletions and unsafe recoveries after {@code backupTs}. They erase
-   *     history, so the backup may lack rows that existed at that time
+   * @param warnings the ways in which the backup may differ from the data at {@code backupTs}
    */
-  public record Result(long backupTs, long keys, int files, long bytes, List<LogGap> erasures) {}
+  public record Result(long backupTs, long keys, int files, long bytes, List<String> warnings) {}
 
   public BackupCoordinator(ClusterClient cluster, CoordinatorContext context) {
     this.cluster = cluster;
@@ -62,26 +61,28 @@ public final class BackupCoordinator {
       if (meta.getApiVersion() == APIVersion.V2) {
         storage.saveKeyspaces(cluster.keyspaces());
       }
-      List<LogGap> erasures = spec.raw() ? List.of() : erasures(meta);
-      storage.saveErasures(erasures);
+      List<LogGap> gaps = spec.raw() ? List.of() : gapsDuringExport(meta);
+      storage.saveGaps(gaps);
       storage.saveMeta(meta);
       return new Result(
           meta.getEndVersion(),
           Checksum.of(meta.getFilesList()).keys(),
           meta.getFilesCount(),
           meta.getFilesList().stream().mapToLong(File::getSize).sum(),
-          erasures);
+          new Backup(spec.storage(), meta, List.of(), gaps).warnings());
     }
   }
 
   /**
-   * Returns the range deletions and unsafe recoveries that erased history after the backup ts. They
-   * do not fail the backup, because a cluster that deletes ranges constantly could then never be
-   * backed up.
+   * Returns the erasures and imports that may have rewritten history after the backup ts. They do
+   * not fail the backup, because a cluster that runs them constantly could then never be backed up.
+   * ADD INDEX does not count, because no query uses an index that is still being built.
    */
-  private List<LogGap> erasures(BackupMeta meta) {
+  private List<LogGap> gapsDuringExport(BackupMeta meta) {
     return cluster.gapsSince(meta.getEndVersion()).stream()
-        .filter(gap -> gap.kind().erasesHistory() && Backup.overlaps(gap, Backup.span(meta)))
+        .filter(
+            gap -> gap.kind().erasesHistory() || (gap.kind().isImport() && !gap.isWithinIndexes()))
+        .filter(gap -> Backup.overlaps(gap, Backup.span(meta)))
         .toList();
   }
 

@@ -38,7 +38,7 @@ final class BackupStorage {
   private static final String META = "backupmeta";
   private static final String CHECKPOINT = "checkpoints/backup";
   private static final String KEYSPACES = "rutile/keyspaces";
-  private static final String ERASURES = "rutile/erasures";
+  private static final String GAPS = "rutile/unlogged-writes";
 
   private final ObjectStorage storage;
   private final String location;
@@ -103,17 +103,19 @@ final class BackupStorage {
         : List.of();
   }
 
-  /** Records the changes that may have erased rows before their export, if there are any. */
-  void saveErasures(List<LogGap> erasures) {
-    if (!erasures.isEmpty() && !storage.exists(ERASURES)) {
-      List<GapRecord> records = erasures.stream().map(gap -> new GapRecord(0, gap, true)).toList();
-      storage.write(ERASURES, encrypt(GapRecord.encode(records)));
+  /**
+   * Records the changes that may have erased or added rows before their export, if there are any.
+   */
+  void saveGaps(List<LogGap> gaps) {
+    if (!gaps.isEmpty() && !storage.exists(GAPS)) {
+      List<GapRecord> records = gaps.stream().map(gap -> new GapRecord(0, gap, true)).toList();
+      storage.write(GAPS, encrypt(GapRecord.encode(records)));
     }
   }
 
-  List<LogGap> readErasures() {
-    return storage.exists(ERASURES)
-        ? GapRecord.decode(readPlain(ERASURES), ERASURES + " at " + location).stream()
+  List<LogGap> readGaps() {
+    return storage.exists(GAPS)
+        ? GapRecord.decode(readPlain(GAPS), GAPS + " at " + location).stream()
             .map(GapRecord::gap)
             .toList()
         : List.of();

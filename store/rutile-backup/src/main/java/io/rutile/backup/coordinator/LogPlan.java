@@ -36,13 +36,15 @@ record LogPlan(
       base.requireBaseOf(source.toString(), log.clusterId(), base.span());
       requireStart(source, log, base);
       long restoreTs = restoreTs(source, log, base);
+      // List the files first: an import's gap reaches the log before its rows do.
+      LogArchive.Window files = log.window(base.backupTs(), restoreTs);
       requireNoGap(source, log, base, restoreTs);
       return new LogPlan(
           source,
           base.span(),
           base.backupTs(),
           restoreTs,
-          log.window(base.backupTs(), restoreTs),
+          files,
           log.keyspaces(base.keyspaces(), base.backupTs(), restoreTs));
     } catch (CorruptionException e) {
       throw new BackupException(Kind.CORRUPT, source + ": " + e.getMessage());

@@ -42,7 +42,7 @@ public final class RestoreCoordinator {
    * @param expiredKeys the number of raw keys in the backup that are missing from a cluster with
    *     TTL
    * @param warnings one for each restored keyspace whose name the backup lacks, and for each backup
-   *     that may lack rows
+   *     that may lack rows or hold part of an import
    */
   public record Result(
       long restoreTs, long keys, long logKeys, long expiredKeys, List<String> warnings) {}
@@ -93,7 +93,7 @@ public final class RestoreCoordinator {
     keyspaces.create(missing);
     write(spec, plan, steps);
     List<String> warnings = new ArrayList<>(keyspaces.reserveUnrecorded());
-    plan.backups().forEach(backup -> backup.erasureWarning().ifPresent(warnings::add));
+    plan.backups().forEach(backup -> warnings.addAll(backup.warnings()));
     Result result = verify(plan, logChecksum, warnings);
     checkGc.run();
     markers.forEach(RestoreMarker::clear);

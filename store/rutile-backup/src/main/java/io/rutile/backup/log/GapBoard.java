@@ -15,6 +15,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
@@ -145,6 +146,26 @@ public record GapBoard(TaskBoard board) {
           .gather(Gatherers.windowFixed(DELETES_MAX))
           .forEach(settled -> replace(settled, List.of()));
     }
+  }
+
+  /**
+   * Copies the pending records of imports to the log, and leaves them pending.
+   *
+   * @param copied the IDs to skip: the result of the previous call for this log
+   * @return the IDs of the pending imports, which are now all in the log
+   */
+  Set<Long> copyImports(ObjectStorage storage, Set<Long> copied, LongSupplier timestamps) {
+    List<GapRecord> imports =
+        read(GapRecord.PENDING).stream()
+            .map(Stored::record)
+            .filter(record -> record.gap().kind().isImport())
+            .toList();
+    List<GapRecord> missing =
+        imports.stream().filter(record -> !copied.contains(record.id())).toList();
+    if (!missing.isEmpty()) {
+      write(storage, missing, timestamps.getAsLong());
+    }
+    return imports.stream().map(GapRecord::id).collect(Collectors.toSet());
   }
 
   /**

@@ -170,11 +170,7 @@ public final class LogArchive {
     }
     Optional<LogGap> crossed = later.stream().findFirst().filter(gap -> gap.beginTs() <= toTs);
     long untilTs = crossed.map(gap -> gap.beginTs() - 1).orElse(toTs);
-    List<LogGap> imports =
-        later.stream()
-            .filter(
-                gap -> gap.kind() == LogGap.Kind.INGEST || gap.kind() == LogGap.Kind.LOG_RESTORE)
-            .toList();
+    List<LogGap> imports = later.stream().filter(gap -> gap.kind().isImport()).toList();
     return widenImportGap(imports, fromTs, untilTs, keys, key).or(() -> crossed);
   }
 

@@ -6,6 +6,7 @@ import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.engine.crypt.MasterKeySource;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -21,6 +22,8 @@ final class LogFlusher {
   private final TaskContext context;
   private final FlushSignals signals;
   private final SealedKeys sealer = new SealedKeys();
+  private final GapBoard gaps;
+  private Set<Long> copiedImports = Set.of();
   private List<FlushBatch> pending = List.of();
   private long lastFlushNanos;
   private long lastCheckNanos;
@@ -29,6 +32,7 @@ final class LogFlusher {
   LogFlusher(TaskContext context, FlushSignals signals) {
     this.context = context;
     this.signals = signals;
+    this.gaps = new GapBoard(context.parts.metaStore());
     this.lastFlushNanos = context.clock.monotonicNanos();
     this.lastCheckNanos = lastFlushNanos;
     this.keysRefreshedNanos = lastFlushNanos;
@@ -102,6 +106,8 @@ final class LogFlusher {
     LogCipher cipher = LogCipher.of(task.info().getSecurityConfig(), sealer);
     long flushTs = context.cluster.timestamp();
     try (ObjectStorage storage = context.openStorage()) {
+      // Imported rows can be older than the published checkpoint, and so be restorable at once.
+      copiedImports = gaps.copyImports(storage, copiedImports, context.cluster::timestamp);
       new LogFlush(storage, context.parts.storeId(), flushTs, cipher).write(pending);
     }
     List<FlushBatch> durable = pending;

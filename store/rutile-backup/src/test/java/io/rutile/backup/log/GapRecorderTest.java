@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class GapRecorderTest {
@@ -80,6 +81,55 @@ class GapRecorderTest {
     assertThat(firstGapBegin(before, ALL_KEYS)).contains(importTs);
     assertThat(firstGapBegin(importTs - 1, ALL_KEYS)).isEmpty();
     assertThat(firstGapBegin(before, new KeyRange(new byte[0], LogFixture.encode("b")))).isEmpty();
+  }
+
+  @Test
+  void importedRowsDoNotReachTheLogBeforeTheirGap() {
+    store.round();
+    long importTs = store.timestamp();
+    long checkpoint = store.resolve();
+    store.flush();
+    store.advance(); // The store has not read this checkpoint back, so it scans from the last one.
+    byte[] key = KeyCodec.appendTimestamp(LogFixture.encode("b"), importTs);
+    byte[] record = new Write(WriteType.PUT, importTs, null).encode();
+    recorder.runBlocking(
+        LogGap.Kind.INGEST,
+        ALL_KEYS,
+        () -> {
+          store.applyUnobserved(new Modify.Put(Cf.DEFAULT, key, new byte[300]));
+          store.applyUnobserved(new Modify.Put(Cf.WRITE, key, record));
+        });
+    store.reelect();
+    store.scan();
+    store.flush();
+
+    assertThat(store.archive().checkpoint()).isEqualTo(checkpoint);
+    assertThat(store.restorable(store.startTs)).containsExactly("b");
+    assertThat(firstGapBegin(checkpoint, ALL_KEYS)).contains(importTs);
+
+    store.flush();
+    assertThat(store.storage.list(LogLayout.GAPS)).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "t%0000001_i1, t%0000001_i2, true",
+    "x001t%0000001_i1, x001t%0000001_i2, true",
+    "t%0000001_i1, t%0000001_r1, false",
+    "t%0000001_r1, t%0000001_r2, false",
+    "t%0000001_i1, t%0000002_i1, false",
+    "t%0000001_i1, '', false",
+    "ticket-no_i1, ticket-no_i2, false"
+  })
+  void recognizesTheIngestOfAnIndex(String start, String end, boolean expected) {
+    KeyRange range = new KeyRange(tableKey(start), tableKey(end));
+    assertThat(new LogGap(LogGap.Kind.INGEST, 1, 2, range).isWithinIndexes()).isEqualTo(expected);
+  }
+
+  /** Encodes a key in which {@code %} stands for the first byte of a table ID. */
+  private static byte[] tableKey(String text) {
+    byte[] key = text.replace('%', (char) 0x80).getBytes(StandardCharsets.ISO_8859_1);
+    return text.isEmpty() ? key : KeyCodec.encode(key);
   }
 
   private Optional<Long> firstGapBegin(long toTs, KeyRange keys) {

@@ -125,11 +125,7 @@ public final class BackupCommand implements Runnable {
     if (!raw) {
       out.println("RawKV data is not included; back it up separately, with --raw");
     }
-    if (!result.erasures().isEmpty()) {
-      out.println(
-          "warning: the backup may lack rows that were erased after its timestamp, by "
-              + result.erasures().getFirst().describe());
-    }
+    result.warnings().forEach(warning -> out.println("warning: " + warning));
   }
 
   private byte[] keyspacePrefix(ClusterClient cluster) {

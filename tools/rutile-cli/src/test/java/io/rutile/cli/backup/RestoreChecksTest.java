@@ -483,6 +483,20 @@ class RestoreChecksTest {
     assertThat(read(source, "erased")).containsOnlyKeys("erased2");
   }
 
+  @Test
+  void backupWarnsOfRowsImportedAfterItsTimestamp() {
+    Path base = directory.resolve("overlap-base");
+    long importTs = withRetries(target.db()::timestamp);
+    long backupTs = withRetries(target.db()::timestamp);
+    ingest(target, "overlap1", importTs);
+    CommandRun backup = tryBackup(target, base, "overlap", "--at", backupTs);
+    CommandRun restore = run(source, "restore", base);
+
+    assertThat(read(source, "overlap")).containsOnlyKeys("overlap1");
+    assertThat(backup.out()).contains("warning: ", "may hold part of an SST ingest");
+    assertThat(restore.out()).contains("warning: ", "may hold part of an SST ingest");
+  }
+
   /** Imports one row as Lightning does. */
   private static void ingest(OneNode cluster, String key, long commitTs) {
     byte[] encoded = KeyCodec.encode(Bytes.of(key).toByteArray());
