@@ -29,7 +29,7 @@ public record Footprint(
 
   private static final ByteString TIDB = ByteString.copyFromUtf8("/tidb/");
   private static final ByteString TOPOLOGY = ByteString.copyFromUtf8("/topology/");
-  private static final ByteString GAPS = ByteString.copyFromUtf8(GapRecord.HISTORY);
+  private static final ByteString GAPS = ByteString.copyFromUtf8(GapRecord.HISTORY_PREFIX);
 
   /** Returns the footprint of a key, given its newest version and its size including history. */
   public static Footprint of(@Nullable KeyValue newest, long totalBytes) {

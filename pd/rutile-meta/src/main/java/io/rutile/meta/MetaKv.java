@@ -127,7 +127,7 @@ public final class MetaKv {
   }
 
   /** Returns all entries whose key starts with {@code prefix}, in key order. */
-  public List<KeyValue> prefix(String prefix) {
+  public List<KeyValue> scanPrefix(String prefix) {
     ByteString start = key(prefix);
     return store
         .range(

@@ -116,7 +116,7 @@ class SpaceQuotaTest {
     write(put("/tidb/ddl/global_schema_version", 2));
     write(put("/tidb/ddl/global_schema_version", 3));
     // Every ingest and range deletion first writes a gap record.
-    write(put(GapRecord.HISTORY + 1, 200));
+    write(put(GapRecord.HISTORY_PREFIX + 1, 200));
     MetaKv.await(quota.grantLease(LeaseGrantRequest.newBuilder().setID(7).setTTL(600).build()));
     RequestOp.Builder election = put("/app/leader", 10).toBuilder();
     election.getRequestPutBuilder().setLease(7);

@@ -147,7 +147,7 @@ class PeerTransportTest {
 
   private void assertCatchesUp(Node member) {
     eventually(() -> member.store.revision() > KEYS);
-    assertThat(new MetaKv(member.store).prefix("key/"))
+    assertThat(new MetaKv(member.store).scanPrefix("key/"))
         .hasSize(KEYS)
         .allMatch(pair -> pair.getValue().equals(ByteString.copyFrom(value)));
     eventually(

@@ -81,7 +81,7 @@ class MixedClusterSimTest {
               .checkConsistency(ReplicationTest.locate(cluster, "a").getRegion().getId())
               .toCompletableFuture();
       assertThat(cluster.runUntil(consistencyCheck::isDone, 20 * SECOND)).isTrue();
-      assertThat(consistencyCheck.join().expectsAnswers())
+      assertThat(consistencyCheck.join().expectsResponses())
           .as("TiKV's hash is sent, although GC has never run")
           .isFalse();
       cluster.crash(TIKV);

@@ -29,10 +29,10 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
    * The key prefix in PD for the history of all gaps. Old records are merged into wider ones, and
    * never dropped.
    */
-  public static final String HISTORY = "/rutile/gaps/";
+  public static final String HISTORY_PREFIX = "/rutile/gaps/";
 
   /** The key prefix in PD for gaps that have not been copied to a log backup yet. */
-  public static final String PENDING = "/rutile/log-backup/gaps/";
+  public static final String PENDING_PREFIX = "/rutile/log-backup/gaps/";
 
   public static final Duration LEASE = Duration.ofSeconds(30);
 
@@ -63,7 +63,7 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
       String startKey,
       String endKey) {}
 
-  public static GapRecord begun(long id, Kind kind, long beginTs, KeyRange range) {
+  public static GapRecord begin(long id, Kind kind, long beginTs, KeyRange range) {
     byte[] start = truncate(range.start());
     byte[] end =
         range.end().length > MAX_BOUND_BYTES ? Bytes.prefixEnd(truncate(range.end())) : range.end();
@@ -123,7 +123,7 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
   }
 
   /** Whether the change has finished, or its lease has expired. */
-  public boolean isSettled(long nowTs) {
+  public boolean isFinal(long nowTs) {
     return finished || gap.endTs() < nowTs;
   }
 
@@ -132,7 +132,7 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
     return Math.max(plus(gap.endTs(), LEASE), plus(id, MAX_LEASE));
   }
 
-  /** Returns the record's key in PD, under {@link #HISTORY} or {@link #PENDING}. */
+  /** Returns the record's key in PD, under {@link #HISTORY_PREFIX} or {@link #PENDING_PREFIX}. */
   public String key(String prefix) {
     return prefix + Texts.format("%016X", id);
   }

@@ -407,7 +407,7 @@ public final class Cluster implements AutoCloseable {
   /** The persisted cluster metadata. */
   public io.rutile.proto.metapb.Cluster metadata() {
     return Stored.parse(
-        io.rutile.proto.metapb.Cluster.parser(), meta.prefix(paths.cluster()).getFirst());
+        io.rutile.proto.metapb.Cluster.parser(), meta.scanPrefix(paths.cluster()).getFirst());
   }
 
   public void putMetadata(io.rutile.proto.metapb.Cluster changed) {

@@ -28,7 +28,7 @@ final class SeedRegions {
     this.meta = meta;
     this.prefix = paths.regionPrefix();
     this.regions =
-        meta.prefix(prefix).stream().map(pair -> Stored.parse(Region.parser(), pair)).toList();
+        meta.scanPrefix(prefix).stream().map(pair -> Stored.parse(Region.parser(), pair)).toList();
   }
 
   List<Region> regions() {

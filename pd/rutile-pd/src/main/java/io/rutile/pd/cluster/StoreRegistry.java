@@ -67,7 +67,7 @@ public final class StoreRegistry {
   void load() {
     long wallNanos = clock.wallMillis() * 1_000_000L;
     long now = clock.monotonicNanos();
-    for (KeyValue pair : meta.prefix(paths.storePrefix())) {
+    for (KeyValue pair : meta.scanPrefix(paths.storePrefix())) {
       Store store = Stored.parse(Store.parser(), pair);
       long silentNanos = Math.max(0, wallNanos - store.getLastHeartbeat());
       StoreInfo info = StoreInfo.of(store, now - silentNanos, now);
@@ -232,8 +232,8 @@ public final class StoreRegistry {
 
   private static void checkAddress(Store store, ClusterImage image) {
     for (StoreInfo other : image.liveStores()) {
-      boolean same = !store.getAddress().isEmpty() && sameAddress(store, other.meta());
-      if (same && other.id() != store.getId() && !other.meta().getPhysicallyDestroyed()) {
+      boolean isDuplicate = !store.getAddress().isEmpty() && sameAddress(store, other.meta());
+      if (isDuplicate && other.id() != store.getId() && !other.meta().getPhysicallyDestroyed()) {
         throw ClusterException.unknown(
             Texts.format(
                 "duplicated store address: id:%d address:\"%s\" , already registered by id:%d address:\"%s\"."

@@ -228,7 +228,7 @@ public final class GcStates {
 
   private List<GcBarrier> loadBarriers(String prefix) {
     List<GcBarrier> found = new ArrayList<>();
-    for (KeyValue pair : meta.prefix(prefix)) {
+    for (KeyValue pair : meta.scanPrefix(prefix)) {
       GcBarrier barrier = parseBarrier(pair);
       if (!isExpired(barrier)) {
         found.add(barrier);
@@ -304,8 +304,8 @@ public final class GcStates {
 
   /** Whether a TiDB server, which runs GC itself, is registered in this scope. */
   public boolean hasTidb(GcScope scope) {
-    return !meta.prefix(scope.minStartTsPrefix()).isEmpty()
-        || !meta.prefix(scope.serverInfoPrefix()).isEmpty();
+    return !meta.scanPrefix(scope.minStartTsPrefix()).isEmpty()
+        || !meta.scanPrefix(scope.serverInfoPrefix()).isEmpty();
   }
 
   private Blocker lowestBlocker(GcScope scope, long target) {
@@ -318,7 +318,7 @@ public final class GcStates {
     for (GcBarrier barrier : globalBarriers()) {
       lowest = lower(lowest, barrier.ts(), describe(barrier), barrier.id());
     }
-    for (KeyValue pair : meta.prefix(scope.minStartTsPrefix())) {
+    for (KeyValue pair : meta.scanPrefix(scope.minStartTsPrefix())) {
       String key = pair.getKey().toStringUtf8();
       String value = pair.getValue().toStringUtf8();
       long oldest = value.isEmpty() ? 0 : parse(value, 10, key);
@@ -344,7 +344,7 @@ public final class GcStates {
   }
 
   private void dropExpired(String prefix) {
-    for (KeyValue pair : meta.prefix(prefix)) {
+    for (KeyValue pair : meta.scanPrefix(prefix)) {
       if (isExpired(parseBarrier(pair))) {
         meta.delete(pair.getKey().toStringUtf8());
       }

@@ -202,7 +202,7 @@ public final class Keyspaces {
   }
 
   public @Nullable KeyspaceMeta byId(int id) {
-    List<KeyValue> pairs = meta.prefix(metaPath(id));
+    List<KeyValue> pairs = meta.scanPrefix(metaPath(id));
     return pairs.isEmpty() ? null : Stored.parse(KeyspaceMeta.parser(), pairs.getFirst());
   }
 

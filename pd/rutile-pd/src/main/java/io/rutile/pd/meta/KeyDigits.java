@@ -24,7 +24,7 @@ public final class KeyDigits {
     for (String prefix : paths.numberedPrefixes()) {
       Map<String, KeyValue> newest = new TreeMap<>();
       Map<String, String> renames = new TreeMap<>();
-      for (KeyValue pair : meta.prefix(prefix)) {
+      for (KeyValue pair : meta.scanPrefix(prefix)) {
         String name = pair.getKey().toStringUtf8();
         String asciiName = prefix + toAscii(name.substring(prefix.length()));
         newest.merge(asciiName, pair, (a, b) -> a.getModRevision() > b.getModRevision() ? a : b);

@@ -29,7 +29,7 @@ public record LogBackupTask(
   public record StoreError(long storeId, String code, String message) {}
 
   public static List<LogBackupTask> readAll(MetaKv meta) {
-    return meta.prefix(LogTaskKeys.TASKS).stream().map(info -> read(meta, info)).toList();
+    return meta.scanPrefix(LogTaskKeys.TASKS).stream().map(info -> read(meta, info)).toList();
   }
 
   private static LogBackupTask read(MetaKv meta, KeyValue info) {
@@ -37,7 +37,7 @@ public record LogBackupTask(
     long checkpointMillis = TimeStamp.physicalMillis(checkpoint(meta, keys));
     boolean paused = meta.get(keys.pause()) != null;
     List<StoreError> errors =
-        meta.prefix(keys.lastErrorPrefix()).stream()
+        meta.scanPrefix(keys.lastErrorPrefix()).stream()
             .map(LogBackupTask::parseError)
             .filter(error -> paused || error.getHappenAt() > checkpointMillis)
             .map(error ->
@@ -50,7 +50,7 @@ public record LogBackupTask(
   private static long checkpoint(MetaKv meta, LogTaskKeys keys) {
     byte[] global = meta.get(keys.globalCheckpoint());
     long stored =
-        meta.prefix(keys.storageCheckpointPrefix()).stream()
+        meta.scanPrefix(keys.storageCheckpointPrefix()).stream()
             .mapToLong(pair -> MetaKv.number(pair.getValue().toByteArray()))
             .max()
             .orElse(0);

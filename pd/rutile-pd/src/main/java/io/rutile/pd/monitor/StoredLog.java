@@ -33,7 +33,7 @@ record StoredLog<T>(String name, Class<T> type, int capacity) {
    * is only informational.
    */
   List<T> read(MetaKv meta) {
-    return meta.prefix(ROOT + name + "/").stream()
+    return meta.scanPrefix(ROOT + name + "/").stream()
         .sorted(Comparator.comparingLong(KeyValue::getModRevision))
         .flatMap(pair -> DashboardJson.read(pair.getValue().toByteArray(), type).stream())
         .toList();

@@ -23,16 +23,18 @@ public record RecoveryGaps(MetaKv meta, LongSupplier timestamps) {
   /** {@code range} is in encoded keys. */
   public void record(KeyRange range) {
     long now = timestamps.getAsLong();
-    List<Long> checkpoints = meta.prefix(LogTaskKeys.TASKS).stream().map(this::checkpoint).toList();
+    List<Long> checkpoints =
+        meta.scanPrefix(LogTaskKeys.TASKS).stream().map(this::checkpoint).toList();
     GapRecord record =
-        GapRecord.begun(now, LogGap.Kind.UNSAFE_RECOVERY, now, range)
+        GapRecord.begin(now, LogGap.Kind.UNSAFE_RECOVERY, now, range)
             .forCheckpoint(checkpoints.stream().reduce(now, Math::min))
             .finishedAt(now);
     byte[] value = GapRecord.encode(List.of(record));
     TxnRequest.Builder txn =
-        TxnRequest.newBuilder().addSuccess(MetaKv.putOp(record.key(GapRecord.HISTORY), value));
+        TxnRequest.newBuilder()
+            .addSuccess(MetaKv.putOp(record.key(GapRecord.HISTORY_PREFIX), value));
     if (!checkpoints.isEmpty()) {
-      txn.addSuccess(MetaKv.putOp(record.key(GapRecord.PENDING), value));
+      txn.addSuccess(MetaKv.putOp(record.key(GapRecord.PENDING_PREFIX), value));
     }
     meta.exempt().commit(txn.build());
   }

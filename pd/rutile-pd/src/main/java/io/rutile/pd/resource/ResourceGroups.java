@@ -104,7 +104,7 @@ public final class ResourceGroups {
 
   /** Like {@link #list}, without parsing. */
   public List<ByteString> encoded(long keyspaceId, boolean withStatistics) {
-    List<KeyValue> pairs = new ArrayList<>(meta.prefix(root(keyspaceId)));
+    List<KeyValue> pairs = new ArrayList<>(meta.scanPrefix(root(keyspaceId)));
     ByteString defaultKey = MetaKv.key(root(keyspaceId) + DEFAULT);
     if (pairs.stream().noneMatch(pair -> pair.getKey().equals(defaultKey))) {
       pairs.add(

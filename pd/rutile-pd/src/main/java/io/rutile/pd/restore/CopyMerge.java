@@ -72,7 +72,7 @@ public final class CopyMerge {
    * MetadataKeys#INBOX_PREFIX}.
    */
   public void drainInbox() {
-    for (KeyValue entry : meta.prefix(MetadataKeys.INBOX_PREFIX)) {
+    for (KeyValue entry : meta.scanPrefix(MetadataKeys.INBOX_PREFIX)) {
       String key = entry.getKey().toStringUtf8();
       try {
         merge(MetadataCopy.parse(entry.getValue().toByteArray()));
@@ -183,7 +183,7 @@ public final class CopyMerge {
             Map.entry("resource groups", "resource_group/"))
         .forEach(setting -> {
           Map<String, ByteString> current = new HashMap<>();
-          meta.prefix(setting.getValue())
+          meta.scanPrefix(setting.getValue())
               .forEach(pair -> current.put(pair.getKey().toStringUtf8(), pair.getValue()));
           if (!current.equals(entriesWithPrefix(copy, setting.getValue()))) {
             differing.add(setting.getKey());

@@ -55,7 +55,7 @@ public final class SchedulerTable {
     this.paths = paths;
     this.onLoop = onLoop;
     SchedulerFactory.DEFAULTS.forEach(name -> settings.put(name, Map.of()));
-    for (KeyValue pair : meta.prefix(paths.schedulerPrefix())) {
+    for (KeyValue pair : meta.scanPrefix(paths.schedulerPrefix())) {
       String name = pair.getKey().toStringUtf8().substring(paths.schedulerPrefix().length());
       Map<String, Object> stored = parse(pair);
       if (stored.equals(REMOVED)) {

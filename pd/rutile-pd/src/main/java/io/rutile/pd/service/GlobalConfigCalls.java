@@ -76,7 +76,7 @@ final class GlobalConfigCalls {
     String requested = request.getConfigPath();
     if (request.getNamesCount() == 0) {
       String prefix = requested.equals(ControllerSettings.KEY) ? requested : path(requested);
-      for (KeyValue pair : session.meta().prefix(prefix)) {
+      for (KeyValue pair : session.meta().scanPrefix(prefix)) {
         response.addItems(item(pair.getValue(), pair.getKey()));
       }
       return response.build();

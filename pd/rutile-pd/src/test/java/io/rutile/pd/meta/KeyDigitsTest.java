@@ -38,7 +38,7 @@ class KeyDigitsTest {
       assertThat(meta.getString(paths.store(i + 1))).isEqualTo("store " + (i + 1));
       assertThat(meta.getString(paths.storeWeight(i + 1))).isEqualTo("2.0 " + i);
     }
-    assertThat(meta.prefix(paths.storePrefix())).hasSize(LANGUAGES.size());
+    assertThat(meta.scanPrefix(paths.storePrefix())).hasSize(LANGUAGES.size());
     assertThat(meta.getString(paths.keyspaceMetaPrefix() + "00000003")).isEqualTo("keyspace");
     assertThat(meta.getString(paths.keyspaceBarrierPrefix() + "00000003/br-" + keyspace))
         .isEqualTo("barrier");
@@ -57,6 +57,6 @@ class KeyDigitsTest {
 
     assertThat(meta.getString(paths.store(1))).isEqualTo("newer");
     assertThat(meta.getString(paths.store(2))).isEqualTo("newer");
-    assertThat(meta.prefix(paths.storePrefix())).hasSize(2);
+    assertThat(meta.scanPrefix(paths.storePrefix())).hasSize(2);
   }
 }

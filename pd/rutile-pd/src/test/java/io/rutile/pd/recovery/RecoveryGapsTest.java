@@ -20,7 +20,7 @@ class RecoveryGapsTest {
   }
 
   private List<LogGap> gaps(String prefix) {
-    return meta.prefix(prefix).stream()
+    return meta.scanPrefix(prefix).stream()
         .map(pair -> GapRecord.decode(pair.getValue().toByteArray(), prefix).getFirst().gap())
         .toList();
   }
@@ -40,8 +40,9 @@ class RecoveryGapsTest {
     meta.put("/tidb/br-stream/pause/t", "");
     recordAt(30);
 
-    assertThat(gaps(GapRecord.HISTORY)).containsExactly(gap(10, 10), gap(16, 20), gap(26, 30));
-    assertThat(gaps(GapRecord.PENDING)).containsExactly(gap(16, 20), gap(26, 30));
+    assertThat(gaps(GapRecord.HISTORY_PREFIX))
+        .containsExactly(gap(10, 10), gap(16, 20), gap(26, 30));
+    assertThat(gaps(GapRecord.PENDING_PREFIX)).containsExactly(gap(16, 20), gap(26, 30));
   }
 
   @Test
@@ -52,6 +53,6 @@ class RecoveryGapsTest {
     meta.put("/tidb/br-stream/checkpoint/t/central_global", "?");
     recordAt(30);
 
-    assertThat(gaps(GapRecord.PENDING)).containsExactly(gap(16, 30));
+    assertThat(gaps(GapRecord.PENDING_PREFIX)).containsExactly(gap(16, 30));
   }
 }

@@ -1,6 +1,6 @@
 package io.rutile.backup.coordinator;
 
-import io.rutile.backup.log.GapBoard;
+import io.rutile.backup.log.GapStore;
 import io.rutile.backup.log.PdLogMetaStore;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
@@ -114,7 +114,7 @@ public final class GrpcClusterClient implements ClusterClient {
 
   @Override
   public List<LogGap> gapsSince(long timestamp) {
-    return new GapBoard(new PdLogMetaStore(pd)).since(timestamp);
+    return new GapStore(new PdLogMetaStore(pd)).since(timestamp);
   }
 
   @Override

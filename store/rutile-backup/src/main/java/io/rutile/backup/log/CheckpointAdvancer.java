@@ -22,7 +22,7 @@ final class CheckpointAdvancer {
 
   private final TaskContext context;
   private final CheckpointSpans spans = new CheckpointSpans();
-  private final GapBoard gaps;
+  private final GapStore gaps;
   private long nextRoundNanos;
   private long collectedTs;
   private long publishedTs;
@@ -31,7 +31,7 @@ final class CheckpointAdvancer {
 
   CheckpointAdvancer(TaskContext context) {
     this.context = context;
-    this.gaps = new GapBoard(context.parts.metaStore());
+    this.gaps = new GapStore(context.deps.metaStore());
     this.nextRoundNanos = context.clock.monotonicNanos();
   }
 
@@ -69,7 +69,7 @@ final class CheckpointAdvancer {
     if (task == null) {
       return;
     }
-    long storeId = context.parts.storeId();
+    long storeId = context.deps.storeId();
     try (ObjectStorage storage = context.openStorage()) {
       if (task.storageCheckpoint() == 0) {
         gaps.copyHistory(storage, task.info().getStartTs(), context.cluster::timestamp);
@@ -84,7 +84,7 @@ final class CheckpointAdvancer {
   }
 
   private void logKeyspaces(ObjectStorage storage) {
-    if (context.parts.api() != APIVersion.V2) {
+    if (context.deps.api() != APIVersion.V2) {
       return;
     }
     List<KeyspaceMeta> keyspaces = context.cluster.keyspaces();

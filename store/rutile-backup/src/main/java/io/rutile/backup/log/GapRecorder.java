@@ -42,7 +42,7 @@ public final class GapRecorder implements UnloggedWrites {
   private static final Duration RENEWAL_INTERVAL = GapRecord.LEASE.dividedBy(6);
 
   private final LogTasks tasks;
-  private final GapBoard gaps;
+  private final GapStore gaps;
   private final LogCluster cluster;
   private final LogCatchUp catchUp;
   private final Clock clock;
@@ -66,14 +66,14 @@ public final class GapRecorder implements UnloggedWrites {
    *     starts, and again when the write has ended
    */
   public GapRecorder(
-      TaskBoard metaStore,
+      LogMetaStore metaStore,
       LogCluster cluster,
       Clock clock,
       Executor executor,
       Consumer<LogGap> onRecorded) {
     this.onRecorded = onRecorded;
     this.tasks = new LogTasks(metaStore);
-    this.gaps = new GapBoard(metaStore);
+    this.gaps = new GapStore(metaStore);
     this.cluster = cluster;
     this.catchUp = new LogCatchUp(tasks, cluster, clock, executor);
     this.clock = clock;
@@ -107,7 +107,7 @@ public final class GapRecorder implements UnloggedWrites {
   private OpenGap begin(LogGap.Kind kind, KeyRange range) {
     try {
       long now = cluster.timestamp();
-      GapRecord record = GapRecord.begun(now, kind, now, range);
+      GapRecord record = GapRecord.begin(now, kind, now, range);
       gaps.put(record, false);
       OptionalLong checkpoint = logCheckpoint(record.gap(), kind.erasesHistory());
       if (checkpoint.isPresent()) {
@@ -247,7 +247,7 @@ public final class GapRecorder implements UnloggedWrites {
     try {
       long now = cluster.timestamp();
       GapRecord record =
-          GapRecord.begun(now, LogGap.Kind.LATE_COMMIT, commits.commitTs(), commits.range())
+          GapRecord.begin(now, LogGap.Kind.LATE_COMMIT, commits.commitTs(), commits.range())
               .finishedAt(now);
       put(record);
       onRecorded.accept(record.gap());

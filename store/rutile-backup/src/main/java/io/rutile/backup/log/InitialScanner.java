@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class InitialScanner {
   /** How long to scan regions before one safe point check validates all the scans. */
-  private static final Duration ROUND = Duration.ofSeconds(1);
+  private static final Duration ROUND_DURATION = Duration.ofSeconds(1);
 
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
   private static final Duration MEMORY_POLL = Duration.ofMillis(20);
@@ -38,24 +38,24 @@ final class InitialScanner {
    * A failing scan writes the same changes to the log on each attempt, so it backs off for this
    * multiple of its duration.
    */
-  private static final int FAILURE_BACKOFF = 10;
+  private static final int FAILURE_BACKOFF_FACTOR = 10;
 
   private final TaskContext context;
   private boolean observing;
 
   /** The region whose failure is being reported. */
-  private @Nullable RegionLog failed;
+  private @Nullable RegionLog failedRegion;
 
   InitialScanner(TaskContext context) {
     this.context = context;
   }
 
   void tick() {
-    boolean any = !context.regions.all().isEmpty();
-    if (any && !observing) {
-      context.parts.onObserve().run();
+    boolean hasRegions = !context.regions.all().isEmpty();
+    if (hasRegions && !observing) {
+      context.deps.onObserve().run();
     }
-    observing = any;
+    observing = hasRegions;
     long now = context.clock.monotonicNanos();
     List<RegionLog> due =
         context.regions.unscanned().stream()
@@ -65,10 +65,10 @@ final class InitialScanner {
     if (!due.isEmpty() && context.health.fatal() == null) {
       scanRound(due, now);
     }
-    if (failed == null
-        || failed.isScanned()
-        || !failed.equals(context.regions.get(failed.region().getId()))) {
-      failed = null;
+    if (failedRegion == null
+        || failedRegion.isScanned()
+        || !failedRegion.equals(context.regions.get(failedRegion.region().getId()))) {
+      failedRegion = null;
       context.health.onSuccess(Job.SCAN);
     }
   }
@@ -86,16 +86,16 @@ final class InitialScanner {
     List<Observation> finished = new ArrayList<>();
     long oldestStart = Long.MAX_VALUE;
     for (RegionLog log : due) {
-      long since = log.checkpoint();
-      oldestStart = Math.min(oldestStart, since);
+      long sinceTs = log.checkpoint();
+      oldestStart = Math.min(oldestStart, sinceTs);
       Observation observation = Objects.requireNonNullElseGet(log.beginRescan(), log::observe);
-      if (scan(observation, since)) {
+      if (scan(observation, sinceTs)) {
         finished.add(observation);
       } else {
         observation.cancel();
       }
       defer(log);
-      if (context.clock.monotonicNanos() - startNanos >= ROUND.toNanos()) {
+      if (context.clock.monotonicNanos() - startNanos >= ROUND_DURATION.toNanos()) {
         break;
       }
     }
@@ -109,23 +109,23 @@ final class InitialScanner {
   }
 
   /** Scans a region into the observation, and returns whether the scan completed. */
-  private boolean scan(Observation observation, long since) {
+  private boolean scan(Observation observation, long sinceTs) {
     RegionLog log = observation.log();
     long startNanos = context.clock.monotonicNanos();
     Rescan rescan = observation.rescan();
     try (RegionSnapshot snapshot = context.regions.snapshot(log);
         DeltaScanner changes =
             rescan == null
-                ? DeltaScanner.allChanges(snapshot, snapshot.startKey(), snapshot.endKey(), since)
+                ? DeltaScanner.allChanges(snapshot, snapshot.startKey(), snapshot.endKey(), sinceTs)
                 : DeltaScanner.allChanges(
                     snapshot,
                     rescan.keys().start(),
                     rescan.keys().end(),
-                    Math.max(since, rescan.sinceTs()))) {
+                    Math.max(sinceTs, rescan.sinceTs()))) {
       for (Change change = changes.next(); change != null; change = changes.next()) {
-        boolean wanted =
+        boolean shouldLog =
             rescan == null || (change instanceof Change.Commit && change.hasLongValue());
-        if (wanted
+        if (shouldLog
             && context.regions.isLogged(change.key())
             && !deliver(observation, changes, change)) {
           return false;
@@ -137,8 +137,8 @@ final class InitialScanner {
       return false;
     } catch (RuntimeException e) {
       long now = context.clock.monotonicNanos();
-      log.deferScan(now + FAILURE_BACKOFF * (now - startNanos));
-      failed = log;
+      log.deferScan(now + FAILURE_BACKOFF_FACTOR * (now - startNanos));
+      failedRegion = log;
       context.health.onFailure(Job.SCAN, log.region().getId(), e);
       return false;
     }
@@ -150,7 +150,7 @@ final class InitialScanner {
    */
   private boolean deliver(Observation observation, DeltaScanner changes, Change change) {
     if (change.hasLongValue()) {
-      if (change instanceof Change.Prewrite open && open.lock().generation() != 0) {
+      if (change instanceof Change.Prewrite prewrite && prewrite.lock().generation() != 0) {
         observation.onPipelinedLock(change.key(), change.startTs());
         return true;
       }
@@ -188,10 +188,10 @@ final class InitialScanner {
     return true;
   }
 
-  /** Returns whether every change after {@code since} is either in the log or safe from GC. */
-  private boolean checkSafePoint(long since) {
+  /** Returns whether every change after {@code sinceTs} is either in the log or safe from GC. */
+  private boolean checkSafePoint(long sinceTs) {
     long safePoint = context.cluster.gcSafePoint(context.task().ranges());
-    if (Long.compareUnsigned(safePoint, since) <= 0) {
+    if (Long.compareUnsigned(safePoint, sinceTs) <= 0) {
       return true;
     }
     // The region's previous leader may have moved the checkpoint since this store last read it.

@@ -25,7 +25,7 @@ public final class LogAdmin {
   private final LogCluster cluster;
   private final StorageOpener storages;
 
-  public LogAdmin(TaskBoard metaStore, LogCluster cluster, StorageOpener storages) {
+  public LogAdmin(LogMetaStore metaStore, LogCluster cluster, StorageOpener storages) {
     this.tasks = new LogTasks(metaStore);
     this.cluster = cluster;
     this.storages = storages;

@@ -46,7 +46,7 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
       long storeId,
       RaftKv raftKv,
       APIVersion api,
-      TaskBoard metaStore,
+      LogMetaStore metaStore,
       LogCluster cluster,
       StorageOpener storages,
       Clock clock,
@@ -120,7 +120,7 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
     return context == null
         ? signals.request()
         : context
-            .parts
+            .deps
             .resolveNow()
             .get()
             .handle((_, _) -> signals)

@@ -43,7 +43,7 @@ final class LogSession {
   }
 
   private void repeat(Job job, Duration period, Runnable tick) {
-    context.parts.executor().execute(() -> run(job, period, tick));
+    context.deps.executor().execute(() -> run(job, period, tick));
   }
 
   private void run(Job job, Duration period, Runnable tick) {
@@ -70,7 +70,7 @@ final class LogSession {
     if (fatal != null) {
       context.tasks.fail(context.task(), fatal);
     } else if (!Objects.equals(error, reported)) {
-      context.tasks.setError(context.task(), context.parts.storeId(), error);
+      context.tasks.setError(context.task(), context.deps.storeId(), error);
       reported = error;
     }
   }

@@ -5,11 +5,11 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
-import io.rutile.backup.log.TaskBoard.Condition;
-import io.rutile.backup.log.TaskBoard.Delete;
-import io.rutile.backup.log.TaskBoard.DeletePrefix;
-import io.rutile.backup.log.TaskBoard.Edit;
-import io.rutile.backup.log.TaskBoard.Put;
+import io.rutile.backup.log.LogMetaStore.Condition;
+import io.rutile.backup.log.LogMetaStore.Delete;
+import io.rutile.backup.log.LogMetaStore.DeletePrefix;
+import io.rutile.backup.log.LogMetaStore.Edit;
+import io.rutile.backup.log.LogMetaStore.Put;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.gap.LogTaskKeys;
@@ -31,7 +31,7 @@ import tools.jackson.databind.json.JsonMapper;
  * conditional on that task's existence, so a store that missed a stop cannot write into the state
  * of the next task. Stateless.
  */
-record LogTasks(TaskBoard metaStore) {
+record LogTasks(LogMetaStore metaStore) {
   private static final String SEVERITY_ERROR = "ERROR";
   private static final int MAX_RAISE_ATTEMPTS = 5;
 

@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** A {@link TaskBoard} backed by PD, where BR and TiDB also read log backup metadata. */
-public record PdLogMetaStore(PdClient pd) implements TaskBoard {
+/** A {@link LogMetaStore} backed by PD, where BR and TiDB also read log backup metadata. */
+public record PdLogMetaStore(PdClient pd) implements LogMetaStore {
   @Override
   public SortedMap<String, ByteString> get(String prefix) {
     byte[] start = prefix.getBytes(ISO_8859_1);

@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 /** The state shared by the jobs of one {@link LogSession}. Thread-safe. */
 final class TaskContext {
 
-  final LogBackup.Dependencies parts;
+  final LogBackup.Dependencies deps;
   final Clock clock;
   final LogCluster cluster;
   final LogTasks tasks;
@@ -24,18 +24,18 @@ final class TaskContext {
 
   TaskContext(
       LogTask task,
-      LogBackup.Dependencies parts,
+      LogBackup.Dependencies deps,
       Supplier<LogSettings> settings,
       LongAdder failures) {
     this.task = task;
-    this.parts = parts;
+    this.deps = deps;
     this.settings = settings;
-    this.clock = parts.clock();
-    this.cluster = parts.cluster();
-    this.tasks = new LogTasks(parts.metaStore());
+    this.clock = deps.clock();
+    this.cluster = deps.cluster();
+    this.tasks = new LogTasks(deps.metaStore());
     this.memory = new LogMemory(() -> settings.get().maxBytes());
-    this.regions = new ObservedRegions(task, parts, memory);
-    this.health = new TaskHealth(task, parts.storeId(), clock, failures);
+    this.regions = new ObservedRegions(task, deps, memory);
+    this.health = new TaskHealth(task, deps.storeId(), clock, failures);
   }
 
   LogSettings settings() {
@@ -71,7 +71,7 @@ final class TaskContext {
    * be mistaken for the log.
    */
   ObjectStorage openStorage() {
-    ObjectStorage storage = parts.storages().open(task.info().getStorage());
+    ObjectStorage storage = deps.storages().open(task.info().getStorage());
     try {
       if (storage.exists(LogLayout.BACKUP_META)) {
         hasSeenLog = true;

@@ -93,8 +93,8 @@ final class AzureIdentity implements TokenCredential {
 
   private Failure translate(Exception failure) {
     Throwable root = failure;
-    for (Throwable layer = failure; layer != null; layer = layer.getCause()) {
-      root = layer.getMessage() == null ? root : layer;
+    for (Throwable current = failure; current != null; current = current.getCause()) {
+      root = current.getMessage() == null ? root : current;
     }
     String text = "failed to get an Azure access token: " + redact(Causes.describe(root));
     return new Failure(

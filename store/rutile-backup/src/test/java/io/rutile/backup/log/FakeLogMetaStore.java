@@ -7,7 +7,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** An in-memory fake of PD's key-value store. */
-final class FakeLogMetaStore implements TaskBoard {
+final class FakeLogMetaStore implements LogMetaStore {
   final SortedMap<String, ByteString> entries = new TreeMap<>();
   boolean down;
   Runnable afterRead = () -> {};

@@ -53,7 +53,7 @@ class GapRecorderTest {
     assertThat(log.gaps(during, end)).hasSize(1);
     assertThat(log.gaps(store.startTs, before)).isEmpty();
     assertThat(log.gaps(after, end)).isEmpty();
-    assertThat(store.metaStore.get(GapRecord.PENDING)).isEmpty();
+    assertThat(store.metaStore.get(GapRecord.PENDING_PREFIX)).isEmpty();
   }
 
   /** The rows of a restored backup keep their start ts, like those of any transaction. */
@@ -165,7 +165,7 @@ class GapRecorderTest {
     assertThat(store.archive().gaps(soon, later)).hasSize(1);
     assertThat(store.archive().gaps(later - 1, later)).isEmpty();
     assertThat(history(later)).isEmpty();
-    assertThat(store.metaStore.get(GapRecord.PENDING)).isEmpty();
+    assertThat(store.metaStore.get(GapRecord.PENDING_PREFIX)).isEmpty();
   }
 
   @Test
@@ -185,7 +185,7 @@ class GapRecorderTest {
   void taskStartedDuringAnIngestRecordsTheGap() {
     store.admin.stop();
     CompletableFuture<String> result = begin();
-    assertThat(store.metaStore.get(GapRecord.PENDING)).isEmpty();
+    assertThat(store.metaStore.get(GapRecord.PENDING_PREFIX)).isEmpty();
     store.startTask();
     store.watch();
     long backup = store.timestamp();
@@ -275,8 +275,8 @@ class GapRecorderTest {
 
   @Test
   void lateRenewalDoesNotReopenAFinishedGap() {
-    GapBoard board = new GapBoard(store.metaStore);
-    GapRecord record = GapRecord.begun(store.timestamp(), LogGap.Kind.INGEST, 1, ALL_KEYS);
+    GapStore board = new GapStore(store.metaStore);
+    GapRecord record = GapRecord.begin(store.timestamp(), LogGap.Kind.INGEST, 1, ALL_KEYS);
     board.put(record, false);
     store.metaStore.afterRead = () -> board.put(record.finishedAt(record.id()), false);
     board.renew(record.renewedAt(store.timestamp()), false);
@@ -351,8 +351,8 @@ class GapRecorderTest {
   @ValueSource(strings = {"", "{", "null", "[]", "[null]", "[{}]"})
   void corruptRecordIsAGapOfAllKeysThatEnds(String value) {
     long before = store.round();
-    GapRecord record = GapRecord.begun(store.timestamp(), LogGap.Kind.INGEST, before, ALL_KEYS);
-    for (String prefix : List.of(GapRecord.HISTORY, GapRecord.PENDING)) {
+    GapRecord record = GapRecord.begin(store.timestamp(), LogGap.Kind.INGEST, before, ALL_KEYS);
+    for (String prefix : List.of(GapRecord.HISTORY_PREFIX, GapRecord.PENDING_PREFIX)) {
       store.metaStore.entries.put(record.key(prefix), ByteString.copyFromUtf8(value));
       store.metaStore.entries.put(prefix + "stray", ByteString.copyFromUtf8(value));
     }
@@ -397,7 +397,7 @@ class GapRecorderTest {
   void historyIsBoundedAndCoversEveryGap() {
     store.admin.stop();
     List<LogGap> written = new ArrayList<>();
-    for (int i = 0; i < 2 * GapBoard.HISTORY_RECORDS_MAX; i++) {
+    for (int i = 0; i < 2 * GapStore.MAX_HISTORY_RECORDS; i++) {
       LogGap.Kind kind = i == 3 ? LogGap.Kind.DELETE_RANGE : LogGap.Kind.INGEST;
       KeyRange range = KeyRange.withPrefix(LogFixture.encode(String.valueOf(i).repeat(100)));
       long before = store.timestamp();
@@ -406,7 +406,7 @@ class GapRecorderTest {
     }
 
     List<LogGap> history = history(0);
-    assertThat(history).hasSizeLessThan(GapBoard.HISTORY_RECORDS_MAX + 32);
+    assertThat(history).hasSizeLessThan(GapStore.MAX_HISTORY_RECORDS + 32);
     for (LogGap gap : written) {
       assertThat(
               history.stream()
@@ -428,7 +428,7 @@ class GapRecorderTest {
         """;
     KeyRange range = new KeyRange(new byte[] {'a'}, new byte[0]);
     List<GapRecord> recovery =
-        List.of(GapRecord.begun(5, LogGap.Kind.UNSAFE_RECOVERY, 3, range).finishedAt(7));
+        List.of(GapRecord.begin(5, LogGap.Kind.UNSAFE_RECOVERY, 3, range).finishedAt(7));
 
     assertThat(GapRecord.decode(old.getBytes(StandardCharsets.UTF_8), "old"))
         .containsExactly(new GapRecord(5, new LogGap(LogGap.Kind.DELETE_RANGE, 3, 7, range), true));

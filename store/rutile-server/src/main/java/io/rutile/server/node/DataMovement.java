@@ -91,7 +91,7 @@ final class DataMovement implements AutoCloseable {
     unloggedWrites = logWiring.unloggedWrites();
     startFeeds(deps);
     lateCommits.start(
-        new LateCommitCheck.Parts(
+        new LateCommitCheck.Dependencies(
             deps.store().readProgress(),
             deps.engine(),
             unloggedWrites()::onLateCommit,

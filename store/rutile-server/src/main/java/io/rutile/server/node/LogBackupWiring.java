@@ -3,9 +3,9 @@ package io.rutile.server.node;
 import io.rutile.backup.log.GapRecorder;
 import io.rutile.backup.log.LogBackup;
 import io.rutile.backup.log.LogCluster;
+import io.rutile.backup.log.LogMetaStore;
 import io.rutile.backup.log.PdLogMetaStore;
 import io.rutile.backup.log.RemoteLogCluster;
-import io.rutile.backup.log.TaskBoard;
 import io.rutile.backup.log.UnloggedWrites;
 import io.rutile.backup.storage.StorageOpener;
 import io.rutile.base.gap.LogGap;
@@ -34,7 +34,7 @@ final class LogBackupWiring implements AutoCloseable {
   LogBackupWiring(
       LogBackup log, TikvConfig config, DataMovement.Dependencies deps, Consumer<LogGap> onGap) {
     APIVersion api = config.storage().api();
-    TaskBoard metaStore = new PdLogMetaStore(deps.pd());
+    LogMetaStore metaStore = new PdLogMetaStore(deps.pd());
     LogCluster cluster = new RemoteLogCluster(deps.pd(), deps.channels(), api, deps.clock());
     this.log = log;
     this.unloggedWrites = new GapRecorder(metaStore, cluster, deps.clock(), pdCalls, onGap);

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe: responses arrive on any thread.
  */
 final class AdvanceRound {
-  private record Resolved(LedRegion region, LeaderInfo info) {}
+  private record Resolved(LeaderRegion region, LeaderInfo info) {}
 
   private final long localStoreId;
   private final long timestamp;
@@ -41,7 +41,7 @@ final class AdvanceRound {
   private final CheckLeaderClient client;
   private final ObjLongConsumer<Region> onResolved;
   private final Runnable done;
-  private final Map<Long, LedRegion> pendingRegions = new HashMap<>();
+  private final Map<Long, LeaderRegion> pendingRegions = new HashMap<>();
   private final Map<Long, Set<Long>> confirmedStores = new HashMap<>();
   private final List<Resolved> resolved = new ArrayList<>();
   private int pendingResponses;
@@ -57,7 +57,7 @@ final class AdvanceRound {
   AdvanceRound(
       long localStoreId,
       long timestamp,
-      List<LedRegion> regions,
+      List<LeaderRegion> regions,
       ReadProgress progress,
       CheckLeaderClient client,
       ObjLongConsumer<Region> onResolved,
@@ -78,8 +78,8 @@ final class AdvanceRound {
 
   void start() {
     Map<Long, CheckLeaderRequest.Builder> requests = new HashMap<>();
-    List<LedRegion> all = List.copyOf(pendingRegions.values());
-    for (LedRegion region : all) {
+    List<LeaderRegion> all = List.copyOf(pendingRegions.values());
+    for (LeaderRegion region : all) {
       ReadProgress.State state = progress.state(region.id());
       if (state == null || !state.leader() || state.term() != region.term()) {
         pendingRegions.remove(region.id());
@@ -133,7 +133,7 @@ final class AdvanceRound {
   }
 
   private synchronized void recordConfirmation(long regionId, long store) {
-    LedRegion region = pendingRegions.get(regionId);
+    LeaderRegion region = pendingRegions.get(regionId);
     if (region == null) {
       return;
     }

@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class LateCommitCheck implements RegionObserver {
   private static final Logger LOG = LoggerFactory.getLogger(LateCommitCheck.class);
-  private static final long REPORTED_NANOS = Duration.ofDays(1).toNanos();
+  private static final long REPORT_RETENTION_NANOS = Duration.ofDays(1).toNanos();
   private static final long UNKNOWN = -1;
 
   /**
@@ -61,31 +61,31 @@ public final class LateCommitCheck implements RegionObserver {
    * @param recordGap receives the encoded key range and the commit ts of a late commit; must not
    *     block
    */
-  public record Parts(
+  public record Dependencies(
       ReadProgress progress,
       KvEngine engine,
       ObjLongConsumer<KeyRange> recordGap,
       Clock clock,
       MetricRegistry metrics) {}
 
-  private record Running(Parts parts, CompatCounter.Child counter, LogThrottle errors) {}
+  private record Running(Dependencies deps, CompatCounter.Child counter, LogThrottle errors) {}
 
   private record Report(String description, long atNanos) {}
 
   /** A summary of versions in one entry: their key range, their count and the oldest of them. */
   private record Versions(KeyRange range, int count, long commitTs, long resolvedTs) {
-    Versions plus(@Nullable Versions others) {
-      if (others == null) {
+    Versions merge(@Nullable Versions other) {
+      if (other == null) {
         return this;
       }
-      Versions oldest = Long.compareUnsigned(commitTs, others.commitTs) < 0 ? this : others;
+      Versions oldest = Long.compareUnsigned(commitTs, other.commitTs) < 0 ? this : other;
       byte[] start = range.start();
       byte[] end = range.end();
       return new Versions(
           new KeyRange(
-              Bytes.compare(start, others.range.start()) < 0 ? start : others.range.start(),
-              Bytes.compare(end, others.range.end()) > 0 ? end : others.range.end()),
-          count + others.count,
+              Bytes.compare(start, other.range.start()) < 0 ? start : other.range.start(),
+              Bytes.compare(end, other.range.end()) > 0 ? end : other.range.end()),
+          count + other.count,
           oldest.commitTs,
           oldest.resolvedTs);
     }
@@ -99,39 +99,38 @@ public final class LateCommitCheck implements RegionObserver {
     this.feeds = feeds;
   }
 
-  public void start(Parts parts) {
+  public void start(Dependencies deps) {
     CompatCounter.Child counter =
-        parts
-            .metrics()
+        deps.metrics()
             .counter(
                 "rutile_late_commits_total",
                 "Versions that were committed at or below a published resolved ts")
             .labels();
-    running = new Running(parts, counter, new LogThrottle(parts.clock(), Duration.ofSeconds(10)));
+    running = new Running(deps, counter, new LogThrottle(deps.clock(), Duration.ofSeconds(10)));
   }
 
   /** Describes the latest late commit, if it happened within the last day. */
   public Optional<String> recent() {
-    Running now = running;
+    Running state = running;
     Report report = latest;
-    return now == null
+    return state == null
             || report == null
-            || now.parts.clock().monotonicNanos() - report.atNanos > REPORTED_NANOS
+            || state.deps.clock().monotonicNanos() - report.atNanos > REPORT_RETENTION_NANOS
         ? Optional.empty()
         : Optional.of(report.description);
   }
 
   @Override
   public void beforeApplied(List<AppliedBatch> batches) {
-    Running now = running;
-    if (now != null) {
+    Running state = running;
+    if (state != null) {
       for (AppliedBatch batch : batches) {
-        check(now, batch);
+        check(state, batch);
       }
     }
   }
 
-  private void check(Running now, AppliedBatch batch) {
+  private void check(Running state, AppliedBatch batch) {
     long regionId = batch.region().getId();
     long safeTs = UNKNOWN;
     Versions late = null;
@@ -141,9 +140,9 @@ public final class LateCommitCheck implements RegionObserver {
         continue;
       }
       long commitTs = KeyCodec.timestamp(put.key());
-      long resolvedTs = subscribedTs(regionId, put, commitTs);
+      long resolvedTs = subscriptionResolvedTs(regionId, put, commitTs);
       if (put.cf() == Cf.WRITE) {
-        safeTs = safeTs == UNKNOWN ? now.parts.progress().leaderSafeTs(batch.region()) : safeTs;
+        safeTs = safeTs == UNKNOWN ? state.deps.progress().leaderSafeTs(batch.region()) : safeTs;
         resolvedTs = Math.max(resolvedTs, safeTs);
       }
       if (resolvedTs == 0
@@ -154,14 +153,14 @@ public final class LateCommitCheck implements RegionObserver {
       }
       byte[] key = KeyCodec.truncateTimestamp(put.key());
       Versions version = new Versions(new KeyRange(key, Bytes.next(key)), 1, commitTs, resolvedTs);
-      if (isStored(now.parts.engine(), put)) {
-        repeated = version.plus(repeated);
+      if (isStored(state.deps.engine(), put)) {
+        repeated = version.merge(repeated);
       } else {
-        late = version.plus(late);
+        late = version.merge(late);
       }
     }
     if (late != null) {
-      report(now, regionId, late);
+      report(state, regionId, late);
     }
     if (repeated != null) {
       feeds.onRepeatedCommit(regionId, repeated.range);
@@ -176,7 +175,7 @@ public final class LateCommitCheck implements RegionObserver {
    * Returns the resolved ts of the key's subscriptions, or 0 if the commit ts is above every
    * subscription's resolved ts.
    */
-  private long subscribedTs(long regionId, Modify.Put put, long commitTs) {
+  private long subscriptionResolvedTs(long regionId, Modify.Put put, long commitTs) {
     if (Long.compareUnsigned(commitTs, feeds.highestResolvedTs()) > 0) {
       return 0;
     }
@@ -201,7 +200,7 @@ public final class LateCommitCheck implements RegionObserver {
           && write.gcFence()
               == null // A record with a GC fence only marks a rollback on an old commit.
           && (write.txnSource() & WRITTEN_BY_RESTORE) == 0;
-    } catch (RuntimeException notAVersion) {
+    } catch (RuntimeException e) {
       return false;
     }
   }
@@ -238,7 +237,7 @@ public final class LateCommitCheck implements RegionObserver {
     }
   }
 
-  private void report(Running now, long regionId, Versions late) {
+  private void report(Running state, long regionId, Versions late) {
     String description =
         "a commit at "
             + Long.toUnsignedString(late.commitTs)
@@ -246,11 +245,11 @@ public final class LateCommitCheck implements RegionObserver {
             + Long.toUnsignedString(late.resolvedTs)
             + " in region "
             + regionId;
-    now.counter.add(late.count);
-    latest = new Report(description, now.parts.clock().monotonicNanos());
-    now.parts.recordGap().accept(late.range, late.commitTs);
+    state.counter.add(late.count);
+    latest = new Report(description, state.deps.clock().monotonicNanos());
+    state.deps.recordGap().accept(late.range, late.commitTs);
     feeds.onLateCommit(regionId, late.range, description);
-    if (now.errors.record() > 0) {
+    if (state.errors.record() > 0) {
       LOG.atError()
           .addKeyValue("region_id", regionId)
           .addKeyValue("commit_ts", Long.toUnsignedString(late.commitTs))

@@ -97,7 +97,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
       Timers timers,
       MetricRegistry metrics) {}
 
-  private final Map<Long, LedRegion> leaderRegions = new ConcurrentHashMap<>();
+  private final Map<Long, LeaderRegion> leaderRegions = new ConcurrentHashMap<>();
   private final Set<Long> awaitingFirstRound = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean firstRoundScheduled = new AtomicBoolean();
   private final MemoryQuota memory;
@@ -216,7 +216,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
       RoundScheduler rounds = scheduler;
       LongPredicate due = deps.subscribers().beginRound();
       boolean isFullRound = rounds != null && rounds.beginRound();
-      List<LedRegion> regions =
+      List<LeaderRegion> regions =
           leaderRegions.values().stream()
               .filter(region -> isFullRound || due.test(region.id()))
               .toList();
@@ -227,10 +227,11 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     }
   }
 
-  private void runRound(Dependencies deps, long timestamp, List<LedRegion> regions, Runnable done) {
+  private void runRound(
+      Dependencies deps, long timestamp, List<LeaderRegion> regions, Runnable done) {
     long limit = raiseMaxTsAndGetLimit(deps, timestamp);
-    List<LedRegion> ready = new ArrayList<>();
-    for (LedRegion region : regions) {
+    List<LeaderRegion> ready = new ArrayList<>();
+    for (LeaderRegion region : regions) {
       if (prepare(deps, region)) {
         ready.add(region);
       }
@@ -280,7 +281,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
         });
   }
 
-  private List<LedRegion> leaderRegionsById(Collection<Long> regionIds) {
+  private List<LeaderRegion> leaderRegionsById(Collection<Long> regionIds) {
     return regionIds.stream().map(leaderRegions::get).filter(Objects::nonNull).toList();
   }
 
@@ -309,7 +310,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   }
 
   /** Returns whether the region's locks are known. Starts a scan for a later round if needed. */
-  private boolean prepare(Dependencies deps, LedRegion region) {
+  private boolean prepare(Dependencies deps, LeaderRegion region) {
     boolean ready = region.resolver().isReady();
     if (region.resolver().isOverQuota() && Objects.requireNonNull(quotaWarnings).record() > 0) {
       LOG.atWarn()
@@ -358,9 +359,9 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
       Set<Long> regionIds,
       BiConsumer<Region, ToLongFunction<KeyRange>> onResolved) {
     long limit = raiseMaxTsAndGetLimit(deps, timestamp);
-    Map<Long, LedRegion> ready = new HashMap<>();
+    Map<Long, LeaderRegion> ready = new HashMap<>();
     for (long regionId : regionIds) {
-      LedRegion region = leaderRegions.get(regionId);
+      LeaderRegion region = leaderRegions.get(regionId);
       if (region != null && prepare(deps, region)) {
         ready.put(regionId, region);
       }
@@ -374,7 +375,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
             progress,
             deps.checkLeaderClient(),
             (region, _) -> {
-              LedRegion resolved = Objects.requireNonNull(ready.get(region.getId()));
+              LeaderRegion resolved = Objects.requireNonNull(ready.get(region.getId()));
               ToLongFunction<KeyRange> ranges = resolved.resolveRanges(limit);
               if (progress.isObserved(region.getId(), resolved.resolver().scannedIndex())) {
                 onResolved.accept(region, ranges);
@@ -392,7 +393,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     }
   }
 
-  private void scanLocks(Dependencies deps, LedRegion region) {
+  private void scanLocks(Dependencies deps, LeaderRegion region) {
     ReadProgress.State state = deps.store().readProgress().state(region.id());
     long scanId = state == null ? 0 : region.resolver().beginScan();
     if (state == null || scanId == 0) {
@@ -409,7 +410,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
         });
   }
 
-  private void scanLocks(LedRegion region, long scanId, RegionSnapshot acquired) {
+  private void scanLocks(LeaderRegion region, long scanId, RegionSnapshot acquired) {
     RegionResolver resolver = region.resolver();
     // Scans repeat under memory pressure, so in that case the region waits for the next periodic
     // round.
@@ -457,14 +458,14 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   public void onRoleChange(Region region, long term, boolean leader) {
     if (leader) {
       RegionResolver resolver = new RegionResolver(this::pipelinedFloor, memory);
-      release(leaderRegions.put(region.getId(), new LedRegion(region, term, resolver)));
+      release(leaderRegions.put(region.getId(), new LeaderRegion(region, term, resolver)));
       scheduleFirstRound(region.getId());
     } else {
       release(leaderRegions.remove(region.getId()));
     }
   }
 
-  private static void release(@Nullable LedRegion region) {
+  private static void release(@Nullable LeaderRegion region) {
     if (region != null) {
       region.resolver().close();
     }
@@ -480,7 +481,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
    * be rescanned.
    */
   private void onDestroyed(byte[] start, byte[] end) {
-    for (LedRegion region : leaderRegions.values()) {
+    for (LeaderRegion region : leaderRegions.values()) {
       if (region.overlaps(start, end)) {
         region.resolver().reset();
       }
@@ -489,8 +490,8 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
 
   @Override
   public void onRegionChange(Region region) {
-    LedRegion changed =
-        leaderRegions.computeIfPresent(region.getId(), (id, current) -> current.with(region));
+    LeaderRegion changed =
+        leaderRegions.computeIfPresent(region.getId(), (id, current) -> current.withRegion(region));
     if (changed != null && !changed.resolver().isReady()) {
       scheduleFirstRound(region.getId());
     }
@@ -504,7 +505,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   @Override
   public void onApplied(List<AppliedBatch> batches) {
     for (AppliedBatch batch : batches) {
-      LedRegion region = leaderRegions.get(batch.region().getId());
+      LeaderRegion region = leaderRegions.get(batch.region().getId());
       if (region != null) {
         region.resolver().onApplied(batch.index(), batch.modifies());
       }

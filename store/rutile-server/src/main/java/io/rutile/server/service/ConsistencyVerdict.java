@@ -23,7 +23,7 @@ final class ConsistencyVerdict {
       throw failure("nothing was compared: the region has only one replica");
     }
     String subject = comparison.scope() + " as of log index " + comparison.index();
-    if (!comparison.expectsAnswers()) {
+    if (!comparison.expectsResponses()) {
       return "sent the leader's hash of "
           + subject
           + " to stores "

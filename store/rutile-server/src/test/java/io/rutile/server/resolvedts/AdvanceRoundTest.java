@@ -142,8 +142,8 @@ class AdvanceRoundTest {
         new ReadView(
             image, true, rangeChanging, TERM, 1, TERM, true, 0, new LeaderLease(0, 1), safeTs));
     directory.add(handle);
-    LedRegion led =
-        new LedRegion(
+    LeaderRegion led =
+        new LeaderRegion(
             region, TERM, new RegionResolver(startTs -> startTs, MemoryQuota.unlimited()));
     long number = led.resolver().beginScan();
     try (MemoryKvEngine engine = new MemoryKvEngine();

@@ -64,7 +64,7 @@ class LateCommitCheckTest {
     RegionDirectory directory = new RegionDirectory();
     directory.add(handle);
     check.start(
-        new LateCommitCheck.Parts(
+        new LateCommitCheck.Dependencies(
             new ReadProgress(directory),
             engine,
             (range, commitTs) -> gaps.add(new Gap(range, commitTs)),

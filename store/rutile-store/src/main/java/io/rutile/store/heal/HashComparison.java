@@ -10,11 +10,11 @@ import java.util.concurrent.CompletableFuture;
  * @param scope a description of the data that the hash covers, for the administrator
  * @param matches for each other store's ID, whether its replica has the same hash as the leader.
  *     The future never completes for a replica that is down or skips the check
- * @param expectsAnswers false if TiKV's protocol is used, in which replicas do not respond, and a
+ * @param expectsResponses false if TiKV's protocol is used, in which replicas do not respond, and a
  *     replica with a different hash stops its store
  */
 public record HashComparison(
     long index,
     String scope,
     Map<Long, CompletableFuture<Boolean>> matches,
-    boolean expectsAnswers) {}
+    boolean expectsResponses) {}

@@ -17,7 +17,7 @@ class SerialWorkTest {
                 "2", new ThreadUsage("apply-1", 200, 0),
                 "3", new ThreadUsage("read-0", 700, 0),
                 "4", new ThreadUsage("C2 CompilerThre", 9000, 0)),
-            List.of("LogWriter.turn;write 1", "ApplyWorker.turn 3", "Compile::Optimize 36"));
+            List.of("LogWriter.runOnce;write 1", "ApplyWorker.runOnce 3", "Compile::Optimize 36"));
 
     assertThat(work.plus(work).report(10))
         .map(line -> line.replaceAll(" +", " "))

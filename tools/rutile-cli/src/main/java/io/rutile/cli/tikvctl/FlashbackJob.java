@@ -1,8 +1,8 @@
 package io.rutile.cli.tikvctl;
 
 import com.google.protobuf.ByteString;
+import io.rutile.backup.log.LogMetaStore;
 import io.rutile.backup.log.PdLogMetaStore;
-import io.rutile.backup.log.TaskBoard;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.client.pd.PdClient;
@@ -47,7 +47,7 @@ record FlashbackJob(
    */
   FlashbackJob save(PdClient pd, @Nullable FlashbackJob previous) {
     // If the response is lost, the transaction is resent and then fails its own condition.
-    if (!commit(pd, previous, new TaskBoard.Put(KEY, encode()))
+    if (!commit(pd, previous, new LogMetaStore.Put(KEY, encode()))
         && !load(pd).equals(Optional.of(this))) {
       throw new TikvCtlException("another flashback is running");
     }
@@ -55,11 +55,12 @@ record FlashbackJob(
   }
 
   void delete(PdClient pd) {
-    commit(pd, this, new TaskBoard.Delete(KEY));
+    commit(pd, this, new LogMetaStore.Delete(KEY));
   }
 
-  private static boolean commit(PdClient pd, @Nullable FlashbackJob expected, TaskBoard.Edit edit) {
-    var unchanged = new TaskBoard.Condition(KEY, expected == null ? null : expected.encode());
+  private static boolean commit(
+      PdClient pd, @Nullable FlashbackJob expected, LogMetaStore.Edit edit) {
+    var unchanged = new LogMetaStore.Condition(KEY, expected == null ? null : expected.encode());
     return new PdLogMetaStore(pd).commit(List.of(unchanged), List.of(edit));
   }
 

@@ -8,10 +8,10 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusException;
 import io.rutile.backup.coordinator.GrpcClusterClient;
-import io.rutile.backup.log.GapBoard;
+import io.rutile.backup.log.GapStore;
 import io.rutile.backup.log.LogArchive;
+import io.rutile.backup.log.LogMetaStore;
 import io.rutile.backup.log.PdLogMetaStore;
-import io.rutile.backup.log.TaskBoard;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.backup.storage.Storages;
@@ -262,7 +262,7 @@ class RestoreChecksTest {
 
     // Delete the gap history: older stores do not record gaps, and PD may lose its data.
     new PdLogMetaStore(source.pdClient())
-        .commit(List.of(), List.of(new TaskBoard.DeletePrefix(GapRecord.HISTORY)));
+        .commit(List.of(), List.of(new LogMetaStore.DeletePrefix(GapRecord.HISTORY_PREFIX)));
     assertFails(
         tryBackup(source, directory.resolve("cut-unrecorded"), "cut", "--since", base),
         "have been erased",
@@ -554,7 +554,7 @@ class RestoreChecksTest {
         UnsafeDestroyRangeRequest.newBuilder().setEndKey(request.getEndKey()).build();
     assertThat(store.unsafeDestroyRange(unbounded).getError()).isNotEmpty();
 
-    assertThat(new GapBoard(new PdLogMetaStore(source.pdClient())).since(before)).isEmpty();
+    assertThat(new GapStore(new PdLogMetaStore(source.pdClient())).since(before)).isEmpty();
   }
 
   @Test

@@ -134,11 +134,13 @@ public final class DependencyChecker {
   }
 
   private static Anomaly classify(List<Edge> edges) {
-    long absent = edges.stream().filter(e -> e.dependency() == Dependency.ABSENT_WRITE).count();
-    long stale = edges.stream().filter(e -> e.dependency() == Dependency.READ_WRITE).count();
-    if (absent + stale < 2) {
+    long absentWriteEdges =
+        edges.stream().filter(e -> e.dependency() == Dependency.ABSENT_WRITE).count();
+    long readWriteEdges =
+        edges.stream().filter(e -> e.dependency() == Dependency.READ_WRITE).count();
+    if (absentWriteEdges + readWriteEdges < 2) {
       return Anomaly.OTHER;
     }
-    return absent > 0 ? Anomaly.PHANTOM : Anomaly.WRITE_SKEW;
+    return absentWriteEdges > 0 ? Anomaly.PHANTOM : Anomaly.WRITE_SKEW;
   }
 }

@@ -30,21 +30,21 @@ public final class FeedMatcher {
   }
 
   private final long checkpointTs;
-  private final Consumer<Row> committed;
+  private final Consumer<Row> changeConsumer;
   private final Consumer<String> violations;
   private final LongPredicate mayBeErased;
   private final Map<Lock, Row> prewrites = new LinkedHashMap<>();
-  private final List<Row> early = new ArrayList<>();
+  private final List<Row> pendingRows = new ArrayList<>();
   private boolean strict = true;
   private boolean initialized;
   private long resolvedTs;
 
   /**
    * @param checkpointTs the timestamp after which the subscription requested changes
-   * @param committed receives each change with its commit ts, value and old value
+   * @param changeConsumer receives each change with its commit ts, value and old value
    */
-  public FeedMatcher(long checkpointTs, Consumer<Row> committed, Consumer<String> violations) {
-    this(checkpointTs, committed, violations, _ -> false);
+  public FeedMatcher(long checkpointTs, Consumer<Row> changeConsumer, Consumer<String> violations) {
+    this(checkpointTs, changeConsumer, violations, _ -> false);
   }
 
   /**
@@ -53,12 +53,12 @@ public final class FeedMatcher {
    */
   public FeedMatcher(
       long checkpointTs,
-      Consumer<Row> committed,
+      Consumer<Row> changeConsumer,
       Consumer<String> violations,
       LongPredicate mayBeErased) {
     this.mayBeErased = mayBeErased;
     this.checkpointTs = checkpointTs;
-    this.committed = committed;
+    this.changeConsumer = changeConsumer;
     this.violations = violations;
   }
 
@@ -75,7 +75,7 @@ public final class FeedMatcher {
       case PREWRITE -> prewrite(row);
       case COMMIT, ROLLBACK -> {
         if (!initialized) {
-          early.add(row);
+          pendingRows.add(row);
         } else if (!match(row) && row.getType() == LogType.COMMIT) {
           violations.accept("COMMIT without PREWRITE: " + describe(row));
         }
@@ -86,8 +86,8 @@ public final class FeedMatcher {
       }
       case INITIALIZED -> {
         initialized = true;
-        early.forEach(this::match);
-        early.clear();
+        pendingRows.forEach(this::match);
+        pendingRows.clear();
       }
       case UNKNOWN, UNRECOGNIZED -> violations.accept("unknown row type: " + row);
     }
@@ -113,11 +113,11 @@ public final class FeedMatcher {
     }
   }
 
-  private boolean match(Row end) {
-    Row prewrite = prewrites.remove(Lock.of(end));
-    if (prewrite != null && end.getType() == LogType.COMMIT) {
+  private boolean match(Row commitOrRollback) {
+    Row prewrite = prewrites.remove(Lock.of(commitOrRollback));
+    if (prewrite != null && commitOrRollback.getType() == LogType.COMMIT) {
       emit(
-          end.toBuilder()
+          commitOrRollback.toBuilder()
               .setValue(prewrite.getValue())
               .setOldValue(prewrite.getOldValue())
               .build());
@@ -129,7 +129,7 @@ public final class FeedMatcher {
     if (row.getCommitTs() <= resolvedTs()) {
       violations.accept(describe(row) + " is at or below the resolved ts " + resolvedTs());
     }
-    committed.accept(row);
+    changeConsumer.accept(row);
   }
 
   public void onResolved(long timestamp) {

@@ -123,7 +123,7 @@ public final class LinearizabilityChecker<S, I, O> {
         Event<I, O> end = new Event<>(id, operation, null);
         timeline.add(new TimedEvent<>(operation.call(), false, new Event<>(id, operation, end)));
         timeline.add(new TimedEvent<>(operation.returned(), true, end));
-        completed += operation.open() ? 0 : 1;
+        completed += operation.isOpen() ? 0 : 1;
       }
       completedCount = completed;
       // At equal times calls sort first, so that such operations overlap.
@@ -153,12 +153,12 @@ public final class LinearizabilityChecker<S, I, O> {
           }
           Operation<I, O> operation = operationOf(current);
           Optional<S> after =
-              model.step(state, operation.input(), operation.output(), operation.open());
+              model.step(state, operation.input(), operation.output(), operation.isOpen());
           if (after.isPresent() && addToCache(cache, linearized, current.id, after.get())) {
             path.push(new Frame<>(current, state));
             state = after.get();
             linearized.set(current.id);
-            linearizedCompleted += operation.open() ? 0 : 1;
+            linearizedCompleted += operation.isOpen() ? 0 : 1;
             lift(current);
             current = head.next;
           } else {
@@ -168,7 +168,7 @@ public final class LinearizabilityChecker<S, I, O> {
         }
         // This is the return of a call that is not linearized yet. Unless the call is open, no
         // later call may precede it, so backtrack.
-        if (current != null && operationOf(current).open()) {
+        if (current != null && operationOf(current).isOpen()) {
           current = current.next;
           continue;
         }
@@ -178,7 +178,7 @@ public final class LinearizabilityChecker<S, I, O> {
         }
         state = undone.stateBefore();
         linearized.clear(undone.call().id);
-        linearizedCompleted -= operationOf(undone.call()).open() ? 0 : 1;
+        linearizedCompleted -= operationOf(undone.call()).isOpen() ? 0 : 1;
         unlift(undone.call());
         current = undone.call().next;
       }

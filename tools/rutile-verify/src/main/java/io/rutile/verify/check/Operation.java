@@ -20,7 +20,7 @@ public record Operation<I, O>(int client, I input, long call, O output, long ret
     }
   }
 
-  public boolean open() {
+  public boolean isOpen() {
     return returned == OPEN;
   }
 }

@@ -43,7 +43,7 @@ public final class TimestampReplayChecker {
       List<Transaction> history, List<Violation> violations) {
     Map<String, TreeMap<Long, Transaction>> versions = new HashMap<>();
     for (Transaction transaction : history) {
-      if (transaction.readOnly()) {
+      if (transaction.isReadOnly()) {
         continue;
       }
       if (Long.compareUnsigned(transaction.commitTs(), transaction.startTs()) <= 0) {
@@ -95,11 +95,11 @@ public final class TimestampReplayChecker {
       }
       transaction
           .guards()
-          .forEach((key, from) -> {
+          .forEach((key, guardTs) -> {
             TreeMap<Long, Transaction> writers = versions.get(key);
             Map.Entry<Long, Transaction> conflicting =
                 writers == null ? null : writers.lowerEntry(transaction.commitTs());
-            if (conflicting != null && Long.compareUnsigned(conflicting.getKey(), from) > 0) {
+            if (conflicting != null && Long.compareUnsigned(conflicting.getKey(), guardTs) > 0) {
               violations.add(
                   new Violation(
                       "first committer wins",
@@ -114,7 +114,7 @@ public final class TimestampReplayChecker {
     List<Transaction> byBegin = new ArrayList<>(history);
     byBegin.sort(Comparator.comparingLong(Transaction::beginNanos));
     List<Transaction> byEnd = new ArrayList<>(history);
-    byEnd.removeIf(t -> t.readOnly() || t.endNanos() == Operation.OPEN);
+    byEnd.removeIf(t -> t.isReadOnly() || t.endNanos() == Operation.OPEN);
     byEnd.sort(Comparator.comparingLong(Transaction::endNanos));
     int ended = 0;
     Transaction latest = null;

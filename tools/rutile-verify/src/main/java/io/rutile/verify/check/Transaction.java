@@ -43,7 +43,7 @@ public record Transaction(
         endNanos);
   }
 
-  public boolean readOnly() {
+  public boolean isReadOnly() {
     return writes.isEmpty();
   }
 

@@ -16,8 +16,8 @@ import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.CompressionType;
 import io.rutile.proto.backup.StorageBackend;
 import io.rutile.verify.pairs.Change;
-import io.rutile.verify.pairs.Judge;
-import io.rutile.verify.pairs.Sight;
+import io.rutile.verify.pairs.Observation;
+import io.rutile.verify.pairs.ResultChecker;
 import io.rutile.verify.pairs.View;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -37,54 +37,57 @@ final class BackupOperator {
   static final String LOG_FOLDER = "log";
 
   private static final long MAX_INTERVAL_NANOS = 20 * World.SECOND;
-  private static final long BACKUP_NANOS = 30 * World.SECOND;
-  private static final long CHORE_DELAY_NANOS_MAX = 60 * World.SECOND;
+  private static final long BACKUP_TIMEOUT_NANOS = 30 * World.SECOND;
+  private static final long MAX_LOG_OPERATION_DELAY_NANOS = 60 * World.SECOND;
   private static final long CATCH_UP_NANOS = 120 * World.SECOND;
   private static final long RETRY_NANOS = 2 * World.SECOND;
 
   /**
    * A completed backup.
    *
-   * @param sight the backup's snapshot timestamp and timing
+   * @param observation the backup's snapshot timestamp and timing
    */
-  record Taken(StorageBackend location, Sight sight) {}
+  record CompletedBackup(StorageBackend location, Observation observation) {}
 
   /** A full backup and the incremental backups on top of it. */
-  record Chain(List<Taken> backups) {
+  record Chain(List<CompletedBackup> backups) {
     long backupTs() {
-      return backups.getLast().sight().readTs();
+      return backups.getLast().observation().readTs();
     }
   }
 
   private final TableCluster source;
   private final World world;
-  private final Judge checker;
+  private final ResultChecker checker;
   private final SplittableRandom random;
   private final StorageBackend log;
   private final LongSupplier storedCheckpoint;
   private final List<Chain> chains = new ArrayList<>();
-  private final Map<Table, Taken> rawBackups = new HashMap<>();
+  private final Map<Table, CompletedBackup> rawBackups = new HashMap<>();
 
   /** Whether GC is held back until the next incremental backup. */
-  private final boolean holdsBase;
+  private final boolean shouldHoldGcForBase;
 
   private long heldTs;
   private int nextLocationId;
   private long startTs;
   private long truncatedTs;
   private boolean stopped;
-  private boolean holdsExpired;
+  private boolean serviceSafePointsExpired;
   private boolean failedAfterGc;
 
   /**
    * @param storedCheckpoint the largest checkpoint in the log's storage, or 0
    */
   BackupOperator(
-      TableCluster source, Judge checker, LongSupplier storedCheckpoint, SplittableRandom random) {
+      TableCluster source,
+      ResultChecker checker,
+      LongSupplier storedCheckpoint,
+      SplittableRandom random) {
     this.source = source;
     this.world = source.world();
     this.checker = checker;
-    this.holdsBase = random.nextInt(4) > 0 || !source.coverage.hasRefusals();
+    this.shouldHoldGcForBase = random.nextInt(4) > 0 || !source.coverage.expectsRejections();
     this.stopped = !source.coverage.hasStreams();
     this.random = random;
     this.log = source.location(LOG_FOLDER);
@@ -119,14 +122,16 @@ final class BackupOperator {
     Runnable logOperation =
         switch (random.nextInt(8)) {
           case 0, 1 -> this::truncate;
-          case 2, 3 -> source.coverage.hasRefusals() ? this::expireHolds : this::truncate;
+          case 2, 3 ->
+              source.coverage.expectsRejections() ? this::expireServiceSafePoints : this::truncate;
           case 4 -> this::stop;
           default -> () -> {};
         };
     world.start(
         "log-chore",
         self -> {
-          phase.sleep(random.nextLong(Math.min(phase.remainingNanos(), CHORE_DELAY_NANOS_MAX)));
+          phase.sleep(
+              random.nextLong(Math.min(phase.remainingNanos(), MAX_LOG_OPERATION_DELAY_NANOS)));
           logOperation.run();
         });
   }
@@ -137,7 +142,7 @@ final class BackupOperator {
    */
   private long runOrFind(BackupSpec spec, long seed) {
     String folder = spec.storage().getLocal().getPath();
-    byte[] meta = source.peek(folder + "/backupmeta");
+    byte[] meta = source.readExternalFile(folder + "/backupmeta");
     if (meta == null) {
       return source.runTool(
           seed, (client, context) -> new BackupCoordinator(client, context).run(spec).backupTs());
@@ -156,10 +161,13 @@ final class BackupOperator {
     if (!source.layout.hasTransactions() || (incremental && !source.coverage.hasStreams())) {
       return;
     }
-    List<Taken> backups = new ArrayList<>(incremental ? chains.getLast().backups() : List.of());
-    Optional<Taken> base = incremental ? Optional.of(backups.getLast()) : Optional.empty();
+    List<CompletedBackup> backups =
+        new ArrayList<>(incremental ? chains.getLast().backups() : List.of());
+    Optional<CompletedBackup> base =
+        incremental ? Optional.of(backups.getLast()) : Optional.empty();
     View view = incremental ? View.INCREMENTAL_BACKUP : View.FULL_BACKUP;
-    long baseTs = base.map(completed -> completed.sight().readTs()).orElseGet(world::timestamp);
+    long baseTs =
+        base.map(completed -> completed.observation().readTs()).orElseGet(world::timestamp);
     try {
       runBackup(spec(KeyRange.ALL, false, OptionalLong.empty(), base))
           .ifPresent(completed -> {
@@ -171,22 +179,22 @@ final class BackupOperator {
         // There is no GC life time here, so the safe point can pass a base backup, or a backup that
         // is waiting to be resumed.
         require(source.announcedSafePoint() > baseTs, "backup refused before GC: " + e);
-        checker.refused(Change.GC_PAST_READER, view);
+        checker.reportRefusal(Change.GC_PAST_READER, view);
       } else {
         require(
             incremental && e.kind() == BackupException.Kind.INCOMPATIBLE, "backup refused: " + e);
         long now = world.timestamp();
-        checker.refusedAcrossBulkChange(view, source.layout.keys(), baseTs, now, now, e.toString());
+        checker.reportBulkChangeRefusal(view, source.layout.keys(), baseTs, now, now, e.toString());
       }
     }
   }
 
   private void add(Chain chain) {
     chains.add(chain);
-    if (holdsBase && !holdsExpired) {
-      source.garbage.end(heldTs);
+    if (shouldHoldGcForBase && !serviceSafePointsExpired) {
+      source.gc.releaseHold(heldTs);
       heldTs = chain.backupTs();
-      source.garbage.begin(heldTs);
+      source.gc.acquireHold(heldTs);
     }
   }
 
@@ -201,12 +209,12 @@ final class BackupOperator {
    * Backs up one table. Returns empty if faults outlast the retries. The caller must have exclusive
    * use of the table.
    */
-  Optional<Taken> backUp(Table table) {
+  Optional<CompletedBackup> backUp(Table table) {
     long backupTs = world.timestamp();
-    source.garbage.begin(backupTs);
-    Optional<Taken> completed =
+    source.gc.acquireHold(backupTs);
+    Optional<CompletedBackup> completed =
         runBackup(spec(table.range(), false, OptionalLong.of(backupTs), Optional.empty()));
-    source.garbage.end(backupTs);
+    source.gc.releaseHold(backupTs);
     return completed;
   }
 
@@ -216,14 +224,14 @@ final class BackupOperator {
       requireRejection(
           "raw data has no history",
           () -> spec(table.range(), true, OptionalLong.empty(), Optional.of(base)));
-      checker.refusedRawKeys(View.INCREMENTAL_BACKUP, table.keys());
+      checker.reportRawKeysRefusal(View.INCREMENTAL_BACKUP, table.keys());
     });
-    if (source.layout.hasTransactions() && source.garbage.safePoint() > startTs) {
+    if (source.layout.hasTransactions() && source.gc.safePoint() > startTs) {
       requireRejection(
           "GC safe point",
           () ->
               runBackup(spec(KeyRange.ALL, false, OptionalLong.of(startTs - 1), Optional.empty())));
-      checker.refused(Change.GC_PAST_READER, View.FULL_BACKUP);
+      checker.reportRefusal(Change.GC_PAST_READER, View.FULL_BACKUP);
     }
   }
 
@@ -237,17 +245,19 @@ final class BackupOperator {
     throw new ClusterViolation("a backup was not refused with: " + reason);
   }
 
-  private BackupSpec spec(KeyRange span, boolean raw, OptionalLong backupTs, Optional<Taken> base) {
+  private BackupSpec spec(
+      KeyRange span, boolean raw, OptionalLong backupTs, Optional<CompletedBackup> base) {
     var files =
         new BackupSpec.FileOptions(CompressionType.ZSTD, CipherInfo.getDefaultInstance(), 0);
     StorageBackend location = source.location("backup-" + nextLocationId++);
-    return new BackupSpec(location, span, raw, backupTs, base.map(Taken::location), files);
+    return new BackupSpec(
+        location, span, raw, backupTs, base.map(CompletedBackup::location), files);
   }
 
   /** Takes a backup. Returns empty if faults outlast the retries. */
-  private Optional<Taken> runBackup(BackupSpec spec) {
+  private Optional<CompletedBackup> runBackup(BackupSpec spec) {
     long seed = random.nextLong();
-    long deadline = world.now() + BACKUP_NANOS;
+    long deadline = world.now() + BACKUP_TIMEOUT_NANOS;
     long fromTs = world.timestamp();
     long fromMillis = world.wallMillis();
     Optional<Long> backupTs =
@@ -256,9 +266,10 @@ final class BackupOperator {
     View view = spec.base().isPresent() ? View.INCREMENTAL_BACKUP : View.FULL_BACKUP;
     long doneTs = world.timestamp();
     return backupTs.map(ts ->
-        new Taken(
+        new CompletedBackup(
             spec.storage(),
-            new Sight(view, spec.raw() ? fromTs : ts, doneTs, fromMillis, world.wallMillis())));
+            new Observation(
+                view, spec.raw() ? fromTs : ts, doneTs, fromMillis, world.wallMillis())));
   }
 
   /** Drops the part of the log that only the older backups need. */
@@ -287,10 +298,10 @@ final class BackupOperator {
   /**
    * Simulates the end of a storage outage that has outlasted the TTL of the service safe points.
    */
-  private void expireHolds() {
-    holdsExpired = true;
-    source.garbage.end(heldTs);
-    source.expireHolds();
+  private void expireServiceSafePoints() {
+    serviceSafePointsExpired = true;
+    source.gc.releaseHold(heldTs);
+    source.expireServiceSafePoints();
   }
 
   /** Runs the cluster until the checkpoint has reached a timestamp, or the task has ended. */
@@ -318,7 +329,7 @@ final class BackupOperator {
     }
     require(!task.currentErrors().isEmpty(), "log backup has stopped without an error");
     require(
-        holdsExpired && source.garbage.safePoint() > task.resumeTs(),
+        serviceSafePointsExpired && source.gc.safePoint() > task.resumeTs(),
         "log backup has stopped without a reason: " + task.currentErrors());
     world.probes.hit("log backup failed after GC");
     failedAfterGc = true;
@@ -335,7 +346,7 @@ final class BackupOperator {
   }
 
   /** The latest backup of a raw table. */
-  Optional<Taken> rawBackup(Table table) {
+  Optional<CompletedBackup> rawBackup(Table table) {
     return Optional.ofNullable(rawBackups.get(table));
   }
 

@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
  * sum the accounts in a current or an old snapshot. An empty account has no row, and some values
  * are long. Every transaction is recorded for the replay checker.
  */
-final class BankClients implements SimGarbage.Clients {
+final class BankClients implements SimGc.Clients {
   private static final int ACCOUNTS = 6;
   private static final long START_BALANCE = 50;
   private static final long TXN_TIMEOUT_NANOS = 40 * SimWorld.SECOND;
@@ -41,7 +41,7 @@ final class BankClients implements SimGarbage.Clients {
   private static final long HISTORICAL_BEGIN_NANOS = 0;
 
   private final SimWorld world;
-  private final SimGarbage garbage;
+  private final SimGc gc;
   private final List<Transaction> history = new ArrayList<>();
   private final ArrayDeque<UndeterminedTxn> undetermined = new ArrayDeque<>();
   private final List<String> wrongSums = new ArrayList<>();
@@ -55,9 +55,9 @@ final class BankClients implements SimGarbage.Clients {
   private int sumCount;
   private long accountsCreatedTs;
 
-  BankClients(SimWorld world, SimGarbage garbage) {
+  BankClients(SimWorld world, SimGc gc) {
     this.world = world;
-    this.garbage = garbage;
+    this.gc = gc;
   }
 
   private static String account(int number) {
@@ -116,7 +116,7 @@ final class BankClients implements SimGarbage.Clients {
           while (world.now() < untilNanos) {
             try {
               transfer(self, random);
-            } catch (TxnCalls.GivenUp e) {
+            } catch (TxnCalls.TimedOut e) {
               // The reads timed out, so nothing was written.
             }
             self.sleep(random.nextLong(SimWorld.SECOND));
@@ -140,7 +140,7 @@ final class BankClients implements SimGarbage.Clients {
           while (world.now() < untilNanos) {
             try {
               read.run(self);
-            } catch (TxnCalls.GivenUp e) {
+            } catch (TxnCalls.TimedOut e) {
               // Timed out; skip this sum.
             }
             self.sleep(random.nextLong(2 * SimWorld.SECOND));
@@ -163,7 +163,7 @@ final class BankClients implements SimGarbage.Clients {
             self.sleep(random.nextLong(MAX_READ_PAUSE_NANOS));
             try {
               read(self, accounts, world.placement.timestamp(), world.now());
-            } catch (TxnCalls.GivenUp e) {
+            } catch (TxnCalls.TimedOut e) {
               // Timed out; skip this read.
             }
           }
@@ -172,7 +172,7 @@ final class BankClients implements SimGarbage.Clients {
 
   /** Starts settling all undetermined transactions, and then advances the safe point. */
   void startSettling() {
-    world.start("bank-settle", self -> garbage.advance(world, self, this));
+    world.start("bank-settle", self -> gc.advance(world, self, this));
   }
 
   /** Starts the final sums, at the current time and at the safe point. */
@@ -181,7 +181,7 @@ final class BankClients implements SimGarbage.Clients {
         "bank-last-sum",
         self -> {
           sum(self);
-          sumAt(self, Math.max(accountsCreatedTs, garbage.safePoint()), HISTORICAL_BEGIN_NANOS);
+          sumAt(self, Math.max(accountsCreatedTs, gc.safePoint()), HISTORICAL_BEGIN_NANOS);
         });
   }
 
@@ -202,7 +202,7 @@ final class BankClients implements SimGarbage.Clients {
                 next.beginNanos(),
                 Operation.OPEN));
       }
-      garbage.end(next.startTs());
+      gc.releaseHold(next.startTs());
       undetermined.remove();
     }
   }
@@ -214,11 +214,11 @@ final class BankClients implements SimGarbage.Clients {
     int distance = kind == BankCommit.Kind.ONE_PHASE ? 1 : 1 + random.nextInt(ACCOUNTS - 1);
     int payee = (payer + distance) % ACCOUNTS;
     long startTs = world.placement.timestamp();
-    garbage.begin(startTs);
+    gc.acquireHold(startTs);
     try {
       transfer(self, random, kind, account(payer), account(payee), startTs);
     } finally {
-      garbage.end(startTs);
+      gc.releaseHold(startTs);
     }
   }
 
@@ -261,9 +261,9 @@ final class BankClients implements SimGarbage.Clients {
     committingAccounts = List.copyOf(writes.keySet());
     try {
       commitTs = commit.runToCommitPoint();
-    } catch (TxnCalls.GivenUp | TxnCalls.Refused | BankCommit.Died e) {
+    } catch (TxnCalls.TimedOut | TxnCalls.TxnAborted | BankCommit.ClientCrash e) {
       if (commit.maybeCommitted()) {
-        garbage.begin(startTs);
+        gc.acquireHold(startTs);
         undetermined.add(new UndeterminedTxn(commit.primary(), startTs, reads, writes, beginNanos));
       }
       return; // Other clients resolve the locks that are left behind.
@@ -278,9 +278,9 @@ final class BankClients implements SimGarbage.Clients {
 
   /** Sums at an old timestamp, often the oldest that is readable. */
   private void historicalSum(Fiber self, SplittableRandom random) {
-    long oldest = Math.max(accountsCreatedTs, garbage.safePoint());
+    long oldest = Math.max(accountsCreatedTs, gc.safePoint());
     if (random.nextBoolean()) {
-      if (oldest == garbage.safePoint()) {
+      if (oldest == gc.safePoint()) {
         world.probes.hit("snapshot at the safe point read");
       }
       sumAt(self, oldest, HISTORICAL_BEGIN_NANOS);
@@ -295,13 +295,13 @@ final class BankClients implements SimGarbage.Clients {
     long deadlineNanos = world.now() + TXN_TIMEOUT_NANOS;
     TxnCalls calls = new TxnCalls(world, self);
     Map<String, Optional<String>> reads = new LinkedHashMap<>();
-    garbage.begin(timestamp);
+    gc.acquireHold(timestamp);
     try {
       for (String account : accounts) {
         reads.put(account, calls.get(account, timestamp, deadlineNanos));
       }
     } finally {
-      garbage.end(timestamp);
+      gc.releaseHold(timestamp);
     }
     history.add(new Transaction(timestamp, 0, reads, Map.of(), beginNanos, world.now()));
     return reads;

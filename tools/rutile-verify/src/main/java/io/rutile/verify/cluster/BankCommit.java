@@ -41,8 +41,8 @@ final class BankCommit {
       boolean injectFaults) {}
 
   /** A simulated client crash. Other clients must resolve its transaction. */
-  static final class Died extends RuntimeException {
-    Died() {
+  static final class ClientCrash extends RuntimeException {
+    ClientCrash() {
       super("the client died", null, false, false);
     }
   }
@@ -58,7 +58,7 @@ final class BankCommit {
 
   /**
    * One in this many commits sets a max_commit_ts, at most {@link #MAX_COMMIT_TS_SLACK} above
-   * {@link #floorTs}.
+   * {@link #commitTsLowerBound}.
    */
   private static final int MAX_COMMIT_TS_ONE_IN = 5;
 
@@ -75,7 +75,7 @@ final class BankCommit {
   private final boolean injectFaults;
 
   /** A lower bound for the commit ts, above every timestamp allocated before the commit began. */
-  private final long floorTs;
+  private final long commitTsLowerBound;
 
   private final long maxCommitTs;
   private final Consumer<PrewriteRequest.Builder> prewriteModifier;
@@ -110,11 +110,11 @@ final class BankCommit {
     this.primary = writes.keySet().iterator().next();
     this.untilNanos = plan.untilNanos();
     this.injectFaults = plan.injectFaults();
-    this.floorTs = world.timestamp();
-    this.minCommitTs = floorTs;
+    this.commitTsLowerBound = world.timestamp();
+    this.minCommitTs = commitTsLowerBound;
     this.maxCommitTs =
         random.nextInt(MAX_COMMIT_TS_ONE_IN) == 0
-            ? floorTs + 1 + random.nextInt(MAX_COMMIT_TS_SLACK)
+            ? commitTsLowerBound + 1 + random.nextInt(MAX_COMMIT_TS_SLACK)
             : 0;
   }
 
@@ -135,8 +135,8 @@ final class BankCommit {
   /**
    * Runs the protocol up to its commit point, and returns the commit ts.
    *
-   * @throws TxnCalls.GivenUp on a timeout
-   * @throws TxnCalls.Refused if the transaction can no longer commit
+   * @throws TxnCalls.TimedOut on a timeout
+   * @throws TxnCalls.TxnAborted if the transaction can no longer commit
    */
   long runToCommitPoint() {
     if (kind == Kind.ONE_PHASE) {
@@ -181,7 +181,7 @@ final class BankCommit {
     }
     if (random.nextInt(CRASH_ONE_IN) == 0) {
       world.probes.hit("client died");
-      throw new Died();
+      throw new ClientCrash();
     }
     if (random.nextInt(PAUSE_ONE_IN) == 0) {
       self.sleep(random.nextLong(MAX_PAUSE_NANOS));
@@ -259,7 +259,7 @@ final class BankCommit {
     if (kind != Kind.TWO_PHASES) {
       request
           .setUseAsyncCommit(kind == Kind.ASYNC)
-          .setMinCommitTs(floorTs)
+          .setMinCommitTs(commitTsLowerBound)
           .setMaxCommitTs(maxCommitTs);
     }
     prewriteModifier.accept(request);
@@ -288,7 +288,7 @@ final class BankCommit {
       }
       if (!error.hasCommitTsExpired()) {
         maybeCommitted = false;
-        throw new TxnCalls.Refused(error.toString());
+        throw new TxnCalls.TxnAborted(error.toString());
       }
     }
   }
@@ -312,7 +312,7 @@ final class BankCommit {
               startTs + " is committed at " + commitTs + ", but " + key + " says: " + error);
         }
       }
-    } catch (Died | TxnCalls.GivenUp e) {
+    } catch (ClientCrash | TxnCalls.TimedOut e) {
       return; // Other clients resolve the remaining locks.
     }
   }

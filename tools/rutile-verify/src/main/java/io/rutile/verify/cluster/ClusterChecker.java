@@ -21,17 +21,17 @@ final class ClusterChecker {
 
   private final SimCluster cluster;
   private final SimPlacement placement;
-  private final SimGarbage garbage;
+  private final SimGc gc;
   private long checkedNanos = -1;
 
-  ClusterChecker(SimCluster cluster, SimPlacement placement, SimGarbage garbage) {
+  ClusterChecker(SimCluster cluster, SimPlacement placement, SimGc gc) {
     this.cluster = cluster;
     this.placement = placement;
-    this.garbage = garbage;
+    this.gc = gc;
   }
 
   /** Checks that each region has at most one lease holder, whenever time has advanced. */
-  void everyStep() {
+  void checkStep() {
     if (placement.reportedRegionIds().size() > MAX_TOTAL_REGIONS) {
       throw new ClusterViolation("too many regions: splits do not stop");
     }
@@ -85,7 +85,7 @@ final class ClusterChecker {
       Region region = regionInfo.meta();
       Peer first = region.getPeers(0);
       for (Peer peer : region.getPeersList()) {
-        if (garbage.safePoint() != 0) {
+        if (gc.safePoint() != 0) {
           if (!Arrays.equals(hash(region, first), hash(region, peer))) {
             return "region " + region.getId() + ": " + first + " and " + peer + " differ";
           }
@@ -106,7 +106,7 @@ final class ClusterChecker {
     return ConsistencyHash.of(
         cluster.engine(cluster.indexOf(peer.getStoreId())),
         region,
-        garbage.safePoint(),
+        gc.safePoint(),
         new StoredRecords());
   }
 

@@ -321,7 +321,7 @@ final class ClusterFaults {
   }
 
   /** Describes the regions and the running operators, for a failure message. */
-  String unsettled() {
+  String describeState() {
     List<String> regions =
         placement.regions().stream()
             .map(region ->

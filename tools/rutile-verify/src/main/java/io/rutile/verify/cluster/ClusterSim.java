@@ -93,20 +93,20 @@ public final class ClusterSim {
   private final ClusterFaults injector;
   private final RegisterClients registers;
   private final BankClients bank;
-  private final SimGarbage garbage;
+  private final SimGc gc;
   private final SplittableRandom random;
   private final Probes probes = new Probes();
 
   private ClusterSim(long seed, Path directory, @Nullable ClusterSteps steps, FaultMode faultMode) {
     this.faultMode = faultMode;
     ReplicaLayout layout =
-        faultMode == FaultMode.LAYOUTS ? ReplicaLayout.draw(seed) : ReplicaLayout.DEFAULT;
+        faultMode == FaultMode.LAYOUTS ? ReplicaLayout.generate(seed) : ReplicaLayout.DEFAULT;
     int stores =
         faultMode == FaultMode.OVERLAPS ? 3 + Math.min(2, Math.floorMod(seed, 5)) : layout.stores();
     random = new SplittableRandom(seed);
     accidents =
         faultMode == FaultMode.ACCIDENTS ? new SimAccidents(stores, random.split(), probes) : null;
-    garbage = new SimGarbage(random.split(), probes);
+    gc = new SimGc(random.split(), probes);
     double drift = random.nextBoolean() ? MAX_DRIFT : 0;
     long storesSeed = random.nextLong();
     RaftstoreConfig config = config(random.nextBoolean(), (int) (seed & 1), (seed & 6) == 6);
@@ -123,7 +123,7 @@ public final class ClusterSim {
             stores,
             placementConfig,
             directory,
-            garbage,
+            gc,
             random.split(),
             probes,
             (index, pd) -> extension(steps, index, pd));
@@ -135,12 +135,17 @@ public final class ClusterSim {
     layout.apply(cluster, placement);
     world =
         new SimWorld(
-            cluster, placement, layers.uppers(), random.split(), random.nextInt(3) * 0.01, probes);
-    checker = new ClusterChecker(cluster, placement, garbage);
+            cluster,
+            placement,
+            layers.txnLayers(),
+            random.split(),
+            random.nextInt(3) * 0.01,
+            probes);
+    checker = new ClusterChecker(cluster, placement, gc);
     injector = new ClusterFaults(world, random.split(), UnaryOperator.identity(), layout);
     registers = new RegisterClients(world);
-    bank = new BankClients(world, garbage);
-    world.onStep(checker::everyStep);
+    bank = new BankClients(world, gc);
+    world.onStep(checker::checkStep);
   }
 
   /**
@@ -188,7 +193,7 @@ public final class ClusterSim {
    * @throws ClusterViolation if an invariant is violated
    */
   public static Outcome run(long seed, int faultSeconds) {
-    return inDirectory(
+    return runInTempDirectory(
         seed,
         directory ->
             new ClusterSim(seed, directory, null, FaultMode.STANDARD).simulate(seed, faultSeconds));
@@ -196,7 +201,7 @@ public final class ClusterSim {
 
   /** Runs a seed, and records its traces for the TLA+ specifications. */
   public static Outcome run(long seed, int faultSeconds, ClusterSteps steps) {
-    return inDirectory(
+    return runInTempDirectory(
         seed,
         directory ->
             new ClusterSim(seed, directory, steps, FaultMode.STANDARD)
@@ -205,7 +210,7 @@ public final class ClusterSim {
 
   /** Runs a seed with clock jumps, file corruption and disks that revert to old images. */
   public static Outcome runWithAccidents(long seed, int faultSeconds) {
-    return inDirectory(
+    return runInTempDirectory(
         seed,
         directory ->
             new ClusterSim(seed, directory, null, FaultMode.ACCIDENTS)
@@ -213,8 +218,8 @@ public final class ClusterSim {
   }
 
   /** Runs a seed with one to seven voters, and with learners and zones. */
-  public static Outcome runWithDrawnLayout(long seed, int faultSeconds) {
-    return inDirectory(
+  public static Outcome runWithRandomLayout(long seed, int faultSeconds) {
+    return runInTempDirectory(
         seed,
         directory ->
             new ClusterSim(seed, directory, null, FaultMode.LAYOUTS).simulate(seed, faultSeconds));
@@ -222,7 +227,7 @@ public final class ClusterSim {
 
   /** Runs three to five stores through {@link OverlappingFaults}. */
   public static Outcome runWithOverlaps(long seed, int faultSeconds) {
-    return inDirectory(
+    return runInTempDirectory(
         seed,
         directory ->
             new ClusterSim(seed, directory, null, FaultMode.OVERLAPS).simulate(seed, faultSeconds));
@@ -237,7 +242,7 @@ public final class ClusterSim {
   }
 
   /** Runs a simulation in a temporary directory, and adds the seed to any failure. */
-  static <T> T inDirectory(long seed, Function<Path, T> simulation) {
+  static <T> T runInTempDirectory(long seed, Function<Path, T> simulation) {
     Path directory;
     try {
       directory = Files.createTempDirectory("cluster-sim-");
@@ -270,7 +275,7 @@ public final class ClusterSim {
       bank.startSums(random.split(), end);
       bank.startHistoricalSums(random.split(), end);
       bank.startRacingReader(random.split(), end);
-      garbage.startAdvancer(world, bank, random.split(), new Phase(world, end));
+      gc.startAdvancer(world, bank, random.split(), new Phase(world, end));
       if (faultMode == FaultMode.OVERLAPS) {
         new OverlappingFaults(world, injector, random.split()).run(end);
       } else if (accidents == null) {
@@ -297,7 +302,8 @@ public final class ClusterSim {
   /** After the faults, waits for the clients to finish and the cluster to converge. */
   private void awaitConvergence() {
     if (!injector.runUntilReplicated(world.now() + RECOVERY_TIMEOUT_NANOS)) {
-      throw new ClusterViolation("regions do not become fully replicated: " + injector.unsettled());
+      throw new ClusterViolation(
+          "regions do not become fully replicated: " + injector.describeState());
     }
     require(world.runToEnd(world.now() + RECOVERY_TIMEOUT_NANOS), "clients get no responses");
     registers.startFinalReads(REGISTER_CLIENTS);

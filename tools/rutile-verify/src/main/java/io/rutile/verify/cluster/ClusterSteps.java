@@ -33,7 +33,7 @@ public final class ClusterSteps {
       new ResolvedTsSettings(true, Duration.ofMillis(250), 1L << 20);
 
   private final RegionSteps regions = new RegionSteps();
-  private final ResolvedTsSteps safe = new ResolvedTsSteps();
+  private final ResolvedTsSteps resolvedTsSteps = new ResolvedTsSteps();
 
   /** The running stores, by ID. */
   private final Map<Long, Incarnation> running = new HashMap<>();
@@ -51,13 +51,13 @@ public final class ClusterSteps {
 
   /** Returns the traces of the busiest keys. */
   public List<Trace> keys() {
-    return safe.longestTraces(KEYS);
+    return resolvedTsSteps.longestTraces(KEYS);
   }
 
   /** One run of a store, from its start until it stops. */
   final class Incarnation implements SimTxnLayer.Extension {
     private final int index;
-    private final ResolvedTs resolved = new ResolvedTs(SETTINGS);
+    private final ResolvedTs resolvedTs = new ResolvedTs(SETTINGS);
     private @Nullable Store store;
     private @Nullable KvEngine engine;
 
@@ -68,8 +68,8 @@ public final class ClusterSteps {
     @Override
     public List<RegionObserver> observers() {
       return List.of(
-          resolved,
-          safe.observer(),
+          resolvedTs,
+          resolvedTsSteps.observer(),
           regions.observer(() -> engine, () -> store == null ? 0 : store.storeId()));
     }
 
@@ -79,7 +79,7 @@ public final class ClusterSteps {
       engine = dependencies.engine();
       running.values().removeIf(incarnation -> incarnation.index == index);
       running.put(dependencies.store().storeId(), this);
-      resolved.start(
+      resolvedTs.start(
           new ResolvedTs.Dependencies(
               dependencies.store(),
               dependencies.storage(),
@@ -126,7 +126,7 @@ public final class ClusterSteps {
 
     @Override
     public void onResolved(Region region, long timestamp) {
-      safe.onResolvedTs(region, timestamp);
+      resolvedTsSteps.onResolvedTs(region, timestamp);
     }
   }
 

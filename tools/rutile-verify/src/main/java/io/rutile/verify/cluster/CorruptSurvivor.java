@@ -22,7 +22,7 @@ final class CorruptSurvivor {
   private final SimCluster cluster;
   private final Probes probes;
   private final int store;
-  private final boolean metadata;
+  private final boolean isMetadataFile;
   private final KeyRange file;
   private final byte[] corruptKey;
 
@@ -31,8 +31,8 @@ final class CorruptSurvivor {
     this.cluster = world.cluster;
     this.probes = world.probes;
     this.store = store;
-    metadata = random.nextInt(4) == 0;
-    boolean readable = metadata || keys.isEmpty() || random.nextInt(3) == 0;
+    isMetadataFile = random.nextInt(4) == 0;
+    boolean readable = isMetadataFile || keys.isEmpty() || random.nextInt(3) == 0;
     corruptKey =
         (readable ? "m" : keys.get(random.nextInt(keys.size()))).getBytes(StandardCharsets.UTF_8);
     file =
@@ -61,7 +61,7 @@ final class CorruptSurvivor {
       // The row is only in the log or in memory, so no file has it.
       block = new KeyRange(file.start(), file.start());
     }
-    data.corruptFile(metadata ? Cf.RAFT : Cf.DEFAULT, file, block);
+    data.corruptFile(isMetadataFile ? Cf.RAFT : Cf.DEFAULT, file, block);
     data.integrity().files().forEach(corrupt -> data.integrity().verify(corrupt.name()));
   }
 
@@ -70,7 +70,7 @@ final class CorruptSurvivor {
    * the recovery can use them, so a restart is used instead.
    */
   void handleRebuildRequest() {
-    if (metadata
+    if (isMetadataFile
         && cluster.isUp(store)
         && cluster.store(store).quarantine().reopenNeeded().toCompletableFuture().isDone()) {
       probes.hit("survivor asked for a rebuild");

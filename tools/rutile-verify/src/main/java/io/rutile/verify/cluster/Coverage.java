@@ -26,7 +26,7 @@ public enum Coverage {
     return this != STREAMS;
   }
 
-  boolean hasRefusals() {
+  boolean expectsRejections() {
     return this == ALL;
   }
 

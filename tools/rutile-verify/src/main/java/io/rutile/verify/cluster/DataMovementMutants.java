@@ -44,7 +44,7 @@ public final class DataMovementMutants {
 
   public static List<MutantCase> all() {
     return List.of(
-        new MutantCase(cancelledScanIsDone(), "passed a change", 7),
+        new MutantCase(cancelledScanMarkedDone(), "passed a change", 7),
         new MutantCase(overflowIsDropped(), "passed a change", 7),
         new MutantCase(gcIsNotHeld(), "stopped without a reason", 2),
         new MutantCase(scanIgnoresGc(), "passed a change", 5),
@@ -60,7 +60,7 @@ public final class DataMovementMutants {
         new MutantCase(ClusterMutants.trimmedRegions(), "two ranges for one epoch", 1));
   }
 
-  private static Mutant cancelledScanIsDone() {
+  private static Mutant cancelledScanMarkedDone() {
     ClassDesc observation = ClassDesc.of(LOG + "RegionLog$Observation");
     return new Mutant(
         "an initial scan that gave up is marked done",
@@ -123,7 +123,7 @@ public final class DataMovementMutants {
   }
 
   private static Mutant ingestIsNotRecorded() {
-    return new Mutant("ingests are not recorded in the log", LOG + "GapBoard", "put", doNothing());
+    return new Mutant("ingests are not recorded in the log", LOG + "GapStore", "put", doNothing());
   }
 
   private static Mutant deletionGapBeginsLate() {
@@ -137,7 +137,7 @@ public final class DataMovementMutants {
   private static Mutant watchPassesFlashback() {
     return new Mutant(
         "a watch ignores a flashback's lock outside its range",
-        "io.rutile.server.resolvedts.LedRegion",
+        "io.rutile.server.resolvedts.LeaderRegion",
         "resolveRanges",
         replaceCall("Region", "getIsInFlashback", code -> code.pop().iconst_0()));
   }

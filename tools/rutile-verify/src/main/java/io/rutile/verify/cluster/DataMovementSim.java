@@ -59,16 +59,16 @@ public final class DataMovementSim {
   private static final int STORES = 4;
   private static final int TARGET_STORES = 3;
 
-  private static final int SPLITS_MAX = 4;
+  private static final int MAX_SPLITS = 4;
 
   /**
    * Faults come in bursts, separated by quiet periods in which checkpoints, GC and backups make
    * progress.
    */
-  private static final long BURST_NANOS_MAX = 30 * SimWorld.SECOND;
+  private static final long MAX_BURST_NANOS = 30 * SimWorld.SECOND;
 
-  private static final long LULL_NANOS_MAX = 15 * SimWorld.SECOND;
-  private static final long WARM_UP_NANOS_MAX = 5 * SimWorld.SECOND;
+  private static final long MAX_QUIET_NANOS = 15 * SimWorld.SECOND;
+  private static final long MAX_WARM_UP_NANOS = 5 * SimWorld.SECOND;
   private static final long LAST_WRITES_NANOS = 5 * SimWorld.SECOND;
   private static final long RESTORE_FAULT_NANOS = 15 * SimWorld.SECOND;
 
@@ -99,7 +99,7 @@ public final class DataMovementSim {
   private DataMovementSim(long seed, Path directory) {
     random = new SplittableRandom(seed);
     this.directory = directory;
-    layout = Layout.draw(random.split());
+    layout = Layout.generate(random.split());
     bucket = new SimBucket(random.split(), probes);
     source =
         new MovementCluster(
@@ -119,7 +119,7 @@ public final class DataMovementSim {
    * @throws ClusterViolation if an invariant is violated
    */
   public static Outcome run(long seed, int faultSeconds) {
-    return ClusterSim.inDirectory(
+    return ClusterSim.runInTempDirectory(
         seed, directory -> new DataMovementSim(seed, directory).simulate(seed, faultSeconds));
   }
 
@@ -139,10 +139,10 @@ public final class DataMovementSim {
       source.awaitMemoryReleased();
       lastTs = world.placement.timestamp();
     }
-    workload.judge.judge();
+    workload.checker.checkPending();
     audit.verify(workload.history, workload.backups.startTs());
     long trace = 31 * world.cluster.network().traceHash() + restore(lastTs);
-    workload.judge.judge();
+    workload.checker.checkPending();
     trace = 31 * trace + workload.traceHash();
     int versions = (int) workload.history.versions().count();
     return new Outcome(
@@ -151,21 +151,21 @@ public final class DataMovementSim {
         versions,
         31 * trace + bucket.traceHash(),
         probes,
-        workload.judge.counts());
+        workload.checker.counts());
   }
 
   private void runWorkload(long end) {
     Phase phase = new Phase(world, end);
     workload.startClients(phase);
-    for (int i = random.nextInt(SPLITS_MAX); i >= 0; i--) {
+    for (int i = random.nextInt(MAX_SPLITS); i >= 0; i--) {
       source.injector.split();
-      world.run(world.now() + random.nextLong(WARM_UP_NANOS_MAX / SPLITS_MAX));
+      world.run(world.now() + random.nextLong(MAX_WARM_UP_NANOS / MAX_SPLITS));
     }
-    workload.startOperators(phase);
+    workload.startAdminTasks(phase);
     bucket.startFaults(world, end);
     while (world.now() < end) {
-      source.injector.run(Math.min(end, world.now() + random.nextLong(BURST_NANOS_MAX)));
-      world.run(Math.min(end, world.now() + random.nextLong(LULL_NANOS_MAX)));
+      source.injector.run(Math.min(end, world.now() + random.nextLong(MAX_BURST_NANOS)));
+      world.run(Math.min(end, world.now() + random.nextLong(MAX_QUIET_NANOS)));
     }
     source.runUntilReplicated();
     workload.awaitClients();
@@ -208,7 +208,7 @@ public final class DataMovementSim {
           });
       target.injector.run(end);
       require(
-          target.world.runToEnd(target.world.now() + TableCluster.CALM_NANOS),
+          target.world.runToEnd(target.world.now() + TableCluster.RECOVERY_TIMEOUT_NANOS),
           "the restore does not finish");
       target.awaitMemoryReleased();
       return target.world.cluster.network().traceHash();

@@ -16,7 +16,7 @@ import io.rutile.proto.cdcpb.Event.Row;
 import io.rutile.proto.kvrpcpb.ExtraOp;
 import io.rutile.verify.check.FeedMatcher;
 import io.rutile.verify.pairs.Delivery;
-import io.rutile.verify.pairs.Judge;
+import io.rutile.verify.pairs.ResultChecker;
 import io.rutile.verify.pairs.View;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -35,11 +35,11 @@ import org.jspecify.annotations.Nullable;
  * A CDC consumer that subscribes to all keys as TiCDC does: it opens one stream per store and one
  * subscription per region, resubscribes from the last resolved ts after any error, and holds GC
  * back at its checkpoint. It occasionally stalls or drops a stream. {@link FeedMatcher} checks the
- * protocol, and the {@link Judge} checks the content.
+ * protocol, and the {@link ResultChecker} checks the content.
  */
 final class FeedConsumer {
-  private static final long POLL_NANOS_MAX = 400 * World.MILLI;
-  private static final long STALL_NANOS_MAX = 30 * World.SECOND;
+  private static final long MAX_POLL_NANOS = 400 * World.MILLI;
+  private static final long MAX_STALL_NANOS = 30 * World.SECOND;
   private static final int STALLS_ONE_IN = 150;
   private static final int DISCONNECTS_ONE_IN = 300;
 
@@ -67,9 +67,9 @@ final class FeedConsumer {
   private final List<Span> unsubscribed = new ArrayList<>();
   private final Set<Delivery> received = new LinkedHashSet<>();
   private final List<OldValue> oldValues = new ArrayList<>();
-  private final Judge judge;
+  private final ResultChecker checker;
   private final KvAPI kind;
-  private @Nullable String refusal;
+  private @Nullable String fatalError;
   private long lossTs;
   private long heldTs;
   private long nextRequestId = 1;
@@ -79,8 +79,12 @@ final class FeedConsumer {
    * @param kind whether the consumer subscribes to raw or transactional keys
    */
   FeedConsumer(
-      TableCluster cluster, Judge judge, KvAPI kind, long startTs, SplittableRandom random) {
-    this.judge = judge;
+      TableCluster cluster,
+      ResultChecker checker,
+      KvAPI kind,
+      long startTs,
+      SplittableRandom random) {
+    this.checker = checker;
     this.kind = kind;
     this.cluster = cluster;
     this.world = cluster.world();
@@ -93,31 +97,31 @@ final class FeedConsumer {
    * @param faults the phase during which the consumer stalls and drops streams
    */
   void start(Phase faults) {
-    cluster.garbage.begin(heldTs);
+    cluster.gc.acquireHold(heldTs);
     unsubscribed.add(new Span(Bytes.EMPTY, Bytes.EMPTY, startTs));
     world.startDaemon(
         "feed-consumer",
         self -> {
-          while (!closed && refusal == null) {
-            boolean injector = faults.isActive();
+          while (!closed && fatalError == null) {
+            boolean injectFaults = faults.isActive();
             for (long storeId : List.copyOf(streams.keySet())) {
-              poll(storeId, injector && random.nextInt(DISCONNECTS_ONE_IN) == 0);
+              poll(storeId, injectFaults && random.nextInt(DISCONNECTS_ONE_IN) == 0);
             }
             List<Span> open = List.copyOf(unsubscribed);
             unsubscribed.clear();
             open.forEach(this::subscribe);
             holdGc();
-            boolean stall = injector && random.nextInt(STALLS_ONE_IN) == 0;
-            self.sleep(random.nextLong(stall ? STALL_NANOS_MAX : POLL_NANOS_MAX));
+            boolean stall = injectFaults && random.nextInt(STALLS_ONE_IN) == 0;
+            self.sleep(random.nextLong(stall ? MAX_STALL_NANOS : MAX_POLL_NANOS));
           }
-          cluster.garbage.end(heldTs);
+          cluster.gc.releaseHold(heldTs);
         });
   }
 
   private void holdGc() {
-    cluster.garbage.end(heldTs);
+    cluster.gc.releaseHold(heldTs);
     heldTs = resolvedTs();
-    cluster.garbage.begin(heldTs);
+    cluster.gc.acquireHold(heldTs);
   }
 
   /** Subscribes to the regions of a span in key order. The remainder is retried later. */
@@ -213,7 +217,7 @@ final class FeedConsumer {
   }
 
   /** Called when stores are lost, which voids the guarantees for earlier commits. */
-  void onLoss() {
+  void onStoreLoss() {
     lossTs = world.timestamp();
   }
 
@@ -252,7 +256,7 @@ final class FeedConsumer {
     } else if (error.hasNotLeader() || error.hasRegionNotFound() || error.hasServerIsBusy()) {
       world.probes.hit("feed resubscribed at another leader");
     } else if (error.hasCompatibility()) {
-      refusal = error.getCompatibility().getRequiredVersion();
+      fatalError = error.getCompatibility().getRequiredVersion();
     } else {
       fail("an error that ends TiCDC: " + error);
     }
@@ -275,8 +279,8 @@ final class FeedConsumer {
   }
 
   /** The error with which a store ended the feed permanently, if any. */
-  Optional<String> refusal() {
-    return Optional.ofNullable(refusal);
+  Optional<String> fatalError() {
+    return Optional.ofNullable(fatalError);
   }
 
   /**
@@ -285,14 +289,15 @@ final class FeedConsumer {
    */
   void catchUp(long timestamp) {
     cluster.runUntil(
-        () -> refusal != null || resolvedTs() >= timestamp,
+        () -> fatalError != null || resolvedTs() >= timestamp,
         () -> "the change feed of " + kind + " does not catch up");
-    require(refusal == null, "the change feed was refused: " + refusal);
+    require(fatalError == null, "the change feed was refused: " + fatalError);
     if (kind == KvAPI.RawKV) {
-      judge.sawRawChanges(cluster.layout.rawKeys(), received);
+      checker.reportRawChanges(cluster.layout.rawKeys(), received);
     } else {
-      judge.sawChanges(View.CHANGEFEED, cluster.layout.txnKeys(), startTs, resolvedTs(), received);
-      oldValues.forEach(old -> judge.sawOldValue(old.change(), old.value(), old.receivedTs()));
+      checker.reportChanges(
+          View.CHANGEFEED, cluster.layout.txnKeys(), startTs, resolvedTs(), received);
+      oldValues.forEach(old -> checker.reportOldValue(old.change(), old.value(), old.receivedTs()));
     }
     subscriptions()
         .flatMap(subscription -> subscription.matcher().unmatched().stream())

@@ -44,7 +44,7 @@ final class GrpcCluster extends TableCluster {
   private final GrpcWorld world;
   private final Endpoints endpoints;
   private final Path storage;
-  private boolean holdsExpired;
+  private boolean serviceSafePointsExpired;
   private long announcedSafePoint;
 
   GrpcCluster(
@@ -58,7 +58,7 @@ final class GrpcCluster extends TableCluster {
     this.world = new GrpcWorld(endpoints, random.split(), probes);
     this.endpoints = endpoints;
     this.storage = storage;
-    garbage.use(new PdSafePoints());
+    gc.setRegistry(new PdSafePoints());
   }
 
   @Override
@@ -68,7 +68,7 @@ final class GrpcCluster extends TableCluster {
 
   @Override
   List<Long> storeIds() {
-    return world.askPd(pd -> pd.getAllStores(true)).stream().map(Store::getId).toList();
+    return world.callPd(pd -> pd.getAllStores(true)).stream().map(Store::getId).toList();
   }
 
   /** Always true: a real client learns that a store is down only by calling it. */
@@ -112,7 +112,7 @@ final class GrpcCluster extends TableCluster {
   }
 
   @Override
-  byte @Nullable [] peek(String path) {
+  byte @Nullable [] readExternalFile(String path) {
     Path file = storage.resolve(path);
     try {
       return Files.exists(file) ? Files.readAllBytes(file) : null;
@@ -163,7 +163,7 @@ final class GrpcCluster extends TableCluster {
 
   /** Runs a tool on its own connections, as if it were a separate process. */
   private <T> T withChannels(Function<ChannelPool, T> tool) {
-    return world.offload(() -> {
+    return world.runBlocking(() -> {
       try (ChannelPool channels = new ChannelPool(endpoints.transport())) {
         return tool.apply(channels);
       }
@@ -176,8 +176,8 @@ final class GrpcCluster extends TableCluster {
   }
 
   @Override
-  void expireHolds() {
-    holdsExpired = true;
+  void expireServiceSafePoints() {
+    serviceSafePointsExpired = true;
   }
 
   @Override
@@ -186,31 +186,32 @@ final class GrpcCluster extends TableCluster {
   }
 
   /** Advances the safe points as TiDB's GC worker does. */
-  private final class PdSafePoints implements SimGarbage.Registry {
+  private final class PdSafePoints implements SimGc.Registry {
     @Override
-    public long limit(long wanted) {
-      if (holdsExpired) {
+    public long limit(long requested) {
+      if (serviceSafePointsExpired) {
         deleteServiceSafePoints();
       }
       long allowed =
           Math.min(
-              wanted,
-              world.askPd(pd -> pd.updateServiceGcSafePoint(GC_WORKER, Long.MAX_VALUE, wanted)));
+              requested,
+              world.callPd(
+                  pd -> pd.updateServiceGcSafePoint(GC_WORKER, Long.MAX_VALUE, requested)));
       announcedSafePoint = Math.max(announcedSafePoint, allowed);
       return allowed;
     }
 
     private void deleteServiceSafePoints() {
-      world.askPd(PdClient::gcStates).getGcStatesList().stream()
+      world.callPd(PdClient::gcStates).getGcStatesList().stream()
           .flatMap(state -> state.getGcBarriersList().stream())
           .map(barrier -> barrier.getBarrierId())
           .filter(id -> !id.equals(GC_WORKER))
-          .forEach(id -> world.askPd(pd -> pd.updateServiceGcSafePoint(id, 0, 0)));
+          .forEach(id -> world.callPd(pd -> pd.updateServiceGcSafePoint(id, 0, 0)));
     }
 
     @Override
     public boolean publish(long safePoint) {
-      return world.askPd(pd -> pd.updateGcSafePoint(safePoint)) == safePoint;
+      return world.callPd(pd -> pd.updateGcSafePoint(safePoint)) == safePoint;
     }
   }
 }

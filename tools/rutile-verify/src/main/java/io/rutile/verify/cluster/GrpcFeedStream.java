@@ -27,7 +27,7 @@ final class GrpcFeedStream extends ClientCall.Listener<ChangeDataEvent> implemen
   private final ClientCall<ChangeDataRequest, ChangeDataEvent> call;
   private final long clusterId;
   private final Queue<ChangeDataEvent> messages = new ConcurrentLinkedQueue<>();
-  private volatile boolean ended;
+  private volatile boolean closed;
   private volatile boolean supportsWatches;
 
   private GrpcFeedStream(Channel store, long clusterId) {
@@ -58,12 +58,12 @@ final class GrpcFeedStream extends ClientCall.Listener<ChangeDataEvent> implemen
 
   @Override
   public void onClose(Status status, Metadata trailers) {
-    ended = true;
+    closed = true;
   }
 
   @Override
   public void request(ChangeDataRequest request) {
-    if (!ended && (supportsWatches || !request.hasNotifyTxnStatus())) {
+    if (!closed && (supportsWatches || !request.hasNotifyTxnStatus())) {
       call.sendMessage(request.toBuilder().setHeader(CdcHeaders.of(clusterId)).build());
     }
   }
@@ -79,12 +79,12 @@ final class GrpcFeedStream extends ClientCall.Listener<ChangeDataEvent> implemen
 
   @Override
   public boolean isBroken() {
-    return ended && messages.isEmpty();
+    return closed && messages.isEmpty();
   }
 
   @Override
   public void close() {
-    ended = true;
+    closed = true;
     call.cancel("the client has closed the feed", null);
   }
 }

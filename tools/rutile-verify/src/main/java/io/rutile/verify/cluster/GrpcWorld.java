@@ -57,14 +57,14 @@ final class GrpcWorld extends World {
 
   @Override
   long timestamp() {
-    return askPd(PdClient::tso);
+    return callPd(PdClient::tso);
   }
 
   @Override
   @Nullable RegionInfo locate(byte[] key) {
     if (regions.isEmpty() || now() - regionsLoadedNanos > ROUTE_TTL_NANOS) {
       regions =
-          askPd(pd -> pd.scanRegions(Bytes.EMPTY, Bytes.EMPTY, 0)).stream()
+          callPd(pd -> pd.scanRegions(Bytes.EMPTY, Bytes.EMPTY, 0)).stream()
               .filter(info -> info.leader() != null && info.leader().getId() != 0)
               .map(info -> RegionInfo.ofMeta(info.region(), info.leader()))
               .toList();
@@ -74,7 +74,7 @@ final class GrpcWorld extends World {
   }
 
   /** Repeats a request until PD responds. */
-  <T> T askPd(Function<PdClient, CompletionStage<T>> request) {
+  <T> T callPd(Function<PdClient, CompletionStage<T>> request) {
     return Fiber.blockOn(() -> {
       while (true) {
         try {
@@ -122,7 +122,7 @@ final class GrpcWorld extends World {
    * @throws SimRpc.Unavailable if no response arrives
    */
   <R> R call(long storeId, Duration timeout, Function<GrpcStore, R> handler) {
-    return offload(() -> {
+    return runBlocking(() -> {
       try {
         return handler.apply(new GrpcStore(endpoints.stores().apply(storeId), timeout));
       } catch (StatusRuntimeException | UnavailableException e) {
@@ -132,7 +132,7 @@ final class GrpcWorld extends World {
   }
 
   /** Runs blocking work on its own thread, while other fibers run. */
-  <R> R offload(Supplier<R> work) {
+  <R> R runBlocking(Supplier<R> work) {
     FutureTask<R> task = new FutureTask<>(work::get);
     Thread thread =
         Thread.startVirtualThread(() -> {

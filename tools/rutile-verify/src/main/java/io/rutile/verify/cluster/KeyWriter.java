@@ -30,7 +30,7 @@ final class KeyWriter {
   private static final String DELETE_MARKER_SUFFIX = "~";
 
   private final SimWorld world;
-  private final SimTxnLayer[] uppers;
+  private final SimTxnLayer[] txnLayers;
   private final SplittableRandom random;
   private final List<RegionInfo> routes = new ArrayList<>();
   private final List<String> written = new ArrayList<>();
@@ -38,9 +38,9 @@ final class KeyWriter {
   private final Set<String> maybeDeleted = new TreeSet<>();
   private int nextKeyId;
 
-  KeyWriter(SimWorld world, SimTxnLayer[] uppers, SplittableRandom random) {
+  KeyWriter(SimWorld world, SimTxnLayer[] txnLayers, SplittableRandom random) {
     this.world = world;
-    this.uppers = uppers;
+    this.txnLayers = txnLayers;
     this.random = random;
   }
 
@@ -77,7 +77,7 @@ final class KeyWriter {
     }
   }
 
-  private void put(String key, Consumer<String> done) {
+  private void put(String key, Consumer<String> onSuccess) {
     ByteString bytes = ByteString.copyFromUtf8(key);
     RawPutRequest.Builder request = RawPutRequest.newBuilder().setKey(bytes).setValue(bytes);
     call(
@@ -85,7 +85,7 @@ final class KeyWriter {
         (storage, context) -> storage.raw().put(request.setContext(context).build()),
         response -> {
           if (!response.hasRegionError() && response.getError().isEmpty()) {
-            done.accept(key);
+            onSuccess.accept(key);
           }
         });
   }
@@ -111,7 +111,7 @@ final class KeyWriter {
   private <R> void call(
       ByteString key,
       BiFunction<TxnStorage, Context, CompletionStage<R>> request,
-      Consumer<R> done) {
+      Consumer<R> onSuccess) {
     RegionInfo region = world.placement.locate(key.toByteArray());
     if (region == null) {
       return;
@@ -134,8 +134,8 @@ final class KeyWriter {
       RequestScope.run(
           () -> false,
           () -> false,
-          uppers[store].eventLoop(),
-          () -> Async.thenAccept(request.apply(uppers[store].storage(), context), done));
+          txnLayers[store].eventLoop(),
+          () -> Async.thenAccept(request.apply(txnLayers[store].storage(), context), onSuccess));
     }
   }
 }

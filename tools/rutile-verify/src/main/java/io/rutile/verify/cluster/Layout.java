@@ -18,7 +18,7 @@ record Layout(APIVersion api, List<Table> txnTables, List<Table> rawTables) {
   /** The keyspace that is registered in PD by name, under API V2. */
   static final KeyspaceMeta KEYSPACE = KeyspaceMeta.newBuilder().setId(1).setName("orders").build();
 
-  static Layout draw(SplittableRandom random) {
+  static Layout generate(SplittableRandom random) {
     return switch (random.nextInt(8)) {
       case 0 -> of(APIVersion.V1TTL, List.of(), List.of("\1", "r"), random);
       case 1, 2, 3 ->
@@ -67,7 +67,7 @@ record Layout(APIVersion api, List<Table> txnTables, List<Table> rawTables) {
   /** Derives a split key from random bytes: either a table key or its immediate successor. */
   byte[] boundary(byte[] randomBytes) {
     SplittableRandom random = new SplittableRandom(Arrays.hashCode(randomBytes));
-    String key = Draws.oneOf(random, Draws.oneOf(random, tables()).keys());
+    String key = RandomChoices.oneOf(random, RandomChoices.oneOf(random, tables()).keys());
     return KeyCodec.encode(Latin1.bytes(random.nextBoolean() ? key : key + '\0'));
   }
 }

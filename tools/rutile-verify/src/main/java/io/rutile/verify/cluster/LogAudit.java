@@ -42,9 +42,10 @@ final class LogAudit {
    *
    * @param source where BR or TiDB would read the checkpoint
    * @param flushes the number of metadata files stored when the checkpoint was published
-   * @param atTs a timestamp taken when the checkpoint was published
+   * @param publishedTs a timestamp taken when the checkpoint was published
    */
-  private record Checkpoint(String source, long ts, KeyRange range, int flushes, long atTs) {}
+  private record Checkpoint(
+      String source, long ts, KeyRange range, int flushes, long publishedTs) {}
 
   /** A key of the write or default CF. */
   private record Entry(String key, long ts) {}
@@ -52,14 +53,14 @@ final class LogAudit {
   /**
    * @param flush the number of the first metadata file that names the entry's data file
    */
-  private record Logged(byte[] value, int flush) {}
+  private record LoggedValue(byte[] value, int flush) {}
 
   private static final KeyRange ALL_KEYS = new KeyRange(Bytes.EMPTY, Bytes.EMPTY);
 
   private final MovementCluster source;
   private final String folder;
-  private final Map<Entry, Logged> writes = new LinkedHashMap<>();
-  private final Map<Entry, Logged> values = new HashMap<>();
+  private final Map<Entry, LoggedValue> writes = new LinkedHashMap<>();
+  private final Map<Entry, LoggedValue> values = new HashMap<>();
   private final List<Checkpoint> checkpoints = new ArrayList<>();
   private final Set<Entry> ambiguous = new HashSet<>();
   private final List<String> missing = new ArrayList<>();
@@ -102,8 +103,8 @@ final class LogAudit {
     onCheckpoint("a flush event", event.getCheckpoint(), range);
   }
 
-  private void onCheckpoint(String where, long ts, KeyRange range) {
-    checkpoints.add(new Checkpoint(where, ts, range, flushes, source.world.placement.timestamp()));
+  private void onCheckpoint(String origin, long ts, KeyRange range) {
+    checkpoints.add(new Checkpoint(origin, ts, range, flushes, source.world.placement.timestamp()));
   }
 
   /** Returns the largest checkpoint ever written to the storage, or 0 if there is none. */
@@ -131,13 +132,13 @@ final class LogAudit {
 
   private void index(DataFileInfo file, byte[] object) {
     int offset = Math.toIntExact(file.getRangeOffset());
-    byte[] packed = Arrays.copyOfRange(object, offset, offset + (int) file.getRangeLength());
+    byte[] compressed = Arrays.copyOfRange(object, offset, offset + (int) file.getRangeLength());
     ByteBuffer events =
-        ByteBuffer.wrap(Zstd.decompress(packed, Math.toIntExact(file.getLength())))
+        ByteBuffer.wrap(Zstd.decompress(compressed, Math.toIntExact(file.getLength())))
             .order(ByteOrder.LITTLE_ENDIAN);
     while (events.hasRemaining()) {
-      byte[] key = field(events);
-      Logged logged = new Logged(field(events), flushes);
+      byte[] key = readField(events);
+      LoggedValue logged = new LoggedValue(readField(events), flushes);
       if (source.layout.rawTables().stream()
           .anyMatch(raw -> Latin1.text(key).startsWith(raw.prefix()))) {
         continue; // In API V1, a store cannot tell raw keys from long values.
@@ -147,14 +148,14 @@ final class LogAudit {
               Latin1.text(KeyCodec.decode(KeyCodec.truncateTimestamp(key))),
               KeyCodec.timestamp(key));
       boolean isWrite = file.getCf().equals("write");
-      Logged before = (isWrite ? writes : values).putIfAbsent(entry, logged);
+      LoggedValue before = (isWrite ? writes : values).putIfAbsent(entry, logged);
       if (!isWrite && before != null && !Arrays.equals(before.value(), logged.value())) {
         ambiguous.add(entry);
       }
     }
   }
 
-  private static byte[] field(ByteBuffer events) {
+  private static byte[] readField(ByteBuffer events) {
     byte[] bytes = new byte[events.getInt()];
     events.get(bytes);
     return bytes;
@@ -173,26 +174,29 @@ final class LogAudit {
                 || history.versions(entry.key()).containsKey(entry.ts()),
             "the log has " + entry + ", which was never committed"));
     for (Version version : history.commits(startTs, Long.MAX_VALUE)) {
-      int needed = flushOf(version);
+      int requiredFlush = firstFlushContaining(version);
       byte[] key = KeyCodec.encode(Latin1.bytes(version.key()));
       // An erased version can no longer be logged. A restore must then be rejected.
-      long erasedTs = history.eraserOf(version).map(Version::fromTs).orElse(Long.MAX_VALUE);
+      long erasedTs =
+          history.findErasingChange(version).map(Version::fromTs).orElse(Long.MAX_VALUE);
       for (Checkpoint checkpoint : checkpoints) {
         if (checkpoint.ts() >= version.fromTs()
-            && checkpoint.flushes() < needed
-            && checkpoint.atTs() < erasedTs
+            && checkpoint.flushes() < requiredFlush
+            && checkpoint.publishedTs() < erasedTs
             && Bytes.inRange(key, checkpoint.range().start(), checkpoint.range().end())) {
           throw new ClusterViolation(
               Texts.format(
                   "checkpoint %d in %s passed a change that was %s: %s",
                   checkpoint.ts(),
                   checkpoint.source(),
-                  needed == Integer.MAX_VALUE ? "never logged" : "not logged yet",
+                  requiredFlush == Integer.MAX_VALUE ? "never logged" : "not logged yet",
                   version));
         }
       }
       require(
-          needed != Integer.MAX_VALUE || version.fromTs() > storedCheckpoint || isInGap(version),
+          requiredFlush != Integer.MAX_VALUE
+              || version.fromTs() > storedCheckpoint
+              || isInGap(version),
           "LOG_RESTORE would lack an erased change that no gap covers: " + version);
     }
   }
@@ -207,8 +211,8 @@ final class LogAudit {
    * Returns the first flush after which the log has the version and its value, or {@code
    * Integer.MAX_VALUE} if there is none.
    */
-  private int flushOf(Version version) {
-    Logged record = writes.get(new Entry(version.key(), version.fromTs()));
+  private int firstFlushContaining(Version version) {
+    LoggedValue record = writes.get(new Entry(version.key(), version.fromTs()));
     if (record == null) {
       return Integer.MAX_VALUE;
     }
@@ -216,15 +220,15 @@ final class LogAudit {
     int flush = record.flush();
     byte[] value = write.shortValue();
     if (write.type() == WriteType.PUT && value == null) {
-      Logged apart = values.get(new Entry(version.key(), write.startTs()));
-      if (apart == null) {
+      LoggedValue longValue = values.get(new Entry(version.key(), write.startTs()));
+      if (longValue == null) {
         return Integer.MAX_VALUE;
       }
       require(
           !ambiguous.contains(new Entry(version.key(), write.startTs())),
           "the log has two values for " + version);
-      value = apart.value();
-      flush = Math.max(flush, apart.flush());
+      value = longValue.value();
+      flush = Math.max(flush, longValue.flush());
     }
     require(
         Optional.ofNullable(value).map(Latin1::text).equals(version.value()),

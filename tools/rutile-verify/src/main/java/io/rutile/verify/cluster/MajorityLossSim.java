@@ -91,13 +91,13 @@ public final class MajorityLossSim {
   private MajorityLossSim(long seed, Path directory) {
     random = new SplittableRandom(seed);
     int stores = 3 + random.nextInt(3);
-    SimGarbage garbage = new SimGarbage(random.split(), probes);
+    SimGc gc = new SimGc(random.split(), probes);
     SimLayers layers =
         new SimLayers(
             stores,
             ClusterSim.placementConfig(random.nextBoolean()),
             directory,
-            garbage,
+            gc,
             random.split(),
             probes,
             (_, _) -> SimTxnLayer.Extension.NONE);
@@ -110,11 +110,12 @@ public final class MajorityLossSim {
             LIVENESS_TIMEOUTS.get(random.nextInt(LIVENESS_TIMEOUTS.size())));
     cluster = new SimCluster(random.nextLong(), stores, 0, config, directory, layers, layers);
     cluster.skipIdleStores();
-    world = new SimWorld(cluster, layers.placement(), layers.uppers(), random.split(), 0, probes);
+    world =
+        new SimWorld(cluster, layers.placement(), layers.txnLayers(), random.split(), 0, probes);
     injector = new ClusterFaults(world, random.split(), UnaryOperator.identity());
-    checker = new ClusterChecker(cluster, world.placement, garbage);
-    writer = new KeyWriter(world, layers.uppers(), random.split());
-    world.onStep(checker::everyStep);
+    checker = new ClusterChecker(cluster, world.placement, gc);
+    writer = new KeyWriter(world, layers.txnLayers(), random.split());
+    world.onStep(checker::checkStep);
   }
 
   /**
@@ -123,7 +124,7 @@ public final class MajorityLossSim {
    * @throws ClusterViolation if an invariant is violated
    */
   public static Probes run(long seed) {
-    return ClusterSim.inDirectory(
+    return ClusterSim.runInTempDirectory(
         seed, directory -> new MajorityLossSim(seed, directory).simulate());
   }
 
@@ -346,7 +347,7 @@ public final class MajorityLossSim {
     }
     await(
         () -> corruptSurvivor == null || corruptSurvivor.isRepaired(),
-        () -> "the corrupt file is not repaired: " + injector.unsettled());
+        () -> "the corrupt file is not repaired: " + injector.describeState());
     await(
         () ->
             world.clients.isEmpty()
@@ -356,7 +357,7 @@ public final class MajorityLossSim {
                 && checker.replicasEqual(),
         () ->
             "regions do not become fully replicated: "
-                + injector.unsettled()
+                + injector.describeState()
                 + checker.firstDifference());
   }
 
@@ -398,9 +399,9 @@ public final class MajorityLossSim {
     List<String> keys = new ArrayList<>();
     byte[] start = DataKeys.of(region.getStartKey().toByteArray());
     byte[] end = DataKeys.endOf(region.getEndKey().toByteArray());
-    try (EngineIterator it = engine.iterator(Cf.DEFAULT, start, end, ReadOptions.DEFAULT)) {
-      for (it.seekToFirst(); it.valid(); it.next()) {
-        keys.add(new String(DataKeys.origin(it.key()), StandardCharsets.UTF_8));
+    try (EngineIterator iterator = engine.iterator(Cf.DEFAULT, start, end, ReadOptions.DEFAULT)) {
+      for (iterator.seekToFirst(); iterator.valid(); iterator.next()) {
+        keys.add(new String(DataKeys.origin(iterator.key()), StandardCharsets.UTF_8));
       }
     }
     return keys;

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * import.
  */
 final class MovementCluster extends TableCluster implements AutoCloseable {
-  private static final double DRIFT_MAX = 0.02;
+  private static final double MAX_DRIFT = 0.02;
   private static final long OUTAGE_NANOS = 30 * World.SECOND;
 
   final SimWorld world;
@@ -67,7 +67,7 @@ final class MovementCluster extends TableCluster implements AutoCloseable {
             size,
             ClusterSim.placementConfig(random.nextBoolean()),
             directory,
-            garbage,
+            gc,
             random.split(),
             probes,
             (index, _) ->
@@ -78,7 +78,7 @@ final class MovementCluster extends TableCluster implements AutoCloseable {
         new SimCluster(
             random.nextLong(),
             size,
-            random.nextBoolean() ? DRIFT_MAX : 0,
+            random.nextBoolean() ? MAX_DRIFT : 0,
             ClusterSim.config(random.nextBoolean(), random.nextInt(2), false)
                 .with("raftstore.entry-cache-bytes", MovementStore.Settings.quota(random))
                 .with("raftstore.append-backlog-bytes", MovementStore.Settings.quota(random)),
@@ -86,20 +86,20 @@ final class MovementCluster extends TableCluster implements AutoCloseable {
             layers,
             layers);
     cluster.skipIdleStores();
-    double lostCalls = random.nextInt(3) * 0.01;
+    double callLossRate = random.nextInt(3) * 0.01;
     world =
         new SimWorld(
-            cluster, layers.placement(), layers.uppers(), random.split(), lostCalls, probes);
+            cluster, layers.placement(), layers.txnLayers(), random.split(), callLossRate, probes);
     rpc = new SimRpc(cluster, this::store);
     safePoints = new SimSafePoints(world.placement);
-    garbage.use(safePoints);
+    gc.setRegistry(safePoints);
     injector = new ClusterFaults(world, random.split(), layout::boundary);
-    checker = new ClusterChecker(cluster, world.placement, garbage);
+    checker = new ClusterChecker(cluster, world.placement, gc);
     world.onStep(() -> {
-      checker.everyStep();
+      checker.checkStep();
       for (int i = 0; i < size; i++) {
         if (cluster.isUp(i)) {
-          stores[i].checkMemory();
+          stores[i].checkInvariants();
         }
       }
     });
@@ -110,7 +110,7 @@ final class MovementCluster extends TableCluster implements AutoCloseable {
     return stores[index];
   }
 
-  Stream<MovementStore> running() {
+  Stream<MovementStore> runningStores() {
     return IntStream.range(0, stores.length).filter(world.cluster::isUp).mapToObj(this::store);
   }
 
@@ -125,14 +125,15 @@ final class MovementCluster extends TableCluster implements AutoCloseable {
 
   /** Runs until every region has its three voters. */
   void runUntilReplicated() {
-    if (!injector.runUntilReplicated(world.now() + CALM_NANOS)) {
-      throw new ClusterViolation("regions do not become fully replicated: " + injector.unsettled());
+    if (!injector.runUntilReplicated(world.now() + RECOVERY_TIMEOUT_NANOS)) {
+      throw new ClusterViolation(
+          "regions do not become fully replicated: " + injector.describeState());
     }
   }
 
   /** Calls a store as a client, with a handler that may block. */
   <R> R runOn(long storeId, Function<MovementStore, R> handler) {
-    return rpc.call(SimRpc.CLIENT, storeId, CALL_NANOS, handler);
+    return rpc.call(SimRpc.CLIENT, storeId, CALL_TIMEOUT_NANOS, handler);
   }
 
   @Override
@@ -158,7 +159,7 @@ final class MovementCluster extends TableCluster implements AutoCloseable {
 
   @Override
   void broadcast(BroadcastTxnStatusRequest request) {
-    running().forEach(store -> store.txn().broadcastTxnStatus(request));
+    runningStores().forEach(store -> store.txn().broadcastTxnStatus(request));
   }
 
   @Override
@@ -199,7 +200,7 @@ final class MovementCluster extends TableCluster implements AutoCloseable {
   }
 
   @Override
-  byte @Nullable [] peek(String path) {
+  byte @Nullable [] readExternalFile(String path) {
     return bucket.peek(path);
   }
 
@@ -221,14 +222,14 @@ final class MovementCluster extends TableCluster implements AutoCloseable {
   }
 
   @Override
-  void expireHolds() {
-    safePoints.expireHolds();
+  void expireServiceSafePoints() {
+    safePoints.expireServiceSafePoints();
     bucket.failFor(OUTAGE_NANOS);
   }
 
   void awaitMemoryReleased() {
     runUntil(
-        () -> running().allMatch(store -> store.accountedBytes() == 0),
+        () -> runningStores().allMatch(store -> store.accountedBytes() == 0),
         () -> "accounted memory does not return to zero");
   }
 

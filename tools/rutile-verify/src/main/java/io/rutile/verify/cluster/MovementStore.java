@@ -142,7 +142,7 @@ final class MovementStore implements SimTxnLayer.Extension {
     startFeeds(dependencies, gaps);
     startLog(dependencies, logCluster);
     lateCommits.start(
-        new LateCommitCheck.Parts(
+        new LateCommitCheck.Dependencies(
             dependencies.store().readProgress(),
             dependencies.engine(),
             gaps::onLateCommit,
@@ -204,7 +204,7 @@ final class MovementStore implements SimTxnLayer.Extension {
             dependencies.engine(),
             api(),
             dependencies.storage()::resolveRaw,
-            () -> CompletableFuture.completedFuture(cluster.garbage.currentSafePoints()),
+            () -> CompletableFuture.completedFuture(cluster.gc.currentSafePoints()),
             gaps::since,
             dependencies.hooks()::gcSafePoint,
             dependencies.pool(),
@@ -290,7 +290,7 @@ final class MovementStore implements SimTxnLayer.Extension {
    * Checks that accounted memory is within its quotas, and that no transaction committed below a
    * resolved ts.
    */
-  void checkMemory() {
+  void checkInvariants() {
     if (!cluster.hasLostStores && lateCommits.recent().isPresent()) {
       throw new ClusterViolation("store " + id() + " saw " + lateCommits.recent().get());
     }

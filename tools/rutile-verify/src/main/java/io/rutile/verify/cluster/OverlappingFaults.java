@@ -68,7 +68,7 @@ final class OverlappingFaults {
     long deadline = world.now() + REPAIR_NANOS;
     while (isRebuilding()) {
       if (world.now() >= deadline) {
-        throw new ClusterViolation("a rebuild does not finish: " + injector.unsettled());
+        throw new ClusterViolation("a rebuild does not finish: " + injector.describeState());
       }
       world.run(world.now() + SimWorld.SECOND);
     }

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  */
 public final class ProcessTables implements AutoCloseable {
   /** Keys at which regions must start, so that a flashback does not stop other workloads. */
-  public static final List<ByteString> BORDERS =
+  public static final List<ByteString> BOUNDARIES =
       Latin1.toByteString(List.of("t\200", "u", "x\0\0\1"));
 
   /** A run in real time performs fewer operations, so it has more readers than the simulation. */
@@ -40,7 +40,8 @@ public final class ProcessTables implements AutoCloseable {
   private final Phase phase;
   private final Queue<Runnable> steps = new ConcurrentLinkedQueue<>();
   private final CompletableFuture<Void> failure = new CompletableFuture<>();
-  private final Thread thread = Thread.ofPlatform().daemon().name("tables").unstarted(this::drive);
+  private final Thread thread =
+      Thread.ofPlatform().daemon().name("tables").unstarted(this::runLoop);
   private volatile long versions;
   private long startNanos;
   private long lastTs;
@@ -52,8 +53,8 @@ public final class ProcessTables implements AutoCloseable {
     this.random = new SplittableRandom(seed);
     this.storage = storage;
     Layout layout =
-        Stream.generate(() -> Layout.draw(random))
-            .filter(drawn -> drawn.api() == endpoints.api() && coverage.allows(drawn))
+        Stream.generate(() -> Layout.generate(random))
+            .filter(candidate -> candidate.api() == endpoints.api() && coverage.allows(candidate))
             .findFirst()
             .orElseThrow();
     source = new GrpcCluster(endpoints, layout, coverage, storage, random.split(), probes);
@@ -70,7 +71,7 @@ public final class ProcessTables implements AutoCloseable {
 
   /** Whether the caller must set {@code gc.retention}, to a time that outlasts the run. */
   public boolean needsRetention() {
-    return source.garbage.hasRetention();
+    return source.gc.hasRetention();
   }
 
   /** Starts the clients. The cluster must be healthy. */
@@ -82,7 +83,7 @@ public final class ProcessTables implements AutoCloseable {
       for (int i = 0; i < EXTRA_READERS; i++) {
         workload.startReader(phase);
       }
-      workload.startOperators(phase);
+      workload.startAdminTasks(phase);
       if (source.layout.hasTransactions()) {
         world.start(
             "gc-observer",
@@ -95,7 +96,7 @@ public final class ProcessTables implements AutoCloseable {
     });
   }
 
-  private void drive() {
+  private void runLoop() {
     try {
       while (true) {
         Runnable step = steps.poll();
@@ -123,27 +124,27 @@ public final class ProcessTables implements AutoCloseable {
 
   /** Compacts a table on one store, and records in the history if GC has dropped a version. */
   private void observeGc() {
-    Table table = Draws.oneOf(random, source.layout.txnTables());
+    Table table = RandomChoices.oneOf(random, source.layout.txnTables());
     source.forEachRegion(
         table,
         world.now() + GC_CHECK_NANOS,
         slice -> {
           slice.keys().stream()
-              .flatMap(key -> oldestGarbage(key).stream())
+              .flatMap(key -> oldestCollectableVersion(key).stream())
               .findFirst()
               .filter(version -> isDropped(slice, version))
-              .ifPresent(_ -> source.garbage.recordDropped(1));
+              .ifPresent(_ -> source.gc.recordDropped(1));
           return true;
         });
   }
 
   /** Returns a key's first version, if GC may remove it and nothing else can have removed it. */
-  private Optional<Version> oldestGarbage(String key) {
-    var collectable = workload.history.versions(key).headMap(source.garbage.safePoint(), true);
+  private Optional<Version> oldestCollectableVersion(String key) {
+    var collectable = workload.history.versions(key).headMap(source.gc.safePoint(), true);
     return collectable.values().stream()
         .findFirst()
         .filter(first -> collectable.size() > 1 && TableTxn.PROTOCOLS.contains(first.change()))
-        .filter(first -> workload.history.eraserOf(first).isEmpty());
+        .filter(first -> workload.history.findErasingChange(first).isEmpty());
   }
 
   private boolean isDropped(Slice slice, Version version) {
@@ -155,7 +156,7 @@ public final class ProcessTables implements AutoCloseable {
     MvccGetByKeyResponse response =
         world.call(
             slice.region().leaderStoreId(),
-            Duration.ofNanos(TableCluster.CALL_NANOS),
+            Duration.ofNanos(TableCluster.CALL_TIMEOUT_NANOS),
             store -> {
               store.compact(slice.table());
               return store.join(store.txn().mvccGetByKey(request));
@@ -238,7 +239,7 @@ public final class ProcessTables implements AutoCloseable {
       workload.checkRefusals();
       workload.catchUp();
       lastTs = world.timestamp();
-      workload.judge.judge();
+      workload.checker.checkPending();
     });
   }
 
@@ -254,7 +255,7 @@ public final class ProcessTables implements AutoCloseable {
       } finally {
         target.world().abandon();
       }
-      workload.judge.judge();
+      workload.checker.checkPending();
     });
   }
 
@@ -262,7 +263,7 @@ public final class ProcessTables implements AutoCloseable {
    * Returns the combinations of a data change and a read path that the finished steps have covered.
    */
   public PairCounts pairs() {
-    return workload.judge.counts();
+    return workload.checker.counts();
   }
 
   @Override

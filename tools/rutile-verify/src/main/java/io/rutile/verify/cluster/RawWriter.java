@@ -85,14 +85,14 @@ final class RawWriter {
 
   private Write plan(boolean puts) {
     SortedMap<String, Optional<String>> values = new TreeMap<>();
-    for (String key : Draws.someOf(random, table.keys(), MAX_KEYS)) {
+    for (String key : RandomChoices.someOf(random, table.keys(), MAX_KEYS)) {
       values.put(
           key,
           puts
               ? Optional.of(Table.randomRow(random, key, random.nextBoolean()))
               : Optional.empty());
     }
-    long ttl = puts && api != APIVersion.V1 ? Draws.oneOf(random, TTL_SECONDS) : 0;
+    long ttl = puts && api != APIVersion.V1 ? RandomChoices.oneOf(random, TTL_SECONDS) : 0;
     if (api == APIVersion.V2) {
       return new Write(ttl == 0 ? Change.RAW_V2_WRITE : Change.RAW_V2_TTL_WRITE, values, ttl);
     }

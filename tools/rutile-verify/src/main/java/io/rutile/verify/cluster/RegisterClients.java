@@ -97,7 +97,7 @@ final class RegisterClients {
     long startNanos = world.now();
     boolean isWrite = !(call instanceof Call.Get);
     SimWorld.Outcome<Response> outcome = send(self, call);
-    Response response = outcome.answer();
+    Response response = outcome.response();
     if (response != null) {
       history.add(new Operation<>(id, call, startNanos, response, world.now()));
       return response.value();
@@ -201,7 +201,7 @@ final class RegisterClients {
             call instanceof Call.Get,
             request,
             regionError);
-    R response = outcome.answer();
+    R response = outcome.response();
     return new SimWorld.Outcome<>(
         response == null ? null : toResponse.apply(response), outcome.mayHaveExecuted());
   }

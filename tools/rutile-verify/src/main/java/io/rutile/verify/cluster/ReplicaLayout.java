@@ -23,7 +23,7 @@ record ReplicaLayout(int voters, int learners, int zones) {
   private static final String ZONE = "zone";
 
   /** Generates a random layout. Seven consecutive seeds cover one to seven voters. */
-  static ReplicaLayout draw(long seed) {
+  static ReplicaLayout generate(long seed) {
     SplittableRandom random = new SplittableRandom(~seed);
     int voters = 1 + Math.floorMod(seed, 7);
     return new ReplicaLayout(voters, random.nextInt(3), random.nextBoolean() ? 3 : 0);

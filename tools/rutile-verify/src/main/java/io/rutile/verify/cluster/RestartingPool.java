@@ -11,7 +11,7 @@ import io.rutile.txn.pool.TaskSpec;
  * <p>Any thread may submit tasks, but only one may run them.
  */
 public abstract class RestartingPool implements TaskPool {
-  private static final int CHECKPOINTS_MAX = 7;
+  private static final int MAX_CHECKPOINTS = 7;
 
   private int reads;
 
@@ -30,7 +30,7 @@ public abstract class RestartingPool implements TaskPool {
 
   private Runnable restartable(TaskSpec spec, Runnable task) {
     return () -> {
-      remaining = spec.isRestart() ? Long.MAX_VALUE : ++reads % CHECKPOINTS_MAX;
+      remaining = spec.isRestart() ? Long.MAX_VALUE : ++reads % MAX_CHECKPOINTS;
       task.run();
     };
   }

@@ -10,11 +10,11 @@ import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.verify.cluster.BackupOperator.Chain;
-import io.rutile.verify.cluster.BackupOperator.Taken;
+import io.rutile.verify.cluster.BackupOperator.CompletedBackup;
 import io.rutile.verify.pairs.Change;
 import io.rutile.verify.pairs.History;
-import io.rutile.verify.pairs.Judge;
-import io.rutile.verify.pairs.Sight;
+import io.rutile.verify.pairs.Observation;
+import io.rutile.verify.pairs.ResultChecker;
 import io.rutile.verify.pairs.Version;
 import io.rutile.verify.pairs.View;
 import java.util.Collections;
@@ -35,14 +35,14 @@ import java.util.regex.Pattern;
  */
 final class RestoreCheck {
   private static final int ATTEMPTS = 4;
-  private static final int CONCURRENCY_MAX = 4;
-  private static final int POINTS_READ = 8;
+  private static final int MAX_CONCURRENCY = 4;
+  private static final int MAX_READ_POINTS = 8;
   private static final Pattern ADVICE = Pattern.compile("with --to (\\d+) or earlier");
 
   private final TableCluster target;
   private final BackupOperator backups;
   private final History history;
-  private final Judge judge;
+  private final ResultChecker checker;
   private final SplittableRandom random;
   private final TableReader reader;
   private final long sourceTs;
@@ -54,22 +54,22 @@ final class RestoreCheck {
       TableCluster target,
       BackupOperator backups,
       History history,
-      Judge judge,
+      ResultChecker checker,
       SplittableRandom random,
       long sourceTs) {
     this.target = target;
     this.backups = backups;
     this.history = history;
-    this.judge = judge;
+    this.checker = checker;
     this.random = random;
-    this.reader = new TableReader(target, history, judge, random.split());
+    this.reader = new TableReader(target, history, checker, random.split());
     this.sourceTs = sourceTs;
   }
 
   /** Runs on a fiber. The target's timestamps must be above the source's. */
   void run() {
     if (target.layout.hasTransactions()) {
-      restoreAnyPoint();
+      restoreRandomPoint();
     }
     target.layout.rawTables().forEach(this::restoreRawKeys);
     if (target.layout.api() == APIVersion.V2) {
@@ -79,15 +79,18 @@ final class RestoreCheck {
 
   /** Restores backups into a cluster, retrying through faults. Returns the restore point. */
   static long restore(
-      TableCluster cluster, List<Taken> backups, OptionalLong point, SplittableRandom random) {
+      TableCluster cluster,
+      List<CompletedBackup> backups,
+      OptionalLong point,
+      SplittableRandom random) {
     CipherInfo plain = CipherInfo.getDefaultInstance();
     var log = new RestoreSpec.Log(cluster.location(BackupOperator.LOG_FOLDER), plain, point);
     RestoreSpec spec =
         new RestoreSpec(
-            backups.stream().map(Taken::location).toList(),
+            backups.stream().map(CompletedBackup::location).toList(),
             plain,
             point.isPresent() ? Optional.of(log) : Optional.empty(),
-            1 + random.nextInt(CONCURRENCY_MAX),
+            1 + random.nextInt(MAX_CONCURRENCY),
             random.nextBoolean());
     return SimClusterClient.withRetries(() ->
             cluster.runTool(
@@ -100,7 +103,7 @@ final class RestoreCheck {
    * Restores to a random point. A cluster can be restored only once, so the attempts that may be
    * rejected come first.
    */
-  private void restoreAnyPoint() {
+  private void restoreRandomPoint() {
     boolean crossDrops = random.nextInt(3) == 0; // A restore across a dropped table succeeds.
     for (Chain chain : backups.chains()) {
       long checkpoint = backups.checkpoint();
@@ -110,22 +113,22 @@ final class RestoreCheck {
       }
     }
     for (int i = 0; i < ATTEMPTS; i++) {
-      Chain chain = anyChain();
+      Chain chain = randomChain();
       if (restoreWithLog(chain, restorePoint(chain))) {
         return;
       }
     }
-    Chain chain = anyChain();
+    Chain chain = randomChain();
     restore(target, chain.backups(), OptionalLong.empty(), random);
     target.world().probes.hit("restore of backups alone");
-    chain.backups().forEach(backup -> read(chain, backup.sight().readTs()));
+    chain.backups().forEach(backup -> read(chain, backup.observation().readTs()));
   }
 
   /**
    * Picks a backup chain, preferring one that spans a dropped table, the latest one, or the longest
    * one.
    */
-  private Chain anyChain() {
+  private Chain randomChain() {
     List<Chain> chains = backups.chains();
     Optional<Chain> acrossDrop = chains.stream().filter(this::spansBulkChange).findFirst();
     if (acrossDrop.isPresent()) {
@@ -136,7 +139,7 @@ final class RestoreCheck {
       case 1 ->
           Collections.max(
               chains.reversed(), Comparator.comparingInt(chain -> chain.backups().size()));
-      default -> Draws.oneOf(random, chains);
+      default -> RandomChoices.oneOf(random, chains);
     };
   }
 
@@ -145,7 +148,7 @@ final class RestoreCheck {
    * because the only bulk change that an incremental backup can span is a dropped table.
    */
   private boolean spansBulkChange(Chain chain) {
-    return hasBulkChange(chain.backups().getFirst().sight().readTs(), chain.backupTs(), true);
+    return hasBulkChange(chain.backups().getFirst().observation().readTs(), chain.backupTs(), true);
   }
 
   private boolean hasBulkChange(long afterTs, long upToTs, boolean withDrops) {
@@ -167,7 +170,7 @@ final class RestoreCheck {
       case 0 -> checkpoint + 1;
       case 1 -> checkpoint;
       case 2 -> commits.getLast().fromTs();
-      default -> Draws.oneOf(random, commits).fromTs() - random.nextInt(2);
+      default -> RandomChoices.oneOf(random, commits).fromTs() - random.nextInt(2);
     };
   }
 
@@ -182,50 +185,51 @@ final class RestoreCheck {
       long restoredTs = restore(target, chain.backups(), OptionalLong.of(restoreTs), random);
       require(restoredTs == restoreTs, "asked to restore to " + restoreTs + ", got " + restoredTs);
     } catch (BackupException e) {
-      judgeRefusal(e, chain, restoreTs);
+      checkRejection(e, chain, restoreTs);
       return random.nextInt(3) == 0 && followAdvice(e, chain);
     }
     require(restoreTs <= backups.checkpoint(), "restored beyond the checkpoint");
     target.world().probes.hit("restore with the log");
-    chain.backups().forEach(backup -> read(chain, backup.sight().readTs()));
+    chain.backups().forEach(backup -> read(chain, backup.observation().readTs()));
     List<Version> commits = history.commits(chain.backupTs(), restoreTs);
     if (!commits.isEmpty()) {
-      Draws.someOf(random, commits, POINTS_READ).forEach(commit -> read(chain, commit.fromTs()));
+      RandomChoices.someOf(random, commits, MAX_READ_POINTS)
+          .forEach(commit -> read(chain, commit.fromTs()));
     }
     read(chain, restoreTs);
     for (Table table : target.layout.rawTables()) {
       require(reader.rows(table, 0).isEmpty(), "LOG_RESTORE has written raw keys");
-      judge.sawNoRawKeys(View.LOG_RESTORE, table.keys(), chain.backupTs(), restoreTs);
+      checker.reportNoRawKeys(View.LOG_RESTORE, table.keys(), chain.backupTs(), restoreTs);
     }
     return true;
   }
 
   /** Restores to the point that the error message recommends, if any. That restore must succeed. */
-  private boolean followAdvice(BackupException refusal, Chain chain) {
-    Matcher advice = ADVICE.matcher(String.valueOf(refusal.getMessage()));
+  private boolean followAdvice(BackupException rejection, Chain chain) {
+    Matcher advice = ADVICE.matcher(String.valueOf(rejection.getMessage()));
     long advisedTs = advice.find() ? Long.parseLong(advice.group(1)) : 0;
     if (advisedTs <= chain.backupTs()) {
       return false;
     }
-    require(restoreWithLog(chain, advisedTs), "the advice does not help: " + refusal);
+    require(restoreWithLog(chain, advisedTs), "the advice does not help: " + rejection);
     target.world().probes.hit("restore up to a gap");
     return true;
   }
 
-  private void judgeRefusal(BackupException refusal, Chain chain, long restoreTs) {
-    String error = "restore refused: " + refusal;
-    switch (refusal.kind()) {
+  private void checkRejection(BackupException rejection, Chain chain, long restoreTs) {
+    String error = "restore refused: " + rejection;
+    switch (rejection.kind()) {
       case BEYOND_CHECKPOINT -> require(restoreTs > backups.checkpoint(), error);
       case LOG_TRUNCATED -> require(chain.backupTs() < backups.truncatedTs(), error);
       case LOG_GAP ->
-          judge.refusedAcrossBulkChange(
+          checker.reportBulkChangeRefusal(
               View.LOG_RESTORE, target.layout.keys(), chain.backupTs(), restoreTs, sourceTs, error);
       default -> throw new ClusterViolation(error);
     }
-    if (refusal.kind() == Kind.BEYOND_CHECKPOINT && backups.hasFailedAfterGc()) {
-      judge.refused(Change.GC_PAST_READER, View.LOG_RESTORE);
+    if (rejection.kind() == Kind.BEYOND_CHECKPOINT && backups.hasFailedAfterGc()) {
+      checker.reportRefusal(Change.GC_PAST_READER, View.LOG_RESTORE);
     }
-    target.world().probes.hit("restore refused: " + refusal.kind());
+    target.world().probes.hit("restore refused: " + rejection.kind());
   }
 
   /**
@@ -238,15 +242,15 @@ final class RestoreCheck {
       for (String key : table.keys()) {
         Version version = history.versionAt(key, readTs);
         long changedTs = version == null ? 0 : version.fromTs();
-        Sight supplier =
+        Observation origin =
             chain.backups().stream()
-                .map(Taken::sight)
+                .map(CompletedBackup::observation)
                 .filter(backup -> backup.readTs() >= changedTs)
                 .findFirst()
-                .orElse(new Sight(View.LOG_RESTORE, readTs, readTs));
+                .orElse(new Observation(View.LOG_RESTORE, readTs, readTs));
         String value = rows.remove(key);
-        judge.sawRows(
-            new Sight(supplier.view(), readTs, supplier.doneTs()),
+        checker.reportRows(
+            new Observation(origin.view(), readTs, origin.doneTs()),
             List.of(key),
             value == null ? Map.of() : Map.of(key, value));
       }
@@ -254,12 +258,12 @@ final class RestoreCheck {
     }
   }
 
-  private void requireNoLogRestore(Table table, Taken backup) {
+  private void requireNoLogRestore(Table table, CompletedBackup backup) {
     try {
       restore(target, List.of(backup), OptionalLong.of(backups.checkpoint()), random);
     } catch (BackupException e) {
       require(e.kind() == Kind.INCOMPATIBLE, "restore refused: " + e);
-      judge.refusedRawKeys(View.LOG_RESTORE, table.keys());
+      checker.reportRawKeysRefusal(View.LOG_RESTORE, table.keys());
       return;
     }
     throw new ClusterViolation("a log was applied to a raw backup");
@@ -285,11 +289,15 @@ final class RestoreCheck {
           }
           restore(target, List.of(backup), OptionalLong.empty(), random);
           Map<String, String> rows = reader.rows(table, 0);
-          Sight taken = backup.sight();
-          long doneMillis = Math.max(taken.doneMillis(), target.world().wallMillis());
-          judge.sawRows(
-              new Sight(
-                  taken.view(), taken.readTs(), taken.doneTs(), taken.fromMillis(), doneMillis),
+          Observation snapshot = backup.observation();
+          long doneMillis = Math.max(snapshot.doneMillis(), target.world().wallMillis());
+          checker.reportRows(
+              new Observation(
+                  snapshot.view(),
+                  snapshot.readTs(),
+                  snapshot.doneTs(),
+                  snapshot.fromMillis(),
+                  doneMillis),
               table.keys(),
               rows);
         });

@@ -4,7 +4,7 @@ import io.rutile.backup.coordinator.BackupException;
 import io.rutile.backup.coordinator.ClusterClient;
 import io.rutile.backup.coordinator.CoordinatorContext;
 import io.rutile.backup.coordinator.ProgressListener;
-import io.rutile.backup.log.GapBoard;
+import io.rutile.backup.log.GapStore;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Randoms;
 import io.rutile.base.codec.storage.KeyCodec;
@@ -107,7 +107,7 @@ record SimClusterClient(MovementCluster cluster) implements ClusterClient {
 
   @Override
   public List<LogGap> gapsSince(long timestamp) {
-    return new GapBoard(cluster.pd).since(timestamp);
+    return new GapStore(cluster.pd).since(timestamp);
   }
 
   @Override
@@ -156,7 +156,7 @@ record SimClusterClient(MovementCluster cluster) implements ClusterClient {
   @Override
   public void resolveLocks(List<KeyError> locks, long timestamp, List<Long> resolved) {
     cluster.world.probes.hit("backup met a lock");
-    locks.forEach(error -> cluster.resolve(error.getLocked()));
+    locks.forEach(error -> cluster.resolveLock(error.getLocked()));
   }
 
   @Override

@@ -58,7 +58,7 @@ final class SimFeeds implements Feeds {
 
   @Override
   public CompletableFuture<Long> safePoint() {
-    return CompletableFuture.completedFuture(cluster.garbage.safePoint());
+    return CompletableFuture.completedFuture(cluster.gc.safePoint());
   }
 
   @Override
@@ -189,7 +189,7 @@ final class SimFeeds implements Feeds {
     }
 
     @Override
-    public void hurry(long timestamp) {
+    public void requestResolvedTs(long timestamp) {
       ChangeDataRequest.Builder request = ChangeDataRequest.newBuilder();
       request.getNotifyTxnStatusBuilder().addTxnStatusBuilder().setCommitTs(timestamp);
       send(request);
@@ -197,12 +197,12 @@ final class SimFeeds implements Feeds {
 
     /** Does nothing, because readers and GC resolve abandoned locks in this simulation. */
     @Override
-    public CompletableFuture<?> unblock() {
+    public CompletableFuture<?> resolveAbandonedLocks() {
       return CompletableFuture.completedFuture(null);
     }
 
     @Override
-    public boolean hasMoved() {
+    public boolean hasLeaderChanged() {
       RegionInfo region = world.locate(start);
       return region != null
           && (region.id() != id.regionId() || region.leaderStoreId() != stream.storeId());

@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 final class SimLayers implements SimCluster.UpperLayerFactory, Function<Clock, SimDriver> {
   private final PdConfig config;
   private final Path directory;
-  private final SimGarbage garbage;
+  private final SimGc gc;
   private final SplittableRandom random;
   private final Probes probes;
-  private final SimTxnLayer[] uppers;
+  private final SimTxnLayer[] txnLayers;
   private final BiFunction<Integer, SimPlacement, SimTxnLayer.Extension> extensions;
   private @Nullable SimPlacement placement;
 
@@ -29,16 +29,16 @@ final class SimLayers implements SimCluster.UpperLayerFactory, Function<Clock, S
       int stores,
       PdConfig config,
       Path directory,
-      SimGarbage garbage,
+      SimGc gc,
       SplittableRandom random,
       Probes probes,
       BiFunction<Integer, SimPlacement, SimTxnLayer.Extension> extensions) {
     this.config = config;
     this.directory = directory;
-    this.garbage = garbage;
+    this.gc = gc;
     this.random = random;
     this.probes = probes;
-    this.uppers = new SimTxnLayer[stores];
+    this.txnLayers = new SimTxnLayer[stores];
     this.extensions = extensions;
   }
 
@@ -55,24 +55,19 @@ final class SimLayers implements SimCluster.UpperLayerFactory, Function<Clock, S
   }
 
   /** The current incarnation of each store's upper layer. */
-  SimTxnLayer[] uppers() {
-    return uppers;
+  SimTxnLayer[] txnLayers() {
+    return txnLayers;
   }
 
   @Override
   public SimCluster.UpperLayer create(int index, Clock clock) {
-    if (uppers[index] != null) {
-      uppers[index].abandon();
+    if (txnLayers[index] != null) {
+      txnLayers[index].abandon();
     }
     SimTxnLayer upper =
         new SimTxnLayer(
-            index,
-            placement(),
-            clock,
-            garbage,
-            random.split(),
-            extensions.apply(index, placement()));
-    uppers[index] = upper;
+            index, placement(), clock, gc, random.split(), extensions.apply(index, placement()));
+    txnLayers[index] = upper;
     return upper;
   }
 }

@@ -55,7 +55,7 @@ record SimLogCluster(MovementCluster cluster, long caller) implements LogCluster
 
   @Override
   public boolean resolveLock(LockInfo lock) {
-    boolean resolved = cluster.resolve(lock);
+    boolean resolved = cluster.resolveLock(lock);
     if (resolved) {
       cluster.world.probes.hit("lock resolved by log backup");
     }

@@ -1,12 +1,12 @@
 package io.rutile.verify.cluster;
 
 import com.google.protobuf.ByteString;
-import io.rutile.backup.log.TaskBoard;
-import io.rutile.backup.log.TaskBoard.Condition;
-import io.rutile.backup.log.TaskBoard.Delete;
-import io.rutile.backup.log.TaskBoard.DeletePrefix;
-import io.rutile.backup.log.TaskBoard.Edit;
-import io.rutile.backup.log.TaskBoard.Put;
+import io.rutile.backup.log.LogMetaStore;
+import io.rutile.backup.log.LogMetaStore.Condition;
+import io.rutile.backup.log.LogMetaStore.Delete;
+import io.rutile.backup.log.LogMetaStore.DeletePrefix;
+import io.rutile.backup.log.LogMetaStore.Edit;
+import io.rutile.backup.log.LogMetaStore.Put;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.meta.MetaKv;
 import io.rutile.pd.cluster.LeaderSession;
@@ -26,7 +26,7 @@ import java.util.function.Supplier;
  * leader; a call that fails may have taken effect. Service safe points go through the production
  * {@link GcStates}, and log backup's metadata is kept in PD's key-value store.
  */
-final class SimPdClient implements TaskBoard {
+final class SimPdClient implements LogMetaStore {
   private static final long MAX_LATENCY_NANOS = 5 * SimWorld.MILLI;
 
   /** The real client retries for a while before it gives up. */
@@ -123,7 +123,7 @@ final class SimPdClient implements TaskBoard {
     placementSupplier
         .get()
         .meta()
-        .prefix(prefix)
+        .scanPrefix(prefix)
         .forEach(pair -> found.put(pair.getKey().toStringUtf8(), pair.getValue()));
     return found;
   }

@@ -84,7 +84,7 @@ final class SimPlacement implements SimDriver {
   private @Nullable LeaderSession session;
   private ClusterImage lastImage;
   private long nextLeaderNanos;
-  private long nextTurnNanos;
+  private long nextLoopNanos;
   private long nextHousekeepingNanos;
 
   SimPlacement(
@@ -282,23 +282,23 @@ final class SimPlacement implements SimDriver {
       ensureLeader();
       return true;
     }
-    LeaderSession leading = session;
-    if (leading == null || !leading.isBootstrapped() || now < nextTurnNanos) {
+    LeaderSession leaderSession = session;
+    if (leaderSession == null || !leaderSession.isBootstrapped() || now < nextLoopNanos) {
       return false;
     }
-    nextTurnNanos = now + LOOP_INTERVAL_NANOS;
-    runLoop(leading);
+    nextLoopNanos = now + LOOP_INTERVAL_NANOS;
+    runLoop(leaderSession);
     members.sync(image().regions());
     if (now >= nextHousekeepingNanos) {
       nextHousekeepingNanos = now + HOUSEKEEPING_NANOS;
-      leading.runMaintenance();
+      leaderSession.runMaintenance();
     }
     return true;
   }
 
   @Override
   public long nextRunNanos() {
-    return session == null ? nextLeaderNanos : nextTurnNanos;
+    return session == null ? nextLeaderNanos : nextLoopNanos;
   }
 
   /**
@@ -325,11 +325,11 @@ final class SimPlacement implements SimDriver {
   }
 
   /** Runs one iteration of PD's loop, and checks the resulting region map. */
-  void runLoop(LeaderSession leading) {
-    if (leading.isBootstrapped()) {
-      RegionImage before = leading.cluster().image().regions();
-      leading.cluster().loop().runOnce();
-      RegionImage after = leading.cluster().image().regions();
+  void runLoop(LeaderSession leaderSession) {
+    if (leaderSession.isBootstrapped()) {
+      RegionImage before = leaderSession.cluster().image().regions();
+      leaderSession.cluster().loop().runOnce();
+      RegionImage after = leaderSession.cluster().image().regions();
       if (after != before) {
         ranges.check(after);
       }

@@ -7,9 +7,9 @@ import io.rutile.pd.gc.GcStates;
  * Advances the safe points in PD's {@link GcStates} as TiDB's GC worker does, so that service safe
  * points take effect.
  */
-final class SimSafePoints implements SimGarbage.Registry {
+final class SimSafePoints implements SimGc.Registry {
   private final SimPlacement placement;
-  private boolean holdsExpired;
+  private boolean serviceSafePointsExpired;
   private long announced;
 
   SimSafePoints(SimPlacement placement) {
@@ -17,8 +17,8 @@ final class SimSafePoints implements SimGarbage.Registry {
   }
 
   /** From now on, treats every service safe point as expired when GC checks it. */
-  void expireHolds() {
-    holdsExpired = true;
+  void expireServiceSafePoints() {
+    serviceSafePointsExpired = true;
   }
 
   /** The highest safe point that GC has announced. PD accepts no service safe point below it. */
@@ -32,7 +32,7 @@ final class SimSafePoints implements SimGarbage.Registry {
       return 0;
     }
     GcStates gc = placement.currentLeader().gc();
-    if (holdsExpired) {
+    if (serviceSafePointsExpired) {
       gc.barriers(GcScope.of(GcScope.UNIFIED))
           .forEach(barrier -> gc.deleteBarrier(GcScope.UNIFIED, barrier.id()));
     }

@@ -87,7 +87,7 @@ final class SimTxnLayer implements SimCluster.UpperLayer {
       Fibers fibers,
       Timers timers) {}
 
-  private record Timer(long dueNanos, long number, Runnable task) {}
+  private record Timer(long dueNanos, long sequence, Runnable task) {}
 
   private static final long MAX_COMPACTION_INTERVAL_NANOS = 3 * SimWorld.SECOND;
   private static final Duration RAW_EXPIRY_INTERVAL = Duration.ofSeconds(5);
@@ -99,14 +99,14 @@ final class SimTxnLayer implements SimCluster.UpperLayer {
   private final int index;
   private final SimPlacement placement;
   private final Clock clock;
-  private final SimGarbage garbage;
+  private final SimGc gc;
   private final SplittableRandom random;
   private final ReplicationHooks hooks;
   private final LeadershipObserver leadership = new LeadershipObserver();
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
   private final PriorityQueue<Timer> timers =
       new PriorityQueue<>(
-          Comparator.comparingLong(Timer::dueNanos).thenComparingLong(Timer::number));
+          Comparator.comparingLong(Timer::dueNanos).thenComparingLong(Timer::sequence));
   private final Extension extension;
   private final Fibers fibers;
   private long timerCount;
@@ -116,13 +116,13 @@ final class SimTxnLayer implements SimCluster.UpperLayer {
       int index,
       SimPlacement placement,
       Clock clock,
-      SimGarbage garbage,
+      SimGc gc,
       SplittableRandom random,
       Extension extension) {
     this.index = index;
     this.placement = placement;
     this.clock = clock;
-    this.garbage = garbage;
+    this.gc = gc;
     this.random = random;
     this.extension = extension;
     this.hooks = new ReplicationHooks(extension.api(), extension::onEarlyRead);
@@ -173,21 +173,21 @@ final class SimTxnLayer implements SimCluster.UpperLayer {
     leadership.bind(opened);
     extension.onOpened(
         new Dependencies(store, engine, opened, hooks, placement, new Pool(), fibers, this::after));
-    if (garbage.isEnabled()) {
+    if (gc.isEnabled()) {
       GcWorker worker =
           opened.startGc(
               () -> leaderRegions(store),
               () -> localRegions(store),
-              () -> CompletableFuture.completedFuture(garbage.currentSafePoints()),
+              () -> CompletableFuture.completedFuture(gc.currentSafePoints()),
               filter,
-              garbage.settings(index),
+              gc.settings(index),
               extension::isRestoring);
       hooks.bindGc(worker);
       if (api() == APIVersion.V2) {
         opened.startRawExpiry(
             worker,
             () -> leaderRegions(store),
-            () -> CompletableFuture.completedFuture(garbage.safePointsBelowHolds()),
+            () -> CompletableFuture.completedFuture(gc.safePointsBelowHolds()),
             () -> RAW_EXPIRY_INTERVAL);
       }
       scheduleCompaction(compacting);
@@ -234,7 +234,7 @@ final class SimTxnLayer implements SimCluster.UpperLayer {
           int salt = random.nextInt();
           int files = 1 + random.nextInt(4);
           try {
-            garbage.recordDropped(
+            gc.recordDropped(
                 engine.compact(
                     Bytes.EMPTY,
                     Bytes.EMPTY,

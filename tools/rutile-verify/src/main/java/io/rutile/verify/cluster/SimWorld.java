@@ -52,15 +52,15 @@ final class SimWorld extends World {
   /**
    * The outcome of a call.
    *
-   * @param answer the response, or null if there was none
+   * @param response the response, or null if there was none
    * @param mayHaveExecuted whether a call without a response may have taken effect, now or later
    */
-  record Outcome<R>(@Nullable R answer, boolean mayHaveExecuted) {}
+  record Outcome<R>(@Nullable R response, boolean mayHaveExecuted) {}
 
   final SimCluster cluster;
   final SimPlacement placement;
 
-  private final SimTxnLayer[] uppers;
+  private final SimTxnLayer[] txnLayers;
 
   private final double callLossRate;
   private final ArrayDeque<RegionInfo> cachedRoutes = new ArrayDeque<>();
@@ -69,14 +69,14 @@ final class SimWorld extends World {
   SimWorld(
       SimCluster cluster,
       SimPlacement placement,
-      SimTxnLayer[] uppers,
+      SimTxnLayer[] txnLayers,
       SplittableRandom random,
       double callLossRate,
       Probes probes) {
     super(cluster.clock(), random, probes);
     this.cluster = cluster;
     this.placement = placement;
-    this.uppers = uppers;
+    this.txnLayers = txnLayers;
 
     this.callLossRate = callLossRate;
   }
@@ -94,7 +94,7 @@ final class SimWorld extends World {
 
   @Override
   APIVersion api() {
-    return uppers[0].api();
+    return txnLayers[0].api();
   }
 
   @Override
@@ -111,7 +111,7 @@ final class SimWorld extends World {
   @Override
   void abandon() {
     super.abandon();
-    Arrays.stream(uppers).forEach(SimTxnLayer::abandon);
+    Arrays.stream(txnLayers).forEach(SimTxnLayer::abandon);
   }
 
   /**
@@ -130,8 +130,8 @@ final class SimWorld extends World {
     boolean mayHaveExecuted = false;
     while (now() < untilNanos) {
       Outcome<R> outcome = attempt(self, key, idempotent, request, regionError);
-      if (outcome.answer() != null) {
-        return new Outcome<>(outcome.answer(), mayHaveExecuted);
+      if (outcome.response() != null) {
+        return new Outcome<>(outcome.response(), mayHaveExecuted);
       }
       mayHaveExecuted |= outcome.mayHaveExecuted();
       if (mayHaveExecuted && !idempotent) {
@@ -148,11 +148,11 @@ final class SimWorld extends World {
       byte[] key,
       BiFunction<TxnStorage, Context, CompletionStage<R>> request,
       Function<R, @Nullable Error> regionError) {
-    R answer = attempt(self, key, true, request, regionError).answer();
-    if (answer == null) {
+    R response = attempt(self, key, true, request, regionError).response();
+    if (response == null) {
       backOff(self);
     }
-    return answer;
+    return response;
   }
 
   @Override
@@ -188,16 +188,16 @@ final class SimWorld extends World {
     RequestScope.run(
         () -> false,
         () -> false,
-        uppers[store].eventLoop(),
-        () -> submitted.add(request.apply(uppers[store].storage(), context)));
-    CompletableFuture<R> answer = submitted.getFirst().toCompletableFuture();
+        txnLayers[store].eventLoop(),
+        () -> submitted.add(request.apply(txnLayers[store].storage(), context)));
+    CompletableFuture<R> response = submitted.getFirst().toCompletableFuture();
     self.awaitAtMost(
-        () -> answer.isDone() || !cluster.isUp(store) || cluster.startCount(store) != incarnation,
+        () -> response.isDone() || !cluster.isUp(store) || cluster.startCount(store) != incarnation,
         random.nextInt(LONG_ATTEMPT_ONE_IN) == 0 ? LONG_ATTEMPT_NANOS : ATTEMPT_NANOS);
-    if (!answer.isDone() || random.nextDouble() < callLossRate) {
+    if (!response.isDone() || random.nextDouble() < callLossRate) {
       return new Outcome<>(null, true);
     }
-    R result = answer.join();
+    R result = response.join();
     Error error = regionError.apply(result);
     if (error == null) {
       return new Outcome<>(result, false);
@@ -208,22 +208,22 @@ final class SimWorld extends World {
 
   /** The key's region, from PD or from a stale cache; null if unknown. */
   private @Nullable RegionInfo route(byte[] key) {
-    RegionInfo now = placement.locate(key);
-    if (now != null && now != cachedRoutes.peekLast()) {
-      cachedRoutes.add(now);
+    RegionInfo current = placement.locate(key);
+    if (current != null && current != cachedRoutes.peekLast()) {
+      cachedRoutes.add(current);
       if (cachedRoutes.size() > MAX_CACHED_ROUTES) {
         cachedRoutes.remove();
       }
     }
     if (random.nextInt(STALE_ROUTE_ONE_IN) != 0) {
-      return now;
+      return current;
     }
     for (RegionInfo cached : cachedRoutes) {
       if (cached.contains(key)) {
         return cached;
       }
     }
-    return now;
+    return current;
   }
 
   private Peer choosePeer(RegionInfo region, Peer leader, boolean idempotent) {

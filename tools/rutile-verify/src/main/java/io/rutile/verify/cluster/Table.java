@@ -50,7 +50,7 @@ record Table(String prefix, boolean raw, List<String> keys) {
       keys.add(
           prefix
               + (random.nextBoolean()
-                  ? Draws.oneOf(random, EDGE_CASE_SUFFIXES)
+                  ? RandomChoices.oneOf(random, EDGE_CASE_SUFFIXES)
                   : Latin1.text(suffix)));
     }
     return new Table(prefix, raw, List.copyOf(keys));

@@ -1,6 +1,6 @@
 package io.rutile.verify.cluster;
 
-import io.rutile.verify.cluster.BackupOperator.Taken;
+import io.rutile.verify.cluster.BackupOperator.CompletedBackup;
 import io.rutile.verify.pairs.Change;
 import io.rutile.verify.pairs.History;
 import java.util.ArrayList;
@@ -17,8 +17,8 @@ import java.util.function.Consumer;
  * deletions and restores. After each change it reads the table through every read path.
  */
 final class TableAdmin {
-  private static final long INTERVAL_NANOS_MAX = 20 * World.SECOND;
-  private static final long PAUSE_NANOS_MAX = 6 * World.SECOND;
+  private static final long MAX_INTERVAL_NANOS = 20 * World.SECOND;
+  private static final long MAX_PAUSE_NANOS = 6 * World.SECOND;
 
   private final TableCluster cluster;
   private final History history;
@@ -46,15 +46,15 @@ final class TableAdmin {
     List<Consumer<Table>> changes = new ArrayList<>(List.of(this::flashBack));
     if (random.nextInt(3) > 0) {
       changes.addAll(
-          Draws.someOf(random, List.of(this::ingest, this::deleteRange, this::restore), 2));
+          RandomChoices.someOf(random, List.of(this::ingest, this::deleteRange, this::restore), 2));
     }
     cluster
         .world()
         .start(
             "admin",
             self -> {
-              while (phase.sleep(random.nextLong(INTERVAL_NANOS_MAX))) {
-                change(Draws.oneOf(random, changes), anyTable());
+              while (phase.sleep(random.nextLong(MAX_INTERVAL_NANOS))) {
+                change(RandomChoices.oneOf(random, changes), randomTable());
               }
             });
   }
@@ -69,21 +69,21 @@ final class TableAdmin {
             .filter(Table::belongsToTidb)
             .findFirst()
             .filter(_ -> random.nextBoolean())
-            .orElseGet(this::anyTable);
+            .orElseGet(this::randomTable);
     change(new TableDeletions(cluster, history)::destroyRange, table);
   }
 
-  private Table anyTable() {
-    return Draws.oneOf(random, cluster.layout.txnTables());
+  private Table randomTable() {
+    return RandomChoices.oneOf(random, cluster.layout.txnTables());
   }
 
   private void change(Consumer<Table> change, Table table) {
-    writers.exclusively(
+    writers.runExclusively(
         table,
         () -> {
           reader.fillCache(table);
           change.accept(table);
-          reader.readEveryWay(table);
+          reader.readAllViews(table);
           backUp();
         });
   }
@@ -110,23 +110,24 @@ final class TableAdmin {
   private void deleteRange(Table table) {
     TableTxn last = writers.abandonCommit(random, table);
     cluster.erasedTransactions.add(last.startTs);
-    String key = random.nextBoolean() ? last.primary() : Draws.oneOf(random, last.writtenKeys());
+    String key =
+        random.nextBoolean() ? last.primary() : RandomChoices.oneOf(random, last.writtenKeys());
     new TableDeletions(cluster, history).deleteRange(table, key, random);
   }
 
   /** Backs a table up, deletes it, and restores it in place. */
   private void restore(Table table) {
-    Taken backup = backups.backUp(table).orElse(null);
+    CompletedBackup backup = backups.backUp(table).orElse(null);
     if (backup == null) {
       return;
     }
     deleteRange(table);
     backUp();
-    Fiber.current().sleep(random.nextLong(PAUSE_NANOS_MAX));
+    Fiber.current().sleep(random.nextLong(MAX_PAUSE_NANOS));
     long fromTs = cluster.world().timestamp();
     RestoreCheck.restore(cluster, List.of(backup), OptionalLong.empty(), random);
     Map<String, Optional<String>> rows = new TreeMap<>();
-    table.keys().forEach(key -> rows.put(key, history.valueAt(key, backup.sight().readTs())));
+    table.keys().forEach(key -> rows.put(key, history.valueAt(key, backup.observation().readTs())));
     history.add(Change.RESTORE, fromTs, cluster.world().timestamp(), rows);
   }
 }

@@ -29,15 +29,15 @@ import org.jspecify.annotations.Nullable;
 /** A simulated or real cluster, as the clients of a {@link TableWorkload} see it. */
 abstract class TableCluster {
   /** Far longer than a cluster needs to recover once the faults stop. */
-  static final long CALM_NANOS = 600 * World.SECOND;
+  static final long RECOVERY_TIMEOUT_NANOS = 600 * World.SECOND;
 
-  static final long CALL_NANOS = 15 * World.SECOND;
+  static final long CALL_TIMEOUT_NANOS = 15 * World.SECOND;
 
   private static final long RETRY_NANOS = 300 * World.MILLI;
 
   final Layout layout;
   final Coverage coverage;
-  final SimGarbage garbage;
+  final SimGc gc;
 
   /**
    * Whether stores were lost. Unsafe recovery can bring back locks that then commit below a
@@ -51,9 +51,9 @@ abstract class TableCluster {
   TableCluster(Layout layout, Coverage coverage, SplittableRandom random, Probes probes) {
     this.layout = layout;
     this.coverage = coverage;
-    garbage = new SimGarbage(random.split(), probes);
-    if (random.nextBoolean() && coverage.hasRefusals()) {
-      garbage.enableRetention();
+    gc = new SimGc(random.split(), probes);
+    if (random.nextBoolean() && coverage.expectsRejections()) {
+      gc.enableRetention();
     }
   }
 
@@ -86,7 +86,7 @@ abstract class TableCluster {
    * Reads a file from the external storage, bypassing fault injection. Returns null if the file
    * does not exist.
    */
-  abstract byte @Nullable [] peek(String path);
+  abstract byte @Nullable [] readExternalFile(String path);
 
   /** Runs a backup or restore tool against this cluster. */
   abstract <T> T runTool(long seed, BiFunction<ClusterClient, CoordinatorContext, T> tool);
@@ -97,7 +97,7 @@ abstract class TableCluster {
   abstract long announcedSafePoint();
 
   /** Lets GC pass all service safe points from now on, as after a long outage of their owners. */
-  abstract void expireHolds();
+  abstract void expireServiceSafePoints();
 
   /** Whether a key belongs to another workload that shares the cluster. */
   boolean isForeign(String key) {
@@ -117,11 +117,11 @@ abstract class TableCluster {
     runUntil(done::get, () -> name + " does not finish");
   }
 
-  void runUntil(BooleanSupplier condition, Supplier<String> otherwise) {
-    long deadline = world().now() + CALM_NANOS;
+  void runUntil(BooleanSupplier condition, Supplier<String> timeoutMessage) {
+    long deadline = world().now() + RECOVERY_TIMEOUT_NANOS;
     while (!condition.getAsBoolean()) {
       if (world().now() >= deadline) {
-        throw new ClusterViolation(otherwise.get());
+        throw new ClusterViolation(timeoutMessage.get());
       }
       world().run(world().now() + RETRY_NANOS);
     }
@@ -179,19 +179,19 @@ abstract class TableCluster {
    * Resolves a lock as a client does. Returns false if the lock's transaction is still alive. May
    * be called on any fiber.
    */
-  boolean resolve(LockInfo lock) {
-    return onLock(calls -> calls.resolve(lock, world().now() + CALL_NANOS));
+  boolean resolveLock(LockInfo lock) {
+    return withTxnCalls(calls -> calls.resolve(lock, world().now() + CALL_TIMEOUT_NANOS));
   }
 
   /** Tries to push the lock's min_commit_ts past {@code readTs}. See {@link TxnCalls#push}. */
-  boolean push(LockInfo lock, long readTs) {
-    return onLock(calls -> calls.push(lock, readTs, world().now() + CALL_NANOS));
+  boolean pushMinCommitTs(LockInfo lock, long readTs) {
+    return withTxnCalls(calls -> calls.push(lock, readTs, world().now() + CALL_TIMEOUT_NANOS));
   }
 
-  private boolean onLock(Predicate<TxnCalls> step) {
+  private boolean withTxnCalls(Predicate<TxnCalls> step) {
     try {
       return step.test(new TxnCalls(world(), Fiber.current()));
-    } catch (TxnCalls.GivenUp e) {
+    } catch (TxnCalls.TimedOut e) {
       throw new SimRpc.Unavailable("the region of a lock");
     }
   }

@@ -17,7 +17,7 @@ import java.util.TreeMap;
  * the table.
  */
 record TableDeletions(TableCluster cluster, History history) {
-  private static final long PAUSE_NANOS_MAX = 12 * World.SECOND;
+  private static final long MAX_PAUSE_NANOS = 12 * World.SECOND;
 
   /**
    * Deletes through Raft: first the keys around {@code key}, and later the whole table. Other
@@ -28,7 +28,7 @@ record TableDeletions(TableCluster cluster, History history) {
     byte[] start = random.nextInt(4) == 0 ? table.range().start() : Latin1.bytes(key);
     byte[] end = random.nextInt(4) == 0 ? table.range().end() : Bytes.next(Latin1.bytes(key));
     deleteByRegion(table, new KeyRange(start, end));
-    Fiber.current().sleep(random.nextLong(PAUSE_NANOS_MAX));
+    Fiber.current().sleep(random.nextLong(MAX_PAUSE_NANOS));
     deleteByRegion(table, table.range());
     record(Change.DELETE_RANGE, table, fromTs);
   }

@@ -39,7 +39,7 @@ final class TableFlashback {
    */
   void run(Table table, SplittableRandom random) {
     long version = randomVersion(table, random);
-    cluster.garbage.begin(version);
+    cluster.gc.acquireHold(version);
     long startTs = world.timestamp();
     cluster.forEachRegion(table, slice -> prepare(slice, version, startTs));
     long commitTs = world.timestamp();
@@ -48,7 +48,7 @@ final class TableFlashback {
     Map<String, Optional<String>> writes = new TreeMap<>();
     table.keys().forEach(key -> writes.put(key, history.valueAt(key, version)));
     history.add(Change.FLASHBACK, commitTs, commitTs, writes);
-    cluster.garbage.end(version);
+    cluster.gc.releaseHold(version);
     world.probes.hit("flashback");
   }
 
@@ -59,15 +59,15 @@ final class TableFlashback {
   private long randomVersion(Table table, SplittableRandom random) {
     List<Long> candidates = new ArrayList<>();
     for (Version version :
-        history.versions(Draws.oneOf(random, table.keys())).descendingMap().values()) {
-      candidates.add(Math.max(version.doneTs(), cluster.garbage.safePoint()));
+        history.versions(RandomChoices.oneOf(random, table.keys())).descendingMap().values()) {
+      candidates.add(Math.max(version.doneTs(), cluster.gc.safePoint()));
       if (version.change().erases() || version.change() == Change.RESTORE) {
         break;
       }
     }
     return candidates.isEmpty()
         ? world.timestamp()
-        : Math.min(world.timestamp(), Draws.oneOf(random, candidates));
+        : Math.min(world.timestamp(), RandomChoices.oneOf(random, candidates));
   }
 
   private boolean prepare(Slice slice, long version, long startTs) {

@@ -35,7 +35,7 @@ final class TableImport {
   /** The caller must have exclusive use of the table. */
   static void run(TableCluster cluster, History history, Table table, SplittableRandom random) {
     long commitTs = cluster.world().timestamp();
-    cluster.garbage.begin(commitTs);
+    cluster.gc.acquireHold(commitTs);
     Map<String, Optional<String>> writes = new TreeMap<>();
     table.keys().forEach(key -> writes.put(key, Table.randomValue(random, key)));
     cluster.forEachRegion(
@@ -51,7 +51,7 @@ final class TableImport {
               (store, meta) -> store.writeSst(meta, context, batch));
         });
     history.add(Change.INGEST, commitTs, cluster.world().timestamp(), writes);
-    cluster.garbage.end(commitTs);
+    cluster.gc.releaseHold(commitTs);
   }
 
   private static WriteBatch batch(

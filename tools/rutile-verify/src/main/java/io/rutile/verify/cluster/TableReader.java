@@ -8,8 +8,8 @@ import io.rutile.proto.metapb.Peer;
 import io.rutile.verify.pairs.Change;
 import io.rutile.verify.pairs.Checksum;
 import io.rutile.verify.pairs.History;
-import io.rutile.verify.pairs.Judge;
-import io.rutile.verify.pairs.Sight;
+import io.rutile.verify.pairs.Observation;
+import io.rutile.verify.pairs.ResultChecker;
 import io.rutile.verify.pairs.View;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 
 /**
  * A client that reads tables through every read path ({@link View}), and reports the results to the
- * {@link Judge}.
+ * {@link ResultChecker}.
  */
 final class TableReader {
   private static final List<View> RPCS =
@@ -36,11 +36,12 @@ final class TableReader {
   private final TableCluster cluster;
   private final World world;
   private final History history;
-  private final Judge checker;
+  private final ResultChecker checker;
   private final SplittableRandom random;
   private final SliceReads.QueryCache cache = new SliceReads.QueryCache();
 
-  TableReader(TableCluster cluster, History history, Judge checker, SplittableRandom random) {
+  TableReader(
+      TableCluster cluster, History history, ResultChecker checker, SplittableRandom random) {
     this.cluster = cluster;
     this.world = cluster.world();
     this.history = history;
@@ -53,18 +54,18 @@ final class TableReader {
         "reader",
         self -> {
           while (phase.sleep(random.nextLong(MAX_PAUSE_NANOS))) {
-            Table table = Draws.oneOf(random, cluster.layout.tables());
-            read(Draws.oneOf(random, VIEWS), table, randomTimestamp(table));
+            Table table = RandomChoices.oneOf(random, cluster.layout.tables());
+            read(RandomChoices.oneOf(random, VIEWS), table, randomTimestamp(table));
           }
         });
   }
 
   /** Reads the current state of a table once through each view. */
-  void readEveryWay(Table table) {
+  void readAllViews(Table table) {
     long now = world.timestamp();
-    cluster.garbage.begin(now);
+    cluster.gc.acquireHold(now);
     VIEWS.forEach(view -> read(view, table, now));
-    cluster.garbage.end(now);
+    cluster.gc.releaseHold(now);
   }
 
   /** Reads a table through each view at a timestamp that GC has passed. */
@@ -83,8 +84,10 @@ final class TableReader {
     long fromMillis = world.wallMillis();
     Map<String, String> rows = rows(table, readTs);
     long doneTs = world.timestamp();
-    checker.sawRows(
-        new Sight(View.SCAN, readTs, doneTs, fromMillis, world.wallMillis()), table.keys(), rows);
+    checker.reportRows(
+        new Observation(View.SCAN, readTs, doneTs, fromMillis, world.wallMillis()),
+        table.keys(),
+        rows);
   }
 
   /**
@@ -93,28 +96,32 @@ final class TableReader {
    */
   private long randomTimestamp(Table table) {
     long now = world.timestamp();
-    SimGarbage garbage = cluster.garbage;
-    long oldest = garbage.hasRetention() && random.nextInt(4) == 0 ? 0 : garbage.safePoint();
+    SimGc gc = cluster.gc;
+    long oldest = gc.hasRetention() && random.nextInt(4) == 0 ? 0 : gc.safePoint();
     List<Long> changes =
         List.copyOf(
-            history.versions(Draws.oneOf(random, table.keys())).tailMap(oldest, false).keySet());
+            history
+                .versions(RandomChoices.oneOf(random, table.keys()))
+                .tailMap(oldest, false)
+                .keySet());
     return table.raw() || changes.isEmpty() || random.nextBoolean()
         ? now
-        : Math.min(now, Draws.oneOf(random, changes) - random.nextInt(2));
+        : Math.min(now, RandomChoices.oneOf(random, changes) - random.nextInt(2));
   }
 
   /** Reads a table, skipping regions that time out. */
   private void read(View view, Table table, long readTs) {
     if (table.raw() && (view == View.QUERY || view == View.CACHED_QUERY)) {
-      if (cluster.coverage.hasRefusals()) {
+      if (cluster.coverage.expectsRejections()) {
         queryRawKeys(view, table, readTs);
       }
       return;
     }
-    boolean held = readTs >= cluster.garbage.safePoint();
-    long holdTs = held ? readTs : Long.MAX_VALUE;
-    cluster.garbage.begin(holdTs);
-    View rpc = RPCS.contains(view) ? view : Draws.oneOf(random, table.raw() ? RAW_RPCS : RPCS);
+    boolean isProtectedFromGc = readTs >= cluster.gc.safePoint();
+    long holdTs = isProtectedFromGc ? readTs : Long.MAX_VALUE;
+    cluster.gc.acquireHold(holdTs);
+    View rpc =
+        RPCS.contains(view) ? view : RandomChoices.oneOf(random, table.raw() ? RAW_RPCS : RPCS);
     List<Long> pushed = new ArrayList<>();
     cluster.forEachRegion(
         table,
@@ -125,15 +132,15 @@ final class TableReader {
             readSlice(view, rpc, new SliceReads(cluster, slice, context.build(), readTs, random));
             return true;
           } catch (SliceReads.ReadFailure e) {
-            if (!held && e.error.getAbort().contains("below the GC safe point")) {
-              checker.refused(Change.GC_PAST_READER, view);
+            if (!isProtectedFromGc && e.error.getAbort().contains("below the GC safe point")) {
+              checker.reportRefusal(Change.GC_PAST_READER, view);
               return true;
             }
-            resolveConflict(e.error, held ? readTs : 0, pushed);
+            resolveConflict(e.error, isProtectedFromGc ? readTs : 0, pushed);
             return false;
           }
         });
-    cluster.garbage.end(holdTs);
+    cluster.gc.releaseHold(holdTs);
   }
 
   private Context.Builder contextFor(View view, Slice slice) {
@@ -145,8 +152,8 @@ final class TableReader {
       case FOLLOWER_READ ->
           context
               .setReplicaRead(true)
-              .setPeer(Draws.oneOf(random, followers.isEmpty() ? peers : followers));
-      case STALE_READ -> context.setStaleRead(true).setPeer(Draws.oneOf(random, peers));
+              .setPeer(RandomChoices.oneOf(random, followers.isEmpty() ? peers : followers));
+      case STALE_READ -> context.setStaleRead(true).setPeer(RandomChoices.oneOf(random, peers));
       default -> context;
     };
   }
@@ -158,12 +165,13 @@ final class TableReader {
     }
     long readTs = reads.slice().table().raw() ? world.timestamp() : reads.readTs();
     long fromMillis = world.wallMillis();
-    Function<View, Sight> observationFor =
+    Function<View, Observation> observationFor =
         observedView ->
-            new Sight(observedView, readTs, world.timestamp(), fromMillis, world.wallMillis());
+            new Observation(
+                observedView, readTs, world.timestamp(), fromMillis, world.wallMillis());
     if (rpc == View.CHECKSUM) {
       Checksum sum = reads.checksum();
-      checker.sawChecksum(observationFor.apply(view), keys, sum);
+      checker.reportChecksum(observationFor.apply(view), keys, sum);
       return;
     }
     long queriesBefore = cache.conditionalQueries();
@@ -178,7 +186,7 @@ final class TableReader {
         cache.conditionalQueries() > queriesBefore
             ? rpc
             : view == View.CACHED_QUERY ? View.QUERY : view;
-    checker.sawRows(observationFor.apply(observedView), keys, rows);
+    checker.reportRows(observationFor.apply(observedView), keys, rows);
   }
 
   /**
@@ -190,11 +198,11 @@ final class TableReader {
   private void resolveConflict(KeyError error, long readTs, List<Long> pushed) {
     if (!error.hasLocked()) {
       require(error.equals(KeyError.getDefaultInstance()), "a read failed: " + error);
-    } else if (readTs != 0 && cluster.push(error.getLocked(), readTs)) {
+    } else if (readTs != 0 && cluster.pushMinCommitTs(error.getLocked(), readTs)) {
       pushed.add(error.getLocked().getLockVersion());
       world.probes.hit("lock pushed by a reader");
     } else {
-      cluster.resolve(error.getLocked());
+      cluster.resolveLock(error.getLocked());
     }
   }
 
@@ -213,7 +221,7 @@ final class TableReader {
           } catch (SliceReads.ReadFailure e) {
             boolean rejected = !e.error.getAbort().isEmpty();
             if (rejected) {
-              checker.refusedRawKeys(view, slice.keys());
+              checker.reportRawKeysRefusal(view, slice.keys());
             }
             return rejected;
           }

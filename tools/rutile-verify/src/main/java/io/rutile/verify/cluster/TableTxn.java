@@ -86,13 +86,15 @@ final class TableTxn {
     this.untilNanos = world.now() + TXN_NANOS;
     this.mostlyLong = random.nextBoolean();
     for (String key :
-        protocol == Change.LARGE_TRANSACTION ? keys : Draws.someOf(random, keys, MAX_KEYS)) {
+        protocol == Change.LARGE_TRANSACTION
+            ? keys
+            : RandomChoices.someOf(random, keys, MAX_KEYS)) {
       writes.put(key, randomValue(key));
     }
     // TiKV refuses to check the status of a transaction whose primary key has a shared lock of
     // another transaction.
     if (protocol == Change.SHARED_LOCK && cluster.coverage == Coverage.ALL) {
-      sharedLockKeys.addAll(Draws.someOf(random, keys, MAX_KEYS));
+      sharedLockKeys.addAll(RandomChoices.someOf(random, keys, MAX_KEYS));
       sharedLockKeys.removeAll(writes.keySet());
     }
   }
@@ -111,15 +113,16 @@ final class TableTxn {
 
   /**
    * Runs until the transaction is committed, and returns its commit ts. Otherwise throws {@link
-   * TxnCalls.GivenUp}, {@link TxnCalls.Refused} or {@link BankCommit.Died}.
+   * TxnCalls.TimedOut}, {@link TxnCalls.TxnAborted} or {@link BankCommit.ClientCrash}.
    */
-  long decide() {
+  long runToCommitPoint() {
     return switch (protocol) {
       case ASYNC_COMMIT -> committer(BankCommit.Kind.ASYNC).runToCommitPoint();
       case ONE_PHASE_COMMIT -> committer(BankCommit.Kind.ONE_PHASE).runToCommitPoint();
       case PESSIMISTIC -> {
         lockAll();
-        yield committer(Draws.oneOf(random, List.of(BankCommit.Kind.values()))).runToCommitPoint();
+        yield committer(RandomChoices.oneOf(random, List.of(BankCommit.Kind.values())))
+            .runToCommitPoint();
       }
       case SHARED_LOCK -> {
         lockAll();
@@ -141,7 +144,7 @@ final class TableTxn {
     };
   }
 
-  /** Prewrites all keys; fails as {@link #decide} does. */
+  /** Prewrites all keys; fails as {@link #runToCommitPoint} does. */
   void prewrite() {
     committer(BankCommit.Kind.TWO_PHASES).prewriteAll();
   }
@@ -168,7 +171,7 @@ final class TableTxn {
   }
 
   /** Commits the secondary keys, unless the client dies. */
-  void finish(long commitTs) {
+  void commitRemainingKeys(long commitTs) {
     if (protocol == Change.PIPELINED) {
       broadcast(TxnStatus.newBuilder().setCommitTs(commitTs));
     }
@@ -259,7 +262,7 @@ final class TableTxn {
     keys.forEach(key -> flush(key, 1));
     for (int generation = 2; generation <= generations; generation++) {
       keepAlive();
-      for (String key : Draws.someOf(random, keys, MAX_KEYS)) {
+      for (String key : RandomChoices.someOf(random, keys, MAX_KEYS)) {
         writes.put(key, randomValue(key));
         flush(key, generation);
         world.probes.hit("key flushed again");
@@ -309,7 +312,7 @@ final class TableTxn {
             (txn, context) -> txn.txnHeartBeat(request.setContext(context).build()),
             r -> r.hasRegionError() ? r.getRegionError() : null);
     if (response.hasError()) {
-      throw new TxnCalls.Refused(response.getError().toString());
+      throw new TxnCalls.TxnAborted(response.getError().toString());
     }
     if (protocol == Change.PIPELINED) {
       broadcast(TxnStatus.newBuilder().setMinCommitTs(minCommitTs));

@@ -10,7 +10,7 @@ import io.rutile.client.internal.watch.RangeWatch;
 import io.rutile.client.internal.watch.WatchGroup;
 import io.rutile.verify.pairs.Change;
 import io.rutile.verify.pairs.Delivery;
-import io.rutile.verify.pairs.Judge;
+import io.rutile.verify.pairs.ResultChecker;
 import io.rutile.verify.pairs.View;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -32,7 +32,7 @@ final class TableWatchers {
 
   private final TableCluster cluster;
   private final World world;
-  private final Judge checker;
+  private final ResultChecker checker;
   private final SplittableRandom random;
   private final SimFeeds feeds;
   private final Queue<Runnable> tasks = new ArrayDeque<>();
@@ -40,7 +40,7 @@ final class TableWatchers {
   private final List<Watcher> watchers = new ArrayList<>();
   private boolean closed;
 
-  TableWatchers(TableCluster cluster, Judge checker, SplittableRandom random) {
+  TableWatchers(TableCluster cluster, ResultChecker checker, SplittableRandom random) {
     this.cluster = cluster;
     this.world = cluster.world();
     this.checker = checker;
@@ -50,7 +50,8 @@ final class TableWatchers {
     watchers.add(new Watcher(KeyRange.ALL, cluster.layout.keys()));
     for (Table table : cluster.layout.txnTables()) {
       byte[] start =
-          Latin1.bytes(Draws.oneOf(random, table.keys().subList(0, table.keys().size() - 2)));
+          Latin1.bytes(
+              RandomChoices.oneOf(random, table.keys().subList(0, table.keys().size() - 2)));
       watchers.add(new Watcher(new KeyRange(start, table.range().end()), table.keys()));
     }
   }
@@ -100,7 +101,7 @@ final class TableWatchers {
     private final List<String> tableKeys;
 
     /** The client does not hold GC back, but its application may. */
-    private final boolean holdsGc = random.nextInt(4) > 0 || !cluster.coverage.hasRefusals();
+    private final boolean holdsGc = random.nextInt(4) > 0 || !cluster.coverage.expectsRejections();
 
     private @Nullable RangeWatch watch;
     private SequencedSet<Delivery> delivered = new LinkedHashSet<>();
@@ -141,9 +142,9 @@ final class TableWatchers {
     }
 
     private void hold(long timestamp) {
-      cluster.garbage.end(heldTs);
+      cluster.gc.releaseHold(heldTs);
       heldTs = holdsGc ? timestamp : Long.MAX_VALUE;
-      cluster.garbage.begin(heldTs);
+      cluster.gc.acquireHold(heldTs);
     }
 
     private void onChange(io.rutile.client.internal.watch.Version change) {
@@ -165,13 +166,13 @@ final class TableWatchers {
     private void onError(String error, long checkpoint) {
       if (!cluster.layout.hasTransactions()) {
         require(error.contains("no transactional keys"), "a watch was refused: " + error);
-        checker.refusedRawKeys(View.WATCH, tableKeys);
+        checker.reportRawKeysRefusal(View.WATCH, tableKeys);
       } else if (error.contains("GC safe point")) {
-        require(cluster.garbage.safePoint() > checkpoint, "a watch ended early: " + error);
-        checker.refused(Change.GC_PAST_READER, View.WATCH);
+        require(cluster.gc.safePoint() > checkpoint, "a watch ended early: " + error);
+        checker.reportRefusal(Change.GC_PAST_READER, View.WATCH);
       } else {
         long now = world.timestamp();
-        checker.refusedAcrossBulkChange(View.WATCH, tableKeys, checkpoint, now, now, error);
+        checker.reportBulkChangeRefusal(View.WATCH, tableKeys, checkpoint, now, now, error);
       }
       end();
       restartNanos = world.now() + random.nextLong(MAX_RESTART_NANOS);
@@ -180,9 +181,9 @@ final class TableWatchers {
     void end() {
       if (watch != null) {
         long checkpoint = watch.buffer().checkpoint();
-        checker.sawChanges(
+        checker.reportChanges(
             View.WATCH, inRange(cluster.layout.txnKeys()), fromTs, checkpoint, delivered);
-        checker.sawNoRawKeys(View.WATCH, inRange(cluster.layout.rawKeys()), fromTs, checkpoint);
+        checker.reportNoRawKeys(View.WATCH, inRange(cluster.layout.rawKeys()), fromTs, checkpoint);
         group.remove(watch);
         watch.buffer().close();
         watch = null;

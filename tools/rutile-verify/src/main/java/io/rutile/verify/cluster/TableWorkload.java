@@ -6,7 +6,7 @@ import io.rutile.proto.cdcpb.ChangeDataRequest.KvAPI;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.verify.pairs.Change;
 import io.rutile.verify.pairs.History;
-import io.rutile.verify.pairs.Judge;
+import io.rutile.verify.pairs.ResultChecker;
 import io.rutile.verify.pairs.Version;
 import io.rutile.verify.pairs.View;
 import java.util.ArrayList;
@@ -19,14 +19,14 @@ import java.util.function.LongSupplier;
 /**
  * A workload that combines every kind of data change with every way to read data. Writers record
  * their changes in the {@link History}. Readers, change feeds, watches and restores report their
- * results to the {@link Judge}, which checks them against the {@link PairTable}. Owned by the
- * thread that runs the {@link World}.
+ * results to the {@link ResultChecker}, which checks them against the {@link PairTable}. Owned by
+ * the thread that runs the {@link World}.
  */
 final class TableWorkload {
   private static final int WRITERS = 4;
 
   final History history = new History();
-  final Judge judge = new Judge(history);
+  final ResultChecker checker = new ResultChecker(history);
   final BackupOperator backups;
 
   private final TableCluster source;
@@ -56,11 +56,11 @@ final class TableWorkload {
         layout.rawTables().stream()
             .map(table -> new RawWriter(source, history, table, random.split()))
             .toList();
-    reader = new TableReader(source, history, judge, random.split());
-    watchers = new TableWatchers(source, judge, random.split());
-    backups = new BackupOperator(source, judge, logCheckpoint, random.split());
+    reader = new TableReader(source, history, checker, random.split());
+    watchers = new TableWatchers(source, checker, random.split());
+    backups = new BackupOperator(source, checker, logCheckpoint, random.split());
     admin = new TableAdmin(source, history, writers, reader, backups, random.split());
-    source.garbage.onDropped(() -> history.addGcRun(source.garbage.safePoint(), world.timestamp()));
+    source.gc.onDropped(() -> history.addGcRun(source.gc.safePoint(), world.timestamp()));
   }
 
   /** Starts the feeds, watches, writers and the reader. The cluster must be healthy. */
@@ -99,13 +99,13 @@ final class TableWorkload {
   }
 
   /** Starts backups, whole-table operations and GC. The cluster must be healthy. */
-  void startOperators(Phase phase) {
+  void startAdminTasks(Phase phase) {
     source.run("the first backup", _ -> backups.begin());
     backups.start(phase);
     if (layout.hasTransactions() && source.coverage.hasTableChanges()) {
       admin.start(phase);
     }
-    source.garbage.startAdvancer(world, writers, random.split(), phase);
+    source.gc.startAdvancer(world, writers, random.split(), phase);
   }
 
   /**
@@ -127,7 +127,7 @@ final class TableWorkload {
   void beforeLoss() {
     drain();
     source.run("the last queries", _ -> layout.txnTables().forEach(reader::fillCache));
-    feeds.forEach(FeedConsumer::onLoss);
+    feeds.forEach(FeedConsumer::onStoreLoss);
     lossTs = world.timestamp();
     source.hasLostStores = true;
   }
@@ -142,7 +142,7 @@ final class TableWorkload {
         "reading after the recovery",
         _ -> {
           recordSurvivingValues();
-          layout.tables().forEach(reader::readEveryWay);
+          layout.tables().forEach(reader::readAllViews);
           backups.backUp(true);
           backups.backUp(false);
         });
@@ -156,13 +156,13 @@ final class TableWorkload {
       for (String key : table.keys()) {
         Optional<String> value = Optional.ofNullable(rows.get(key));
         Version.Expiry expiry =
-            value.isEmpty() ? Version.Expiry.NEVER : earlier(key, value).expiry();
+            value.isEmpty() ? Version.Expiry.NEVER : findCommittedVersion(key, value).expiry();
         history.add(new Version(key, Change.UNSAFE_RECOVERY, lossTs, readTs, value, expiry));
       }
     }
   }
 
-  private Version earlier(String key, Optional<String> value) {
+  private Version findCommittedVersion(String key, Optional<String> value) {
     return history.versions(key).values().stream()
         .filter(version -> version.value().equals(value))
         .findFirst()
@@ -170,9 +170,9 @@ final class TableWorkload {
             () -> new ClusterViolation("after unsafe recovery, a value that was never committed"));
   }
 
-  private FeedConsumer startFeed(KvAPI kind, long startTs, Phase faults) {
-    FeedConsumer feed = new FeedConsumer(source, judge, kind, startTs, random.split());
-    feed.start(faults);
+  private FeedConsumer startFeed(KvAPI kind, long startTs, Phase faultPhase) {
+    FeedConsumer feed = new FeedConsumer(source, checker, kind, startTs, random.split());
+    feed.start(faultPhase);
     return feed;
   }
 
@@ -184,7 +184,9 @@ final class TableWorkload {
   }
 
   void awaitClients() {
-    require(world.runToEnd(world.now() + TableCluster.CALM_NANOS), "clients get no responses");
+    require(
+        world.runToEnd(world.now() + TableCluster.RECOVERY_TIMEOUT_NANOS),
+        "clients get no responses");
   }
 
   private void drain() {
@@ -193,7 +195,7 @@ final class TableWorkload {
 
   /** Checks that the cluster refuses the backups, feeds and reads that it must not serve. */
   void checkRefusals() {
-    if (!source.coverage.hasRefusals()) {
+    if (!source.coverage.expectsRejections()) {
       return;
     }
     source.run(
@@ -206,15 +208,15 @@ final class TableWorkload {
         });
     if (layout.api() != APIVersion.V2 && !layout.rawTables().isEmpty()) {
       requireRefusedFeed(KvAPI.RawKV, world.timestamp());
-      judge.refusedRawKeys(View.CHANGEFEED, layout.rawKeys());
+      checker.reportRawKeysRefusal(View.CHANGEFEED, layout.rawKeys());
     }
-    if (source.garbage.safePoint() > firstTs) {
+    if (source.gc.safePoint() > firstTs) {
       requireRefusedFeed(KvAPI.TiDB, firstTs - 1);
-      judge.refused(Change.GC_PAST_READER, View.CHANGEFEED);
+      checker.reportRefusal(Change.GC_PAST_READER, View.CHANGEFEED);
       if (layout.hasTransactions()) {
         watchers.watchFrom(firstTs - 1);
       }
-      if (layout.hasTransactions() && source.garbage.hasRetention() && !source.hasLostStores) {
+      if (layout.hasTransactions() && source.gc.hasRetention() && !source.hasLostStores) {
         source.run(
             "a late reader",
             _ -> reader.readBelowSafePoint(layout.txnTables().getFirst(), firstTs));
@@ -224,7 +226,7 @@ final class TableWorkload {
 
   private void requireRefusedFeed(KvAPI kind, long startTs) {
     FeedConsumer feed = startFeed(kind, startTs, new Phase(world, 0));
-    source.runUntil(() -> feed.refusal().isPresent(), () -> "a change feed is not refused");
+    source.runUntil(() -> feed.fatalError().isPresent(), () -> "a change feed is not refused");
     feed.close();
   }
 
@@ -235,7 +237,7 @@ final class TableWorkload {
       source.run(
           "the last client",
           self -> {
-            while (!writers.abandonLock(random, Draws.oneOf(random, layout.txnTables()))) {
+            while (!writers.abandonLock(random, RandomChoices.oneOf(random, layout.txnTables()))) {
               self.sleep(World.SECOND);
             }
           });
@@ -262,6 +264,6 @@ final class TableWorkload {
    * @param sourceTs the source's last timestamp, which the target's TSO must have passed
    */
   void restoreInto(TableCluster target, long sourceTs) {
-    new RestoreCheck(target, backups, history, judge, random.split(), sourceTs).run();
+    new RestoreCheck(target, backups, history, checker, random.split(), sourceTs).run();
   }
 }

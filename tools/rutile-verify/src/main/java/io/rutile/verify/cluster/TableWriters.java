@@ -14,13 +14,13 @@ import java.util.function.Predicate;
  * locks behind. Each commit is recorded in the {@link History}; an undetermined one is recorded
  * once its primary key has been checked.
  */
-final class TableWriters implements SimGarbage.Clients {
+final class TableWriters implements SimGc.Clients {
   private static final long CALL_NANOS = 15 * World.SECOND;
-  private static final long PAUSE_NANOS_MAX = World.SECOND;
+  private static final long MAX_PAUSE_NANOS = World.SECOND;
 
   private final TableCluster cluster;
   private final World world;
-  private final SimGarbage garbage;
+  private final SimGc gc;
   private final History history;
   private final List<TableTxn> undetermined = new ArrayList<>();
   private final List<Table> inUse = new ArrayList<>();
@@ -29,7 +29,7 @@ final class TableWriters implements SimGarbage.Clients {
   TableWriters(TableCluster cluster, History history) {
     this.cluster = cluster;
     this.world = cluster.world();
-    this.garbage = cluster.garbage;
+    this.gc = cluster.gc;
     this.history = history;
   }
 
@@ -38,11 +38,11 @@ final class TableWriters implements SimGarbage.Clients {
         "writer-" + id,
         self -> {
           while (phase.isActive()) {
-            Table table = Draws.oneOf(random, cluster.layout.txnTables());
+            Table table = RandomChoices.oneOf(random, cluster.layout.txnTables());
             if (!claimed.contains(table)) {
               write(random, table);
             }
-            self.sleep(random.nextLong(PAUSE_NANOS_MAX));
+            self.sleep(random.nextLong(MAX_PAUSE_NANOS));
           }
         });
   }
@@ -50,20 +50,22 @@ final class TableWriters implements SimGarbage.Clients {
   private void write(SplittableRandom random, Table table) {
     long startTs = world.timestamp();
     inUse.add(table);
-    garbage.begin(startTs);
+    gc.acquireHold(startTs);
     switch (random.nextInt(10)) {
-      case 0 -> rollBack(twoPhases(random, table, table.keys(), startTs));
-      case 1 -> overlap(random, twoPhases(random, table, table.keys(), startTs));
+      case 0 -> rollBack(newTwoPhaseTxn(random, table, table.keys(), startTs));
+      case 1 ->
+          commitWithOverlappedRollback(
+              random, newTwoPhaseTxn(random, table, table.keys(), startTs));
       default -> {
-        Change protocol = Draws.oneOf(random, TableTxn.PROTOCOLS);
+        Change protocol = RandomChoices.oneOf(random, TableTxn.PROTOCOLS);
         commit(new TableTxn(cluster, random, protocol, table, table.keys(), startTs));
       }
     }
-    garbage.end(startTs);
+    gc.releaseHold(startTs);
     inUse.remove(table);
   }
 
-  private TableTxn twoPhases(
+  private TableTxn newTwoPhaseTxn(
       SplittableRandom random, Table table, List<String> keys, long startTs) {
     return new TableTxn(cluster, random, Change.TWO_PHASE_COMMIT, table, keys, startTs);
   }
@@ -72,7 +74,7 @@ final class TableWriters implements SimGarbage.Clients {
   private long commit(TableTxn txn) {
     long commitTs = decide(txn);
     if (commitTs != 0) {
-      txn.finish(commitTs);
+      txn.commitRemainingKeys(commitTs);
     }
     return commitTs;
   }
@@ -81,10 +83,10 @@ final class TableWriters implements SimGarbage.Clients {
   private long decide(TableTxn txn) {
     long commitTs;
     try {
-      commitTs = txn.decide();
-    } catch (TxnCalls.GivenUp | TxnCalls.Refused | BankCommit.Died e) {
+      commitTs = txn.runToCommitPoint();
+    } catch (TxnCalls.TimedOut | TxnCalls.TxnAborted | BankCommit.ClientCrash e) {
       if (txn.maybeCommitted()) {
-        garbage.begin(txn.startTs);
+        gc.acquireHold(txn.startTs);
         undetermined.add(txn);
       }
       return 0;
@@ -100,7 +102,7 @@ final class TableWriters implements SimGarbage.Clients {
       txn.rollBack();
       world.probes.hit("rollback");
       return true;
-    } catch (TxnCalls.GivenUp | TxnCalls.Refused | BankCommit.Died e) {
+    } catch (TxnCalls.TimedOut | TxnCalls.TxnAborted | BankCommit.ClientCrash e) {
       return false; // Other clients resolve its locks.
     }
   }
@@ -111,20 +113,21 @@ final class TableWriters implements SimGarbage.Clients {
    * write CF. In practice, async commit causes this by chance. Here the commit ts comes from the
    * oracle, which keeps start timestamps unique.
    */
-  private void overlap(SplittableRandom random, TableTxn first) {
+  private void commitWithOverlappedRollback(SplittableRandom random, TableTxn first) {
     long commitTs = commit(first);
-    if (commitTs != 0 && rollBack(twoPhases(random, first.table, first.writtenKeys(), commitTs))) {
+    if (commitTs != 0
+        && rollBack(newTwoPhaseTxn(random, first.table, first.writtenKeys(), commitTs))) {
       world.probes.hit("overlapped rollback");
     }
   }
 
   /** Prewrites a key and abandons the lock. Returns whether the lock was written. */
   boolean abandonLock(SplittableRandom random, Table table) {
-    List<String> key = List.of(Draws.oneOf(random, table.keys()));
+    List<String> key = List.of(RandomChoices.oneOf(random, table.keys()));
     try {
-      twoPhases(random, table, key, world.timestamp()).prewrite();
+      newTwoPhaseTxn(random, table, key, world.timestamp()).prewrite();
       return true;
-    } catch (TxnCalls.GivenUp | TxnCalls.Refused | BankCommit.Died e) {
+    } catch (TxnCalls.TimedOut | TxnCalls.TxnAborted | BankCommit.ClientCrash e) {
       return false;
     }
   }
@@ -135,8 +138,8 @@ final class TableWriters implements SimGarbage.Clients {
    */
   TableTxn abandonCommit(SplittableRandom random, Table table) {
     long startTs = world.timestamp();
-    Change protocol = Draws.oneOf(random, TableTxn.PROTOCOLS);
-    garbage.begin(startTs);
+    Change protocol = RandomChoices.oneOf(random, TableTxn.PROTOCOLS);
+    gc.acquireHold(startTs);
     TableTxn txn = new TableTxn(cluster, random, protocol, table, table.keys(), startTs);
     long commitTs = decide(txn);
     if (commitTs == 0) {
@@ -144,7 +147,7 @@ final class TableWriters implements SimGarbage.Clients {
     } else {
       history.addAbandonedCommit(commitTs);
     }
-    garbage.end(startTs);
+    gc.releaseHold(startTs);
     return txn;
   }
 
@@ -152,7 +155,7 @@ final class TableWriters implements SimGarbage.Clients {
    * Runs work with exclusive use of a table. By then the table's history is complete, and no
    * committed transaction has a lock left in it.
    */
-  void exclusively(Table table, Runnable work) {
+  void runExclusively(Table table, Runnable work) {
     Fiber self = Fiber.current();
     self.await(() -> !claimed.contains(table));
     claimed.add(table);
@@ -164,13 +167,13 @@ final class TableWriters implements SimGarbage.Clients {
 
   /** Records the outcome of every undetermined transaction, and resolves all locks. */
   void drainAll() {
-    cluster.layout.txnTables().forEach(table -> exclusively(table, () -> {}));
+    cluster.layout.txnTables().forEach(table -> runExclusively(table, () -> {}));
   }
 
   private void drainFully(Table table) {
     Fiber self = Fiber.current();
     while (!drain(self, table)) {
-      self.sleep(PAUSE_NANOS_MAX);
+      self.sleep(MAX_PAUSE_NANOS);
     }
   }
 
@@ -182,7 +185,7 @@ final class TableWriters implements SimGarbage.Clients {
         calls.resolveAll(key, world.timestamp(), world.now() + CALL_NANOS);
       }
       return true;
-    } catch (TxnCalls.GivenUp e) {
+    } catch (TxnCalls.TimedOut e) {
       return false;
     }
   }
@@ -197,17 +200,17 @@ final class TableWriters implements SimGarbage.Clients {
     settle(self, _ -> true);
   }
 
-  private void settle(Fiber self, Predicate<TableTxn> which) {
+  private void settle(Fiber self, Predicate<TableTxn> filter) {
     TxnCalls calls = new TxnCalls(world, self);
-    for (TableTxn txn : undetermined.stream().filter(which).toList()) {
-      garbage.begin(
+    for (TableTxn txn : undetermined.stream().filter(filter).toList()) {
+      gc.acquireHold(
           txn.startTs); // Another fiber may settle the transaction first and release its hold.
       try {
         if (undetermined.contains(txn)) {
           record(txn, calls.settle(txn.primary(), txn.startTs, world.now() + CALL_NANOS));
         }
       } finally {
-        garbage.end(txn.startTs);
+        gc.releaseHold(txn.startTs);
       }
     }
   }
@@ -215,7 +218,7 @@ final class TableWriters implements SimGarbage.Clients {
   private void record(TableTxn txn, long commitTs) {
     if (undetermined.remove(txn)) {
       world.probes.hit("commit outcome settled later");
-      garbage.end(txn.startTs);
+      gc.releaseHold(txn.startTs);
       if (commitTs != 0) {
         txn.record(history, commitTs);
       }

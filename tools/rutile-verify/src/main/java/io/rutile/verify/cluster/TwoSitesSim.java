@@ -83,13 +83,13 @@ public final class TwoSitesSim {
     int drStores = 1 + random.nextInt(2);
     primaryStores = drStores + 1;
     Probes probes = new Probes();
-    SimGarbage garbage = new SimGarbage(random.split(), probes);
+    SimGc gc = new SimGc(random.split(), probes);
     SimLayers layers =
         new SimLayers(
             primaryStores + drStores,
             config(primaryStores, drStores),
             directory,
-            garbage,
+            gc,
             random.split(),
             probes,
             (_, _) -> SimTxnLayer.Extension.NONE);
@@ -103,7 +103,7 @@ public final class TwoSitesSim {
             layers,
             layers);
     placement = layers.placement();
-    world = new SimWorld(cluster, placement, layers.uppers(), random.split(), 0, probes);
+    world = new SimWorld(cluster, placement, layers.txnLayers(), random.split(), 0, probes);
     for (int i = 0; i < cluster.size(); i++) {
       StoreLabel site =
           StoreLabel.newBuilder()
@@ -144,7 +144,7 @@ public final class TwoSitesSim {
    * @throws ClusterViolation if an invariant is violated
    */
   public static Outcome run(long seed, int faultSeconds) {
-    return ClusterSim.inDirectory(
+    return ClusterSim.runInTempDirectory(
         seed, directory -> new TwoSitesSim(seed, directory).simulate(seed, faultSeconds));
   }
 
@@ -254,7 +254,7 @@ public final class TwoSitesSim {
                                 .setValue(bytes)
                                 .build()),
                 response -> response.hasRegionError() ? response.getRegionError() : null)
-            .answer()
+            .response()
         != null;
   }
 
@@ -357,16 +357,16 @@ public final class TwoSitesSim {
   }
 
   private void read(Fiber self, List<String> writes, List<String> violations) {
-    String missing = null;
+    String lastMissingKey = null;
     for (String key : writes) {
       boolean found = exists(self, key);
       if (!found && guaranteed.contains(key)) {
         violations.add(key);
       }
-      if (found && missing != null && caughtUp) {
-        violations.add(missing + ", but not " + key);
+      if (found && lastMissingKey != null && caughtUp) {
+        violations.add(lastMissingKey + ", but not " + key);
       }
-      missing = found ? missing : key;
+      lastMissingKey = found ? lastMissingKey : key;
     }
   }
 
@@ -384,7 +384,7 @@ public final class TwoSitesSim {
                         .raw()
                         .get(RawGetRequest.newBuilder().setContext(context).setKey(bytes).build()),
                 response -> response.hasRegionError() ? response.getRegionError() : null)
-            .answer();
+            .response();
     require(result != null, "no response for " + key);
     return result != null
         && Bytes.compare(result.getValue().toByteArray(), bytes.toByteArray()) == 0;

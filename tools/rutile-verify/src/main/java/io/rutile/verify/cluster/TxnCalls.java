@@ -43,15 +43,15 @@ final class TxnCalls {
   private static final int MAX_TS_READ_ONE_IN = 12;
 
   /** Thrown when the client times out and does not know the outcome. */
-  static final class GivenUp extends RuntimeException {
-    GivenUp() {
+  static final class TimedOut extends RuntimeException {
+    TimedOut() {
       super("timed out", null, false, false);
     }
   }
 
   /** Thrown when the transaction can no longer commit. */
-  static final class Refused extends RuntimeException {
-    Refused(String reason) {
+  static final class TxnAborted extends RuntimeException {
+    TxnAborted(String reason) {
       super(reason, null, false, false);
     }
   }
@@ -130,11 +130,11 @@ final class TxnCalls {
   /**
    * Makes one prewrite attempt. On failure, backs off and returns null.
    *
-   * @throws GivenUp after the deadline
+   * @throws TimedOut after the deadline
    */
   @Nullable PrewriteResponse tryPrewrite(PrewriteRequest request, long untilNanos) {
     if (world.now() >= untilNanos) {
-      throw new GivenUp();
+      throw new TimedOut();
     }
     return world.callTxnOnce(
         self,
@@ -258,7 +258,7 @@ final class TxnCalls {
    */
   boolean resolve(LockInfo lock, long untilNanos) {
     if (world.now() >= untilNanos) {
-      throw new GivenUp();
+      throw new TimedOut();
     }
     if (lock.getSharedLockInfosCount() > 0) {
       return lock.getSharedLockInfosList().stream().allMatch(holder -> resolve(holder, untilNanos));
@@ -289,14 +289,14 @@ final class TxnCalls {
   /**
    * Resolves the lock that blocked a write.
    *
-   * @throws Refused for any other error
+   * @throws TxnAborted for any other error
    */
   void resolveConflict(KeyError error, long untilNanos) {
     if (!error.hasLocked()) {
       if (error.hasConflict()) {
         world.probes.hit("write conflict");
       }
-      throw new Refused(error.toString());
+      throw new TxnAborted(error.toString());
     }
     resolve(error.getLocked(), untilNanos);
   }
@@ -406,7 +406,7 @@ final class TxnCalls {
   /**
    * Calls the leader of a key's region until it responds.
    *
-   * @throws GivenUp at the deadline
+   * @throws TimedOut at the deadline
    */
   <R> R call(
       String key,
@@ -419,6 +419,6 @@ final class TxnCalls {
         return response;
       }
     }
-    throw new GivenUp();
+    throw new TimedOut();
   }
 }

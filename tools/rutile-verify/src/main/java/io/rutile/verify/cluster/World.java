@@ -116,8 +116,8 @@ abstract class World {
   private void stepOnce(long latestNanos) {
     boolean ran = clients.runOnce();
     ran |= daemons.runOnce();
-    long wake = Math.min(clients.nextRunNanos(), daemons.nextRunNanos());
-    advance(ran ? now() : Math.min(latestNanos, wake));
+    long nextRunNanos = Math.min(clients.nextRunNanos(), daemons.nextRunNanos());
+    advance(ran ? now() : Math.min(latestNanos, nextRunNanos));
   }
 
   void backOff(Fiber self) {

@@ -10,6 +10,6 @@ import java.util.Optional;
 public record Delivery(String key, long commitTs, Optional<String> value) {
   @Override
   public String toString() {
-    return Version.show(key) + "@" + commitTs + " = " + Version.show(value);
+    return Version.format(key) + "@" + commitTs + " = " + Version.format(value);
   }
 }

@@ -29,9 +29,9 @@ public final class History {
   /**
    * A GC run that dropped versions up to a safe point.
    *
-   * @param atTs a timestamp taken when GC ran
+   * @param publishedTs a timestamp taken when GC ran
    */
-  private record GcRun(long safePoint, long atTs) {}
+  private record GcRun(long safePoint, long ranAtTs) {}
 
   private final Map<String, NavigableMap<Long, Version>> keys = new TreeMap<>();
   private final Map<String, NavigableSet<Long>> sharedLocks = new HashMap<>();
@@ -59,8 +59,8 @@ public final class History {
   }
 
   /** Records a GC run that dropped versions, which must not change any visible value. */
-  public void addGcRun(long safePoint, long atTs) {
-    gcRuns.add(new GcRun(safePoint, atTs));
+  public void addGcRun(long safePoint, long ranAtTs) {
+    gcRuns.add(new GcRun(safePoint, ranAtTs));
   }
 
   /** The versions of a key, by {@link Version#fromTs}. */
@@ -105,7 +105,7 @@ public final class History {
   }
 
   /** The first change that may have removed a version from the cluster. */
-  public Optional<Version> eraserOf(Version version) {
+  public Optional<Version> findErasingChange(Version version) {
     return versions(version.key()).tailMap(version.fromTs(), false).values().stream()
         .filter(later -> later.change().erases())
         .findFirst();
@@ -115,26 +115,28 @@ public final class History {
    * Whether a range deletion that began by {@code byTs} may have erased the primary of a version's
    * transaction, whose other keys are then rolled back.
    */
-  boolean mayBeUndone(Version version, long byTs) {
+  boolean mayBeRolledBack(Version version, long byTs) {
     return abandonedCommits.contains(version.fromTs())
-        && eraserOf(version).filter(eraser -> eraser.fromTs() <= byTs).isPresent();
+        && findErasingChange(version).filter(eraser -> eraser.fromTs() <= byTs).isPresent();
   }
 
   /**
    * Returns the values that a read may return. There is more than one only around a raw or bulk
    * change.
    */
-  Set<Optional<String>> possibleValues(String key, Sight sight) {
+  Set<Optional<String>> possibleValues(String key, Observation observation) {
     Set<Optional<String>> values = new LinkedHashSet<>();
     for (Version version : versions(key).descendingMap().values()) {
-      if (version.fromTs() <= (version.isRetroactive() ? sight.doneTs() : sight.readTs())) {
-        if (sight.fromMillis() <= version.expiry().latest()) {
+      if (version.fromTs()
+          <= (version.isRetroactive() ? observation.doneTs() : observation.readTs())) {
+        if (observation.fromMillis() <= version.expiry().latest()) {
           values.add(version.value());
         }
-        if (sight.doneMillis() >= version.expiry().earliest()) {
+        if (observation.doneMillis() >= version.expiry().earliest()) {
           values.add(Optional.empty());
         }
-        if (version.doneTs() <= sight.readTs() && !mayBeUndone(version, sight.doneTs())) {
+        if (version.doneTs() <= observation.readTs()
+            && !mayBeRolledBack(version, observation.doneTs())) {
           return values;
         }
       }
@@ -144,7 +146,8 @@ public final class History {
   }
 
   boolean isRaw(String key) {
-    return versions(key).values().stream().anyMatch(one -> one.change().kind() == Change.Kind.RAW);
+    return versions(key).values().stream()
+        .anyMatch(version -> version.change().kind() == Change.Kind.RAW);
   }
 
   boolean hasSharedLock(String key, long afterTs, long upToTs) {
@@ -158,7 +161,7 @@ public final class History {
    */
   boolean wasCollected(String key, long byTs) {
     for (GcRun run : gcRuns.reversed()) {
-      if (run.atTs() <= byTs) {
+      if (run.ranAtTs() <= byTs) {
         Long newest = versions(key).floorKey(run.safePoint());
         return newest != null && versions(key).lowerKey(newest) != null;
       }

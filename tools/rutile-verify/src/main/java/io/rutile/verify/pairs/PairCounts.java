@@ -18,7 +18,7 @@ public final class PairCounts {
    *
    * @throws AssertionError if the table does not allow that outcome
    */
-  void note(Change change, View view, Verdict observed, Object evidence) {
+  void record(Change change, View view, Verdict observed, Object evidence) {
     Pair pair = new Pair(change, view);
     Verdict allowed = PairTable.verdict(pair);
     if (observed != allowed && observed != Verdict.CHECKED) {

@@ -31,14 +31,14 @@ public record Version(
   @Override
   public String toString() {
     String time = fromTs == doneTs ? "@" + fromTs : "@" + fromTs + ".." + doneTs;
-    return change + " " + show(key) + time + " = " + show(value);
+    return change + " " + format(key) + time + " = " + format(value);
   }
 
-  static String show(Optional<String> value) {
-    return value.map(Version::show).orElse("(none)");
+  static String format(Optional<String> value) {
+    return value.map(Version::format).orElse("(none)");
   }
 
-  static String show(String bytes) {
+  static String format(String bytes) {
     StringBuilder shown = new StringBuilder();
     bytes
         .chars()

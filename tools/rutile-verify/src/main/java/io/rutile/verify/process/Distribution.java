@@ -18,13 +18,13 @@ final class Distribution {
   private static final String HOME = "tools/rutile-cli/target/rutile";
   private static final String SCRIPTS = "tools/rutile-cli/src/main/dist/bin";
 
-  private static @Nullable Path checked;
+  private static @Nullable Path checkedHome;
 
   private Distribution() {}
 
   /** The distribution of the checkout that contains the working directory. */
   static synchronized Path home() {
-    if (checked == null) {
+    if (checkedHome == null) {
       Path checkout = Path.of("").toAbsolutePath();
       while (checkout != null && !Files.exists(checkout.resolve("mvnw"))) {
         checkout = checkout.getParent();
@@ -32,9 +32,9 @@ final class Distribution {
       if (checkout == null) {
         throw new IllegalStateException("not within a checkout: " + Path.of("").toAbsolutePath());
       }
-      checked = requireCurrent(checkout);
+      checkedHome = requireCurrent(checkout);
     }
-    return checked;
+    return checkedHome;
   }
 
   static Path requireCurrent(Path checkout) {

@@ -26,7 +26,7 @@ public class ServerProcess {
   public final int port = FreePorts.next();
 
   /** A store's status port, or a PD member's peer port. */
-  public final int secondPort = FreePorts.next();
+  public final int statusOrPeerPort = FreePorts.next();
 
   /** The proxies for {@link #port} and, for a PD member, its peer port. */
   public final List<ChaosProxy> proxies = new ArrayList<>();
@@ -38,7 +38,7 @@ public class ServerProcess {
   private final Path output;
   private final ServerJvm jvm;
   private int advertisedPort = port;
-  private int advertisedPeerPort = secondPort;
+  private int advertisedPeerPort = statusOrPeerPort;
   private volatile Optional<RutileProcess> process = Optional.empty();
   private long outputStart;
   private long endedNanos;
@@ -69,7 +69,7 @@ public class ServerProcess {
   /** Like {@link #addProxy}, for a PD member's peer port. */
   public void addPeerProxy(Links links, IntFunction<String> ownerOf) {
     advertisedPeerPort = FreePorts.next();
-    proxies.add(new ChaosProxy(advertisedPeerPort, name, secondPort, links, ownerOf));
+    proxies.add(new ChaosProxy(advertisedPeerPort, name, statusOrPeerPort, links, ownerOf));
   }
 
   /** The name of the server that opened a connection from {@code port}. */
@@ -94,7 +94,7 @@ public class ServerProcess {
         "--data-dir=" + data,
         "--client-urls=" + url.apply(port),
         "--advertise-client-urls=" + url.apply(advertisedPort),
-        "--peer-urls=" + url.apply(secondPort),
+        "--peer-urls=" + url.apply(statusOrPeerPort),
         "--advertise-peer-urls=" + url.apply(advertisedPeerPort),
         initialMembers.contains(this)
             ? initialMembers.stream()
@@ -139,7 +139,7 @@ public class ServerProcess {
 
   /** The address at which the server serves HTTP, without a proxy. */
   public String httpAddress() {
-    return "127.0.0.1:" + (isPd ? port : secondPort);
+    return "127.0.0.1:" + (isPd ? port : statusOrPeerPort);
   }
 
   /**
@@ -199,7 +199,7 @@ public class ServerProcess {
   public void resolveTo(ServerProcess target) {
     proxies.getFirst().redirect(target.port);
     if (isPd) {
-      proxies.getLast().redirect(target.secondPort);
+      proxies.getLast().redirect(target.statusOrPeerPort);
     }
   }
 

@@ -129,7 +129,7 @@ public final class RaftMutants {
             "disk that loses what it had synced",
             "io.rutile.verify.raft.SimDisk",
             "write",
-            lossy()));
+            dropSyncedHardState()));
   }
 
   private static CodeTransform sendImmediately() {
@@ -155,7 +155,7 @@ public final class RaftMutants {
   }
 
   /** Drops updates of the synced hard state, so that a crash restores an older one. */
-  private static CodeTransform lossy() {
+  private static CodeTransform dropSyncedHardState() {
     return dropAssignment("syncedHardState");
   }
 }

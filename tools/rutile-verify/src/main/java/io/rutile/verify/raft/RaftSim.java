@@ -170,9 +170,9 @@ public final class RaftSim {
   @Nullable SimNode leader() {
     SimNode best = null;
     for (SimNode node : nodes) {
-      boolean leads =
+      boolean isLeader =
           node.isUp() && node.raft().isLeader() && node.raft().replication().commitToCurrentTerm();
-      if (leads && (best == null || best.raft().term() < node.raft().term())) {
+      if (isLeader && (best == null || best.raft().term() < node.raft().term())) {
         best = node;
       }
     }
@@ -380,16 +380,16 @@ public final class RaftSim {
         });
   }
 
-  private static long hash(Message m) {
-    long hash = m.getMsgTypeValue();
-    hash = hash * 31 + m.getFrom();
-    hash = hash * 31 + m.getTo();
-    hash = hash * 31 + m.getTerm();
-    hash = hash * 31 + m.getIndex();
-    hash = hash * 31 + m.getLogTerm();
-    hash = hash * 31 + m.getCommit();
-    hash = hash * 31 + m.getEntriesCount();
-    return hash * 31 + (m.getReject() ? 1 : 0);
+  private static long hash(Message message) {
+    long hash = message.getMsgTypeValue();
+    hash = hash * 31 + message.getFrom();
+    hash = hash * 31 + message.getTo();
+    hash = hash * 31 + message.getTerm();
+    hash = hash * 31 + message.getIndex();
+    hash = hash * 31 + message.getLogTerm();
+    hash = hash * 31 + message.getCommit();
+    hash = hash * 31 + message.getEntriesCount();
+    return hash * 31 + (message.getReject() ? 1 : 0);
   }
 
   private void onMessageLost(Message message) {
@@ -437,8 +437,8 @@ public final class RaftSim {
     } else if (raft.isLeader()) {
       try {
         node.propose(content, clock.now());
-      } catch (ProposalDroppedException dropped) {
-        trace(6, dropped.reason().ordinal());
+      } catch (ProposalDroppedException e) {
+        trace(6, e.reason().ordinal());
       }
     }
     processReadys(node);

@@ -6,10 +6,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A virtual clock and event queue. Events run in time order, and in FIFO order at equal times. */
 final class SimClock {
-  private record Event(long time, long number, Runnable action) {}
+  private record Event(long time, long sequence, Runnable action) {}
 
   private final PriorityQueue<Event> events =
-      new PriorityQueue<>(Comparator.comparingLong(Event::time).thenComparingLong(Event::number));
+      new PriorityQueue<>(Comparator.comparingLong(Event::time).thenComparingLong(Event::sequence));
 
   private long now;
   private long nextSequence;

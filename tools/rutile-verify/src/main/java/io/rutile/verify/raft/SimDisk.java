@@ -41,7 +41,7 @@ final class SimDisk implements RaftStorage {
   private StateMachine machine;
   private boolean snapshotReady = true;
   private boolean snapshotRequested;
-  private boolean cold;
+  private boolean isCacheCold;
   private final Set<Long> fetching = new HashSet<>();
   private final Set<Long> fetched = new HashSet<>();
 
@@ -158,7 +158,7 @@ final class SimDisk implements RaftStorage {
 
   /** Sets whether the cache is cold. While it is, entries for followers must be fetched first. */
   void setCold(boolean on) {
-    cold = on;
+    isCacheCold = on;
     fetched.clear();
   }
 
@@ -173,7 +173,7 @@ final class SimDisk implements RaftStorage {
 
   @Override
   public boolean prefetch(long low, long maxBytes) {
-    if (!cold || fetched.contains(low)) {
+    if (!isCacheCold || fetched.contains(low)) {
       return true;
     }
     fetching.add(low);

@@ -19,7 +19,7 @@ final class SimNetwork {
   private final Consumer<Message> receiver;
   private final Consumer<Message> onLost;
   private final Set<Link> cut = new HashSet<>();
-  private boolean calm;
+  private boolean faultsStopped;
 
   SimNetwork(
       SimClock clock,
@@ -36,7 +36,7 @@ final class SimNetwork {
 
   /** Stops the faults: from now on nothing is lost, and delays are short. */
   void stopFaults() {
-    calm = true;
+    faultsStopped = true;
     cut.clear();
   }
 
@@ -49,20 +49,20 @@ final class SimNetwork {
   }
 
   void send(Message message) {
-    boolean drop = !calm && random.nextInt(100) < options.dropPercent();
+    boolean drop = !faultsStopped && random.nextInt(100) < options.dropPercent();
     if (drop || cut.contains(new Link(message.getFrom(), message.getTo()))) {
       onLost.accept(message);
       return;
     }
     clock.after(delay(), () -> receiver.accept(message));
     // A snapshot has its own stream, which delivers once or fails.
-    boolean mayRepeat = message.getMsgType() != MessageType.MsgSnapshot && !calm;
+    boolean mayRepeat = message.getMsgType() != MessageType.MsgSnapshot && !faultsStopped;
     if (mayRepeat && random.nextInt(100) < options.duplicatePercent()) {
       clock.after(delay(), () -> receiver.accept(message));
     }
   }
 
   private long delay() {
-    return 1L + random.nextInt(calm ? MAX_FAULT_FREE_DELAY : options.maxNetworkDelay());
+    return 1L + random.nextInt(faultsStopped ? MAX_FAULT_FREE_DELAY : options.maxNetworkDelay());
   }
 }

@@ -36,7 +36,7 @@ final class Committer {
   private final long maxCommitTs;
 
   /** A lower bound for the commit ts, above every timestamp allocated before the commit began. */
-  private final long floorTs;
+  private final long commitTsLowerBound;
 
   private long minCommitTs;
 
@@ -48,7 +48,7 @@ final class Committer {
         roll < 2 || !txn.shared.isEmpty()
             ? Kind.TWO_PHASES
             : roll < 4 ? Kind.ASYNC : Kind.ONE_PHASE;
-    this.floorTs = sim.oracle.next() + 1;
+    this.commitTsLowerBound = sim.oracle.next() + 1;
     this.maxCommitTs =
         sim.random.nextInt(4) == 0 ? sim.oracle.last() + 1 + sim.random.nextInt(8) : 0;
   }
@@ -102,12 +102,12 @@ final class Committer {
 
   private void acknowledge(long commitTs) {
     sim.history.acknowledge(txn.startTs, commitTs, sim.timers.monotonicNanos());
-    sim.steps.onAcknowledged(txn.startTs, commitTs);
+    sim.tracer.onAcknowledged(txn.startTs, commitTs);
   }
 
   // Prewrite.
 
-  private CompletableFuture<Void> prewrite(List<ByteString> keys, int tries) {
+  private CompletableFuture<Void> prewrite(List<ByteString> keys, int retriesLeft) {
     return txn.maybeStall()
         .thenCompose(ignored ->
             txn.session.<PrewriteResponse>call(
@@ -119,9 +119,9 @@ final class Committer {
           }
           response.getErrorsList().forEach(this::checkMode);
           CompletableFuture<Void> resolution =
-              tries == 0 ? null : txn.resolve(response.getErrorsList());
+              retriesLeft == 0 ? null : txn.resolve(response.getErrorsList());
           if (resolution != null) {
-            return resolution.thenCompose(done -> prewrite(keys, tries - 1));
+            return resolution.thenCompose(done -> prewrite(keys, retriesLeft - 1));
           }
           return kind != Kind.TWO_PHASES
                   && response.getErrorsList().stream().allMatch(Committer::isBlockedByLock)
@@ -171,7 +171,7 @@ final class Committer {
           .setUseAsyncCommit(kind == Kind.ASYNC || sim.random.nextBoolean())
           .setTryOnePc(kind == Kind.ONE_PHASE)
           .setMaxCommitTs(maxCommitTs)
-          .setMinCommitTs(floorTs);
+          .setMinCommitTs(commitTsLowerBound);
     }
     for (Change change : txn.changes) {
       if (keys.contains(change.keyBytes())) {
@@ -211,15 +211,15 @@ final class Committer {
 
   // Commit.
 
-  private CompletableFuture<Long> commitPrimary(long commitTs, int tries) {
+  private CompletableFuture<Long> commitPrimary(long commitTs, int retriesLeft) {
     return commit(List.of(ByteString.copyFromUtf8(txn.primary)), commitTs)
         .thenCompose(response -> {
           if (!response.hasError()) {
             acknowledge(commitTs);
             return CompletableFuture.completedFuture(commitTs);
           }
-          if (response.getError().hasCommitTsExpired() && tries > 0) {
-            return commitPrimary(sim.oracle.next(), tries - 1);
+          if (response.getError().hasCommitTsExpired() && retriesLeft > 0) {
+            return commitPrimary(sim.oracle.next(), retriesLeft - 1);
           }
           if (response.getError().hasTxnLockNotFound()) {
             sim.history.recordOutcome(txn.startTs, 0);
@@ -276,7 +276,7 @@ final class Committer {
 
   /** Rolls back after the prewrite of {@code failedKeys} has failed. */
   private CompletableFuture<Void> rollBackAfter(List<ByteString> failedKeys) {
-    sim.steps.onAbort(txn.startTs, failedKeys);
+    sim.tracer.onAbort(txn.startTs, failedKeys);
     List<List<ByteString>> groups =
         sim.byRegion(txn.changes.stream().map(Change::keyBytes).toList());
     return txn.session

@@ -59,7 +59,7 @@ final class LockResolver {
     if (lock.getSharedLockInfosCount() > 0) {
       return Session.sequentially(
               lock.getSharedLockInfosList(),
-              sharer -> resolve(sharer, callerStartTs, currentTs).thenApply(outcome -> null))
+              holder -> resolve(holder, callerStartTs, currentTs).thenApply(outcome -> null))
           .thenApply(done -> ALIVE);
     }
     long startTs = lock.getLockVersion();

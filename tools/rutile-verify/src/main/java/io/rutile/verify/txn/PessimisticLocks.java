@@ -85,7 +85,7 @@ final class PessimisticLocks {
         });
   }
 
-  private CompletableFuture<Void> lock(Change change, int tries) {
+  private CompletableFuture<Void> lock(Change change, int retriesLeft) {
     boolean shared = txn.shared.contains(change.key());
     boolean force = !shared && sim.random.nextInt(3) == 0;
     // An insert asserts that the key is absent; other locks return the value.
@@ -118,7 +118,7 @@ final class PessimisticLocks {
         .<PessimisticLockResponse>call(request, change.key(), txn.startTs)
         .thenCompose(response -> {
           if (response.getErrorsCount() > 0) {
-            return onLockFailed(response.getErrorsList(), change, tries);
+            return onLockFailed(response.getErrorsList(), change, retriesLeft);
           }
           sim.shared += shared ? 1 : 0;
           if (force) {
@@ -152,10 +152,11 @@ final class PessimisticLocks {
     sim.history.read(lockedTs, Map.of(change.key(), value));
   }
 
-  private CompletableFuture<Void> onLockFailed(List<KeyError> errors, Change change, int tries) {
+  private CompletableFuture<Void> onLockFailed(
+      List<KeyError> errors, Change change, int retriesLeft) {
     KeyError error = errors.getFirst();
     boolean retryable = error.hasConflict() || error.hasLocked();
-    if (!retryable || tries == 0) {
+    if (!retryable || retriesLeft == 0) {
       return new Committer(txn).rollBack().thenCompose(done -> TxnRun.giveUp("not locked"));
     }
     CompletableFuture<Void> resolution = txn.resolve(errors);
@@ -163,7 +164,7 @@ final class PessimisticLocks {
         resolution == null ? CompletableFuture.completedFuture(null) : resolution;
     return ready.thenCompose(done -> {
       txn.forUpdateTs = Math.max(txn.forUpdateTs, sim.oracle.next());
-      return lock(change, tries - 1);
+      return lock(change, retriesLeft - 1);
     });
   }
 

@@ -70,7 +70,7 @@ final class PipelinedWrites {
         group -> flush(group, generation, MAX_RETRIES));
   }
 
-  private CompletableFuture<Void> flush(List<ByteString> keys, long generation, int tries) {
+  private CompletableFuture<Void> flush(List<ByteString> keys, long generation, int retriesLeft) {
     FlushRequest.Builder request =
         FlushRequest.newBuilder()
             .setStartTs(txn.startTs)
@@ -94,10 +94,10 @@ final class PipelinedWrites {
             return CompletableFuture.completedFuture(null);
           }
           CompletableFuture<Void> resolution =
-              tries == 0 ? null : txn.resolve(response.getErrorsList());
+              retriesLeft == 0 ? null : txn.resolve(response.getErrorsList());
           return resolution == null
               ? new Committer(txn).rollBack().thenCompose(done -> TxnRun.giveUp("not flushed"))
-              : resolution.thenCompose(done -> flush(keys, generation, tries - 1));
+              : resolution.thenCompose(done -> flush(keys, generation, retriesLeft - 1));
         });
   }
 

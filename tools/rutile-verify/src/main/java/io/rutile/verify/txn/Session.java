@@ -75,16 +75,21 @@ final class Session {
   }
 
   private <R extends Message> void attempt(
-      Message request, SimRegion region, long startTs, int number, CompletableFuture<R> result) {
+      Message request,
+      SimRegion region,
+      long startTs,
+      int attemptNumber,
+      CompletableFuture<R> result) {
     boolean alive = !maybeCrash();
     if (!alive && sim.random.nextBoolean()) {
       return;
     }
-    CompletableFuture<Message> reply = sim.network.send(request, region, startTs, number > 1);
+    CompletableFuture<Message> reply =
+        sim.network.send(request, region, startTs, attemptNumber > 1);
     if (alive) {
       reply.whenComplete((response, failure) -> {
         if (!maybeCrash()) {
-          onResponse(request, region, startTs, number, result, response);
+          onResponse(request, region, startTs, attemptNumber, result, response);
         }
       });
     }
@@ -95,16 +100,16 @@ final class Session {
       Message request,
       SimRegion region,
       long startTs,
-      int number,
+      int attemptNumber,
       CompletableFuture<R> result,
       @Nullable Message response) {
     if (response != null && !hasRegionError(response)) {
       result.complete((R) response);
-    } else if (number == ATTEMPTS && !sim.areFaultsStopped()) {
+    } else if (attemptNumber == ATTEMPTS && !sim.areFaultsStopped()) {
       result.completeExceptionally(new TxnAbandoned("no response"));
     } else {
       long pause = (5 + sim.random.nextInt(20)) * SimOptions.MILLI;
-      sim.after(pause, () -> attempt(request, region, startTs, number + 1, result));
+      sim.after(pause, () -> attempt(request, region, startTs, attemptNumber + 1, result));
     }
   }
 

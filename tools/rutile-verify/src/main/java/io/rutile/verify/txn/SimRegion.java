@@ -108,7 +108,7 @@ final class SimRegion {
     }
     Entry entry = new Entry(data, new CompletableFuture<>());
     log.add(entry);
-    sim.steps.onProposed(this, data);
+    sim.tracer.onProposed(this, data);
     onProposed.run();
     sim.after(sim.delay(), () -> commitUpTo(entry));
     return entry.reply();
@@ -127,7 +127,7 @@ final class SimRegion {
     Applied applied = machine.apply(entry.data());
     sim.log(() -> "region " + id + " applies " + Records.describe(entry.data()));
     sim.history.onApplied(entry.data());
-    sim.steps.onApplied(entry.data());
+    sim.tracer.onApplied(entry.data());
     return applied;
   }
 
@@ -145,7 +145,7 @@ final class SimRegion {
           node != null;
           node = before.higherEntry(node.key)) {
         if (current.get(node.key) == null && stored.get(Cf.LOCK, node.key) == null) {
-          sim.steps.onApplied(WriteBatchData.of(List.of(new Modify.Delete(Cf.LOCK, node.key))));
+          sim.tracer.onApplied(WriteBatchData.of(List.of(new Modify.Delete(Cf.LOCK, node.key))));
         }
       }
     }
@@ -154,7 +154,7 @@ final class SimRegion {
         node = current.higherEntry(node.key)) {
       if (!Arrays.equals(before.get(node.key), node.value)) {
         sim.inMemoryLocks++;
-        sim.steps.onApplied(
+        sim.tracer.onApplied(
             WriteBatchData.of(List.of(new Modify.Put(Cf.LOCK, node.key, node.value))));
       }
     }
@@ -177,7 +177,7 @@ final class SimRegion {
     settleLog();
     SimStore before = leader;
     leader = null;
-    sim.steps.leaderless(this);
+    sim.tracer.onLeaderLost(this);
     traceLockTable();
     machine.nextTerm();
     machine.setMaxTsSynced(false);
@@ -207,7 +207,7 @@ final class SimRegion {
           continue;
         }
       } else {
-        sim.steps.onProposalLost(entry.data());
+        sim.tracer.onProposalLost(entry.data());
         if (sim.random.nextBoolean()) {
           error = RegionErrors.staleCommand();
         }
@@ -228,7 +228,7 @@ final class SimRegion {
           if (machine.term() == term) {
             live.storage().concurrency().raiseMaxTs(sim.oracle.next());
             machine.setMaxTsSynced(true);
-            sim.steps.onMaxTsSynced(this);
+            sim.tracer.onMaxTsSynced(this);
           }
         });
   }

@@ -31,14 +31,14 @@ public final class TxnMutants {
   private static final String CONCURRENCY = "io.rutile.txn.concurrency.ConcurrencyManager";
   private static final ClassDesc GUARD =
       ClassDesc.of("io.rutile.txn.concurrency.ConcurrencyView$Guard");
-  private static final ClassDesc LATCH_HOLD = ClassDesc.of("io.rutile.txn.latch.LatchRequest");
+  private static final ClassDesc LATCH_REQUEST = ClassDesc.of("io.rutile.txn.latch.LatchRequest");
   private static final ClassDesc COMMAND_RUN = ClassDesc.of("io.rutile.txn.scheduler.CommandRun");
   private static final ClassDesc NO_LOCK = ClassDesc.of(ACTION + "PrewriteAction$LockStatus$None");
 
   private TxnMutants() {}
 
   public static List<Mutant> all() {
-    return Stream.of(conflicts(), rollbacks(), asyncCommits(), locks(), index(), records())
+    return Stream.of(conflicts(), rollbacks(), asyncCommits(), locks(), stagingMutants(), records())
         .flatMap(List::stream)
         .toList();
   }
@@ -185,7 +185,7 @@ public final class TxnMutants {
   }
 
   /** Mutants of write staging. */
-  private static List<Mutant> index() {
+  private static List<Mutant> stagingMutants() {
     return List.of(
         mutant("lock not in the index", STAGING + "StoredLocks$KeySetBuilder", "put", doNothing()),
         mutant(
@@ -202,13 +202,13 @@ public final class TxnMutants {
             "io.rutile.txn.latch.LatchRequest",
             "of",
             replaceBody(code ->
-                code.new_(LATCH_HOLD)
+                code.new_(LATCH_REQUEST)
                     .dup()
                     .iconst_0()
                     .newarray(TypeKind.LONG)
                     .aload(2)
                     .invokespecial(
-                        LATCH_HOLD,
+                        LATCH_REQUEST,
                         "<init>",
                         MethodTypeDesc.ofDescriptor("([JLjava/lang/Runnable;)V"))
                     .areturn())),

@@ -71,7 +71,7 @@ final class TxnReader {
         .build();
   }
 
-  private CompletableFuture<Void> get(String key, int tries) {
+  private CompletableFuture<Void> get(String key, int retriesLeft) {
     GetRequest request =
         GetRequest.newBuilder()
             .setContext(context())
@@ -82,14 +82,15 @@ final class TxnReader {
         .<GetResponse>call(request, key, startTs)
         .thenCompose(response -> {
           if (response.hasError()) {
-            return resolveAndRetry(response.getError(), tries, () -> get(key, tries - 1));
+            return resolveAndRetry(
+                response.getError(), retriesLeft, () -> get(key, retriesLeft - 1));
           }
           recordValues(Map.of(key, value(response)));
           return CompletableFuture.completedFuture(null);
         });
   }
 
-  private CompletableFuture<Void> batchGet(List<ByteString> keys, int tries) {
+  private CompletableFuture<Void> batchGet(List<ByteString> keys, int retriesLeft) {
     BatchGetRequest request =
         BatchGetRequest.newBuilder()
             .setContext(context())
@@ -102,14 +103,14 @@ final class TxnReader {
           KeyError error =
               response.hasError() ? response.getError() : firstError(response.getPairsList());
           if (error != null) {
-            return resolveAndRetry(error, tries, () -> batchGet(keys, tries - 1));
+            return resolveAndRetry(error, retriesLeft, () -> batchGet(keys, retriesLeft - 1));
           }
           record(keys.stream().map(ByteString::toStringUtf8).toList(), response.getPairsList());
           return CompletableFuture.completedFuture(null);
         });
   }
 
-  private CompletableFuture<Void> scan(SimRegion region, int tries) {
+  private CompletableFuture<Void> scan(SimRegion region, int retriesLeft) {
     List<String> keys =
         IntStream.range(0, sim.options.keys())
             .mapToObj(sim::key)
@@ -136,7 +137,7 @@ final class TxnReader {
           KeyError error =
               response.hasError() ? response.getError() : firstError(response.getPairsList());
           if (error != null) {
-            return resolveAndRetry(error, tries, () -> scan(region, tries - 1));
+            return resolveAndRetry(error, retriesLeft, () -> scan(region, retriesLeft - 1));
           }
           record(keys, response.getPairsList());
           return CompletableFuture.completedFuture(null);
@@ -164,15 +165,15 @@ final class TxnReader {
   private void recordValues(Map<String, Optional<String>> values) {
     sim.history.read(startTs, values);
     values.forEach((key, value) ->
-        sim.steps.onRead(sim.regionOf(key), key, startTs, value.map(TxnRun::writer).orElse(0L)));
+        sim.tracer.onRead(sim.regionOf(key), key, startTs, value.map(TxnRun::writer).orElse(0L)));
   }
 
   private CompletableFuture<Void> resolveAndRetry(
-      KeyError error, int tries, Supplier<CompletableFuture<Void>> retry) {
+      KeyError error, int retriesLeft, Supplier<CompletableFuture<Void>> retry) {
     if (!error.hasLocked()) {
       sim.history.violation("read failed: " + error);
     }
-    if (tries == 0 || !error.hasLocked()) {
+    if (retriesLeft == 0 || !error.hasLocked()) {
       return CompletableFuture.failedFuture(new TxnAbandoned("locked"));
     }
     return resolver

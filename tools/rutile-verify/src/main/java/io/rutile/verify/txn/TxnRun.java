@@ -64,7 +64,7 @@ final class TxnRun {
     this.lockTtlMillis = (long) sim.options.lockTtlMillis() + sim.random.nextInt(20);
     session.open(startTs);
     sim.history.recordBegin(startTs, lockTtlMillis);
-    sim.steps.onBegin(startTs);
+    sim.tracer.onBegin(startTs);
   }
 
   CompletableFuture<Void> run() {
@@ -103,14 +103,14 @@ final class TxnRun {
     primary = changes.getFirst().key();
   }
 
-  private Change change(String key, boolean locks) {
+  private Change change(String key, boolean mustLock) {
     int roll = sim.random.nextInt(20);
     Op op =
         roll < 12
             ? Op.Put
             : roll < 15
                 ? Op.Del
-                : roll < 17 ? Op.Insert : roll < 19 || locks ? Op.Lock : Op.CheckNotExists;
+                : roll < 17 ? Op.Insert : roll < 19 || mustLock ? Op.Lock : Op.CheckNotExists;
     boolean hasValue = op == Op.Put || op == Op.Insert;
     return new Change(key, op, hasValue ? Optional.of(newValue(key)) : Optional.empty());
   }
@@ -156,7 +156,7 @@ final class TxnRun {
     }
     TxnHistory.Intent intent = new TxnHistory.Intent(startTs, writes, guards, absent, written);
     sim.history.recordIntent(intent);
-    sim.steps.onIntent(intent);
+    sim.tracer.onIntent(intent);
   }
 
   /**

@@ -67,7 +67,7 @@ public final class TxnSim {
   final OpenTimestamps openTimestamps = new OpenTimestamps();
   final SimOracle oracle;
   final TxnHistory history;
-  final TxnTrace steps;
+  final TxnTrace tracer;
   final SimNetwork network = new SimNetwork(this);
   final SimOptions options;
   final RandomGenerator random;
@@ -101,7 +101,7 @@ public final class TxnSim {
     SplittableRandom source = new SplittableRandom(seed);
     this.options = SimOptions.random(source);
     this.oracle = new SimOracle(timers, options.oracleStepMillis());
-    this.steps = new TxnTrace(trace, oracle);
+    this.tracer = new TxnTrace(trace, oracle);
     this.history = new TxnHistory(oracle);
     this.random = source.split();
     for (int i = 0; i < options.stores(); i++) {

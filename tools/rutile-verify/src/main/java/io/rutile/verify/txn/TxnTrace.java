@@ -47,12 +47,12 @@ final class TxnTrace {
      * Keys that the transaction has locked exclusively. A key stays in the plan even if that lock
      * is lost and the transaction then takes a shared lock on it.
      */
-    private final Set<String> owned = new HashSet<>();
+    private final Set<String> exclusivelyLocked = new HashSet<>();
 
     /** The primary key, or empty while it is not known. */
     private final Set<String> primary = new TreeSet<>();
 
-    private boolean known;
+    private boolean keysFinal;
   }
 
   /** The changes that one write batch makes to a key. */
@@ -122,7 +122,7 @@ final class TxnTrace {
   /** Sets the final set of writes that the transaction will commit. */
   void onIntent(TxnHistory.Intent intent) {
     Plan plan = plan(intent.startTs());
-    plan.known = true;
+    plan.keysFinal = true;
     plan.keys.clear();
     plan.keys.addAll(intent.written());
     plan.keys.removeAll(plan.shared);
@@ -162,7 +162,7 @@ final class TxnTrace {
   // Leader events.
 
   /** Records that a region has lost its leader, and with it the in-memory state. */
-  void leaderless(SimRegion region) {
+  void onLeaderLost(SimRegion region) {
     maxTs.remove(region.id);
     step("leaderless", "keys", region.keys());
   }
@@ -174,10 +174,10 @@ final class TxnTrace {
 
   private void traceMaxTs(SimRegion region) {
     SimStore leader = region.leader();
-    long now = leader == null ? 0 : leader.storage().concurrency().maxTs();
-    if (now > maxTs.getOrDefault(region.id, 0L)) {
-      maxTs.put(region.id, now);
-      step("raise", "keys", region.keys(), "ts", new Time(now));
+    long currentMaxTs = leader == null ? 0 : leader.storage().concurrency().maxTs();
+    if (currentMaxTs > maxTs.getOrDefault(region.id, 0L)) {
+      maxTs.put(region.id, currentMaxTs);
+      step("raise", "keys", region.keys(), "ts", new Time(currentMaxTs));
     }
   }
 
@@ -203,7 +203,7 @@ final class TxnTrace {
   }
 
   private void publish(String key, long startTs, String kind, long minCommitTs) {
-    touch(startTs, key);
+    addKeyToPlan(startTs, key);
     plan(startTs).kinds.add(kind);
     step(
         "publish",
@@ -253,7 +253,7 @@ final class TxnTrace {
     keys.sort(Comparator.comparing(key -> !isPrimary(key)));
     for (String key : keys) {
       KeyChange change = changeFor(changes, key);
-      write(key, change);
+      traceWrites(key, change);
       updateState(key, change);
     }
   }
@@ -266,57 +266,57 @@ final class TxnTrace {
     return locks.get(key) instanceof Lock lock && plan(lock.startTs()).primary.contains(key);
   }
 
-  private void write(String key, KeyChange change) {
+  private void traceWrites(String key, KeyChange change) {
     Lock before = locks.get(key);
-    boolean ended = false;
+    boolean lockReleased = false;
     for (Map.Entry<Long, Write> entry : change.writes.entrySet()) {
       Write write = entry.getValue();
       Write old = records.get(new Version(key, entry.getKey()));
       long startTs = write.startTs();
       boolean isRollback = write.type() == WriteType.ROLLBACK;
-      boolean own = before != null && before.startTs() == startTs;
-      if (isRollback && (write.isProtectedRollback() || own) && !isShared(startTs, key)) {
-        undo(key, startTs, write.isProtectedRollback());
-        ended |= own;
-      } else if (!isRollback && (old == null || old.startTs() != startTs) && own) {
+      boolean ownsLock = before != null && before.startTs() == startTs;
+      if (isRollback && (write.isProtectedRollback() || ownsLock) && !isShared(startTs, key)) {
+        traceRollback(key, startTs, write.isProtectedRollback());
+        lockReleased |= ownsLock;
+      } else if (!isRollback && (old == null || old.startTs() != startTs) && ownsLock) {
         step("commit", "key", key, "txn", new Time(startTs), "ts", new Time(entry.getKey()));
-        ended = true;
+        lockReleased = true;
       }
       if (write.hasOverlappedRollback() && (old == null || !old.hasOverlappedRollback())) {
-        undo(key, entry.getKey(), true);
-        ended |= before != null && before.startTs() == entry.getKey();
+        traceRollback(key, entry.getKey(), true);
+        lockReleased |= before != null && before.startTs() == entry.getKey();
       }
     }
-    if (change.lockChanged && !ended) {
-      lock(key, before, change.lock instanceof Lock lock ? lock : null);
+    if (change.lockChanged && !lockReleased) {
+      traceLockChange(key, before, change.lock instanceof Lock lock ? lock : null);
     }
   }
 
-  private void lock(String key, @Nullable Lock before, @Nullable Lock now) {
-    if (now == null) {
+  private void traceLockChange(String key, @Nullable Lock before, @Nullable Lock after) {
+    if (after == null) {
       if (before != null) {
         String op = before.isPessimistic() ? "lose" : "undo";
         step(op, "key", key, "txn", new Time(before.startTs()), "stays", false);
       }
       return;
     }
-    touch(now.startTs(), key);
-    Plan plan = plan(now.startTs());
+    addKeyToPlan(after.startTs(), key);
+    Plan plan = plan(after.startTs());
     plan.primary.clear();
-    plan.primary.add(new String(now.primary(), StandardCharsets.UTF_8));
-    Time txn = new Time(now.startTs());
-    Time min = new Time(now.minCommitTs());
-    if (now.isPessimistic()) {
-      step("acquire", "key", key, "txn", txn, "ts", new Time(now.forUpdateTs()));
-    } else if (isNew(key, now)) {
-      step(now.useAsyncCommit() ? "apply" : "prewrite", "key", key, "txn", txn, "min", min);
-    } else if (before != null && now.minCommitTs() > before.minCommitTs()) {
+    plan.primary.add(new String(after.primary(), StandardCharsets.UTF_8));
+    Time txn = new Time(after.startTs());
+    Time min = new Time(after.minCommitTs());
+    if (after.isPessimistic()) {
+      step("acquire", "key", key, "txn", txn, "ts", new Time(after.forUpdateTs()));
+    } else if (isNew(key, after)) {
+      step(after.useAsyncCommit() ? "apply" : "prewrite", "key", key, "txn", txn, "min", min);
+    } else if (before != null && after.minCommitTs() > before.minCommitTs()) {
       step("push", "txn", txn, "min", min);
     }
   }
 
-  private void undo(String key, long startTs, boolean isProtected) {
-    touch(startTs, key);
+  private void traceRollback(String key, long startTs, boolean isProtected) {
+    addKeyToPlan(startTs, key);
     if (!plan(startTs).keys.contains(key)) {
       return; // An existence check takes no lock.
     }
@@ -333,9 +333,9 @@ final class TxnTrace {
     return plan(startTs).shared.contains(key);
   }
 
-  private void touch(long startTs, String key) {
+  private void addKeyToPlan(long startTs, String key) {
     Plan plan = plan(startTs);
-    if (!plan.known) {
+    if (!plan.keysFinal) {
       plan.keys.add(key);
     }
   }
@@ -347,15 +347,15 @@ final class TxnTrace {
   private void updateState(String key, KeyChange change) {
     if (change.lock instanceof Lock lock) {
       locks.put(key, lock);
-      plan(lock.startTs()).owned.add(key);
+      plan(lock.startTs()).exclusivelyLocked.add(key);
     } else if (change.lockChanged) {
       locks.remove(key);
     }
     change.writes.forEach((timestamp, write) -> records.put(new Version(key, timestamp), write));
-    if (change.lock instanceof SharedLocks sharers) {
-      for (Lock sharer : sharers.members()) {
-        Plan plan = plan(sharer.startTs());
-        if (!plan.owned.contains(key)) {
+    if (change.lock instanceof SharedLocks sharedLocks) {
+      for (Lock holder : sharedLocks.members()) {
+        Plan plan = plan(holder.startTs());
+        if (!plan.exclusivelyLocked.contains(key)) {
           plan.shared.add(key);
           plan.keys.remove(key);
         }

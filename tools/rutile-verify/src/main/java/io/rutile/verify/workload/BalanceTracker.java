@@ -72,11 +72,11 @@ public final class BalanceTracker {
   }
 
   /** Whether every store's leader and replica counts are within {@code tolerance} of the mean. */
-  public boolean balanced(int stores, double tolerance) {
-    return balanced(replicas, stores, tolerance) && balanced(leaders, stores, tolerance);
+  public boolean isBalanced(int stores, double tolerance) {
+    return isBalanced(replicas, stores, tolerance) && isBalanced(leaders, stores, tolerance);
   }
 
-  private static boolean balanced(Map<Long, Long> counts, int stores, double tolerance) {
+  private static boolean isBalanced(Map<Long, Long> counts, int stores, double tolerance) {
     double mean = counts.values().stream().mapToLong(Long::longValue).sum() / (double) stores;
     return counts.size() == stores
         && counts.values().stream().allMatch(count -> Math.abs(count - mean) <= tolerance * mean);

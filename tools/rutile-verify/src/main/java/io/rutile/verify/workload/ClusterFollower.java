@@ -48,7 +48,7 @@ public final class ClusterFollower implements AutoCloseable {
       this.start = start;
       this.end = end;
       this.matcher = new FeedMatcher(resolved, ClusterFollower.this::onCommitted, violations::add);
-      if (besideTikv) {
+      if (hasTikvStores) {
         matcher.tolerateTikv();
       }
     }
@@ -97,7 +97,7 @@ public final class ClusterFollower implements AutoCloseable {
   }
 
   private final PdClient pd;
-  private final boolean besideTikv;
+  private final boolean hasTikvStores;
   private final Function<String, Channel> channels;
   private final Map<Long, Feed> feeds = new HashMap<>();
   private final List<Span> uncovered = new ArrayList<>();
@@ -115,10 +115,10 @@ public final class ClusterFollower implements AutoCloseable {
   /**
    * Starts following, with a custom channel for each advertised address.
    *
-   * @param besideTikv whether some stores may be TiKV's
+   * @param hasTikvStores whether some stores may be TiKV's
    */
-  public ClusterFollower(PdClient pd, Function<String, Channel> channels, boolean besideTikv) {
-    this.besideTikv = besideTikv;
+  public ClusterFollower(PdClient pd, Function<String, Channel> channels, boolean hasTikvStores) {
+    this.hasTikvStores = hasTikvStores;
     this.pd = pd;
     this.channels = channels;
     uncovered.add(new Span(Bytes.EMPTY, Bytes.EMPTY, 0));
@@ -221,7 +221,7 @@ public final class ClusterFollower implements AutoCloseable {
   private void take(Feed feed, Event event) {
     Span span = feed.spans.get(event.getRequestId());
     if (span == null) {
-      check(besideTikv, "event after an error");
+      check(hasTikvStores, "event after an error");
       return;
     }
     if (event.hasError()) {

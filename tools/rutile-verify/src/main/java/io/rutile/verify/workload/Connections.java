@@ -102,7 +102,7 @@ public final class Connections implements AutoCloseable {
   /**
    * Whether every region has exactly {@code replicas} peers, all voters, and none pending or down.
    */
-  public boolean replicated(int replicas) {
+  public boolean isReplicated(int replicas) {
     List<RegionInfo> regions = regions();
     return !regions.isEmpty()
         && regions.stream()

@@ -93,7 +93,7 @@ public final class RegisterWorkload {
     List<Operation<Call, Response>> calls = List.copyOf(history);
     LinearizabilityChecker.Result<Call, Response> result =
         new LinearizabilityChecker<>(new RegisterModel(), MAX_STEPS).check(calls);
-    int unknown = (int) calls.stream().filter(Operation::open).count();
+    int unknown = (int) calls.stream().filter(Operation::isOpen).count();
     return new Result(calls.size(), unknown, result.verdict(), result.failedPartition());
   }
 

@@ -47,7 +47,7 @@ public final class WriteAvailabilityProbe {
   }
 
   /** Whether every region has acknowledged a write that began after {@code nanos}. */
-  public boolean writtenAfter(long nanos) {
+  public boolean hasWrittenAfter(long nanos) {
     clients.check();
     for (AtomicLong acknowledged : acknowledgedNanos) {
       if (acknowledged.get() - nanos <= 0) {

@@ -155,7 +155,7 @@ class KnownHistoriesTest {
           .isEqualTo(Verdict.LINEARIZABLE);
       // Two completed writes, and then a read of the first one's value.
       long end =
-          history.stream().filter(o -> !o.open()).mapToLong(Operation::returned).max().orElse(0);
+          history.stream().filter(o -> !o.isOpen()).mapToLong(Operation::returned).max().orElse(0);
       history.add(write("old", end + 1, end + 2));
       history.add(write("new", end + 3, end + 4));
       history.add(

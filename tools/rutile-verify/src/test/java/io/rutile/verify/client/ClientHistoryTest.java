@@ -89,7 +89,7 @@ class ClientHistoryTest {
     try (ClusterProcesses cluster =
             ClusterProcesses.start(directory, STORES, seed % 2 == 0 ? 3 : 1, settings);
         Connections connections = new Connections(cluster.pdEndpoints())) {
-      cluster.await("three replicas", () -> connections.replicated(STORES));
+      cluster.await("three replicas", () -> connections.isReplicated(STORES));
       cluster.await("a split", () -> connections.split(encoded(RecordedTxn.KEYS.get(8))));
       String pd = String.join(",", cluster.pdEndpoints());
       try (ClientHistory history = new ClientHistory(pd, connections.pd(), false, seed)) {

@@ -58,7 +58,7 @@ class JavaClientClusterTest {
       configuration.setRawKVWriteTimeoutInMS(2_000);
       try (Connections connections = new Connections(playground.pdEndpoint());
           TiSession session = TiSession.create(configuration)) {
-        playground.await("three replicas", () -> connections.replicated(3));
+        playground.await("three replicas", () -> connections.isReplicated(3));
         for (int i = 0; i < THREAD_DUMPS; i++) {
           playground.dumpThreads();
         }
@@ -70,7 +70,7 @@ class JavaClientClusterTest {
           awaitWrites(playground);
           playground.await("another process", () -> isReplaced(playground, store));
           playground.awaitServing();
-          playground.await("three replicas", () -> connections.replicated(3));
+          playground.await("three replicas", () -> connections.isReplicated(3));
         }
         stopping.set(true);
         writer.join();

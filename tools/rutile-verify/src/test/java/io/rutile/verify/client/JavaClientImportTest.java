@@ -43,7 +43,7 @@ class JavaClientImportTest {
                 JavaClients.withLongTimeouts(
                     TiConfiguration.createRawDefault(playground.pdEndpoint())));
         RawKVClient raw = session.createRawClient()) {
-      playground.await("three replicas", () -> connections.replicated(3));
+      playground.await("three replicas", () -> connections.isReplicated(3));
       raw.ingest(pairs);
       assertThat(raw.scanPrefix(ByteString.copyFromUtf8("key-"))).hasSize(ENTRIES);
       playground.stores().getFirst().destroyForcibly();

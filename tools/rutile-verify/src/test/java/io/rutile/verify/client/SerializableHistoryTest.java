@@ -38,7 +38,7 @@ class SerializableHistoryTest {
   void onlySnapshotIsolationHasCycles() {
     try (ClusterProcesses cluster = ClusterProcesses.start(directory, STORES);
         Connections connections = new Connections(cluster.pdEndpoint())) {
-      cluster.await("three replicas", () -> connections.replicated(STORES));
+      cluster.await("three replicas", () -> connections.isReplicated(STORES));
       checkSnapshotIsolation(cluster, connections);
       checkSerializable(cluster, connections);
     } catch (AssertionError | RuntimeException e) {

@@ -57,7 +57,7 @@ class ClusterSimTest {
   void invariantsHoldWithOneToSevenVoters() {
     int seeds =
         SeedRange.nightly(7, Duration.ofMinutes(5))
-            .forEach(seed -> ClusterSim.runWithDrawnLayout(seed, FAULT_SECONDS));
+            .forEach(seed -> ClusterSim.runWithRandomLayout(seed, FAULT_SECONDS));
     System.out.printf("RESULT ClusterSimLayouts seeds=%d violations=0%n", seeds);
   }
 

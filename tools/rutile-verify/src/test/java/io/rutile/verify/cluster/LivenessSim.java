@@ -30,7 +30,7 @@ public final class LivenessSim {
             // With faults this frequent, a timeout that may grow stays high and rarely expires.
             .with("raftstore.store-liveness-max-timeout", seed % 3 == 0 ? "8s" : "0s")
             .with("raftstore.store-io-pool-size", random.nextInt(2));
-    ClusterSim.inDirectory(
+    ClusterSim.runInTempDirectory(
         seed,
         directory -> {
           try (LivenessCluster cluster = new LivenessCluster(random.split(), config, directory)) {

@@ -87,7 +87,10 @@ class GatewayClientsTest {
       String victimAddress = "127.0.0.1:" + FreePorts.next();
       Process victim = startStoreProcess(victimAddress);
       startStore("second");
-      await("three replicas").atMost(TIMEOUT).pollInterval(POLL).until(() -> direct.replicated(3));
+      await("three replicas")
+          .atMost(TIMEOUT)
+          .pollInterval(POLL)
+          .until(() -> direct.isReplicated(3));
       sessions.forEach(ClientSession::start);
       ClientSession.awaitProgress(sessions, "the start");
 

@@ -54,7 +54,7 @@ class ReleasedGoClientTest {
         Connections connections = new Connections(cluster.pdEndpoint());
         GoCommits batch = new GoCommits(program, cluster.pdEndpoint(), false);
         GoCommits unary = new GoCommits(program, cluster.pdEndpoint(), true)) {
-      cluster.await("three replicas", () -> connections.replicated(STORES));
+      cluster.await("three replicas", () -> connections.isReplicated(STORES));
       Rounds rounds = new Rounds(cluster, connections, List.of(batch, unary));
 
       assertThat(rounds.run("healthy", LONG_TIMEOUT, _ -> {})).containsOnly(Outcome.COMMITTED);

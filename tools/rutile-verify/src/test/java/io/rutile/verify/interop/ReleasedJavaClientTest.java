@@ -59,7 +59,7 @@ class ReleasedJavaClientTest {
                     .newInstance(cluster.pdEndpoint())) {
       @SuppressWarnings("unchecked")
       var write = (Function<String, CompletableFuture<?>>) application;
-      cluster.await("three replicas", () -> connections.replicated(STORES));
+      cluster.await("three replicas", () -> connections.isReplicated(STORES));
       write.apply("healthy").join();
 
       for (int from = 0; from < STORES; from++) {

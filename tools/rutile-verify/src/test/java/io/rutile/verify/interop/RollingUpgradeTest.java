@@ -43,7 +43,7 @@ class RollingUpgradeTest {
     try (ClusterProcesses cluster = ClusterProcesses.startRelease(directory, previous);
         Connections connections = new Connections(cluster.pdEndpoint());
         Rutile db = Rutile.connect(cluster.pdEndpoint())) {
-      cluster.await("three replicas", () -> connections.replicated(3));
+      cluster.await("three replicas", () -> connections.isReplicated(3));
       RegisterWorkload registers = new RegisterWorkload(connections, "registers");
       registers.start(SEED);
       writeAndCheck(db);

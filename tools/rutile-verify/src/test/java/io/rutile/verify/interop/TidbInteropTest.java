@@ -162,7 +162,7 @@ class TidbInteropTest {
 
   private static void awaitReplicas(ClusterProcesses cluster) {
     try (Connections kv = new Connections(cluster.pdEndpoint())) {
-      cluster.await("three replicas", () -> withRetries(() -> kv.replicated(STORES)));
+      cluster.await("three replicas", () -> withRetries(() -> kv.isReplicated(STORES)));
     }
   }
 

@@ -31,7 +31,7 @@ class ClusterFaultTest {
     long seed = FirstSeed.get();
     try (ClusterProcesses cluster = ClusterProcesses.start(directory, STORES);
         Connections connections = new Connections(cluster.pdEndpoint())) {
-      cluster.await("three replicas", () -> connections.replicated(STORES));
+      cluster.await("three replicas", () -> connections.isReplicated(STORES));
       for (byte[] key : Keys.SPLITS) {
         cluster.await("a split", () -> connections.split(key));
       }
@@ -54,7 +54,7 @@ class ClusterFaultTest {
       cluster.restart(victim);
       cluster.awaitServing();
       awaitProgress(cluster, probe, registers, bank);
-      cluster.await("three replicas", () -> connections.replicated(STORES));
+      cluster.await("three replicas", () -> connections.isReplicated(STORES));
 
       probe.end();
       assertThat(bank.end().violations()).as("seed %d", seed).isEmpty();
@@ -72,7 +72,7 @@ class ClusterFaultTest {
       BankWorkload bank) {
     long now = System.nanoTime();
     cluster.await(
-        "all regions accept writes", Duration.ofMinutes(1), () -> probe.writtenAfter(now));
+        "all regions accept writes", Duration.ofMinutes(1), () -> probe.hasWrittenAfter(now));
     int calls = registers.callCount();
     int moves = bank.transfers();
     cluster.await(

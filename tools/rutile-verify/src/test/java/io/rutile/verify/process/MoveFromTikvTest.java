@@ -92,7 +92,7 @@ class MoveFromTikvTest {
     List<Process> tikv = start("tikv", this::tikv);
     try (Connections connections = new Connections(pdEndpoint)) {
       await("a first region", () -> PdClient.await(connections.pd().isBootstrapped()));
-      await("three replicas", () -> connections.replicated(STORES));
+      await("three replicas", () -> connections.isReplicated(STORES));
       for (byte[] key : Keys.SPLITS) {
         await("a split", () -> connections.split(key));
       }

@@ -44,7 +44,7 @@ class RollingRestartTest {
       // By default, PD gives an empty store a leader only from a store that has at least 11
       // leaders.
       ctl.run("config", "set", "tolerant-size-ratio", "1");
-      cluster.await("three replicas", () -> connections.replicated(3));
+      cluster.await("three replicas", () -> connections.isReplicated(3));
       PutLatency puts = new PutLatency(connections, "load", REGIONS);
       puts.keys().stream()
           .skip(1)

@@ -64,7 +64,7 @@ class ScaleOutTest {
         Connections connections = new Connections(cluster.pdEndpoint())) {
       PdCtlRunner ctl = new PdCtlRunner(directory, cluster.pdEndpoints());
       ctl.run("config", "set", "tolerant-size-ratio", "1");
-      cluster.await("three replicas", () -> connections.replicated(3));
+      cluster.await("three replicas", () -> connections.isReplicated(3));
       PutLatency puts = new PutLatency(connections, "load", REGIONS);
       puts.keys().stream()
           .skip(1)
@@ -132,7 +132,7 @@ class ScaleOutTest {
         TIMEOUT,
         () -> {
           moves.sample(connections.regions());
-          return moves.balanced(stores, MAX_SPREAD) && connections.replicated(3);
+          return moves.isBalanced(stores, MAX_SPREAD) && connections.isReplicated(3);
         });
   }
 

@@ -32,7 +32,7 @@ class StoreLivenessTest {
   void writesResumeAfterAOneWayPartitionAndAKilledLeader() {
     try (ClusterProcesses cluster = ClusterProcesses.start(directory, STORES, 1, LIVENESS_ONLY);
         Connections connections = new Connections(cluster.pdEndpoint())) {
-      cluster.await("three replicas", () -> connections.replicated(STORES));
+      cluster.await("three replicas", () -> connections.isReplicated(STORES));
       WriteAvailabilityProbe probe = new WriteAvailabilityProbe(connections, "probe");
       probe.start();
       try {
@@ -55,7 +55,7 @@ class StoreLivenessTest {
 
   private static void awaitWrites(ClusterProcesses cluster, WriteAvailabilityProbe probe) {
     long now = System.nanoTime();
-    cluster.await("writes", TIMEOUT, () -> probe.writtenAfter(now));
+    cluster.await("writes", TIMEOUT, () -> probe.hasWrittenAfter(now));
   }
 
   private static int leader(ClusterProcesses cluster, Connections connections) {

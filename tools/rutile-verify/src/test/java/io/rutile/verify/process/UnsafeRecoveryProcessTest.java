@@ -45,7 +45,7 @@ class UnsafeRecoveryProcessTest {
     DegradedCluster(Path directory) {
       cluster = ClusterProcesses.start(directory, 3);
       connections = new Connections(cluster.pdEndpoint());
-      cluster.await("three replicas", () -> connections.replicated(3));
+      cluster.await("three replicas", () -> connections.isReplicated(3));
       for (byte[] key : Keys.SPLITS) {
         cluster.await("a split", () -> connections.split(key));
       }
@@ -88,7 +88,7 @@ class UnsafeRecoveryProcessTest {
       long startNanos = System.nanoTime();
       cluster.addStore();
       cluster.addStore();
-      cluster.await("three replicas again", () -> connections.replicated(3));
+      cluster.await("three replicas again", () -> connections.isReplicated(3));
       long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
       assertThat(connections.regions())
           .allSatisfy(region ->

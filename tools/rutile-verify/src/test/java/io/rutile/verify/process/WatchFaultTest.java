@@ -82,7 +82,7 @@ class WatchFaultTest {
         Rutile db = Rutile.connect(cluster.pdEndpoint());
         Rutile small =
             Rutile.connect(cluster.pdEndpoint(), ClientOptions.DEFAULT.withWatchMemory(100_000))) {
-      cluster.await("three replicas", () -> admin.replicated(3));
+      cluster.await("three replicas", () -> admin.isReplicated(3));
       long fromTs = db.timestamp();
       Watch all = db.watch(Bytes.of("w/"), fromTs);
       CompletableFuture<Void> listener = all.listen(Runnable::run, listenerChanges::add);

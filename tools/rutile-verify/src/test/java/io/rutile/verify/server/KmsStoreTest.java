@@ -8,8 +8,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.rutile.backup.log.LogArchive;
+import io.rutile.backup.log.LogMetaStore;
 import io.rutile.backup.log.PdLogMetaStore;
-import io.rutile.backup.log.TaskBoard;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageOpener;
 import io.rutile.base.codec.storage.KeyCodec;
@@ -190,7 +190,7 @@ class KmsStoreTest {
 
   /** Creates a log backup task as {@code br log start --master-key} does. */
   private static void createTask(
-      TaskBoard tasks, StorageBackend storage, long startTs, MasterKey master) {
+      LogMetaStore tasks, StorageBackend storage, long startTs, MasterKey master) {
     StreamBackupTaskInfo.Builder task =
         StreamBackupTaskInfo.newBuilder()
             .setName("br")
@@ -205,8 +205,8 @@ class KmsStoreTest {
     tasks.commit(
         List.of(),
         List.of(
-            new TaskBoard.Put("/tidb/br-stream/ranges/br/", ByteString.EMPTY),
-            new TaskBoard.Put("/tidb/br-stream/info/br", task.build().toByteString())));
+            new LogMetaStore.Put("/tidb/br-stream/ranges/br/", ByteString.EMPTY),
+            new LogMetaStore.Put("/tidb/br-stream/info/br", task.build().toByteString())));
   }
 
   /** BR checks the vendor, and passes the ciphertext to the KMS as it is. */

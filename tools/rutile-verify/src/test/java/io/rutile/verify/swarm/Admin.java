@@ -69,7 +69,7 @@ final class Admin implements AutoCloseable {
   }
 
   Optional<String> status(Server store, String method, String path) {
-    return send(store.secondPort, method, path, "");
+    return send(store.statusOrPeerPort, method, path, "");
   }
 
   /** Sends a request to PD's HTTP API. After a failure, the next request goes to another member. */
@@ -78,7 +78,7 @@ final class Admin implements AutoCloseable {
   }
 
   /** Sends a request for a tool, and throws a transient error unless PD accepts it. */
-  void requirePd(String method, String path, @Nullable Object body) {
+  void sendToPdOrThrow(String method, String path, @Nullable Object body) {
     if (sendToPd(method, path, body).isEmpty()) {
       throw new PdException(
           PdException.Kind.UNAVAILABLE, "PD did not accept " + method + " " + path);
@@ -120,8 +120,8 @@ final class Admin implements AutoCloseable {
     return pd("POST", "schedulers/all", Map.of("delay", time.toSeconds())).isPresent();
   }
 
-  static JsonNode json(Optional<String> page) {
-    return JsonMapper.shared().readTree(page.orElse("{}"));
+  static JsonNode json(Optional<String> body) {
+    return JsonMapper.shared().readTree(body.orElse("{}"));
   }
 
   Optional<Server> pdLeader() {
@@ -182,7 +182,7 @@ final class Admin implements AutoCloseable {
 
   private JsonNode readiness(Server store) {
     return json(
-        exchange(store.secondPort, "GET", "/ready?verbose", "")
+        exchange(store.statusOrPeerPort, "GET", "/ready?verbose", "")
             .map(HttpResponse::body)
             .filter(body -> body.startsWith("{")));
   }
@@ -224,7 +224,7 @@ final class Admin implements AutoCloseable {
   }
 
   /** The IDs of the running stores that have no peer of the region. */
-  List<Long> sparesFor(Region region) {
+  List<Long> spareStoresFor(Region region) {
     return idsOf(cluster.memberStores().stream().filter(Server::isAlive).toList()).stream()
         .filter(id -> !hasPeer(region, id))
         .toList();

@@ -28,7 +28,7 @@ import java.util.stream.IntStream;
 final class AgedRawKeys implements Workload {
   private static final int KEYS = 40;
   private static final int GENERATIONS = 200;
-  private static final int RUNS = 2;
+  private static final int RANGES = 2;
   private static final int BURST = 10;
   private static final Duration SHORT_TTL = Duration.ofSeconds(1);
   private static final Duration LONG_TTL = Duration.ofDays(1);
@@ -45,17 +45,17 @@ final class AgedRawKeys implements Workload {
     EXPIRING_LATER
   }
 
-  private record Aged(KeyRun run, Map<Bytes, Bytes> model, long expiredNanos) {}
+  private record AgedRange(AdjacentKeys run, Map<Bytes, Bytes> model, long expiredNanos) {}
 
   private final Testbed bed;
   private final RawKv raw;
   private final SplittableRandom random;
-  private final List<Aged> aged = new ArrayList<>();
+  private final List<AgedRange> agedRanges = new ArrayList<>();
   private final AtomicLong checks = new AtomicLong();
 
   // The expected contents of the range that is currently being aged.
   private final Map<Bytes, Bytes> model = new HashMap<>();
-  private int runNumber;
+  private int rangeNumber;
   private int generation;
 
   AgedRawKeys(Testbed bed) {
@@ -67,7 +67,7 @@ final class AgedRawKeys implements Workload {
 
   /** Ages one range before the faults start, and compacts its first values into the last level. */
   AgedRawKeys preload() {
-    while (aged.isEmpty()) {
+    while (agedRanges.isEmpty()) {
       Testbed.retry(this::age);
       if (generation == BURST) {
         Testbed.retry(run()::compact);
@@ -77,10 +77,10 @@ final class AgedRawKeys implements Workload {
   }
 
   void step() {
-    if (aged.size() < RUNS) {
+    if (agedRanges.size() < RANGES) {
       Testbed.attempt(this::age);
     }
-    List<Runnable> reads = reads(aged.get(random.nextInt(aged.size())));
+    List<Runnable> reads = reads(agedRanges.get(random.nextInt(agedRanges.size())));
     if (!reads.isEmpty()
         && random.nextInt(3) == 0
         && Testbed.attempt(reads.get(random.nextInt(reads.size())))) {
@@ -88,9 +88,9 @@ final class AgedRawKeys implements Workload {
     }
   }
 
-  private KeyRun run() {
-    Bytes prefix = Bytes.of(Keys.key("aged", runNumber));
-    return new KeyRun(
+  private AdjacentKeys run() {
+    Bytes prefix = Bytes.of(Keys.key("aged", rangeNumber));
+    return new AdjacentKeys(
         bed,
         true,
         IntStream.range(100, 100 + KEYS)
@@ -98,7 +98,7 @@ final class AgedRawKeys implements Workload {
             .toList());
   }
 
-  private static List<Bytes> keys(KeyRun run, Fate... fates) {
+  private static List<Bytes> keys(AdjacentKeys run, Fate... fates) {
     return IntStream.range(0, KEYS)
         .filter(i -> List.of(fates).contains(Fate.values()[i % Fate.values().length]))
         .mapToObj(run.keys()::get)
@@ -106,7 +106,7 @@ final class AgedRawKeys implements Workload {
   }
 
   private void age() {
-    KeyRun run = run();
+    AdjacentKeys run = run();
     try {
       for (int i = 0; i < BURST; i++) {
         put(
@@ -120,7 +120,7 @@ final class AgedRawKeys implements Workload {
         finish(run);
       }
     } catch (UndeterminedException e) {
-      startNextRun();
+      startNextRange();
     }
   }
 
@@ -135,7 +135,7 @@ final class AgedRawKeys implements Workload {
     model.putAll(values);
   }
 
-  private void finish(KeyRun run) {
+  private void finish(AdjacentKeys run) {
     long expiredNanos = System.nanoTime();
     if (bed.api() != Api.V1) {
       put(raw.withTtl(LONG_TTL), keys(run, Fate.EXPIRING_LATER));
@@ -143,18 +143,18 @@ final class AgedRawKeys implements Workload {
       keys(run, Fate.EXPIRED).forEach(model::remove);
       expiredNanos = System.nanoTime() + SHORT_TTL.plusSeconds(2).toNanos();
     }
-    aged.add(new Aged(run, Map.copyOf(model), expiredNanos));
-    startNextRun();
+    agedRanges.add(new AgedRange(run, Map.copyOf(model), expiredNanos));
+    startNextRange();
   }
 
-  private void startNextRun() {
-    runNumber++;
+  private void startNextRange() {
+    rangeNumber++;
     generation = 0;
     model.clear();
   }
 
   /** Returns the read checks, or an empty list until the short TTLs have expired. */
-  private List<Runnable> reads(Aged keys) {
+  private List<Runnable> reads(AgedRange keys) {
     if (System.nanoTime() - keys.expiredNanos() < 0) {
       return List.of();
     }
@@ -162,23 +162,23 @@ final class AgedRawKeys implements Workload {
         () -> keys.run().checkGets(raw, keys.model()),
         () -> keys.run().checkBatchAndScans(raw, keys.model()),
         () -> keys.run().checkBackup(0, keys.model()),
-        () -> checkSums(keys),
+        () -> checkChecksums(keys),
         () -> checkSwapsAndTtls(keys));
   }
 
-  private static void checkSums(Aged keys) {
-    for (KeyRun.Slice slice : keys.run().slices()) {
+  private static void checkChecksums(AgedRange keys) {
+    for (AdjacentKeys.Slice slice : keys.run().slices()) {
       RawChecksumRequest.Builder request =
           RawChecksumRequest.newBuilder().setContext(slice.context());
       request.addRangesBuilder().setStartKey(slice.start()).setEndKey(slice.end());
       var sum = slice.leader().rawChecksum(request.build());
-      KeyRun.requireServed(!sum.hasRegionError() && sum.getError().isEmpty(), sum);
-      slice.checkSum("a raw checksum", sum.getTotalKvs(), sum.getChecksum(), keys.model());
+      AdjacentKeys.requireServed(!sum.hasRegionError() && sum.getError().isEmpty(), sum);
+      slice.verifyChecksum("a raw checksum", sum.getTotalKvs(), sum.getChecksum(), keys.model());
     }
   }
 
   /** No key has itself as its value, so the compare-and-swaps fail and change nothing. */
-  private void checkSwapsAndTtls(Aged keys) {
+  private void checkSwapsAndTtls(AgedRange keys) {
     for (Fate fate : Fate.values()) {
       Bytes key = keys(keys.run(), fate).get(random.nextInt(KEYS / Fate.values().length));
       Optional<Bytes> value = Optional.ofNullable(keys.model().get(key));
@@ -200,13 +200,13 @@ final class AgedRawKeys implements Workload {
 
   @Override
   public void verify() {
-    for (Aged keys : aged) {
+    for (AgedRange keys : agedRanges) {
       Testbed.retry(() -> {
-        KeyRun.requireServed(!reads(keys).isEmpty(), "the TTLs are not over");
+        AdjacentKeys.requireServed(!reads(keys).isEmpty(), "the TTLs are not over");
         reads(keys).forEach(Runnable::run);
       });
     }
-    Testbed.retry(aged.getFirst().run()::compact);
-    reads(aged.getFirst()).forEach(Testbed::retry);
+    Testbed.retry(agedRanges.getFirst().run()::compact);
+    reads(agedRanges.getFirst()).forEach(Testbed::retry);
   }
 }

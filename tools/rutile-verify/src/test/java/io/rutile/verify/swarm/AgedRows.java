@@ -56,7 +56,7 @@ final class AgedRows implements Workload {
 
   private final Testbed bed;
   private final Rutile db;
-  private final KeyRun table;
+  private final AdjacentKeys table;
   private final SplittableRandom random;
   private final List<Generation> history = new ArrayList<>();
   private final AtomicLong checks = new AtomicLong();
@@ -70,7 +70,7 @@ final class AgedRows implements Workload {
   AgedRows(Testbed bed) {
     this.bed = bed;
     db = bed.connections().db();
-    table = new KeyRun(bed, false, KEYS);
+    table = new AdjacentKeys(bed, false, KEYS);
     random = new SplittableRandom(bed.plan().seed());
   }
 
@@ -82,12 +82,12 @@ final class AgedRows implements Workload {
   }
 
   void step() {
-    boolean young = history.size() < MIN_GENERATIONS;
-    if (!young && random.nextInt(4) > 0) {
+    boolean isWarmingUp = history.size() < MIN_GENERATIONS;
+    if (!isWarmingUp && random.nextInt(4) > 0) {
       return;
     }
     Testbed.attempt(() -> {
-      ageTo(history.size() + (young ? BURST : 1));
+      ageTo(history.size() + (isWarmingUp ? BURST : 1));
       List<Runnable> reads =
           reads(
               random.nextBoolean()
@@ -111,7 +111,7 @@ final class AgedRows implements Workload {
   }
 
   private void ageTo(int generations) {
-    List<KeyRun.Slice> slices = table.slices();
+    List<AdjacentKeys.Slice> slices = table.slices();
     while (history.size() < generations) {
       commitGeneration();
       long startTs = db.timestamp();
@@ -157,7 +157,7 @@ final class AgedRows implements Workload {
    * A batch rollback replaces the previous Rollback record, which leaves a tombstone. The Rollback
    * records of a cleanup are protected, so they pile up.
    */
-  private void rollBack(KeyRun.Slice slice, long startTs) {
+  private void rollBack(AdjacentKeys.Slice slice, long startTs) {
     List<ByteString> keys =
         slice.run().keys().stream()
             .filter(key -> fate(key) == Fate.ROLLED_BACK)
@@ -184,19 +184,20 @@ final class AgedRows implements Workload {
                     .setStartVersion(startTs)
                     .addAllKeys(keys)
                     .build());
-    KeyRun.requireServed(!response.hasRegionError() && !response.hasError(), response);
+    AdjacentKeys.requireServed(!response.hasRegionError() && !response.hasError(), response);
   }
 
-  private List<Runnable> reads(Generation at) {
+  private List<Runnable> reads(Generation generation) {
     // A read at a new timestamp finds the latest generation below the Rollback records, and may hit
     // the row cache.
-    Snapshot snapshot = at.equals(history.getLast()) ? db.snapshot() : db.snapshot(at.commitTs());
+    Snapshot snapshot =
+        generation.equals(history.getLast()) ? db.snapshot() : db.snapshot(generation.commitTs());
     return List.of(
-        () -> table.checkGets(snapshot, at.rows()),
-        () -> table.checkBatchAndScans(snapshot, at.rows()),
-        () -> table.checkBatchAndScans(snapshot.withFollowerReads(), at.rows()),
-        () -> table.checkBackup(snapshot.timestamp(), at.rows()),
-        new TableReads(table, snapshot.timestamp(), at.rows())::check,
+        () -> table.checkGets(snapshot, generation.rows()),
+        () -> table.checkBatchAndScans(snapshot, generation.rows()),
+        () -> table.checkBatchAndScans(snapshot.withFollowerReads(), generation.rows()),
+        () -> table.checkBackup(snapshot.timestamp(), generation.rows()),
+        new TableReads(table, snapshot.timestamp(), generation.rows())::check,
         this::checkLocks,
         this::checkInsert);
   }
@@ -213,20 +214,20 @@ final class AgedRows implements Workload {
    */
   private void checkInsert() {
     Map<Bytes, Bytes> rows = history.getLast().rows();
-    List<Bytes> lasting = keys(Fate.OVERWRITTEN, Fate.LOCKED, Fate.ROLLED_BACK);
-    Bytes taken = lasting.get(random.nextInt(lasting.size()));
+    List<Bytes> alwaysPresent = keys(Fate.OVERWRITTEN, Fate.LOCKED, Fate.ROLLED_BACK);
+    Bytes existingKey = alwaysPresent.get(random.nextInt(alwaysPresent.size()));
     try (Transaction txn = db.begin()) {
       for (Bytes key : KEYS) {
-        if (key.equals(taken) || !rows.containsKey(key)) {
+        if (key.equals(existingKey) || !rows.containsKey(key)) {
           txn.insert(key, key);
         } else if (fate(key) != Fate.UNTOUCHED) {
           txn.put(key, key);
         }
       }
       txn.commit();
-      throw new AssertionError("an insert has overwritten " + taken);
+      throw new AssertionError("an insert has overwritten " + existingKey);
     } catch (KeyExistsException e) {
-      assertThat(e).hasMessageContaining(taken.toUtf8());
+      assertThat(e).hasMessageContaining(existingKey.toUtf8());
     }
   }
 

@@ -14,7 +14,7 @@ import org.awaitility.Awaitility;
 
 /** Follows the cluster as TiCDC does. Replaying the feed must give the cluster's contents. */
 final class ChangeFeed implements Workload {
-  private static final Duration STALL = Duration.ofSeconds(20);
+  private static final Duration STALL_TIMEOUT = Duration.ofSeconds(20);
 
   private final Testbed bed;
   private final ClusterFollower follower;
@@ -50,7 +50,7 @@ final class ChangeFeed implements Workload {
     if (resolved != lastResolved) {
       lastResolved = resolved;
       advancedNanos = System.nanoTime();
-    } else if (System.nanoTime() - advancedNanos > STALL.toNanos()) {
+    } else if (System.nanoTime() - advancedNanos > STALL_TIMEOUT.toNanos()) {
       Testbed.attempt(
           () -> bed.connections().db().snapshot().scan(Range.all()).keysOnly().toList());
       advancedNanos = System.nanoTime();

@@ -65,7 +65,7 @@ final class Cluster implements AutoCloseable {
     long joining = plan.events().filter(event -> event.kind().addsPd()).count();
     for (int i = 0; i < plan.pds() + joining; i++) {
       pds.add(new Server(directory.resolve("pd-" + i), true, this::pdArguments, jvm));
-      pds.getLast().member = i < plan.pds();
+      pds.getLast().isMember = i < plan.pds();
     }
     if (plan.hasTikv()) {
       Files.writeString(
@@ -73,7 +73,7 @@ final class Cluster implements AutoCloseable {
     }
     for (int i = 0; i < plan.stores() + plan.addedStores(); i++) {
       stores.add(new Server(directory.resolve("store-" + i), false, this::storeArguments, jvm));
-      stores.getLast().member = i < plan.stores();
+      stores.getLast().isMember = i < plan.stores();
       stores.getLast().isTikv = plan.tikvStores().contains(i);
     }
     for (Server server : all()) {
@@ -82,7 +82,7 @@ final class Cluster implements AutoCloseable {
               ? environment.tikv()
               : environment
                   .previous()
-                  .filter(_ -> server.member && plan.has(Plan.Kind.UPGRADE))
+                  .filter(_ -> server.isMember && plan.has(Plan.Kind.UPGRADE))
                   .or(environment::launcher);
       server.addProxy(links, this::ownerOf);
       if (server.isPd) {
@@ -103,11 +103,11 @@ final class Cluster implements AutoCloseable {
   private String sharedConfig() {
     // Rutile's scrub does not compare its replicas with TiKV's. The raw consistency check does, but
     // only works if neither GC nor TTL compaction removes data.
-    boolean compares =
+    boolean canCheckConsistency =
         plan.hasTikv() && plan.api() == Api.V1 && !plan.loads().contains(Plan.Load.TABLES);
     return plan.api().config()
         + security.config("ca-path")
-        + (compares ? Setting.CONSISTENCY_CHECKS : "");
+        + (canCheckConsistency ? Setting.CONSISTENCY_CHECKS : "");
   }
 
   private List<String> pdArguments(Server server) {
@@ -150,7 +150,7 @@ final class Cluster implements AutoCloseable {
   }
 
   List<Server> memberPds() {
-    return pds.stream().filter(pd -> pd.member).toList();
+    return pds.stream().filter(pd -> pd.isMember).toList();
   }
 
   List<Server> all() {
@@ -158,7 +158,7 @@ final class Cluster implements AutoCloseable {
   }
 
   List<Server> memberStores() {
-    return stores.stream().filter(store -> store.member).toList();
+    return stores.stream().filter(store -> store.isMember).toList();
   }
 
   Server storeAt(String address) {

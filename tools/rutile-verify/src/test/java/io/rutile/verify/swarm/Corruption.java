@@ -18,43 +18,43 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class Corruption implements Fault {
   /** How long the automatic repair gets before the simulated administrator intervenes. */
-  private static final Duration OPERATOR_DELAY = Duration.ofSeconds(10);
+  private static final Duration MANUAL_REPAIR_DELAY = Duration.ofSeconds(10);
 
   private final Testbed bed;
   private final List<Server> victims;
-  private final boolean blocks;
+  private final boolean corruptsBlocks;
   private final SplittableRandom random;
 
   /** Corruption that an administrator can undo, because the server was not running. */
-  private Optional<FileDamage.Hit> reversible = Optional.empty();
+  private Optional<FileCorruptor.CorruptedFile> reversible = Optional.empty();
 
   private boolean needsRestart;
-  private long operatorDueNanos;
+  private long manualRepairDueNanos;
 
-  Corruption(Testbed bed, List<Server> victims, boolean blocks, SplittableRandom random) {
+  Corruption(Testbed bed, List<Server> victims, boolean corruptsBlocks, SplittableRandom random) {
     this.bed = bed;
     this.victims = victims;
-    this.blocks = blocks;
+    this.corruptsBlocks = corruptsBlocks;
     this.random = random;
   }
 
   @Override
   public void inject() throws IOException {
     int range = random.nextInt(Testbed.RANGES);
-    Set<Integer> damagedRanges = new HashSet<>();
+    Set<Integer> corruptedRanges = new HashSet<>();
     for (Server victim : victims) {
-      Optional<FileDamage.Hit> hit =
-          blocks ? damageBlock(victim, range, damagedRanges) : damageFile(victim);
-      bed.supervisor().note(hit.map(String::valueOf).orElse(victim + " has nothing to corrupt"));
+      Optional<FileCorruptor.CorruptedFile> hit =
+          corruptsBlocks ? corruptBlock(victim, range, corruptedRanges) : corruptFile(victim);
+      bed.supervisor().log(hit.map(String::valueOf).orElse(victim + " has nothing to corrupt"));
     }
     List<Server> stores = victims.stream().filter(victim -> !victim.isPd).toList();
     stores.forEach(store -> bed.admin().status(store, "POST", "/scrub"));
     bed.supervisor()
-        .allow(Duration.ofSeconds(3), () -> stores.stream().noneMatch(bed.admin()::isIntact));
+        .tryAwait(Duration.ofSeconds(3), () -> stores.stream().noneMatch(bed.admin()::isIntact));
     if (random.nextBoolean()) {
       // Let the repair make substantial progress before the next step.
       bed.supervisor()
-          .allow(Duration.ofSeconds(20), () -> victims.stream().allMatch(this::hasSettled));
+          .tryAwait(Duration.ofSeconds(20), () -> victims.stream().allMatch(this::hasSettled));
     }
   }
 
@@ -66,31 +66,32 @@ final class Corruption implements Fault {
   /**
    * Corrupts the middle of a range's cold rows, which is several blocks away from any other range.
    */
-  private Optional<FileDamage.Hit> damageBlock(
-      Server store, int firstRange, Set<Integer> damagedRanges) throws IOException {
+  private Optional<FileCorruptor.CorruptedFile> corruptBlock(
+      Server store, int firstRange, Set<Integer> corruptedRanges) throws IOException {
     Batches.Shape cold = Workloads.coldRows(bed.plan());
     for (int i = 0; i < Testbed.RANGES; i++) {
       int range = (firstRange + i) % Testbed.RANGES;
-      Optional<FileDamage.Hit> hit =
-          damagedRanges.contains(range)
+      Optional<FileCorruptor.CorruptedFile> hit =
+          corruptedRanges.contains(range)
               ? Optional.empty()
-              : FileDamage.inValue(store.data(), cold.value(range, cold.rows() / 2));
+              : FileCorruptor.corruptValue(store.data(), cold.value(range, cold.rows() / 2));
       if (hit.isPresent()) {
-        damagedRanges.add(range);
+        corruptedRanges.add(range);
         return hit;
       }
     }
     return Optional.empty();
   }
 
-  private Optional<FileDamage.Hit> damageFile(Server server) throws IOException {
-    FileDamage.Target target = FileDamage.Target.draw(server.data(), random);
-    needsRestart = target.holdsRows() && random.nextBoolean();
+  private Optional<FileCorruptor.CorruptedFile> corruptFile(Server server) throws IOException {
+    FileCorruptor.Target target = FileCorruptor.Target.pickRandom(server.data(), random);
+    needsRestart = target.containsRows() && random.nextBoolean();
     if (!needsRestart) {
       server.kill();
     }
-    Optional<FileDamage.Hit> hit = FileDamage.anywhere(server.data(), target, random);
-    reversible = hit.filter(_ -> !target.holdsRows());
+    Optional<FileCorruptor.CorruptedFile> hit =
+        FileCorruptor.corruptRandomFile(server.data(), target, random);
+    reversible = hit.filter(_ -> !target.containsRows());
     AtomicInteger exits = new AtomicInteger();
     server.exitPolicy =
         log -> {
@@ -107,17 +108,17 @@ final class Corruption implements Fault {
 
   @Override
   public void heal() {
-    operatorDueNanos = System.nanoTime() + OPERATOR_DELAY.toNanos();
+    manualRepairDueNanos = System.nanoTime() + MANUAL_REPAIR_DELAY.toNanos();
   }
 
   @Override
   public boolean finish() throws IOException {
     if (victims.size() > 1
-        && System.nanoTime() - operatorDueNanos > 0
+        && System.nanoTime() - manualRepairDueNanos > 0
         && victims.stream().noneMatch(bed.admin()::isIntact)) {
-      operatorDueNanos = System.nanoTime() + OPERATOR_DELAY.toNanos();
+      manualRepairDueNanos = System.nanoTime() + MANUAL_REPAIR_DELAY.toNanos();
       Server chosen = victims.get(random.nextInt(victims.size()));
-      bed.supervisor().note("giving up the corrupt replicas of " + chosen);
+      bed.supervisor().log("giving up the corrupt replicas of " + chosen);
       bed.admin()
           .addOperator(
               Map.of(
@@ -128,7 +129,7 @@ final class Corruption implements Fault {
     }
     Server server = victims.getFirst();
     if (!server.isStarted()) {
-      remedy(server);
+      repairManually(server);
       return false;
     }
     if (needsRestart && bed.admin().isReady(server)) {
@@ -140,16 +141,16 @@ final class Corruption implements Fault {
     return !needsRestart;
   }
 
-  private void remedy(Server server) throws IOException {
+  private void repairManually(Server server) throws IOException {
     if (reversible.isPresent()) {
-      bed.supervisor().note("restoring " + reversible.get().file());
+      bed.supervisor().log("restoring " + reversible.get().file());
       Files.write(reversible.get().file(), reversible.get().original().toByteArray());
     } else {
       long id = bed.admin().idOf(server).orElseThrow();
       if (bed.admin().pd("DELETE", "store/" + id + "?force", Map.of()).isEmpty()) {
         return;
       }
-      bed.supervisor().note("replacing " + server);
+      bed.supervisor().log("replacing " + server);
       Files.move(server.data(), server.home.resolve("replaced"));
     }
     server.exitPolicy = Server.ExitPolicy.NEVER;

@@ -20,17 +20,17 @@ record Environment(
     Optional<Path> launcher,
     Optional<Path> previous,
     Optional<Path> tikv,
-    Optional<String> whyNoLoopDisks,
+    Optional<String> loopDiskError,
     String extraConfig) {
   static Environment detect() throws IOException {
     Path scratch = Files.createTempDirectory("swarm-probe");
-    Optional<String> whyNoLoopDisks = LoopDisk.unavailable(scratch.resolve("disk"));
+    Optional<String> loopDiskError = LoopDisk.unavailableReason(scratch.resolve("disk"));
     Directories.delete(scratch);
     return new Environment(
         path("rutile.launcher"),
         path("rutile.previous"),
         path("rutile.tikv"),
-        whyNoLoopDisks,
+        loopDiskError,
         System.getProperty("rutile.config", ""));
   }
 
@@ -42,20 +42,20 @@ record Environment(
 
   /** The most similar fault that can be injected on this machine. */
   Plan.Kind substitute(Plan.Kind kind) {
-    if (!kind.needsLoopDisk() || whyNoLoopDisks.isEmpty()) {
+    if (!kind.needsLoopDisk() || loopDiskError.isEmpty()) {
       return kind;
     }
     return kind == Plan.Kind.POWER_CUT ? Plan.Kind.KILL : Plan.Kind.PAUSE;
   }
 
-  List<String> shortfalls(Plan plan) {
+  List<String> limitations(Plan plan) {
     List<String> lines = new ArrayList<>();
     plan.events()
         .map(Plan.Event::kind)
         .distinct()
         .filter(kind -> substitute(kind) != kind)
         .forEach(kind ->
-            lines.add(kind + " becomes " + substitute(kind) + ": " + whyNoLoopDisks.orElseThrow()));
+            lines.add(kind + " becomes " + substitute(kind) + ": " + loopDiskError.orElseThrow()));
     if (plan.has(Plan.Kind.UPGRADE) && previous.isEmpty()) {
       lines.add("UPGRADE becomes a rolling restart: -Drutile.previous is not set");
     }

@@ -14,7 +14,7 @@ import java.util.SplittableRandom;
 
 /** Builds the {@link Fault} for one event of a plan. */
 final class Faults {
-  private enum Cut {
+  private enum PartitionType {
     ISOLATED,
     DEAF,
     MUTE,
@@ -29,11 +29,11 @@ final class Faults {
   private final Server victim;
   private final SplittableRandom random;
 
-  Faults(Testbed bed, List<Server> victims, long choices) {
+  Faults(Testbed bed, List<Server> victims, long seed) {
     this.bed = bed;
     this.victims = victims;
     this.victim = victims.getFirst();
-    this.random = new SplittableRandom(choices);
+    this.random = new SplittableRandom(seed);
   }
 
   Fault create(Plan.Kind kind, Environment environment) {
@@ -107,28 +107,36 @@ final class Faults {
   /** Partitions the servers. Clients still reach all of them, so a deposed leader gets requests. */
   private void partition() throws IOException {
     Cluster cluster = bed.cluster();
-    Cut cut = Cut.values()[random.nextInt(Cut.values().length)];
+    PartitionType type = PartitionType.values()[random.nextInt(PartitionType.values().length)];
     Links.State state = random.nextBoolean() ? Links.State.CUT : Links.State.STALL;
     List<Server> others =
         new ArrayList<>(
-            victim.isPd || cut == Cut.FROM_PD ? cluster.memberPds() : cluster.memberStores());
+            victim.isPd || type == PartitionType.FROM_PD
+                ? cluster.memberPds()
+                : cluster.memberStores());
     others.remove(victim);
     Collections.shuffle(others, random);
-    if (cut == Cut.ONE_LINK || cut == Cut.ONE_WAY) {
+    if (type == PartitionType.ONE_LINK || type == PartitionType.ONE_WAY) {
       others = others.subList(0, 1);
     }
     bed.supervisor()
-        .note(victim + " and " + others + ": " + cut + (cut == Cut.SLOW ? "" : ", " + state));
+        .log(
+            victim
+                + " and "
+                + others
+                + ": "
+                + type
+                + (type == PartitionType.SLOW ? "" : ", " + state));
     for (Server other : others) {
-      if (cut == Cut.SLOW) {
+      if (type == PartitionType.SLOW) {
         cluster.links.delay(victim.name, other.name, 200);
         cluster.links.delay(other.name, victim.name, 200);
         continue;
       }
-      if (cut != Cut.DEAF) {
+      if (type != PartitionType.DEAF) {
         cluster.links.set(victim.name, other.name, state);
       }
-      if (cut != Cut.MUTE && cut != Cut.ONE_WAY) {
+      if (type != PartitionType.MUTE && type != PartitionType.ONE_WAY) {
         cluster.links.set(other.name, victim.name, state);
       }
     }
@@ -145,7 +153,7 @@ final class Faults {
   }
 
   private static void scaleOut(Server store) {
-    store.member = true;
+    store.isMember = true;
     store.start();
   }
 
@@ -207,7 +215,7 @@ final class Faults {
           bed.admin().pd("DELETE", path, Map.of());
           return false;
         }
-        store.member = false;
+        store.isMember = false;
         store.kill();
         return true;
       }
@@ -223,22 +231,22 @@ final class Faults {
     victim.kill();
     boolean moved =
         bed.supervisor()
-            .allow(
+            .tryAwait(
                 Duration.ofSeconds(10),
                 () -> {
                   List<RegionInfo> regions = bed.regions();
-                  List<Region> left =
+                  List<Region> remaining =
                       regions.stream()
                           .map(RegionInfo::region)
                           .filter(region -> Admin.hasPeer(region, id))
                           .toList();
-                  for (Region region : left) {
-                    bed.admin().sparesFor(region).stream()
+                  for (Region region : remaining) {
+                    bed.admin().spareStoresFor(region).stream()
                         .findFirst()
                         .ifPresent(spare -> bed.admin().movePeer(region, id, spare));
                   }
-                  return !regions.isEmpty() && left.isEmpty();
+                  return !regions.isEmpty() && remaining.isEmpty();
                 });
-    bed.supervisor().note(victim + (moved ? " has lost all its replicas" : " keeps some replicas"));
+    bed.supervisor().log(victim + (moved ? " has lost all its replicas" : " keeps some replicas"));
   }
 }

@@ -71,7 +71,7 @@ final class Health {
   /** After a power cut, PD may not know a region until its leader reports. */
   private boolean mayLackMajority(byte[] key, Set<Server> impaired) {
     return bed.regionOf(key)
-        .map(info -> !hasSoundMajority(info.region(), impaired))
+        .map(info -> !hasHealthyMajority(info.region(), impaired))
         .orElseGet(() ->
             2 * impaired.stream().filter(server -> !server.isPd).count() >= topology.voters());
   }
@@ -98,14 +98,14 @@ final class Health {
   }
 
   /** Impaired learners count too, because PD may not have learned of a promotion yet. */
-  private boolean hasSoundMajority(Region region, Set<Server> impaired) {
-    long unsound =
+  private boolean hasHealthyMajority(Region region, Set<Server> impaired) {
+    long impairedPeers =
         region.getPeersList().stream()
             .filter(peer -> admin.storeOf(peer).map(impaired::contains).orElse(true))
             .count();
     long before = count(region, PeerRole.Voter) + count(region, PeerRole.DemotingVoter);
     long after = count(region, PeerRole.Voter) + count(region, PeerRole.IncomingVoter);
-    return 2 * unsound < Math.min(before, after);
+    return 2 * impairedPeers < Math.min(before, after);
   }
 
   private static long count(Region region, PeerRole role) {
@@ -140,18 +140,18 @@ final class Health {
    * same instant, because under load PD may always be moving some region.
    */
   void awaitRecovery(Supervisor.Condition faultsFinished) throws IOException {
-    Set<Long> seenWhole = new HashSet<>();
+    Set<Long> fullyReplicated = new HashSet<>();
     Map<String, Integer> pollsByProblem = new LinkedHashMap<>();
     boolean recovered =
-        supervisor.allow(
+        supervisor.tryAwait(
             Supervisor.TIMEOUT,
             () -> {
               boolean finished = faultsFinished.holds();
               if (!finished) {
-                seenWhole.clear();
+                fullyReplicated.clear();
               }
               Optional<String> problem =
-                  finished ? problem(seenWhole) : Optional.of("a fault is not over");
+                  finished ? findProblem(fullyReplicated) : Optional.of("a fault is not over");
               problem.ifPresent(text -> pollsByProblem.merge(text, 1, Integer::sum));
               return problem.isEmpty();
             });
@@ -163,15 +163,16 @@ final class Health {
   /**
    * Returns why the cluster has not recovered yet, or empty if it has.
    *
-   * @param seenWhole the regions that were fully replicated at an earlier poll; updated in place
+   * @param fullyReplicated the regions that were fully replicated at an earlier poll; updated in
+   *     place
    */
-  private Optional<String> problem(Set<Long> seenWhole) {
+  private Optional<String> findProblem(Set<Long> fullyReplicated) {
     for (Server server : bed.cluster().all()) {
-      if (server.member && !admin.isReady(server)) {
+      if (server.isMember && !admin.isReady(server)) {
         return Optional.of(server + " is not ready");
       }
-      if (server.member && !server.isPd && !admin.isIntact(server)) {
-        seenWhole.clear();
+      if (server.isMember && !server.isPd && !admin.isIntact(server)) {
+        fullyReplicated.clear();
         return Optional.of(server + " reports corruption");
       }
     }
@@ -187,14 +188,14 @@ final class Health {
           || region.getPeersCount() - count(region, PeerRole.Learner) < topology.voters()
           || !region.getPeersList().stream().allMatch(peer -> ids.contains(peer.getStoreId()))) {
         // A replica move cannot explain this state.
-        seenWhole.remove(region.getId());
+        fullyReplicated.remove(region.getId());
       } else if (info.pendingPeers().isEmpty()
           && count(region, PeerRole.Voter) == topology.voters()
           && count(region, PeerRole.Learner) == topology.learners()
           && region.getPeersCount() == topology.replicas()) {
-        seenWhole.add(region.getId());
+        fullyReplicated.add(region.getId());
       }
-      if (!seenWhole.contains(region.getId())) {
+      if (!fullyReplicated.contains(region.getId())) {
         waiting.add(region.getId());
       }
     }
@@ -212,7 +213,7 @@ final class Health {
           awaitRecovery(faultsFinished);
           return scrub();
         });
-    supervisor.note("scrubbed");
+    supervisor.log("scrubbed");
   }
 
   /**
@@ -234,7 +235,7 @@ final class Health {
       }
       compared += status.path("regions").asLong(0);
     }
-    return compared >= bed.regions().size() && problem(new HashSet<>()).isEmpty();
+    return compared >= bed.regions().size() && findProblem(new HashSet<>()).isEmpty();
   }
 
   private JsonNode scrubStatus(Server store) {
@@ -247,12 +248,12 @@ final class Health {
    */
   void checkLogs(Set<Server> corrupted) throws IOException {
     for (Server server : bed.cluster().all()) {
-      Pattern alarm =
+      Pattern corruptionPattern =
           Pattern.compile(
               corrupted.contains(server)
                   ? "replicas differ"
                   : "replicas differ|corruption confirmed|starting the store empty|rebuilding the PD member");
-      assertThat(server.logFrom(0).lines().filter(alarm.asPredicate()).limit(3))
+      assertThat(server.logFrom(0).lines().filter(corruptionPattern.asPredicate()).limit(3))
           .as("the log of %s", server)
           .isEmpty();
     }

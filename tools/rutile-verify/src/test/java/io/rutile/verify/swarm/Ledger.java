@@ -58,8 +58,8 @@ final class Ledger {
   /** The acknowledged rows that no client tries to delete, with their keys in the engine. */
   private final Map<Bytes, ByteString> written = new ConcurrentHashMap<>();
 
-  private final Set<Bytes> owed = ConcurrentHashMap.newKeySet();
-  private final Map<Bytes, Bytes> owedCold = new ConcurrentHashMap<>();
+  private final Set<Bytes> requiredKeys = ConcurrentHashMap.newKeySet();
+  private final Map<Bytes, Bytes> requiredColdRows = new ConcurrentHashMap<>();
   private volatile boolean afterLoss;
 
   Ledger(Testbed bed) {
@@ -101,7 +101,7 @@ final class Ledger {
   }
 
   void add(int bucket) {
-    record(newKey(bucket));
+    writeAndTrack(newKey(bucket));
   }
 
   void delete(Bytes key) {
@@ -110,14 +110,14 @@ final class Ledger {
     } else {
       commit(txn -> txn.delete(key));
     }
-    record(key.concat(DELETED));
+    writeAndTrack(key.concat(DELETED));
   }
 
-  private void record(Bytes key) {
+  private void writeAndTrack(Bytes key) {
     boolean mustSurvive = afterLoss;
     written.put(key, ByteString.copyFrom(KeyCodec.dataKey(put(key))));
     if (mustSurvive) {
-      owed.add(key);
+      requiredKeys.add(key);
     }
   }
 
@@ -155,7 +155,7 @@ final class Ledger {
    * Requires the rows that the store's peers hold to survive. Rows that a peer left behind before
    * the loss are not included, because they may be deleted at any time.
    */
-  void oweRowsOfPeers(Server store) {
+  void requireRowsOfPeers(Server store) {
     List<Region> regions = new ArrayList<>();
     for (long id :
         bed.admin()
@@ -173,33 +173,33 @@ final class Ledger {
           .filter(region -> region.getPeersCount() > 0)
           .ifPresent(regions::add);
     }
-    Predicate<byte[]> held =
+    Predicate<byte[]> isInPeerRange =
         key -> regions.stream().anyMatch(region -> Testbed.contains(region, key));
-    owe(store, key -> held.test(bed.api().regionKey(raw, key)));
+    requireRows(store, key -> isInPeerRange.test(bed.api().regionKey(raw, key)));
     for (int range = 0; range < Testbed.RANGES; range++) {
       cold.contents(range)
           .forEach((key, value) -> {
-            if (held.test(bed.api().regionKey(cold.isRaw(), key))) {
-              owedCold.put(key, value);
+            if (isInPeerRange.test(bed.api().regionKey(cold.isRaw(), key))) {
+              requiredColdRows.put(key, value);
             }
           });
     }
   }
 
   /** Requires all rows in the store's engine to survive, whether or not a peer has them. */
-  void oweAllRows(Server store) {
-    owe(store, _ -> true);
+  void requireAllRows(Server store) {
+    requireRows(store, _ -> true);
   }
 
-  private void owe(Server store, Predicate<Bytes> wanted) {
+  private void requireRows(Server store, Predicate<Bytes> filter) {
     GetRequest.Builder get = GetRequest.newBuilder().setDb(DB.KV).setCf(raw ? "default" : "write");
     Map.copyOf(written)
         .forEach((key, stored) -> {
-          if (!owed.contains(key)
-              && wanted.test(key)
+          if (!requiredKeys.contains(key)
+              && filter.test(key)
               && ifFound(() -> bed.admin().debug(store).get(get.setKey(stored).build()))
                   .isPresent()) {
-            owed.add(key);
+            requiredKeys.add(key);
           }
         });
   }
@@ -225,7 +225,7 @@ final class Ledger {
       Range range = Range.prefix(prefix(bucket));
       found.putAll(withRetries(() -> bed.scan(raw, range)));
     }
-    assertThat(owed.stream().filter(key -> !found.containsKey(key)))
+    assertThat(requiredKeys.stream().filter(key -> !found.containsKey(key)))
         .as("lost rows that a survivor had")
         .isEmpty();
     found.forEach((key, value) -> {
@@ -236,8 +236,8 @@ final class Ledger {
     });
     Testbed.assertSameRows(
         "cold rows that a survivor had",
-        withRetries(() -> bed.reader(cold.isRaw()).getAll(owedCold.keySet())),
-        owedCold);
+        withRetries(() -> bed.reader(cold.isRaw()).getAll(requiredColdRows.keySet())),
+        requiredColdRows);
     found.keySet().retainAll(written.keySet());
     return found;
   }
@@ -245,6 +245,6 @@ final class Ledger {
   @Override
   public String toString() {
     return "%d of %d acknowledged rows and %d cold rows"
-        .formatted(owed.size(), written.size(), owedCold.size());
+        .formatted(requiredKeys.size(), written.size(), requiredColdRows.size());
   }
 }

@@ -49,7 +49,7 @@ final class LoopDisk implements AutoCloseable {
   }
 
   /** The reason why loop disks are unavailable on this machine, if they are. */
-  static Optional<String> unavailable(Path scratch) {
+  static Optional<String> unavailableReason(Path scratch) {
     try (LoopDisk disk = new LoopDisk(scratch)) {
       Path unsynced = Files.writeString(scratch.resolve("unsynced"), "lost");
       disk.cutPower();
@@ -70,7 +70,7 @@ final class LoopDisk implements AutoCloseable {
    * Returns the mount point after checking that the loop disk is mounted, so that no operation hits
    * the machine's own disk.
    */
-  private Path ownFileSystem() throws IOException {
+  private Path checkedMountPoint() throws IOException {
     if (!mounted
         || Files.getAttribute(mountPoint, "unix:dev")
             .equals(Files.getAttribute(mountPoint.getParent(), "unix:dev"))) {
@@ -84,7 +84,7 @@ final class LoopDisk implements AutoCloseable {
    * the page cache.
    */
   synchronized void cutPower() throws IOException {
-    shutDown(ownFileSystem());
+    shutDown(checkedMountPoint());
     unmount();
     // Another mount namespace may keep the dead file system alive, and mounting the same image file
     // would attach to it again.
@@ -135,7 +135,7 @@ final class LoopDisk implements AutoCloseable {
    */
   synchronized void setFrozen(boolean freeze) throws IOException {
     if (frozen != freeze && !released) {
-      run("fsfreeze", freeze ? "-f" : "-u", ownFileSystem());
+      run("fsfreeze", freeze ? "-f" : "-u", checkedMountPoint());
       frozen = freeze;
     }
   }
@@ -148,7 +148,7 @@ final class LoopDisk implements AutoCloseable {
 
   synchronized void fill() throws IOException {
     try {
-      run("fallocate", "-l", "8G", ownFileSystem().resolve("ballast"));
+      run("fallocate", "-l", "8G", checkedMountPoint().resolve("ballast"));
     } catch (IOException e) {
       // ext4 keeps the blocks that it allocated before it ran out.
       if (!e.getMessage().contains("No space left")) {

@@ -55,7 +55,7 @@ final class MajorityLoss {
     this.loss = loss;
     admin = bed.admin();
     supervisor = bed.supervisor();
-    random = new SplittableRandom(loss.choices());
+    random = new SplittableRandom(loss.seed());
     ledger = new Ledger(bed);
     lost = loss.stores().stream().map(bed.cluster().stores::get).toList();
     lostIds = admin.idsOf(lost);
@@ -63,25 +63,26 @@ final class MajorityLoss {
         bed.cluster().memberStores().stream().filter(store -> !lost.contains(store)).toList();
   }
 
-  void play() throws IOException {
+  void execute() throws IOException {
     bed.cluster().stores.forEach(store -> store.exitPolicy = Server.ExitPolicy.NEVER);
     supervisor.watch(writers::check);
     supervisor.watch(churn::check);
     try {
       prepare();
-      lose();
+      loseStores();
       recover();
-      supervisor.complete("the writers finish", writers::end);
+      supervisor.runWithTimeout("the writers finish", writers::end);
     } finally {
       writers.abandon();
       churn.abandon();
     }
     health.awaitService(Set.of());
     Map<Bytes, Bytes> recovered = new HashMap<>();
-    supervisor.complete("the survivors' rows are back", () -> recovered.putAll(ledger.verify()));
-    supervisor.note("recovered " + recovered.size() + " rows, owed " + ledger);
-    refill();
-    supervisor.complete(
+    supervisor.runWithTimeout(
+        "the survivors' rows are back", () -> recovered.putAll(ledger.verify()));
+    supervisor.log("recovered " + recovered.size() + " rows, owed " + ledger);
+    replaceLostStores();
+    supervisor.runWithTimeout(
         "the new replicas have the same rows",
         () -> Testbed.assertSameRows("the refilled cluster", ledger.verify(), recovered));
   }
@@ -91,51 +92,52 @@ final class MajorityLoss {
     List<ByteString> firstSplits = ledger.splitKeys().subList(Testbed.RANGES, 2 * Testbed.RANGES);
     supervisor.await("the ledger's regions are split", () -> RegionChurn.split(bed, firstSplits));
     Queue<Bytes> deletable = new ConcurrentLinkedQueue<>();
-    supervisor.complete("the ledger is filled", () -> deletable.addAll(ledger.fill()));
+    supervisor.runWithTimeout("the ledger is filled", () -> deletable.addAll(ledger.fill()));
     if (loss.lagging().isPresent()) {
       // The schedulers are still paused for the scrub, so the store keeps these peers.
       Server lagging = bed.cluster().stores.get(loss.lagging().get());
-      inspect(List.of(lagging), ledger::oweRowsOfPeers);
+      inspect(List.of(lagging), ledger::requireRowsOfPeers);
       lagging.kill();
     }
     supervisor.await("balancing resumes", () -> admin.pauseSchedulers(Duration.ZERO));
     for (int i = 0; i < 2; i++) {
-      SplittableRandom own = random.split();
+      SplittableRandom writerRandom = random.split();
       writers.start(
           "ledger-" + i,
           () ->
               Testbed.attempt(() -> {
-                ledger.add(own.nextInt(Ledger.BUCKETS));
-                if (own.nextInt(3) == 0) {
+                ledger.add(writerRandom.nextInt(Ledger.BUCKETS));
+                if (writerRandom.nextInt(3) == 0) {
                   Optional.ofNullable(deletable.poll()).ifPresent(ledger::delete);
                 }
               }));
     }
     churn.start("churn", new RegionChurn(bed, ledger.splitKeys(), random.split())::step);
-    supervisor.allow(Duration.ofMillis(random.nextInt(2_000, 6_000)), () -> false);
+    supervisor.tryAwait(Duration.ofMillis(random.nextInt(2_000, 6_000)), () -> false);
   }
 
-  private void lose() throws IOException {
+  private void loseStores() throws IOException {
     // Stop the churn, so that it cannot cancel the change that is requested below. The changes that
     // it has already requested stay in flight.
-    supervisor.complete("the churn ends", churn::end);
+    supervisor.runWithTimeout("the churn ends", churn::end);
     RegionChurn last = new RegionChurn(bed, ledger.splitKeys(), random.split());
     // With a store down, PD may refuse every merge or move.
-    boolean begun = supervisor.allow(Duration.ofSeconds(15), () -> last.request(loss.during()));
+    boolean begun =
+        supervisor.tryAwait(Duration.ofSeconds(15), () -> last.request(loss.regionChange()));
     int delayMillis = random.nextInt(1 << random.nextInt(3, 10));
     LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(delayMillis));
     lost.forEach(store -> store.signal(true));
     for (Server store : lost) {
       store.kill();
-      store.member = false;
+      store.isMember = false;
     }
     ledger.onLoss();
-    inspect(survivors.stream().filter(Server::isStarted).toList(), ledger::oweRowsOfPeers);
-    supervisor.note(
+    inspect(survivors.stream().filter(Server::isStarted).toList(), ledger::requireRowsOfPeers);
+    supervisor.log(
         "lost %s%s, with operators %s"
             .formatted(
                 lost,
-                begun ? " " + delayMillis + " ms into a " + loss.during() : "",
+                begun ? " " + delayMillis + " ms into a " + loss.regionChange() : "",
                 admin.pd("operators")));
 
     for (Server survivor : survivors) {
@@ -148,14 +150,14 @@ final class MajorityLoss {
     supervisor.await(
         "PD misses the lost stores",
         () -> lostIds.stream().map(admin::stateOf).allMatch("Disconnected"::equals));
-    inspect(survivors, ledger::oweAllRows);
-    supervisor.note("the survivors have " + ledger);
+    inspect(survivors, ledger::requireAllRows);
+    supervisor.log("the survivors have " + ledger);
   }
 
-  private void inspect(List<Server> stores, Consumer<Server> look) throws IOException {
-    supervisor.complete(
+  private void inspect(List<Server> stores, Consumer<Server> inspector) throws IOException {
+    supervisor.runWithTimeout(
         stores + " show their rows",
-        () -> stores.forEach(store -> Testbed.retry(() -> look.accept(store))));
+        () -> stores.forEach(store -> Testbed.retry(() -> inspector.accept(store))));
   }
 
   private void recover() throws IOException {
@@ -188,7 +190,7 @@ final class MajorityLoss {
           if (!shown.contains(success)) {
             return false;
           }
-          supervisor.note(shown);
+          supervisor.log(shown);
           assertThat(shown).contains(PLAN);
           assertThat(stages.valueStream().takeWhile(stage -> !stage.toString().contains(PLAN)))
               .as("the actions before the plan")
@@ -204,17 +206,17 @@ final class MajorityLoss {
         "PD accepts " + RECOVER + arguments,
         () -> {
           Command command = admin.pdCtl(RECOVER + arguments);
-          supervisor.note(RECOVER + arguments + ": " + command.output().strip());
+          supervisor.log(RECOVER + arguments + ": " + command.output().strip());
           return command.succeeded();
         });
   }
 
   /** Starts empty stores at the addresses of lost ones. */
-  private void refill() throws IOException {
+  private void replaceLostStores() throws IOException {
     for (Server store :
         lost.subList(0, Math.max(0, bed.plan().topology().replicas() - survivors.size()))) {
       Files.move(store.data(), store.home.resolve("lost"));
-      store.member = true;
+      store.isMember = true;
       store.start();
     }
     health.awaitCleanScrub(() -> true);

@@ -20,31 +20,31 @@ import java.util.SplittableRandom;
 final class MissingMount implements Fault {
   private final Testbed bed;
   private final Server store;
-  private final boolean oldCopy;
+  private final boolean hasOldCopy;
   private final Path mountPoint;
-  private final Path underneath;
+  private final Path hiddenDirectory;
   private final Path unmounted;
   private boolean mounted = true;
 
   MissingMount(Testbed bed, Server store, SplittableRandom random) {
     this.bed = bed;
     this.store = store;
-    oldCopy = random.nextBoolean();
-    mountPoint = store.data().resolve(oldCopy || random.nextBoolean() ? "raft-engine" : "db");
-    underneath = store.home.resolve("underneath");
+    hasOldCopy = random.nextBoolean();
+    mountPoint = store.data().resolve(hasOldCopy || random.nextBoolean() ? "raft-engine" : "db");
+    hiddenDirectory = store.home.resolve("underneath");
     unmounted = store.home.resolve("unmounted");
   }
 
   @Override
   public void prepare() throws IOException {
-    Files.createDirectory(underneath);
-    if (!oldCopy) {
+    Files.createDirectory(hiddenDirectory);
+    if (!hasOldCopy) {
       return;
     }
     bed.supervisor().stop(store);
     try (DirectoryStream<Path> files = Files.newDirectoryStream(mountPoint)) {
       for (Path file : files) {
-        Files.copy(file, underneath.resolve(file.getFileName()));
+        Files.copy(file, hiddenDirectory.resolve(file.getFileName()));
       }
     }
     store.start();
@@ -65,9 +65,9 @@ final class MissingMount implements Fault {
   public void inject() throws IOException {
     store.kill();
     Files.move(mountPoint, unmounted);
-    Files.move(underneath, mountPoint);
+    Files.move(hiddenDirectory, mountPoint);
     mounted = false;
-    bed.supervisor().note(mountPoint + (oldCopy ? " is an old copy" : " is empty"));
+    bed.supervisor().log(mountPoint + (hasOldCopy ? " is an old copy" : " is empty"));
     store.exitPolicy = log -> Server.exitReason(log).isPresent();
     store.start();
   }

@@ -21,7 +21,7 @@ final class PdMembership implements Fault {
   private final Optional<Server> joining;
   private final Optional<Server> leaving;
   private final Optional<Server> absent;
-  private final boolean leavesDead;
+  private final boolean isRemovedWhileDead;
 
   /**
    * @param victims the joining member, the leaving member and the member that is down, in that
@@ -33,22 +33,22 @@ final class PdMembership implements Fault {
     joining = kind.addsPd() ? Optional.of(roles.remove()) : Optional.empty();
     leaving = kind == Plan.Kind.PD_ADD ? Optional.empty() : Optional.of(roles.remove());
     absent = Optional.ofNullable(roles.poll());
-    leavesDead = leaving.isPresent() && absent.isEmpty() && random.nextBoolean();
+    isRemovedWhileDead = leaving.isPresent() && absent.isEmpty() && random.nextBoolean();
   }
 
   @Override
   public void inject() throws IOException {
     absent.ifPresent(Server::kill);
-    if (leavesDead) {
+    if (isRemovedWhileDead) {
       leaving.orElseThrow().kill();
       remove(leaving.orElseThrow());
     }
     if (joining.isPresent()) {
-      joining.get().member = true;
+      joining.get().isMember = true;
       joining.get().start();
       awaitAgreement(joining.get() + " has joined");
     }
-    if (leaving.isPresent() && !leavesDead) {
+    if (leaving.isPresent() && !isRemovedWhileDead) {
       remove(leaving.get());
     }
   }
@@ -56,7 +56,7 @@ final class PdMembership implements Fault {
   private void remove(Server member) throws IOException {
     member.exitPolicy =
         log -> Server.exitReason(log).isPresent() && log.contains("removed from the cluster");
-    member.member = false;
+    member.isMember = false;
     bed.supervisor()
         .await(
             "PD agrees to remove " + member,
@@ -67,12 +67,12 @@ final class PdMembership implements Fault {
               return delete.succeeded()
                   || delete.output().contains("not found, pd: " + member.name);
             });
-    awaitAgreement(member + " is removed" + (leavesDead ? " while dead" : ""));
+    awaitAgreement(member + " is removed" + (isRemovedWhileDead ? " while dead" : ""));
   }
 
   private void awaitAgreement(String what) throws IOException {
     bed.supervisor().await(what, () -> runningMembers().allMatch(bed.admin()::isReady));
-    bed.supervisor().note(what);
+    bed.supervisor().log(what);
   }
 
   private Stream<Server> runningMembers() {
@@ -81,15 +81,15 @@ final class PdMembership implements Fault {
 
   @Override
   public void heal() throws IOException {
-    if (leavesDead) {
+    if (isRemovedWhileDead) {
       leaving.orElseThrow().start();
     }
     if (absent.isPresent()) {
-      Server founder = runningMembers().findFirst().orElseThrow();
-      founder.kill();
+      Server initialMember = runningMembers().findFirst().orElseThrow();
+      initialMember.kill();
       absent.get().start();
-      awaitAgreement(absent.get() + " serves without " + founder);
-      founder.start();
+      awaitAgreement(absent.get() + " serves without " + initialMember);
+      initialMember.start();
     }
   }
 

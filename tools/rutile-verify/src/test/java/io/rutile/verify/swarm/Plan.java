@@ -102,9 +102,9 @@ record Plan(
    * @param stores the stores that the fault hits
    * @param pds the PD members that the fault hits, counted from the leader at the start of the
    *     round; a member that joins has the next number
-   * @param choices the seed for the fault's details
+   * @param seed the seed for the fault's details
    */
-  record Event(Kind kind, List<Integer> stores, List<Integer> pds, long choices) {
+  record Event(Kind kind, List<Integer> stores, List<Integer> pds, long seed) {
     @Override
     public String toString() {
       return kind
@@ -119,10 +119,10 @@ record Plan(
    * @param loadMillis how long the clients then run at full speed; with 0, the next step follows at
    *     once
    */
-  record Step(Event event, boolean injects, int loadMillis) {
+  record Step(Event event, boolean isInjection, int loadMillis) {
     @Override
     public String toString() {
-      return (injects ? "+" : "-") + event;
+      return (isInjection ? "+" : "-") + event;
     }
   }
 
@@ -130,27 +130,27 @@ record Plan(
    * The permanent loss of two or more stores.
    *
    * @param lagging a surviving store that is down while the regions change
-   * @param during the region change that is requested just before the loss
+   * @param regionChange the region change that is requested just before the loss
    */
   record Loss(
       List<Integer> stores,
       Optional<Integer> lagging,
-      RegionChurn.Change during,
+      RegionChurn.Change regionChange,
       boolean dryRun,
-      long choices) {
+      long seed) {
     @Override
     public String toString() {
       return "stores"
           + stores
           + " during "
-          + during
+          + regionChange
           + lagging.map(store -> ", store " + store + " lags").orElse("")
           + (dryRun ? ", dry run" : "");
     }
   }
 
   Stream<Event> events() {
-    return rounds.stream().flatMap(List::stream).filter(Step::injects).map(Step::event);
+    return rounds.stream().flatMap(List::stream).filter(Step::isInjection).map(Step::event);
   }
 
   /** The number of stores that join during the run. */

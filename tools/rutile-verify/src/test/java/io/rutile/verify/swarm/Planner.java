@@ -27,7 +27,7 @@ final class Planner {
    * The workloads that can share a cluster with {@link Tables}, which runs its own GC and log
    * backup. The others read old versions, or make bulk changes that its model does not cover.
    */
-  private static final Set<Plan.Load> BESIDE_TABLES =
+  private static final Set<Plan.Load> COMPATIBLE_WITH_TABLES =
       EnumSet.of(Plan.Load.ONE_PHASE, Plan.Load.LONG_VALUES, Plan.Load.LARGE_TRANSACTIONS);
 
   /** The faults that a TiKV store must survive too. The others test Rutile's own repairs. */
@@ -55,20 +55,20 @@ final class Planner {
   private int nextStore;
 
   /** The stores that no fault of this round targets yet, in random order. */
-  private final List<Integer> free = new ArrayList<>();
+  private final List<Integer> freeStores = new ArrayList<>();
 
   private boolean pdFree;
 
-  private Planner(long seed, boolean migrates) {
+  private Planner(long seed, boolean isMigration) {
     random = new SplittableRandom(seed);
     api = pick(List.of(Api.V1, Api.V1, Api.V1, Api.V1TTL, Api.V2, Api.V2));
     pds = chance(35) ? 3 : 1;
     // A migration runs up to twice as many stores at once.
     topology =
-        migrates
+        isMigration
             ? new Topology(3, chance(20) ? 1 : 0, pick(List.of(1, 3)), chance(75))
             : topology();
-    int spares = migrates ? 0 : pick(List.of(0, 0, 0, 1, 1, MAX_SPARE_STORES));
+    int spares = isMigration ? 0 : pick(List.of(0, 0, 0, 1, 1, MAX_SPARE_STORES));
     nextStore = Math.min(maxStores(), minStores() + spares);
     IntStream.range(0, nextStore).forEach(members::add);
     Stream.of(Setting.values()).filter(setting -> chance(setting.percent)).forEach(settings::add);
@@ -88,12 +88,12 @@ final class Planner {
     return Math.min(MAX_STORES, minStores() + MAX_SPARE_STORES);
   }
 
-  static Plan draw(long seed) {
+  static Plan generate(long seed) {
     return new Planner(seed, false).plan(seed);
   }
 
   /** Generates a plan that starts on TiKV stores, moves to Rutile in two rounds, and moves back. */
-  static Plan drawMigration(long seed) {
+  static Plan generateMigration(long seed) {
     return new Planner(seed, true).migration(seed);
   }
 
@@ -162,9 +162,9 @@ final class Planner {
   }
 
   private void startRound() {
-    free.clear();
-    free.addAll(members);
-    Collections.shuffle(free, random);
+    freeStores.clear();
+    freeStores.addAll(members);
+    Collections.shuffle(freeStores, random);
     pdFree = true;
   }
 
@@ -176,10 +176,11 @@ final class Planner {
       settings.addAll(List.of(Setting.TINY_MEMTABLES, Setting.TINY_LEVELS));
     }
     boolean hasTables = loads.contains(Plan.Load.TABLES);
-    boolean loses = chance(hasTables ? 30 : 20);
+    boolean losesMajority = chance(hasTables ? 30 : 20);
     // A majority loss takes about as long as two rounds. The final checks of the tables take that
     // long too.
-    List<List<Plan.Step>> rounds = rounds(loses || hasTables ? 1 : pick(List.of(1, 1, 1, 2, 2, 3)));
+    List<List<Plan.Step>> rounds =
+        rounds(losesMajority || hasTables ? 1 : pick(List.of(1, 1, 1, 2, 2, 3)));
     return new Plan(
         seed,
         firstStores,
@@ -191,8 +192,8 @@ final class Planner {
         settings,
         loads,
         rounds,
-        hasTables && !loses && api != Api.V1TTL && chance(70),
-        loses ? Optional.of(loss()) : Optional.empty());
+        hasTables && !losesMajority && api != Api.V1TTL && chance(70),
+        losesMajority ? Optional.of(loss()) : Optional.empty());
   }
 
   private Plan.Loss loss() {
@@ -203,13 +204,13 @@ final class Planner {
                 0,
                 random.nextInt(Math.max(2, Math.ceilDiv(topology.voters(), 2)), members.size())));
     Optional<Integer> lagging = Optional.of(members.getLast()).filter(_ -> chance(40));
-    RegionChurn.Change during =
+    RegionChurn.Change regionChange =
         pick(List.of(RegionChurn.Change.SPLIT, RegionChurn.Change.MERGE, RegionChurn.Change.MOVE));
-    if (members.size() == topology.replicas() && during != RegionChurn.Change.SPLIT) {
+    if (members.size() == topology.replicas() && regionChange != RegionChurn.Change.SPLIT) {
       // A move needs a spare store, and a merge needs all of its peers to be up.
-      during = lagging.isPresent() ? RegionChurn.Change.SPLIT : RegionChurn.Change.MERGE;
+      regionChange = lagging.isPresent() ? RegionChurn.Change.SPLIT : RegionChurn.Change.MERGE;
     }
-    return new Plan.Loss(lost, lagging, during, chance(50), random.nextLong());
+    return new Plan.Loss(lost, lagging, regionChange, chance(50), random.nextLong());
   }
 
   private Set<Plan.Load> loads() {
@@ -249,16 +250,16 @@ final class Planner {
 
   private void addTables(Set<Plan.Load> loads) {
     // In API V1, a feed of all keys cannot tell the raw keys of other loads from long values.
-    loads.removeIf(load -> load.isRaw() ? api == Api.V1 : !BESIDE_TABLES.contains(load));
+    loads.removeIf(load -> load.isRaw() ? api == Api.V1 : !COMPATIBLE_WITH_TABLES.contains(load));
     if (loads.isEmpty()) {
       loads.add(Plan.Load.ONE_PHASE);
     }
     loads.add(Plan.Load.TABLES);
   }
 
-  private void keepOne(Set<Plan.Load> loads, List<Plan.Load> rivals) {
-    if (loads.containsAll(rivals)) {
-      loads.remove(pick(rivals));
+  private void keepOne(Set<Plan.Load> loads, List<Plan.Load> conflicting) {
+    if (loads.containsAll(conflicting)) {
+      loads.remove(pick(conflicting));
     }
   }
 
@@ -279,7 +280,7 @@ final class Planner {
   /** An upgrade restarts every server, so the only fault that can overlap it is a network fault. */
   private List<Plan.Event> upgrade() {
     return List.of(
-        event(Plan.Kind.UPGRADE, List.copyOf(free), List.of()),
+        event(Plan.Kind.UPGRADE, List.copyOf(freeStores), List.of()),
         onStores(Plan.Kind.PARTITION, 1).orElseThrow());
   }
 
@@ -337,13 +338,13 @@ final class Planner {
       return Optional.empty();
     }
     pdsChanged = true;
-    List<Integer> hit =
+    List<Integer> targets =
         new ArrayList<>(takePds(leaving + (kind.addsPd() && pds > 2 && chance(60) ? 1 : 0)));
     if (kind.addsPd()) {
-      hit.addFirst(pds++);
+      targets.addFirst(pds++);
     }
     pds -= leaving;
-    return Optional.of(event(kind, List.of(), hit));
+    return Optional.of(event(kind, List.of(), targets));
   }
 
   private Optional<Plan.Event> scaleOut() {
@@ -362,7 +363,7 @@ final class Planner {
   }
 
   private Optional<Plan.Event> onStores(Plan.Kind kind, int count) {
-    return free.size() < count
+    return freeStores.size() < count
         ? Optional.empty()
         : Optional.of(event(kind, takeStores(count), List.of()));
   }
@@ -374,8 +375,9 @@ final class Planner {
 
   private Optional<Plan.Event> onZone(Plan.Kind kind) {
     int zone = random.nextInt(topology.zones());
-    List<Integer> stores = free.stream().filter(store -> topology.zoneOf(store) == zone).toList();
-    free.removeAll(stores);
+    List<Integer> stores =
+        freeStores.stream().filter(store -> topology.zoneOf(store) == zone).toList();
+    freeStores.removeAll(stores);
     return stores.isEmpty() ? Optional.empty() : Optional.of(event(kind, stores, List.of()));
   }
 
@@ -388,15 +390,18 @@ final class Planner {
   }
 
   private Optional<Plan.Event> onAll(Plan.Kind kind) {
-    return free.isEmpty()
+    return freeStores.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            event(kind, takeStores(free.size()), pdFree && chance(50) ? takePds(pds) : List.of()));
+            event(
+                kind,
+                takeStores(freeStores.size()),
+                pdFree && chance(50) ? takePds(pds) : List.of()));
   }
 
   private List<Integer> takeStores(int count) {
-    List<Integer> taken = List.copyOf(free.subList(0, count));
-    free.removeAll(taken);
+    List<Integer> taken = List.copyOf(freeStores.subList(0, count));
+    freeStores.removeAll(taken);
     return taken;
   }
 

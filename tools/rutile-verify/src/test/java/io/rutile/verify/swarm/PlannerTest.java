@@ -12,18 +12,19 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class PlannerTest {
-  private static final List<Plan> PLANS = LongStream.range(0, 500).mapToObj(Planner::draw).toList();
+  private static final List<Plan> PLANS =
+      LongStream.range(0, 500).mapToObj(Planner::generate).toList();
 
   @Test
-  void aSeedAlwaysDrawsTheSamePlan() {
-    PLANS.forEach(plan -> assertThat(Planner.draw(plan.seed())).isEqualTo(plan));
+  void aSeedAlwaysGeneratesTheSamePlan() {
+    PLANS.forEach(plan -> assertThat(Planner.generate(plan.seed())).isEqualTo(plan));
   }
 
   @Test
   void aHundredSeedsCoverEverySettingLoadAndFault() {
     List<Plan> plans = PLANS.subList(0, 100);
     assertThat(plans.stream().map(Plan::api)).contains(Api.values());
-    assertThat(plans.stream().flatMap(plan -> plan.loss().stream()).map(Plan.Loss::during))
+    assertThat(plans.stream().flatMap(plan -> plan.loss().stream()).map(Plan.Loss::regionChange))
         .contains(RegionChurn.Change.SPLIT, RegionChurn.Change.MERGE, RegionChurn.Change.MOVE);
     assertThat(plans.stream().flatMap(plan -> plan.settings().stream())).contains(Setting.values());
     assertThat(plans.stream().flatMap(plan -> plan.loads().stream())).contains(Plan.Load.values());
@@ -46,7 +47,7 @@ class PlannerTest {
   void everyRoundOverlapsTwoOrThreeFaults() {
     for (Plan plan : PLANS) {
       for (List<Plan.Step> round : plan.rounds()) {
-        assertThat(round.stream().takeWhile(Plan.Step::injects))
+        assertThat(round.stream().takeWhile(Plan.Step::isInjection))
             .as("%s", plan)
             .hasSizeBetween(2, 3)
             .hasSize(round.size() / 2);
@@ -88,12 +89,12 @@ class PlannerTest {
   @Test
   void aMigrationLeavesTikvAndReturns() {
     for (long seed = 0; seed < 100; seed++) {
-      Plan plan = Planner.drawMigration(seed);
+      Plan plan = Planner.generateMigration(seed);
       Set<Integer> members = new HashSet<>(IntStream.range(0, plan.stores()).boxed().toList());
       assertThat(members).as("%s", plan).isSubsetOf(plan.tikvStores());
       List<Long> tikvCounts = new ArrayList<>();
       for (Plan.Event event :
-          plan.events().filter(one -> one.kind() == Plan.Kind.MIGRATE).toList()) {
+          plan.events().filter(candidate -> candidate.kind() == Plan.Kind.MIGRATE).toList()) {
         List<Integer> leaving = event.stores().subList(0, event.stores().size() / 2);
         members.addAll(event.stores());
         members.removeAll(leaving);

@@ -70,7 +70,7 @@ final class RegionChurn {
    * The request keys at the borders between the {@linkplain Testbed#RANGES ranges}. API V2 has
    * separate borders for raw and transactional keys.
    */
-  static List<ByteString> borders(Plan plan) {
+  static List<ByteString> boundaries(Plan plan) {
     Stream<ByteString> ranges =
         plan.loads().stream()
             .filter(load -> load.isRaw() || load.isTransactional())
@@ -80,7 +80,7 @@ final class RegionChurn {
     return Stream.concat(
             ranges,
             plan.loads().contains(Plan.Load.TABLES)
-                ? ProcessTables.BORDERS.stream()
+                ? ProcessTables.BOUNDARIES.stream()
                 : Stream.empty())
         .distinct()
         .toList();
@@ -119,7 +119,7 @@ final class RegionChurn {
                       "to_store_id",
                       store));
       case MOVE ->
-          bed.admin().sparesFor(region).stream()
+          bed.admin().spareStoresFor(region).stream()
               .anyMatch(spare -> bed.admin().movePeer(region, store, spare));
       case RECONFIGURE -> reconfigure(region);
     };
@@ -146,7 +146,7 @@ final class RegionChurn {
   }
 
   private boolean merge(Region left, Region right) {
-    if (borders(bed.plan()).stream().anyMatch(border -> startsAt(right, border))) {
+    if (boundaries(bed.plan()).stream().anyMatch(boundary -> startsAt(right, boundary))) {
       return false;
     }
     List<Long> pair = new ArrayList<>(List.of(left.getId(), right.getId()));

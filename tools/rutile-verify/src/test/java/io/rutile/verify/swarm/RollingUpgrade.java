@@ -40,7 +40,7 @@ final class RollingUpgrade implements Fault {
     for (int left = random.nextInt(1, stores.size()); left > 0; left--) {
       upgrade(stores.remove());
       // A store that is cut off from PD cannot start yet.
-      if (!bed.supervisor().allow(Duration.ofSeconds(15), () -> bed.admin().isReady(latest))) {
+      if (!bed.supervisor().tryAwait(Duration.ofSeconds(15), () -> bed.admin().isReady(latest))) {
         break;
       }
     }
@@ -55,7 +55,7 @@ final class RollingUpgrade implements Fault {
   }
 
   private void upgrade(Server server) throws IOException {
-    bed.supervisor().note("upgrading " + server);
+    bed.supervisor().log("upgrading " + server);
     if (random.nextBoolean()) {
       server.kill();
     } else {

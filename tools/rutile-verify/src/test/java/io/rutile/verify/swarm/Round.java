@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  */
 final class Round {
   /** After this long, no leader can mistake a dead store for a live one. */
-  private static final Duration CERTAINLY_DEAD = Duration.ofSeconds(3);
+  private static final Duration DEATH_DETECTION_TIME = Duration.ofSeconds(3);
 
   /** These faults impair their servers until the round is over. */
   private static final Set<Plan.Kind> LASTING =
@@ -52,7 +52,7 @@ final class Round {
     this.steps = steps;
     List<Server> pds = new ArrayList<>(bed.cluster().memberPds());
     Collections.rotate(pds, -bed.admin().pdLeader().map(pds::indexOf).orElse(0));
-    bed.cluster().pds.stream().filter(pd -> !pd.member).forEach(pds::add);
+    bed.cluster().pds.stream().filter(pd -> !pd.isMember).forEach(pds::add);
     for (Plan.Event event : steps.stream().map(Plan.Step::event).distinct().toList()) {
       List<Server> servers =
           Stream.concat(
@@ -62,19 +62,19 @@ final class Round {
       victims.put(event, servers);
       faults.put(
           event,
-          new Faults(bed, servers, event.choices())
+          new Faults(bed, servers, event.seed())
               .create(environment.substitute(event.kind()), environment));
     }
   }
 
-  void play(Workloads workloads) throws IOException {
+  void run(Workloads workloads) throws IOException {
     bed.supervisor().watch(this::tick);
     for (Fault fault : faults.values()) {
       fault.prepare();
     }
     workloads.runFor(Duration.ofSeconds(1));
     for (Plan.Step step : steps) {
-      take(step);
+      executeStep(step);
       if (step.loadMillis() > 0) {
         // A leader with a full disk refuses writes, as in TiKV.
         if (active.stream().noneMatch(event -> event.kind() == Plan.Kind.FULL_DISK)) {
@@ -87,23 +87,23 @@ final class Round {
     workloads.settling = true;
     health.awaitRecovery(this::finish);
     health.awaitService(Set.of());
-    bed.supervisor().note("recovered");
+    bed.supervisor().log("recovered");
   }
 
-  private void take(Plan.Step step) throws IOException {
+  private void executeStep(Plan.Step step) throws IOException {
     Plan.Event event = step.event();
     bed.supervisor()
-        .note((step.injects() ? "inject " : "heal ") + event.kind() + " " + victims.get(event));
-    if (step.injects()) {
+        .log((step.isInjection() ? "inject " : "heal ") + event.kind() + " " + victims.get(event));
+    if (step.isInjection()) {
       if (event.kind().corrupts()) {
         List<Server> dead =
             bed.cluster().memberStores().stream().filter(store -> !store.isStarted()).toList();
         bed.supervisor()
-            .allow(
-                CERTAINLY_DEAD,
+            .tryAwait(
+                DEATH_DETECTION_TIME,
                 () ->
                     dead.stream()
-                        .allMatch(store -> store.downtime().compareTo(CERTAINLY_DEAD) > 0));
+                        .allMatch(store -> store.downtime().compareTo(DEATH_DETECTION_TIME) > 0));
         deadBeforeCorruption.addAll(dead);
       }
       faults.get(event).inject();

@@ -15,7 +15,7 @@ final class Server extends ServerProcess {
     ExitPolicy NEVER = _ -> false;
 
     /** Returns whether the exit had a legitimate cause. It may restart the server. */
-    boolean excuses(String log) throws IOException;
+    boolean isExpected(String log) throws IOException;
   }
 
   /** Contains the data directory, and is where {@link #disk} is mounted. */
@@ -27,7 +27,7 @@ final class Server extends ServerProcess {
   boolean isTikv;
 
   /** False before a server is added and after it is removed. */
-  volatile boolean member = true;
+  volatile boolean isMember = true;
 
   private final Function<Server, List<String>> command;
 

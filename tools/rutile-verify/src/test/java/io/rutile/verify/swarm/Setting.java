@@ -80,7 +80,7 @@ enum Setting {
   CHEAP_JVM(35, "");
 
   /** Short timers, so that what takes an hour in production happens within a minute. */
-  private static final String ALWAYS =
+  private static final String BASE_CONFIG =
       """
       storage.reserve-space = "0MB"
       storage.block-cache.capacity = "8MB"
@@ -103,7 +103,7 @@ enum Setting {
    * The configuration of TiKV stores: the same short timers as far as TiKV allows, and less memory
    * and fewer open files than its defaults.
    */
-  private static final String TIKV =
+  private static final String TIKV_BASE_CONFIG =
       """
       memory-usage-limit = "2GB"
       storage.reserve-space = "0MB"
@@ -145,9 +145,9 @@ enum Setting {
     this.toml = toml;
   }
 
-  static String storeConfig(Set<Setting> drawn, Path masterKey) {
-    return ALWAYS
-        + drawn.stream()
+  static String storeConfig(Set<Setting> selected, Path masterKey) {
+    return BASE_CONFIG
+        + selected.stream()
             .map(setting -> setting.toml + "\n")
             .collect(Collectors.joining())
             .replace("MASTER_KEY", masterKey.toString());
@@ -157,16 +157,16 @@ enum Setting {
    * Returns TiKV's configuration. Of the selected settings, it includes those that make TiKV split,
    * send snapshots and compact.
    */
-  static String tikvConfig(Set<Setting> drawn) {
+  static String tikvConfig(Set<Setting> selected) {
     return Stream.of(TINY_MEMTABLES, TINY_REGIONS, TINY_LOGS, NO_HIBERNATION)
-        .filter(drawn::contains)
+        .filter(selected::contains)
         .map(setting -> setting.toml + "\n")
-        .collect(Collectors.joining("", TIKV, ""));
+        .collect(Collectors.joining("", TIKV_BASE_CONFIG, ""));
   }
 
-  static ServerJvm jvm(Set<Setting> drawn) {
-    String heap = drawn.contains(SMALL_HEAP) ? "160m" : "384m";
-    return (drawn.contains(CHEAP_JVM) ? ServerJvm.lightweight(heap) : ServerJvm.production(heap))
-        .with("-XX:ActiveProcessorCount=" + (drawn.contains(MANY_CORES) ? 32 : 2));
+  static ServerJvm jvm(Set<Setting> selected) {
+    String heap = selected.contains(SMALL_HEAP) ? "160m" : "384m";
+    return (selected.contains(CHEAP_JVM) ? ServerJvm.lightweight(heap) : ServerJvm.production(heap))
+        .with("-XX:ActiveProcessorCount=" + (selected.contains(MANY_CORES) ? 32 : 2));
   }
 }

@@ -67,11 +67,11 @@ final class StaleRoutes implements Workload {
       Bytes probeKey = key.concat(Bytes.of("/" + i));
       bed.admin()
           .storeOf(route.getPeer())
-          .ifPresent(store -> Testbed.attempt(() -> use(store, route, latest, probeKey)));
+          .ifPresent(store -> Testbed.attempt(() -> probeRoute(store, route, latest, probeKey)));
     }
   }
 
-  private void use(Server store, Context route, Bytes latest, Bytes probeKey) {
+  private void probeRoute(Server store, Context route, Bytes latest, Bytes probeKey) {
     var stub =
         TikvGrpc.newBlockingStub(bed.cluster().channel(store))
             .withDeadlineAfter(2, TimeUnit.SECONDS);

@@ -41,7 +41,7 @@ final class Supervisor {
     this.journal = journal;
   }
 
-  void note(String text) throws IOException {
+  void log(String text) throws IOException {
     String line = Instant.now().truncatedTo(ChronoUnit.MILLIS) + " " + text + "\n";
     Files.writeString(journal, line, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     System.out.print("  " + line);
@@ -53,13 +53,13 @@ final class Supervisor {
   }
 
   void await(String what, Condition condition) throws IOException {
-    if (!allow(TIMEOUT, condition)) {
+    if (!tryAwait(TIMEOUT, condition)) {
       throw new AssertionError("timed out waiting until " + what);
     }
   }
 
   /** Waits for something that the active faults may prevent, and returns whether it happened. */
-  boolean allow(Duration limit, Condition condition) throws IOException {
+  boolean tryAwait(Duration limit, Condition condition) throws IOException {
     long deadline = System.nanoTime() + limit.toNanos();
     while (true) {
       poll();
@@ -74,7 +74,7 @@ final class Supervisor {
   }
 
   /** Runs blocking work on another thread, so that it has a deadline. */
-  void complete(String what, Action work) throws IOException {
+  void runWithTimeout(String what, Action work) throws IOException {
     FutureTask<Boolean> task =
         new FutureTask<>(() -> {
           work.run();
@@ -110,8 +110,8 @@ final class Supervisor {
         String log = server.log();
         String reason =
             Server.exitReason(log).or(() -> log.lines().reduce((_, last) -> last)).orElse("");
-        note(server + " exited: " + reason);
-        if (!server.exitPolicy.excuses(log)) {
+        log(server + " exited: " + reason);
+        if (!server.exitPolicy.isExpected(log)) {
           throw new AssertionError(server + " exited without cause: " + reason);
         }
       }

@@ -20,9 +20,9 @@ final class SwarmRun {
     try (Cluster cluster = new Cluster(plan, directory);
         Admin admin = new Admin(cluster)) {
       Supervisor supervisor = new Supervisor(cluster, directory.resolve("journal.txt"));
-      supervisor.note(plan.toString());
-      for (String shortfall : environment.shortfalls(plan)) {
-        supervisor.note("NOT PROVIDED: " + shortfall);
+      supervisor.log(plan.toString());
+      for (String limitation : environment.limitations(plan)) {
+        supervisor.log("NOT PROVIDED: " + limitation);
       }
       cluster.create(environment);
       cluster.memberPds().forEach(Server::start);
@@ -32,7 +32,7 @@ final class SwarmRun {
       supervisor.await(
           "the stores serve", () -> cluster.memberStores().stream().allMatch(admin::isReady));
       try (Connections connections = cluster.connect()) {
-        return play(
+        return execute(
             new Testbed(plan, directory, cluster, admin, supervisor, connections), environment);
       } catch (AssertionError | RuntimeException e) {
         saveState(cluster, admin, directory.resolve("state.txt"));
@@ -41,7 +41,7 @@ final class SwarmRun {
     }
   }
 
-  private static PairCounts play(Testbed bed, Environment environment) throws IOException {
+  private static PairCounts execute(Testbed bed, Environment environment) throws IOException {
     Supervisor supervisor = bed.supervisor();
     Health health = new Health(bed);
     // PD would otherwise pace new peers, which only makes a run longer.
@@ -57,16 +57,16 @@ final class SwarmRun {
     health.awaitRecovery(() -> true);
     supervisor.await(
         "the first regions are split",
-        () -> RegionChurn.split(bed, RegionChurn.borders(bed.plan())));
+        () -> RegionChurn.split(bed, RegionChurn.boundaries(bed.plan())));
     List<Round> rounds = new ArrayList<>();
     try (Workloads workloads = new Workloads(bed)) {
       workloads.start();
       flushColdRows(bed);
-      supervisor.note("started");
+      supervisor.log("started");
 
       for (List<Plan.Step> steps : bed.plan().rounds()) {
         rounds.add(new Round(bed, health, environment, steps));
-        rounds.getLast().play(workloads);
+        rounds.getLast().run(workloads);
         // A scrub does not compare Rutile's replicas with TiKV's.
         if (rounds.size() == bed.plan().rounds().size() && !bed.plan().hasTikv()) {
           health.awaitCleanScrub(rounds.getLast()::finish);
@@ -75,7 +75,7 @@ final class SwarmRun {
       }
       workloads.verify();
 
-      supervisor.note("verified " + workloads.progress());
+      supervisor.log("verified " + workloads.progress());
       PairCounts pairs = finish(bed, health, workloads.tables());
       health.checkLogs(rounds.getLast().corrupted());
       return pairs;
@@ -89,7 +89,7 @@ final class SwarmRun {
         bed.plan().loss().map(lost -> new MajorityLoss(bed, health, lost));
     if (tables.isEmpty()) {
       if (loss.isPresent()) {
-        loss.get().play();
+        loss.get().execute();
       }
       return new PairCounts();
     }

@@ -42,25 +42,25 @@ class SwarmTest {
   @Timeout(value = 1, unit = TimeUnit.DAYS)
   void noDataIsLostUnderOverlappingFaults() throws IOException {
     Environment environment = Environment.detect();
-    Pattern wanted = Pattern.compile(System.getProperty("rutile.plans", ""), Pattern.DOTALL);
+    Pattern planFilter = Pattern.compile(System.getProperty("rutile.plans", ""), Pattern.DOTALL);
     SeedRange seeds =
         SeedRange.nightly(Integer.getInteger("rutile.seeds", 1), Duration.ofMinutes(20));
     int count =
         seeds.forEach(seed -> {
-          Plan plan = draw(seed, environment);
-          if (wanted.matcher(plan.toString()).find()) {
+          Plan plan = generatePlan(seed, environment);
+          if (planFilter.matcher(plan.toString()).find()) {
             run(plan, environment);
           }
         });
     boolean isLong =
         seeds.time().compareTo(LONG_RUN) >= 0
-            && wanted.pattern().isEmpty()
+            && planFilter.pattern().isEmpty()
             && !SeedRange.isReplay();
     if (isLong) {
       reachRemainingPairs(FirstSeed.get() + count, environment);
     }
     System.out.printf("RESULT swarm seeds=%d pairs=%s failures=%d%n", runs, pairs, failures.size());
-    assertThat(runs).as("plans that match %s", wanted).isPositive();
+    assertThat(runs).as("plans that match %s", planFilter).isPositive();
     assertThat(failures).isEmpty();
     if (isLong) {
       assertThat(pairs.missed()).as("pairs not reached").isEmpty();
@@ -71,7 +71,7 @@ class SwarmTest {
    * Generates the plan for a seed. A brief run skips to the next seed whose cluster is small
    * enough.
    */
-  private static Plan draw(long seed, Environment environment) {
+  private static Plan generatePlan(long seed, Environment environment) {
     int maxStores =
         SeedRange.isReplay()
             ? Integer.MAX_VALUE
@@ -79,8 +79,8 @@ class SwarmTest {
     return LongStream.iterate(seed, next -> next + 1)
         .mapToObj(next ->
             environment.tikv().isPresent() && next % 2 != 0
-                ? Planner.drawMigration(next)
-                : Planner.draw(next))
+                ? Planner.generateMigration(next)
+                : Planner.generate(next))
         .filter(plan -> plan.stores() <= maxStores)
         .findFirst()
         .orElseThrow();
@@ -94,7 +94,7 @@ class SwarmTest {
     for (long seed = firstSeed;
         !pairs.missed().isEmpty() && failures.isEmpty() && System.nanoTime() - deadline < 0;
         seed++) {
-      Plan plan = draw(seed, environment);
+      Plan plan = generatePlan(seed, environment);
       if (plan.loads().contains(Plan.Load.TABLES) && !plan.hasTikv()) {
         System.out.println("pairs not reached yet: " + pairs.missed());
         run(plan, environment);

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Compares what the coprocessor reads from a table with a model. The table has one text column. */
-record TableReads(KeyRun rows, long timestamp, Map<Bytes, Bytes> model) {
+record TableReads(AdjacentKeys rows, long timestamp, Map<Bytes, Bytes> model) {
   private static final int DAG = 103;
   private static final int CHECKSUM = 105;
   private static final int COLUMN = 2;
@@ -51,7 +51,7 @@ record TableReads(KeyRun rows, long timestamp, Map<Bytes, Bytes> model) {
         .addColumnsBuilder()
         .setColumnId(COLUMN)
         .setTp(MysqlType.VARCHAR);
-    for (KeyRun.Slice slice : rows.slices()) {
+    for (AdjacentKeys.Slice slice : rows.slices()) {
       List<Range> whole = List.of(slice.run().range());
       Bytes expected =
           slice.run().present(model).stream()
@@ -75,12 +75,12 @@ record TableReads(KeyRun rows, long timestamp, Map<Bytes, Bytes> model) {
               CHECKSUM,
               ChecksumRequest.getDefaultInstance(),
               ChecksumResponse.parser());
-      slice.checkSum("a checksum", sum.getTotalKvs(), sum.getChecksum(), model);
+      slice.verifyChecksum("a checksum", sum.getTotalKvs(), sum.getChecksum(), model);
     }
   }
 
   private <R> R serve(
-      KeyRun.Slice slice, List<Range> ranges, int type, Message body, Parser<R> parser) {
+      AdjacentKeys.Slice slice, List<Range> ranges, int type, Message body, Parser<R> parser) {
     Request.Builder request =
         Request.newBuilder()
             .setContext(slice.context())
@@ -93,7 +93,7 @@ record TableReads(KeyRun rows, long timestamp, Map<Bytes, Bytes> model) {
             .setStart(rows.requestKey(range.start()))
             .setEnd(rows.requestKey(range.end())));
     Response response = slice.leader().coprocessor(request.build());
-    KeyRun.requireServed(
+    AdjacentKeys.requireServed(
         !response.hasRegionError() && !response.hasLocked() && response.getOtherError().isEmpty(),
         response);
     try {

@@ -44,7 +44,7 @@ final class Tables implements AutoCloseable {
         new Endpoints(
             bed.api().version,
             bed.connections().pd(),
-            bed.admin()::requirePd,
+            bed.admin()::sendToPdOrThrow,
             bed.cluster().security.channelOptions(),
             storeId -> bed.channel(Peer.newBuilder().setStoreId(storeId).build()));
     storage = bed.directory().resolve("backups");
@@ -67,11 +67,11 @@ final class Tables implements AutoCloseable {
           () -> bed.admin().pd("POST", "config", Map.of("gc.retention", "1000h")).isPresent());
     }
     supervisor.watch(tables::check);
-    supervisor.complete("the clients of the tables start", tables::start);
+    supervisor.runWithTimeout("the clients of the tables start", tables::start);
   }
 
   void stop() throws IOException {
-    supervisor.complete("the clients of the tables finish", () -> tables.stop(MIN_RUN_TIME));
+    supervisor.runWithTimeout("the clients of the tables finish", () -> tables.stop(MIN_RUN_TIME));
   }
 
   void destroyTable() throws IOException {
@@ -83,26 +83,27 @@ final class Tables implements AutoCloseable {
                     .pd("GET", "operators", Map.of())
                     .filter(operators -> Admin.json(Optional.of(operators)).isEmpty())
                     .isPresent());
-    supervisor.complete("a table is destroyed", tables::destroyTable);
+    supervisor.runWithTimeout("a table is destroyed", tables::destroyTable);
   }
 
   void checkAcross(MajorityLoss loss) throws IOException {
-    supervisor.complete("the history of the tables is complete", tables::beforeLoss);
-    loss.play();
-    supervisor.complete("the tables have only values that were committed", tables::afterLoss);
+    supervisor.runWithTimeout("the history of the tables is complete", tables::beforeLoss);
+    loss.execute();
+    supervisor.runWithTimeout("the tables have only values that were committed", tables::afterLoss);
   }
 
   /** Returns the combinations of a data change and a read path that the run has covered. */
   PairCounts verify() throws IOException {
     if (bed.api() != Api.V1TTL) {
-      supervisor.complete("the locks of other workloads are resolved", this::resolveForeignLocks);
+      supervisor.runWithTimeout(
+          "the locks of other workloads are resolved", this::resolveForeignLocks);
     }
-    supervisor.complete("the tables agree with their history", tables::verify);
+    supervisor.runWithTimeout("the tables agree with their history", tables::verify);
     for (int i = 0; i < Nightly.rounds(1, RESTORES); i++) {
       Path directory = bed.directory().resolve("restored-" + i);
-      supervisor.complete("a restore agrees with the history", () -> restoreInto(directory));
+      supervisor.runWithTimeout("a restore agrees with the history", () -> restoreInto(directory));
     }
-    supervisor.note("verified " + tables.progress() + " versions, in " + tables.pairs() + " pairs");
+    supervisor.log("verified " + tables.progress() + " versions, in " + tables.pairs() + " pairs");
     return tables.pairs();
   }
 

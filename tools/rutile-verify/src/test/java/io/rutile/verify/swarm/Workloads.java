@@ -56,7 +56,7 @@ final class Workloads implements AutoCloseable {
   void start() throws IOException {
     bed.supervisor().watch(clients::check);
     bed.supervisor()
-        .complete(
+        .runWithTimeout(
             "the workloads start",
             () -> {
               preloaded.add(new Batches(bed, coldRows(bed.plan())).preload());
@@ -68,8 +68,10 @@ final class Workloads implements AutoCloseable {
                         .preload());
               }
               bed.plan().loads().forEach(this::start);
-              watchIncrease("timestamps", () -> PdClient.await(bed.connections().pd().tso()));
-              watchIncrease("IDs", () -> PdClient.await(bed.connections().pd().allocId(1)));
+              startMonotonicityCheck(
+                  "timestamps", () -> PdClient.await(bed.connections().pd().tso()));
+              startMonotonicityCheck(
+                  "IDs", () -> PdClient.await(bed.connections().pd().allocId(1)));
             });
     if (tables.isPresent()) {
       tables.get().start();
@@ -87,16 +89,20 @@ final class Workloads implements AutoCloseable {
       case REGISTERS -> running.put(load, registers());
       case BANK -> running.put(load, bank());
       case LIST_APPEND -> running.put(load, lists());
-      case RAW_BATCHES -> write(load, new Batches.Shape("raw", Batches.Method.RAW, 20, 400, 1));
+      case RAW_BATCHES ->
+          startBatchWriter(load, new Batches.Shape("raw", Batches.Method.RAW, 20, 400, 1));
       case RANGE_DELETION ->
-          write(load, new Batches.Shape("deleted", Batches.Method.RAW_THEN_DELETE, 20, 100, 3));
+          startBatchWriter(
+              load, new Batches.Shape("deleted", Batches.Method.RAW_THEN_DELETE, 20, 100, 3));
       case ONE_PHASE ->
-          write(load, new Batches.Shape("short", Batches.Method.ONE_PHASE, 50, 200, 1));
+          startBatchWriter(load, new Batches.Shape("short", Batches.Method.ONE_PHASE, 50, 200, 1));
       case LONG_VALUES ->
-          write(load, new Batches.Shape("long", Batches.Method.TWO_PHASE, 2, 10_000, 3));
+          startBatchWriter(load, new Batches.Shape("long", Batches.Method.TWO_PHASE, 2, 10_000, 3));
       case LARGE_TRANSACTIONS ->
-          write(load, new Batches.Shape("large", Batches.Method.TWO_PHASE, 1_500, 40, 15));
-      case INGEST -> write(load, new Batches.Shape("ingest", Batches.Method.INGEST, 50, 100, 8));
+          startBatchWriter(
+              load, new Batches.Shape("large", Batches.Method.TWO_PHASE, 1_500, 40, 15));
+      case INGEST ->
+          startBatchWriter(load, new Batches.Shape("ingest", Batches.Method.INGEST, 50, 100, 8));
       case AGED_ROWS -> {
         AgedRows rows = new AgedRows(bed).preload();
         running.put(load, rows);
@@ -115,13 +121,13 @@ final class Workloads implements AutoCloseable {
       case CDC -> {
         ChangeFeed feed = new ChangeFeed(bed);
         running.put(load, feed);
-        occasionally("feed", feed::step);
+        startOccasionalClient("feed", feed::step);
         clients.start("feed-locks", feed::resolveLocksIfStalled);
       }
       case LOG_BACKUP -> running.put(load, new LogBackup(bed));
       case TABLES -> running.put(load, Workload.of(tables.orElseThrow()::progress, () -> {}));
       case REGION_CHURN -> {
-        occasionally("churn", RegionChurn.ofWorkloads(bed)::step);
+        startOccasionalClient("churn", RegionChurn.ofWorkloads(bed)::step);
         tables
             .map(Tables::splitKeys)
             .map(keys -> new RegionChurn(bed, keys, new SplittableRandom(bed.plan().seed())))
@@ -170,13 +176,13 @@ final class Workloads implements AutoCloseable {
     return Workload.of(lists::fewestCommits, () -> assertThat(lists.end().anomalies()).isEmpty());
   }
 
-  private void write(Plan.Load load, Batches.Shape shape) {
+  private void startBatchWriter(Plan.Load load, Batches.Shape shape) {
     Batches batches = new Batches(bed, shape);
     running.put(load, batches);
     clients.start(shape.name(), batches::step);
   }
 
-  private void watchIncrease(String what, LongSupplier allocator) {
+  private void startMonotonicityCheck(String what, LongSupplier allocator) {
     AtomicLong last = new AtomicLong();
     clients.start(
         what,
@@ -191,7 +197,7 @@ final class Workloads implements AutoCloseable {
    * Starts a client that runs only during the full-speed periods, so that the cluster can settle in
    * between.
    */
-  private void occasionally(String name, Runnable step) {
+  private void startOccasionalClient(String name, Runnable step) {
     clients.start(
         name,
         () -> {
@@ -211,7 +217,7 @@ final class Workloads implements AutoCloseable {
 
   void runFor(Duration time) throws IOException {
     fullSpeed = true;
-    bed.supervisor().allow(time, () -> false);
+    bed.supervisor().tryAwait(time, () -> false);
     fullSpeed = false;
   }
 
@@ -244,15 +250,15 @@ final class Workloads implements AutoCloseable {
     if (tables.isPresent()) {
       tables.get().stop();
     }
-    supervisor.complete("the clients finish", clients::end);
+    supervisor.runWithTimeout("the clients finish", clients::end);
     supervisor.await(
         "GC is held back",
         () -> Testbed.attempt(() -> bed.holdGc("verify", bed.connections().db().timestamp())));
     for (Workload rows : preloaded) {
-      supervisor.complete("the cold rows are intact", rows::verify);
+      supervisor.runWithTimeout("the cold rows are intact", rows::verify);
     }
     for (var workload : running.entrySet()) {
-      supervisor.complete(workload.getKey() + " is correct", workload.getValue()::verify);
+      supervisor.runWithTimeout(workload.getKey() + " is correct", workload.getValue()::verify);
     }
   }
 

@@ -35,7 +35,7 @@ public final class ChangeBuffer {
   /** The commit ts of each unacknowledged change that {@link #pollUnacknowledged} has returned. */
   private final PriorityQueue<Long> unacknowledged = new PriorityQueue<>();
 
-  private final MemoryUse memory;
+  private final MemoryTracker memory;
   private final Runnable onExhausted;
   private Version floor;
   private Version ceiling = NO_CEILING;
@@ -52,7 +52,7 @@ public final class ChangeBuffer {
   /**
    * @param onExhausted called when the consumer has taken the last change below the ceiling
    */
-  ChangeBuffer(long fromTs, MemoryUse memory, Runnable onExhausted) {
+  ChangeBuffer(long fromTs, MemoryTracker memory, Runnable onExhausted) {
     this.floor = Version.position(fromTs, ByteString.EMPTY);
     this.resolvedTs = fromTs;
     this.memory = memory;

@@ -42,13 +42,13 @@ public interface Feeds {
   /** One subscription. */
   interface Feed {
     /** Asks the store to advance the resolved ts to this timestamp soon, if it supports that. */
-    void hurry(long timestamp);
+    void requestResolvedTs(long timestamp);
 
     /** Resolves abandoned locks that may be holding back the resolved ts. */
-    CompletableFuture<?> unblock();
+    CompletableFuture<?> resolveAbandonedLocks();
 
     /** Returns whether the region is now known to have a different leader. Sends no request. */
-    boolean hasMoved();
+    boolean hasLeaderChanged();
 
     /** Ends the subscription. The listener gets no further events. */
     void cancel();

@@ -33,7 +33,7 @@ public final class RangeWatch implements Subscription.Owner {
   private final WatchGroup group;
   private final byte[] start;
   private final byte[] end;
-  private final MemoryUse memory;
+  private final MemoryTracker memory;
   private final ChangeBuffer buffer;
   private final Spans spans = new Spans();
   private final Map<Span, Subscription> subscriptions = new LinkedHashMap<>();
@@ -44,7 +44,7 @@ public final class RangeWatch implements Subscription.Owner {
     this.group = group;
     this.start = start;
     this.end = end;
-    this.memory = new MemoryUse(group.usedBytes());
+    this.memory = new MemoryTracker(group.usedBytes());
     this.buffer =
         new ChangeBuffer(fromTs, memory, () -> group.thread().execute(this::applyBackpressure));
   }
@@ -138,7 +138,7 @@ public final class RangeWatch implements Subscription.Owner {
   public void onRows(long commitTs) {
     if (commitTs > newestCommitTs) {
       newestCommitTs = commitTs;
-      subscriptions.values().forEach(subscription -> subscription.hurry(commitTs));
+      subscriptions.values().forEach(subscription -> subscription.requestResolvedTs(commitTs));
     }
     group.enforceLimit();
     applyBackpressure();
@@ -147,7 +147,7 @@ public final class RangeWatch implements Subscription.Owner {
   @Override
   public void onResolved(Subscription subscription, long timestamp) {
     spans.advance(subscription.span(), timestamp);
-    subscription.hurry(newestCommitTs);
+    subscription.requestResolvedTs(newestCommitTs);
     buffer.advance(spans.resolvedTs());
     applyBackpressure();
   }
@@ -193,7 +193,7 @@ public final class RangeWatch implements Subscription.Owner {
       if (!subscription.tick()) {
         continue;
       }
-      if (subscription.hasMoved()) {
+      if (subscription.hasLeaderChanged()) {
         onEnded(subscription, () -> CompletableFuture.completedFuture(null));
       } else {
         stalled.add(subscription);
@@ -210,7 +210,7 @@ public final class RangeWatch implements Subscription.Owner {
   /** Evicts either the buffered prewrites or some committed changes, whichever use more memory. */
   void evict() {
     if (memory.bytes() - buffer.bytes() >= buffer.bytes() - buffer.pinnedBytes()) {
-      subscriptions.values().forEach(Subscription::shed);
+      subscriptions.values().forEach(Subscription::evict);
     } else {
       buffer.evict();
     }

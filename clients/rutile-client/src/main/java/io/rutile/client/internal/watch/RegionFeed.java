@@ -77,7 +77,7 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
   }
 
   @Override
-  public void hurry(long timestamp) {
+  public void requestResolvedTs(long timestamp) {
     target.stream().requestResolvedTs(target.requestId(), timestamp);
   }
 
@@ -86,7 +86,7 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
    * partitioned.
    */
   @Override
-  public CompletableFuture<?> unblock() {
+  public CompletableFuture<?> resolveAbandonedLocks() {
     byte[] start = target.start();
     byte[] end = target.end();
     if (resolveAttempts++ % 2 == 1) {
@@ -100,7 +100,7 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
   }
 
   @Override
-  public boolean hasMoved() {
+  public boolean hasLeaderChanged() {
     Route current = router.regions().cached(target.start());
     return current != null
         && (current.meta().getId() != route.meta().getId()

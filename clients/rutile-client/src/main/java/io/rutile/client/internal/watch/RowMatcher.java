@@ -24,7 +24,7 @@ final class RowMatcher {
   }
 
   private final ChangeBuffer buffer;
-  private final MemoryUse memory;
+  private final MemoryTracker memory;
   private final Map<LockId, Row> prewrites = new HashMap<>();
   private final List<Row> deferred = new ArrayList<>();
   private final long checkpointTs;
@@ -35,9 +35,9 @@ final class RowMatcher {
    * Whether prewrites were dropped. If so, a COMMIT without a prewrite does not imply that the scan
    * has delivered the row.
    */
-  private boolean lossy;
+  private boolean droppedPrewrites;
 
-  RowMatcher(long checkpointTs, ChangeBuffer buffer, MemoryUse memory) {
+  RowMatcher(long checkpointTs, ChangeBuffer buffer, MemoryTracker memory) {
     this.checkpointTs = checkpointTs;
     this.buffer = buffer;
     this.memory = memory;
@@ -49,14 +49,14 @@ final class RowMatcher {
       case COMMITTED -> emit(row.getCommitTs(), row);
       case COMMIT, ROLLBACK -> {
         if (initialized) {
-          settle(row);
+          applyOutcome(row);
         } else {
           deferred.add(row);
-          account(sizeOf(row));
+          addMemoryUsage(sizeOf(row));
         }
       }
       case INITIALIZED -> {
-        settleDeferred();
+        applyDeferred();
         initialized = true;
       }
       case UNKNOWN, UNRECOGNIZED -> {}
@@ -69,37 +69,37 @@ final class RowMatcher {
    */
   private void onPrewrite(Row row) {
     boolean mayBeHeartbeat = row.getOpType() == Row.OpType.PUT && row.getValue().isEmpty();
-    if (lossy && (mayBeHeartbeat || row.getGeneration() > 0)) {
+    if (droppedPrewrites && (mayBeHeartbeat || row.getGeneration() > 0)) {
       return; // The earlier prewrite that this row has to be compared with may have been dropped.
     }
-    Row known = prewrites.get(LockId.of(row));
-    if (known == null
-        || row.getGeneration() > known.getGeneration()
-        || (row.getGeneration() == known.getGeneration() && !mayBeHeartbeat)) {
+    Row existing = prewrites.get(LockId.of(row));
+    if (existing == null
+        || row.getGeneration() > existing.getGeneration()
+        || (row.getGeneration() == existing.getGeneration() && !mayBeHeartbeat)) {
       prewrites.put(LockId.of(row), row);
-      account(sizeOf(row) - (known == null ? 0 : sizeOf(known)));
+      addMemoryUsage(sizeOf(row) - (existing == null ? 0 : sizeOf(existing)));
     }
   }
 
-  private void settleDeferred() {
+  private void applyDeferred() {
     for (Row row : deferred) {
-      account(-sizeOf(row));
-      settle(row);
+      addMemoryUsage(-sizeOf(row));
+      applyOutcome(row);
     }
     deferred.clear();
   }
 
-  private void settle(Row outcome) {
+  private void applyOutcome(Row outcome) {
     Row prewrite = prewrites.remove(LockId.of(outcome));
     if (prewrite != null) {
-      account(-sizeOf(prewrite));
+      addMemoryUsage(-sizeOf(prewrite));
     }
     if (outcome.getType() == LogType.ROLLBACK) {
       return;
     }
     if (prewrite != null) {
       emit(outcome.getCommitTs(), prewrite);
-    } else if ((initialized || lossy) && outcome.getCommitTs() > checkpointTs) {
+    } else if ((initialized || droppedPrewrites) && outcome.getCommitTs() > checkpointTs) {
       buffer.addMissing(Version.position(outcome.getCommitTs(), outcome.getKey()));
     } // Otherwise the incremental scan has found the row already committed.
   }
@@ -112,25 +112,25 @@ final class RowMatcher {
   }
 
   /** Evicts all buffered rows. The affected changes are read from the store again later. */
-  void shed() {
-    lossy |= bytes > 0;
-    prewrites.values().forEach(row -> account(-sizeOf(row)));
+  void evict() {
+    droppedPrewrites |= bytes > 0;
+    prewrites.values().forEach(row -> addMemoryUsage(-sizeOf(row)));
     prewrites.clear();
-    settleDeferred();
+    applyDeferred();
   }
 
   /** Releases all memory permanently. */
   void close() {
     prewrites.clear();
     deferred.clear();
-    account(-bytes);
+    addMemoryUsage(-bytes);
   }
 
   private static long sizeOf(Row row) {
-    return MemoryUse.OVERHEAD_BYTES + row.getSerializedSize();
+    return MemoryTracker.OVERHEAD_BYTES + row.getSerializedSize();
   }
 
-  private void account(long delta) {
+  private void addMemoryUsage(long delta) {
     bytes += delta;
     memory.add(delta);
   }

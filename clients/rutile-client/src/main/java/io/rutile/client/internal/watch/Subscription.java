@@ -21,19 +21,21 @@ final class Subscription implements Feeds.Listener {
    */
   private static final int STALL_TICKS = 2;
 
-  private static final int UNBLOCK_INTERVAL_TICKS_MAX = 4;
+  private static final int MAX_RESOLVE_LOCKS_INTERVAL_TICKS = 4;
 
   /** Receives a subscription's progress and failures. */
   interface Owner {
-    /** Runs {@code then} on the watch thread, unless the GC safe point is above the checkpoint. */
-    void checkSafePoint(Subscription subscription, long checkpointTs, Runnable then);
+    /**
+     * Runs {@code callback} on the watch thread, unless the GC safe point is above the checkpoint.
+     */
+    void checkSafePoint(Subscription subscription, long checkpointTs, Runnable callback);
 
     /** Called after rows have arrived, with their highest commit ts, or 0 if they have none. */
     void onRows(long commitTs);
 
     void onResolved(Subscription subscription, long timestamp);
 
-    void onEnded(Subscription subscription, Supplier<CompletableFuture<Void>> verdict);
+    void onEnded(Subscription subscription, Supplier<CompletableFuture<Void>> retryCheck);
 
     /** Ends the whole watch. */
     void fail(RuntimeException failure);
@@ -45,18 +47,18 @@ final class Subscription implements Feeds.Listener {
   private final Owner owner;
   private final Feeds.Feed feed;
   private final long checkpointTs;
-  private boolean verified;
+  private boolean safePointVerified;
   private long receivedTs;
 
   /**
    * The timestamp to which the store is already advancing its resolved ts ahead of schedule. For
    * its own commits, the store does this without a request.
    */
-  private long hurriedTs;
+  private long requestedTs;
 
   private int silentTicks;
-  private int unblockAtTick = STALL_TICKS;
-  private CompletableFuture<?> unblocking = CompletableFuture.completedFuture(null);
+  private int resolveLocksAtTick = STALL_TICKS;
+  private CompletableFuture<?> lockResolution = CompletableFuture.completedFuture(null);
 
   Subscription(
       Spans.Span span, Feeds.Leader leader, long requestId, RowMatcher matcher, Owner owner) {
@@ -82,7 +84,7 @@ final class Subscription implements Feeds.Listener {
 
   @Override
   public void onRows(List<Row> rows) {
-    long newest = 0;
+    long maxCommitTs = 0;
     for (Row row : rows) {
       if (row.getType() == LogType.INITIALIZED) {
         matcher.onRow(row);
@@ -90,15 +92,15 @@ final class Subscription implements Feeds.Listener {
       } else if (Bytes.inRange(row.getKey().toByteArray(), span.start, span.end)) {
         // TiKV sends the whole region if the range has no end.
         if (isLate(row)) {
-          owner.fail(lateCommit(row));
+          owner.fail(lateCommitException(row));
           return;
         }
         matcher.onRow(row);
-        newest = Math.max(newest, row.getCommitTs());
+        maxCommitTs = Math.max(maxCommitTs, row.getCommitTs());
       }
     }
-    hurriedTs = verified ? Math.max(hurriedTs, newest) : hurriedTs;
-    owner.onRows(newest);
+    requestedTs = safePointVerified ? Math.max(requestedTs, maxCommitTs) : requestedTs;
+    owner.onRows(maxCommitTs);
   }
 
   /**
@@ -112,7 +114,7 @@ final class Subscription implements Feeds.Listener {
         && row.getCommitTs() <= span.resolvedTs();
   }
 
-  private RequestException lateCommit(Row row) {
+  private RequestException lateCommitException(Row row) {
     return new RequestException(
         RequestException.Kind.MISSED_CHANGES,
         "region "
@@ -125,8 +127,8 @@ final class Subscription implements Feeds.Listener {
   }
 
   private void onVerified() {
-    verified = true;
-    passOn();
+    safePointVerified = true;
+    forwardResolvedTs();
   }
 
   @Override
@@ -134,27 +136,27 @@ final class Subscription implements Feeds.Listener {
     if (timestamp > receivedTs) {
       receivedTs = timestamp;
       silentTicks = 0;
-      unblockAtTick = STALL_TICKS;
-      passOn();
+      resolveLocksAtTick = STALL_TICKS;
+      forwardResolvedTs();
     }
   }
 
-  private void passOn() {
-    if (verified && receivedTs > span.resolvedTs()) {
+  private void forwardResolvedTs() {
+    if (safePointVerified && receivedTs > span.resolvedTs()) {
       owner.onResolved(this, receivedTs);
     }
   }
 
   @Override
-  public void onEnded(Supplier<CompletableFuture<Void>> verdict) {
-    owner.onEnded(this, verdict);
+  public void onEnded(Supplier<CompletableFuture<Void>> retryCheck) {
+    owner.onEnded(this, retryCheck);
   }
 
   /** Asks the store to advance the resolved ts to a commit ts, unless a request is pending. */
-  void hurry(long commitTs) {
-    if (verified && commitTs > span.resolvedTs() && hurriedTs <= span.resolvedTs()) {
-      hurriedTs = commitTs;
-      feed.hurry(commitTs);
+  void requestResolvedTs(long commitTs) {
+    if (safePointVerified && commitTs > span.resolvedTs() && requestedTs <= span.resolvedTs()) {
+      requestedTs = commitTs;
+      feed.requestResolvedTs(commitTs);
     }
   }
 
@@ -163,8 +165,8 @@ final class Subscription implements Feeds.Listener {
     return ++silentTicks >= STALL_TICKS;
   }
 
-  boolean hasMoved() {
-    return feed.hasMoved();
+  boolean hasLeaderChanged() {
+    return feed.hasLeaderChanged();
   }
 
   /**
@@ -172,16 +174,16 @@ final class Subscription implements Feeds.Listener {
    * not due or is already running.
    */
   int overdueTicks() {
-    return unblocking.isDone() ? silentTicks - unblockAtTick : -1;
+    return lockResolution.isDone() ? silentTicks - resolveLocksAtTick : -1;
   }
 
-  void unblock() {
-    unblockAtTick = silentTicks + Math.min(silentTicks, UNBLOCK_INTERVAL_TICKS_MAX);
-    unblocking = feed.unblock();
+  void resolveAbandonedLocks() {
+    resolveLocksAtTick = silentTicks + Math.min(silentTicks, MAX_RESOLVE_LOCKS_INTERVAL_TICKS);
+    lockResolution = feed.resolveAbandonedLocks();
   }
 
-  void shed() {
-    matcher.shed();
+  void evict() {
+    matcher.evict();
   }
 
   void close() {

@@ -26,6 +26,6 @@ public record Version(long commitTs, ByteString key, @Nullable ByteString value)
   }
 
   long bytes() {
-    return MemoryUse.OVERHEAD_BYTES + key.size() + (value == null ? 0 : value.size());
+    return MemoryTracker.OVERHEAD_BYTES + key.size() + (value == null ? 0 : value.size());
   }
 }

@@ -61,7 +61,9 @@ public final class WatchGroup {
     watches.forEach(watch -> stalled.addAll(watch.tick()));
     stalled.removeIf(subscription -> subscription.overdueTicks() < 0);
     stalled.sort(Comparator.comparingInt(Subscription::overdueTicks).reversed());
-    stalled.stream().limit(MAX_LOCK_RESOLUTIONS_PER_TICK).forEach(Subscription::unblock);
+    stalled.stream()
+        .limit(MAX_LOCK_RESOLUTIONS_PER_TICK)
+        .forEach(Subscription::resolveAbandonedLocks);
   }
 
   /** Frees memory until usage is within the limit, always from the watch that can free the most. */

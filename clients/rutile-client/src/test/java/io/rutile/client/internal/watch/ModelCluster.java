@@ -402,12 +402,12 @@ final class ModelCluster implements Feeds {
     }
 
     @Override
-    public void hurry(long timestamp) {
+    public void requestResolvedTs(long timestamp) {
       resolve();
     }
 
     @Override
-    public CompletableFuture<?> unblock() {
+    public CompletableFuture<?> resolveAbandonedLocks() {
       return respond(() -> {
         blockers().forEach(txn -> txn.abandoned = false);
         knownToHaveMoved = frozen;
@@ -416,7 +416,7 @@ final class ModelCluster implements Feeds {
     }
 
     @Override
-    public boolean hasMoved() {
+    public boolean hasLeaderChanged() {
       return knownToHaveMoved;
     }
 

@@ -26,7 +26,7 @@ class WatchModelTest {
   private static final int MAX_CATCH_UP_STEPS = 1_000_000;
 
   /** An upper bound on the size of a change in the model. */
-  private static final long CHANGE_BYTES = MemoryUse.OVERHEAD_BYTES + 10;
+  private static final long CHANGE_BYTES = MemoryTracker.OVERHEAD_BYTES + 10;
 
   private final Queue<Runnable> watchThreadTasks = new ArrayDeque<>();
   private final List<Reader> readers = new ArrayList<>();

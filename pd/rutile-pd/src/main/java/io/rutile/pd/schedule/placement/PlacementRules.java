@@ -69,10 +69,10 @@ public final class PlacementRules {
   private RuleSet load() {
     List<PlacementRule> rules = new ArrayList<>();
     Map<String, RuleGroup> groups = new TreeMap<>();
-    for (KeyValue pair : meta.prefix(paths.rulePrefix())) {
+    for (KeyValue pair : meta.scanPrefix(paths.rulePrefix())) {
       rules.add(RuleJson.rule(parse(pair)));
     }
-    for (KeyValue pair : meta.prefix(paths.ruleGroupPrefix())) {
+    for (KeyValue pair : meta.scanPrefix(paths.ruleGroupPrefix())) {
       RuleGroup group = RuleJson.group(parse(pair));
       groups.put(group.id(), group);
     }

@@ -32,7 +32,7 @@ public final class RegionLabeler {
     this.meta = meta;
     this.paths = paths;
     Map<String, RegionLabelRule> rules = new LinkedHashMap<>();
-    for (KeyValue pair : meta.prefix(paths.regionLabelPrefix())) {
+    for (KeyValue pair : meta.scanPrefix(paths.regionLabelPrefix())) {
       RegionLabelRule rule = RuleJson.label(PlacementRules.parse(pair), clock.wallMillis());
       rules.put(rule.id(), rule);
     }

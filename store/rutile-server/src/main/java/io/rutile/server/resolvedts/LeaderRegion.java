@@ -16,13 +16,13 @@ import java.util.function.ToLongFunction;
  * which rescans the locks, because the old resolver would never see the release of locks on keys
  * that have left the region.
  */
-record LedRegion(Region region, long term, RegionResolver resolver) {
+record LeaderRegion(Region region, long term, RegionResolver resolver) {
 
   /** Returns the updated region, which keeps its resolver if the range is unchanged. */
-  LedRegion with(Region changed) {
+  LeaderRegion withRegion(Region changed) {
     return sameRange(changed)
-        ? new LedRegion(changed, term, resolver)
-        : new LedRegion(changed, term, resolver.successor());
+        ? new LeaderRegion(changed, term, resolver)
+        : new LeaderRegion(changed, term, resolver.successor());
   }
 
   /**
@@ -32,8 +32,8 @@ record LedRegion(Region region, long term, RegionResolver resolver) {
    */
   ToLongFunction<KeyRange> resolveRanges(long timestamp) {
     if (region.getIsInFlashback()) {
-      long ofRegion = resolver.resolve(timestamp);
-      return _ -> ofRegion;
+      long regionResolvedTs = resolver.resolve(timestamp);
+      return _ -> regionResolvedTs;
     }
     return resolver.resolveRanges(timestamp);
   }
@@ -76,29 +76,29 @@ record LedRegion(Region region, long term, RegionResolver resolver) {
    */
   boolean isQuorum(Set<Long> stores) {
     int incoming = 0;
-    int incomingYes = 0;
+    int incomingVotes = 0;
     int outgoing = 0;
-    int outgoingYes = 0;
+    int outgoingVotes = 0;
     for (Peer peer : region.getPeersList()) {
-      int yes = stores.contains(peer.getStoreId()) ? 1 : 0;
+      int vote = stores.contains(peer.getStoreId()) ? 1 : 0;
       switch (peer.getRole()) {
         case Voter -> {
           incoming++;
-          incomingYes += yes;
+          incomingVotes += vote;
           outgoing++;
-          outgoingYes += yes;
+          outgoingVotes += vote;
         }
         case IncomingVoter -> {
           incoming++;
-          incomingYes += yes;
+          incomingVotes += vote;
         }
         case DemotingVoter -> {
           outgoing++;
-          outgoingYes += yes;
+          outgoingVotes += vote;
         }
         case Learner, UNRECOGNIZED -> {}
       }
     }
-    return incomingYes * 2 > incoming && outgoingYes * 2 > outgoing;
+    return incomingVotes * 2 > incoming && outgoingVotes * 2 > outgoing;
   }
 }

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /** Picks random elements from lists. */
-final class Draws {
-  private Draws() {}
+final class RandomChoices {
+  private RandomChoices() {}
 
   static <T> T oneOf(SplittableRandom random, List<T> choices) {
     return choices.get(random.nextInt(choices.size()));

@@ -13,7 +13,7 @@ import java.util.TreeMap;
  * Stores poll the safe point independently, so their values differ. The seed chooses whether they
  * collect with the compaction filter, with the GC worker's scans, with a mix, or not at all.
  */
-final class SimGarbage {
+final class SimGc {
   private static final long CALL_TIMEOUT_NANOS = 60 * World.SECOND;
 
   /** Thresholds at which any garbage triggers a compaction. */
@@ -30,7 +30,7 @@ final class SimGarbage {
     /**
      * Determines the outcome of every undetermined transaction.
      *
-     * @throws TxnCalls.GivenUp if a region does not respond
+     * @throws TxnCalls.TimedOut if a region does not respond
      */
     void settle(Fiber self);
   }
@@ -66,14 +66,14 @@ final class SimGarbage {
   private Runnable onDropped = () -> {};
   private long safePoint;
 
-  SimGarbage(SplittableRandom random, Probes probes) {
+  SimGc(SplittableRandom random, Probes probes) {
     this.mode = Mode.values()[random.nextInt(Mode.values().length)];
     this.pollInterval = Duration.ofMillis(500 + random.nextInt(5_000));
     this.probes = probes;
   }
 
   /** Sets the registry that limits and publishes later safe points. */
-  void use(Registry newRegistry) {
+  void setRegistry(Registry newRegistry) {
     registry = newRegistry;
   }
 
@@ -116,12 +116,12 @@ final class SimGarbage {
     return safePoint;
   }
 
-  /** Holds the safe point below this timestamp until {@link #end}. */
-  void begin(long timestamp) {
+  /** Holds the safe point below this timestamp until {@link #releaseHold}. */
+  void acquireHold(long timestamp) {
     holds.merge(timestamp, 1, Integer::sum);
   }
 
-  void end(long timestamp) {
+  void releaseHold(long timestamp) {
     holds.computeIfPresent(timestamp, (any, count) -> count == 1 ? null : count - 1);
   }
 
@@ -145,7 +145,7 @@ final class SimGarbage {
             self.sleep(random.nextLong(6 * World.SECOND));
             try {
               advance(world, self, clients);
-            } catch (TxnCalls.GivenUp e) {
+            } catch (TxnCalls.TimedOut e) {
               // Retried in the next round.
             }
           }
@@ -156,7 +156,7 @@ final class SimGarbage {
    * Settles undetermined transactions, then advances the safe point to just below the oldest
    * timestamp in use.
    *
-   * @throws TxnCalls.GivenUp if a region does not respond
+   * @throws TxnCalls.TimedOut if a region does not respond
    */
   void advance(World world, Fiber self, Clients clients) {
     clients.settle(self);

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * The part of PD's key-value store in which log backup keeps its metadata. Keys are strings with
  * one character per byte. Reads and commits are linearizable, and block. Thread-safe.
  */
-public interface TaskBoard {
+public interface LogMetaStore {
   /** Returns all entries under a prefix, as of one revision. */
   SortedMap<String, ByteString> get(String prefix);
 

@@ -18,19 +18,19 @@ import java.util.stream.Stream;
 /**
  * Compares what clients observed with the {@link History}, by the rules of the {@link PairTable}. A
  * client can observe a commit before its writer learns of it, so reports are queued until {@link
- * #judge} is called with a complete history. A violation throws {@link AssertionError}.
+ * #checkPending} is called with a complete history. A violation throws {@link AssertionError}.
  */
-public final class Judge {
+public final class ResultChecker {
   private final History history;
   private final PairCounts counts = new PairCounts();
   private final Queue<Runnable> reports = new ArrayDeque<>();
 
-  public Judge(History history) {
+  public ResultChecker(History history) {
     this.history = history;
   }
 
   /** Checks the pending reports. The history must be complete. */
-  public void judge() {
+  public void checkPending() {
     while (!reports.isEmpty()) {
       reports.remove().run();
     }
@@ -41,34 +41,36 @@ public final class Judge {
   }
 
   /** Reports that a read of these keys returned exactly these rows. */
-  public void sawRows(Sight sight, List<String> keys, Map<String, String> rows) {
-    require(keys.containsAll(rows.keySet()), () -> sight + " found keys that it did not ask for");
-    reports.add(
-        () -> keys.forEach(key -> judgeValue(sight, key, Optional.ofNullable(rows.get(key)))));
+  public void reportRows(Observation observation, List<String> keys, Map<String, String> rows) {
+    require(
+        keys.containsAll(rows.keySet()), () -> observation + " found keys that it did not ask for");
+    reports.add(() ->
+        keys.forEach(key -> checkValue(observation, key, Optional.ofNullable(rows.get(key)))));
   }
 
-  private void judgeValue(Sight sight, String key, Optional<String> found) {
-    Version version = history.versionAt(key, sight.readTs());
+  private void checkValue(Observation observation, String key, Optional<String> found) {
+    Version version = history.versionAt(key, observation.readTs());
     Supplier<String> evidence =
         () ->
             Texts.format(
                 "%s has %s = %s at %d, but the history has %s",
-                sight.view(),
-                Version.show(key),
-                Version.show(found),
-                sight.readTs(),
+                observation.view(),
+                Version.format(key),
+                Version.format(found),
+                observation.readTs(),
                 String.valueOf(version));
     if (version != null
-        && mayIgnore(sight.view(), version.change())
-        && history.versions(key).values().stream().anyMatch(one -> one.value().equals(found))) {
-      counts.note(version.change(), sight.view(), Verdict.DIFFERS, version);
+        && mayIgnore(observation.view(), version.change())
+        && history.versions(key).values().stream()
+            .anyMatch(candidate -> candidate.value().equals(found))) {
+      counts.record(version.change(), observation.view(), Verdict.DIFFERS, version);
       return;
     }
-    require(history.possibleValues(key, sight).contains(found), evidence);
-    if (!found.equals(history.valueAt(key, sight.readTs())) && !history.isRaw(key)) {
-      noteUnrepeatable(sight, key, found, evidence.get());
+    require(history.possibleValues(key, observation).contains(found), evidence);
+    if (!found.equals(history.valueAt(key, observation.readTs())) && !history.isRaw(key)) {
+      countUnrepeatable(observation, key, found, evidence.get());
     }
-    noteSeen(sight, key);
+    countObserved(observation, key);
   }
 
   private static boolean mayIgnore(View view, Change change) {
@@ -83,13 +85,15 @@ public final class Judge {
    * Records a read that differs from the history. Only a bulk change that had not ended at the
    * snapshot's timestamp can explain that.
    */
-  private void noteUnrepeatable(Sight sight, String key, Optional<String> found, String evidence) {
+  private void countUnrepeatable(
+      Observation observation, String key, Optional<String> found, String evidence) {
     history.versions(key).values().stream()
         .filter(version -> version.change().kind() == Change.Kind.BULK)
-        .filter(version -> version.doneTs() > sight.readTs())
+        .filter(version -> version.doneTs() > observation.readTs())
         .findFirst()
-        .filter(bulk -> !isBeforeArrival(bulk, sight, found))
-        .ifPresent(bulk -> counts.note(bulk.change(), sight.view(), Verdict.DIFFERS, evidence));
+        .filter(bulk -> !isBeforeArrival(bulk, observation, found))
+        .ifPresent(
+            bulk -> counts.record(bulk.change(), observation.view(), Verdict.DIFFERS, evidence));
   }
 
   /**
@@ -97,64 +101,71 @@ public final class Judge {
    * dates a bulk change from before its first request, and no backup or restore is refused until
    * that request arrives.
    */
-  private boolean isBeforeArrival(Version bulk, Sight sight, Optional<String> found) {
-    return (sight.view() == View.INCREMENTAL_BACKUP || sight.view() == View.LOG_RESTORE)
-        && bulk.fromTs() <= sight.readTs()
+  private boolean isBeforeArrival(Version bulk, Observation observation, Optional<String> found) {
+    return (observation.view() == View.INCREMENTAL_BACKUP || observation.view() == View.LOG_RESTORE)
+        && bulk.fromTs() <= observation.readTs()
         && found.equals(history.valueAt(bulk.key(), bulk.fromTs() - 1));
   }
 
-  private void noteSeen(Sight sight, String key) {
-    Version version = history.versionAt(key, sight.readTs());
-    if (version != null && version.doneTs() <= sight.readTs() && history.changesValue(version)) {
-      counts.note(version.change(), sight.view(), Verdict.CHECKED, version);
+  private void countObserved(Observation observation, String key) {
+    Version version = history.versionAt(key, observation.readTs());
+    if (version != null
+        && version.doneTs() <= observation.readTs()
+        && history.changesValue(version)) {
+      counts.record(version.change(), observation.view(), Verdict.CHECKED, version);
     }
-    noteUnchanged(
-        sight.view(), key, version == null ? 0 : version.fromTs(), sight.readTs(), sight.doneTs());
+    countOmitted(
+        observation.view(),
+        key,
+        version == null ? 0 : version.fromTs(),
+        observation.readTs(),
+        observation.doneTs());
   }
 
   /** Counts the changes that a view correctly omitted. */
-  private void noteUnchanged(View view, String key, long afterTs, long upToTs, long doneTs) {
+  private void countOmitted(View view, String key, long afterTs, long upToTs, long doneTs) {
     if (history.hasSharedLock(key, afterTs, upToTs)) {
-      counts.note(Change.SHARED_LOCK, view, Verdict.CHECKED, key);
+      counts.record(Change.SHARED_LOCK, view, Verdict.CHECKED, key);
     }
     if (history.wasCollected(key, doneTs)) {
-      counts.note(Change.GC, view, Verdict.CHECKED, key);
+      counts.record(Change.GC, view, Verdict.CHECKED, key);
     }
   }
 
   /** Reports the checksum of the rows among these keys. */
-  public void sawChecksum(Sight sight, List<String> keys, Checksum found) {
+  public void reportChecksum(Observation observation, List<String> keys, Checksum found) {
     reports.add(() -> {
       Set<Checksum> possible = Set.of(Checksum.EMPTY);
       for (String key : keys) {
         Set<Checksum> before = possible;
         possible =
-            history.possibleValues(key, sight).stream()
-                .map(value -> value.map(some -> Checksum.of(key, some)).orElse(Checksum.EMPTY))
+            history.possibleValues(key, observation).stream()
+                .map(
+                    value -> value.map(present -> Checksum.of(key, present)).orElse(Checksum.EMPTY))
                 .flatMap(row -> before.stream().map(row::plus))
                 .collect(Collectors.toSet());
       }
-      require(possible.contains(found), () -> sight + " has the wrong " + found);
-      keys.forEach(key -> noteSeen(sight, key));
+      require(possible.contains(found), () -> observation + " has the wrong " + found);
+      keys.forEach(key -> countObserved(observation, key));
     });
   }
 
   /**
    * Reports that a view of transactional keys covered these raw keys, and returned none of them.
    */
-  public void sawNoRawKeys(View view, List<String> keys, long afterTs, long upToTs) {
+  public void reportNoRawKeys(View view, List<String> keys, long afterTs, long upToTs) {
     reports.add(() ->
         versionsIn(keys, afterTs, upToTs)
             .filter(version -> version.change().kind() == Change.Kind.RAW)
             .filter(version -> allows(version.change(), view, Verdict.DIFFERS))
-            .forEach(version -> counts.note(version.change(), view, Verdict.DIFFERS, version)));
+            .forEach(version -> counts.record(version.change(), view, Verdict.DIFFERS, version)));
   }
 
   /**
    * Reports that a stream of transactional keys claims to have delivered every change in {@code
    * (afterTs, upToTs]}. It may have delivered later ones too.
    */
-  public void sawChanges(
+  public void reportChanges(
       View view, List<String> keys, long afterTs, long upToTs, Set<Delivery> delivered) {
     reports.add(() -> {
       for (Delivery delivery : delivered) {
@@ -167,9 +178,9 @@ public final class Judge {
             () -> view + " delivered " + delivery + ", but the history has " + version);
       }
       versionsIn(keys, afterTs, upToTs)
-          .filter(version -> !mayBeUndoneFromOutside(version, keys))
-          .forEach(version -> judgeDelivery(view, version, delivered));
-      keys.forEach(key -> noteUnchanged(view, key, afterTs, upToTs, upToTs));
+          .filter(version -> !mayBeRolledBackExternally(version, keys))
+          .forEach(version -> checkDelivery(view, version, delivered));
+      keys.forEach(key -> countOmitted(view, key, afterTs, upToTs, upToTs));
     });
   }
 
@@ -177,21 +188,22 @@ public final class Judge {
    * Whether a range deletion of keys outside the stream may have rolled the commit back. The stream
    * is not notified of such a deletion.
    */
-  private boolean mayBeUndoneFromOutside(Version version, List<String> keys) {
-    return history.mayBeUndone(version, Long.MAX_VALUE)
+  private boolean mayBeRolledBackExternally(Version version, List<String> keys) {
+    return history.mayBeRolledBack(version, Long.MAX_VALUE)
         && history.commits(version.fromTs() - 1, version.fromTs()).stream()
             .anyMatch(other -> !keys.contains(other.key()));
   }
 
-  private void judgeDelivery(View view, Version version, Set<Delivery> delivered) {
+  private void checkDelivery(View view, Version version, Set<Delivery> delivered) {
     String missed = view + " never delivered " + version;
     if (delivered.contains(new Delivery(version.key(), version.fromTs(), version.value()))) {
-      counts.note(version.change(), view, Verdict.CHECKED, version);
+      counts.record(version.change(), view, Verdict.CHECKED, version);
     } else if (history.isStreamed(version)) {
-      Version eraser = history.eraserOf(version).orElseThrow(() -> new AssertionError(missed));
-      counts.note(eraser.change(), view, Verdict.DIFFERS, missed);
+      Version eraser =
+          history.findErasingChange(version).orElseThrow(() -> new AssertionError(missed));
+      counts.record(eraser.change(), view, Verdict.DIFFERS, missed);
     } else if (!version.isCommit() && history.changesValue(version)) {
-      counts.note(version.change(), view, Verdict.DIFFERS, missed);
+      counts.record(version.change(), view, Verdict.DIFFERS, missed);
     }
   }
 
@@ -200,22 +212,22 @@ public final class Judge {
    *
    * @param receivedTs a timestamp taken after the change was received
    */
-  public void sawOldValue(Delivery change, Optional<String> oldValue, long receivedTs) {
-    Sight before = new Sight(View.CHANGEFEED, change.commitTs() - 1, receivedTs);
+  public void reportOldValue(Delivery change, Optional<String> oldValue, long receivedTs) {
+    Observation before = new Observation(View.CHANGEFEED, change.commitTs() - 1, receivedTs);
     reports.add(() ->
         require(
             history.possibleValues(change.key(), before).contains(oldValue),
-            () -> "wrong old value " + Version.show(oldValue) + " with " + change));
+            () -> "wrong old value " + Version.format(oldValue) + " with " + change));
   }
 
   /**
    * Reports that a feed of raw keys claims to have delivered all their writes. Stores choose the
    * timestamps, so only the order is known. A retried request may be delivered twice.
    */
-  public void sawRawChanges(List<String> keys, Set<Delivery> delivered) {
+  public void reportRawChanges(List<String> keys, Set<Delivery> delivered) {
     reports.add(() -> {
       for (String key : keys) {
-        judgeRawChanges(
+        checkRawChanges(
             key,
             delivered.stream()
                 .filter(delivery -> delivery.key().equals(key))
@@ -225,14 +237,14 @@ public final class Judge {
     });
   }
 
-  private void judgeRawChanges(String key, List<Delivery> feed) {
+  private void checkRawChanges(String key, List<Delivery> feed) {
     // The positions in the feed that are consistent with the history so far. Deletes cannot be told
     // apart.
     NavigableSet<Integer> positions = new TreeSet<>(Set.of(0));
     for (Version version : history.versions(key).values()) {
       boolean streamed =
           version.change() == Change.RAW_V2_WRITE || version.change() == Change.RAW_V2_TTL_WRITE;
-      boolean optional = !streamed || history.eraserOf(version).isPresent();
+      boolean optional = !streamed || history.findErasingChange(version).isPresent();
       NavigableSet<Integer> next = new TreeSet<>(optional ? positions : Set.of());
       for (int position : positions) {
         for (int i = position;
@@ -243,7 +255,7 @@ public final class Judge {
       }
       require(!next.isEmpty(), () -> "the raw feed never delivered " + version + ": " + feed);
       positions = next;
-      counts.note(
+      counts.record(
           version.change(), View.CHANGEFEED, streamed ? Verdict.CHECKED : Verdict.DIFFERS, version);
     }
     require(
@@ -251,18 +263,18 @@ public final class Judge {
   }
 
   /** Reports a refused view. The caller has verified that this change is a valid reason. */
-  public void refused(Change reason, View view) {
-    counts.note(reason, view, Verdict.REFUSED, "it was refused");
+  public void reportRefusal(Change reason, View view) {
+    counts.record(reason, view, Verdict.REFUSED, "it was refused");
   }
 
   /** Reports that a view was refused because these keys are raw. */
-  public void refusedRawKeys(View view, List<String> keys) {
+  public void reportRawKeysRefusal(View view, List<String> keys) {
     reports.add(() ->
         versionsIn(keys, 0, Long.MAX_VALUE)
             .map(Version::change)
             .filter(
                 change -> change.kind() == Change.Kind.RAW && allows(change, view, Verdict.REFUSED))
-            .forEach(change -> refused(change, view)));
+            .forEach(change -> reportRefusal(change, view)));
   }
 
   /**
@@ -274,7 +286,7 @@ public final class Judge {
    * @param keys the keys of the view
    * @param doneTs a timestamp from after the refusal
    */
-  public void refusedAcrossBulkChange(
+  public void reportBulkChangeRefusal(
       View view, List<String> keys, long afterTs, long upToTs, long doneTs, String error) {
     reports.add(() -> {
       List<Version> reasons =
@@ -291,7 +303,7 @@ public final class Judge {
           .filter(version -> keys.contains(version.key()))
           .filter(version -> version.doneTs() > afterTs && version.fromTs() <= upToTs)
           .min(Comparator.comparingLong(Version::fromTs))
-          .ifPresent(first -> refused(first.change(), view));
+          .ifPresent(first -> reportRefusal(first.change(), view));
     });
   }
 
@@ -306,9 +318,9 @@ public final class Judge {
         .filter(version -> version.doneTs() <= upToTs);
   }
 
-  private static void require(boolean holds, Supplier<String> otherwise) {
-    if (!holds) {
-      throw new AssertionError(otherwise.get());
+  private static void require(boolean condition, Supplier<String> message) {
+    if (!condition) {
+      throw new AssertionError(message.get());
     }
   }
 }

@@ -29,9 +29,9 @@ import java.util.concurrent.TimeUnit;
  *
  * @param keys all keys of the range, in ascending order
  */
-record KeyRun(Testbed bed, boolean raw, List<Bytes> keys) {
+record AdjacentKeys(Testbed bed, boolean raw, List<Bytes> keys) {
   /** The keys that one region holds, and the route to its leader. */
-  record Slice(KeyRun run, Context context) {
+  record Slice(AdjacentKeys run, Context context) {
     ByteString start() {
       return run.requestKey(run.range().start());
     }
@@ -44,7 +44,7 @@ record KeyRun(Testbed bed, boolean raw, List<Bytes> keys) {
       return run.bed.stub(context.getPeer());
     }
 
-    void checkSum(String what, long count, long crc64Xor, Map<Bytes, Bytes> model) {
+    void verifyChecksum(String what, long count, long crc64Xor, Map<Bytes, Bytes> model) {
       List<Bytes> present = run.present(model);
       long expected = 0;
       for (Bytes key : present) {
@@ -75,13 +75,15 @@ record KeyRun(Testbed bed, boolean raw, List<Bytes> keys) {
   List<Slice> slices() {
     List<Slice> slices = new ArrayList<>();
     for (RegionInfo info : bed.regions()) {
-      List<Bytes> held =
+      List<Bytes> regionKeys =
           keys.stream()
               .filter(key -> Testbed.contains(info.region(), bed.api().regionKey(raw, key)))
               .toList();
-      if (!held.isEmpty() && info.leader() != null) {
+      if (!regionKeys.isEmpty() && info.leader() != null) {
         slices.add(
-            new Slice(new KeyRun(bed, raw, held), bed.api().context(info.region(), info.leader())));
+            new Slice(
+                new AdjacentKeys(bed, raw, regionKeys),
+                bed.api().context(info.region(), info.leader())));
       }
     }
     requireServed(
@@ -90,9 +92,9 @@ record KeyRun(Testbed bed, boolean raw, List<Bytes> keys) {
     return slices;
   }
 
-  static void requireServed(boolean served, Object otherwise) {
+  static void requireServed(boolean served, Object message) {
     if (!served) {
-      throw new UnavailableException(otherwise.toString());
+      throw new UnavailableException(message.toString());
     }
   }
 
@@ -167,7 +169,7 @@ record KeyRun(Testbed bed, boolean raw, List<Bytes> keys) {
         count += file.getTotalKvs();
         crc64Xor ^= file.getCrc64Xor();
       }
-      slice.checkSum("a backup", count, crc64Xor, model);
+      slice.verifyChecksum("a backup", count, crc64Xor, model);
     }
   }
 }

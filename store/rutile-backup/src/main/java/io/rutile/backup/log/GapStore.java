@@ -1,10 +1,10 @@
 package io.rutile.backup.log;
 
 import com.google.protobuf.ByteString;
-import io.rutile.backup.log.TaskBoard.Condition;
-import io.rutile.backup.log.TaskBoard.Delete;
-import io.rutile.backup.log.TaskBoard.Edit;
-import io.rutile.backup.log.TaskBoard.Put;
+import io.rutile.backup.log.LogMetaStore.Condition;
+import io.rutile.backup.log.LogMetaStore.Delete;
+import io.rutile.backup.log.LogMetaStore.Edit;
+import io.rutile.backup.log.LogMetaStore.Put;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.error.CorruptionException;
@@ -28,38 +28,39 @@ import java.util.stream.Gatherers;
  * gaps, for watches and incremental backups. Gaps that affect a log backup are also kept in a
  * pending list until they have been copied to its log. Methods block. Stateless.
  */
-public record GapBoard(TaskBoard board) {
-  static final int HISTORY_RECORDS_MAX = 256;
+public record GapStore(LogMetaStore metaStore) {
+  static final int MAX_HISTORY_RECORDS = 256;
 
   /** Half of etcd's limit on the operations of a transaction. */
-  private static final int DELETES_MAX = 64;
+  private static final int MAX_DELETES = 64;
 
   private static final Pattern ID = Pattern.compile("\\p{XDigit}{16}");
 
-  private record Stored(String key, ByteString value, GapRecord record) {}
+  private record StoredRecord(String key, ByteString value, GapRecord record) {}
 
   /**
    * Returns the gaps that end after the timestamp. Old gaps may have been merged, and so be wider
    * than the actual changes.
    */
   public List<LogGap> since(long timestamp) {
-    return read(GapRecord.HISTORY).stream()
+    return read(GapRecord.HISTORY_PREFIX).stream()
         .map(stored -> stored.record().gap())
         .filter(gap -> gap.endTs() > timestamp)
         .toList();
   }
 
-  private List<Stored> read(String prefix) {
-    List<Stored> found = new ArrayList<>();
-    board
+  private List<StoredRecord> read(String prefix) {
+    List<StoredRecord> records = new ArrayList<>();
+    metaStore
         .get(prefix)
         .forEach((key, value) -> {
           String id = key.substring(key.lastIndexOf('/') + 1);
           if (ID.matcher(id).matches()) {
-            found.add(new Stored(key, value, decode(HexFormat.fromHexDigitsToLong(id), value)));
+            records.add(
+                new StoredRecord(key, value, decode(HexFormat.fromHexDigitsToLong(id), value)));
           }
         });
-    return found;
+    return records;
   }
 
   /**
@@ -77,21 +78,22 @@ public record GapBoard(TaskBoard board) {
 
   /** Adds a record to the history, or replaces its earlier version. */
   void put(GapRecord record, boolean pending) {
-    board.commit(List.of(), edits(record, pending));
+    metaStore.commit(List.of(), edits(record, pending));
   }
 
   /** Like {@link #put}, unless the record has been finished, even concurrently. */
   void renew(GapRecord record, boolean pending) {
-    for (Stored stored : read(record.key(GapRecord.HISTORY))) {
+    for (StoredRecord stored : read(record.key(GapRecord.HISTORY_PREFIX))) {
       if (!stored.record().finished()) {
-        board.commit(List.of(new Condition(stored.key(), stored.value())), edits(record, pending));
+        metaStore.commit(
+            List.of(new Condition(stored.key(), stored.value())), edits(record, pending));
       }
     }
   }
 
   private static List<Edit> edits(GapRecord record, boolean pending) {
-    Edit history = edit(GapRecord.HISTORY, record);
-    return pending ? List.of(history, edit(GapRecord.PENDING, record)) : List.of(history);
+    Edit history = edit(GapRecord.HISTORY_PREFIX, record);
+    return pending ? List.of(history, edit(GapRecord.PENDING_PREFIX, record)) : List.of(history);
   }
 
   private static Edit edit(String prefix, GapRecord record) {
@@ -100,50 +102,54 @@ public record GapBoard(TaskBoard board) {
 
   /** Bounds the history: merges the oldest records of the most frequent kind into one. */
   void compact(LongSupplier timestamps) {
-    for (List<Stored> all; (all = read(GapRecord.HISTORY)).size() > HISTORY_RECORDS_MAX; ) {
+    for (List<StoredRecord> all;
+        (all = read(GapRecord.HISTORY_PREFIX)).size() > MAX_HISTORY_RECORDS; ) {
       long now = timestamps.getAsLong();
-      List<Stored> oldest =
+      List<StoredRecord> oldest =
           Collections.max(
                   all.stream()
                       .collect(
                           Collectors.groupingBy(
-                              one -> one.record().gap().kind(), TreeMap::new, Collectors.toList()))
+                              entry -> entry.record().gap().kind(),
+                              TreeMap::new,
+                              Collectors.toList()))
                       .values(),
                   Comparator.comparingInt(List::size))
               .stream()
-              .filter(one -> one.record().isSettled(now))
-              .sorted(Comparator.comparingLong(one -> one.record().gap().endTs()))
-              .limit(DELETES_MAX)
+              .filter(entry -> entry.record().isFinal(now))
+              .sorted(Comparator.comparingLong(entry -> entry.record().gap().endTs()))
+              .limit(MAX_DELETES)
               .toList();
       if (oldest.size() < 2) {
         return;
       }
       LogGap merged =
-          oldest.stream().map(one -> one.record().gap()).reduce(GapBoard::merge).orElseThrow();
-      if (!replace(oldest, List.of(edit(GapRecord.HISTORY, new GapRecord(now, merged, true))))) {
+          oldest.stream().map(entry -> entry.record().gap()).reduce(GapStore::merge).orElseThrow();
+      if (!replace(
+          oldest, List.of(edit(GapRecord.HISTORY_PREFIX, new GapRecord(now, merged, true))))) {
         return; // Another store is compacting.
       }
     }
   }
 
-  private static LogGap merge(LogGap one, LogGap other) {
-    KeyRange range = one.range().span(other.range());
+  private static LogGap merge(LogGap entry, LogGap second) {
+    KeyRange range = entry.range().span(second.range());
     return new LogGap(
-        one.kind(),
-        Math.min(one.beginTs(), other.beginTs()),
-        Math.max(one.endTs(), other.endTs()),
+        entry.kind(),
+        Math.min(entry.beginTs(), second.beginTs()),
+        Math.max(entry.endTs(), second.endTs()),
         range);
   }
 
   /** Copies the pending records to the log, and removes those that are settled. */
   void moveTo(ObjectStorage storage, LongSupplier timestamps) {
-    List<Stored> pending = read(GapRecord.PENDING);
+    List<StoredRecord> pending = read(GapRecord.PENDING_PREFIX);
     if (!pending.isEmpty()) {
       long now = timestamps.getAsLong();
-      write(storage, pending.stream().map(Stored::record).toList(), now);
+      write(storage, pending.stream().map(StoredRecord::record).toList(), now);
       pending.stream()
-          .filter(one -> one.record().isSettled(now))
-          .gather(Gatherers.windowFixed(DELETES_MAX))
+          .filter(entry -> entry.record().isFinal(now))
+          .gather(Gatherers.windowFixed(MAX_DELETES))
           .forEach(settled -> replace(settled, List.of()));
     }
   }
@@ -174,8 +180,8 @@ public record GapBoard(TaskBoard board) {
    */
   void copyHistory(ObjectStorage storage, long startTs, LongSupplier timestamps) {
     List<GapRecord> missed =
-        read(GapRecord.HISTORY).stream()
-            .map(one -> one.record().forCheckpoint(startTs))
+        read(GapRecord.HISTORY_PREFIX).stream()
+            .map(entry -> entry.record().forCheckpoint(startTs))
             .filter(record -> record.gap().endTs() > startTs)
             .filter(record -> record.gap().kind() != LogGap.Kind.DROPPED_TABLE)
             .toList();
@@ -189,10 +195,10 @@ public record GapBoard(TaskBoard board) {
   }
 
   /** Atomically replaces the records, unless any has changed. Returns whether it did so. */
-  private boolean replace(List<Stored> records, List<Edit> replacement) {
+  private boolean replace(List<StoredRecord> records, List<Edit> replacement) {
     List<Edit> edits = new ArrayList<>(replacement);
-    records.forEach(one -> edits.add(new Delete(one.key())));
-    return board.commit(
-        records.stream().map(one -> new Condition(one.key(), one.value())).toList(), edits);
+    records.forEach(entry -> edits.add(new Delete(entry.key())));
+    return metaStore.commit(
+        records.stream().map(entry -> new Condition(entry.key(), entry.value())).toList(), edits);
   }
 }

@@ -8,9 +8,9 @@ package io.rutile.verify.pairs;
  * @param fromMillis the wall time before the request, for checking the expiry of raw keys
  * @param doneMillis the wall time after the response
  */
-public record Sight(View view, long readTs, long doneTs, long fromMillis, long doneMillis) {
+public record Observation(View view, long readTs, long doneTs, long fromMillis, long doneMillis) {
   /** A read of transactional keys, which do not expire. */
-  public Sight(View view, long readTs, long doneTs) {
+  public Observation(View view, long readTs, long doneTs) {
     this(view, readTs, doneTs, 0, 0);
   }
 }

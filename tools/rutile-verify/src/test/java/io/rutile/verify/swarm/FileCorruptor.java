@@ -21,7 +21,7 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 /** Ways to corrupt a server's files. */
-final class FileDamage {
+final class FileCorruptor {
   private static final int SECTOR_BYTES = 4096;
 
   /** Kinds of files, by their paths within a data directory. */
@@ -47,7 +47,7 @@ final class FileDamage {
     }
 
     /** Whether the file holds rows. Only those files are read while a server runs. */
-    boolean holdsRows() {
+    boolean containsRows() {
       return this == SST || this == BLOB;
     }
 
@@ -61,7 +61,7 @@ final class FileDamage {
           .toList();
     }
 
-    static Target draw(Path data, SplittableRandom random) {
+    static Target pickRandom(Path data, SplittableRandom random) {
       List<Target> weighted = new ArrayList<>();
       for (Target target : values()) {
         weighted.addAll(Collections.nCopies(target.weight, target));
@@ -82,37 +82,37 @@ final class FileDamage {
   }
 
   /** A corruption that was injected into a file, with the file's original contents. */
-  record Hit(Mode mode, Path file, int offset, ByteString original) {
+  record CorruptedFile(Mode mode, Path file, int offset, ByteString original) {
     @Override
     public String toString() {
       return mode + " " + file + " at " + offset + " of " + original.size();
     }
   }
 
-  private FileDamage() {}
+  private FileCorruptor() {}
 
   /**
    * Corrupts a random file of the given kind. Returns empty if the server has deleted all those
    * files meanwhile.
    */
-  static Optional<Hit> anywhere(Path data, Target target, SplittableRandom random)
-      throws IOException {
+  static Optional<CorruptedFile> corruptRandomFile(
+      Path data, Target target, SplittableRandom random) throws IOException {
     Mode mode = Mode.values()[random.nextInt(Mode.values().length)];
     List<Path> files = new ArrayList<>(target.files(data));
     Collections.shuffle(files, random);
-    return damageFirst(files, mode, contents -> usedOffset(contents, random));
+    return corruptFirst(files, mode, contents -> usedOffset(contents, random));
   }
 
   /** Flips a bit of a value in its SST file. Returns empty if no SST holds it. */
-  static Optional<Hit> inValue(Path data, Bytes value) throws IOException {
+  static Optional<CorruptedFile> corruptValue(Path data, Bytes value) throws IOException {
     String needle = new String(value.toByteArray(), value.size() / 2, 16, ISO_8859_1);
-    return damageFirst(
+    return corruptFirst(
         Target.SST.files(data),
         Mode.FLIP,
         contents -> new String(contents, ISO_8859_1).indexOf(needle));
   }
 
-  private static Optional<Hit> damageFirst(
+  private static Optional<CorruptedFile> corruptFirst(
       List<Path> files, Mode mode, ToIntFunction<byte[]> locate) throws IOException {
     for (Path path : files) {
       try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
@@ -131,7 +131,7 @@ final class FileDamage {
           case TRUNCATE -> file.truncate(offset);
           case DELETE -> Files.delete(path);
         }
-        return Optional.of(new Hit(mode, path, offset, ByteString.copyFrom(contents)));
+        return Optional.of(new CorruptedFile(mode, path, offset, ByteString.copyFrom(contents)));
       } catch (NoSuchFileException e) {
         // A compaction has deleted the file.
       }
