@@ -48,7 +48,7 @@ public final class RutileCluster implements AutoCloseable {
         PdServer.start(PdServerConfig.single("pd", directory.resolve("pd"), LocalStore.HOST, 0));
   }
 
-  /** Starts a cluster and returns once it serves. */
+  /** Starts a cluster and returns once it is ready. */
   public static RutileCluster start(int stores) {
     return start(stores, Map.of());
   }
@@ -64,7 +64,7 @@ public final class RutileCluster implements AutoCloseable {
     if (stores < 1) {
       throw new IllegalArgumentException("a cluster needs at least one store, got " + stores);
     }
-    LocalStore.leaveExitToHost();
+    LocalStore.markProcessEmbedded();
     RutileCluster cluster = new RutileCluster(Map.copyOf(settings));
     try {
       for (int i = 0; i < stores; i++) {

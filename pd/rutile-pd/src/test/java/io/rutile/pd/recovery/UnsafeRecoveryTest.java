@@ -337,7 +337,7 @@ class UnsafeRecoveryTest {
   }
 
   @Test
-  void anEmptyRegionNeverCoversAPeer() {
+  void failsRatherThanCreateEmptyRegionOverExistingPeer() {
     cluster.addLive(1, 2);
     cluster.addLost(3, 4);
     cluster.place(1, SimRecoveryCluster.voters(10, "", "c", 9, 1, 2));

@@ -27,8 +27,8 @@ class CorruptPeerRepairTest {
   @ValueSource(booleans = {true, false})
   void oneSpareStoreRepairsTwoStoresWithoutReducingVoterCount(boolean rules) {
     start(4, rules);
-    damage(1, 1, 2, 3);
-    damage(2, 1, 2, 3);
+    markCorrupt(1, 1, 2, 3);
+    markCorrupt(2, 1, 2, 3);
     for (int second = 0; second < 180; second++) {
       sim.runSeconds(1);
       assertThat(sim.regions.values()).allMatch(region -> voters(region) >= 3);
@@ -37,15 +37,15 @@ class CorruptPeerRepairTest {
   }
 
   @Test
-  void noReplicaIsRemovedFromAStoreWhileOneCannotBeRemoved() {
+  void removalWaitsUntilAllCorruptPeersOfTheStoreAreRemovable() {
     start(3, true);
     var before = Map.copyOf(sim.regions);
-    damage(1, 3);
-    damage(2, 1, 2, 3);
+    markCorrupt(1, 3);
+    markCorrupt(2, 1, 2, 3);
     sim.runSeconds(120);
     assertThat(sim.regions).isEqualTo(before);
 
-    assertThat(force(2)).isNull();
+    assertThat(forceRemoval(2)).isNull();
     sim.runSeconds(120);
     assertRepaired();
   }
@@ -54,25 +54,25 @@ class CorruptPeerRepairTest {
   void aForcedRemovalNeedsAQuorumAndAnIntactReplica() {
     start(3, true);
     var before = Map.copyOf(sim.regions);
-    damage(1, 3);
-    damage(2, 1, 2, 3);
+    markCorrupt(1, 3);
+    markCorrupt(2, 1, 2, 3);
     sim.runSeconds(20);
-    assertThat(force(3)).contains("no corrupt replicas");
-    assertThat(force(9)).contains("not found");
+    assertThat(forceRemoval(3)).contains("no corrupt replicas");
+    assertThat(forceRemoval(9)).contains("not found");
 
     sim.stopping.add(1L);
     sim.runSeconds(20);
-    assertThat(force(2)).contains("nothing was removed");
+    assertThat(forceRemoval(2)).contains("nothing was removed");
 
     sim.stopping.clear();
     sim.dead.add(1L);
     sim.runSeconds(30);
-    assertThat(force(2)).contains("nothing was removed");
+    assertThat(forceRemoval(2)).contains("nothing was removed");
 
     sim.dead.clear();
-    damage(3, 3);
+    markCorrupt(3, 3);
     sim.runSeconds(20);
-    assertThat(force(2)).contains("nothing was removed", "region 3");
+    assertThat(forceRemoval(2)).contains("nothing was removed", "region 3");
     assertThat(sim.regions).isEqualTo(before);
   }
 
@@ -81,7 +81,7 @@ class CorruptPeerRepairTest {
     start(3, true);
     List<Peer> before = beginRemoval();
 
-    damage(3, 1);
+    markCorrupt(3, 1);
     sim.reportStore(3);
     sim.runSeconds(120);
 
@@ -105,10 +105,10 @@ class CorruptPeerRepairTest {
     start(3, true);
     var before = Map.copyOf(sim.regions);
     sim.scheduling.pause(CheckerKind.RULE, 3600);
-    damage(1, 1);
+    markCorrupt(1, 1);
     sim.reportStore(1);
     sim.loop.runOnce();
-    assertThat(force(1)).as("begins with a leader transfer").isNull();
+    assertThat(forceRemoval(1)).as("begins with a leader transfer").isNull();
 
     sim.corruptPeers.clear();
     sim.reportStore(1);
@@ -121,7 +121,7 @@ class CorruptPeerRepairTest {
   @ValueSource(booleans = {true, false})
   void aNewLearnerIsKeptWhileItsStoreStillReportsTheRemovedPeer(boolean rules) {
     start(3, rules);
-    missRemoval();
+    replacePeerWhileStoreKeepsOldReplica();
     assertThat(sim.pingPongs).isZero();
 
     sim.staleCorruptRegions.clear();
@@ -130,9 +130,9 @@ class CorruptPeerRepairTest {
   }
 
   @Test
-  void aNewLearnerIsRemovedFromAStoreThatCannotStart() {
+  void newLearnerIsRemovedFromRebuildingStore() {
     start(3, true);
-    missRemoval();
+    replacePeerWhileStoreKeepsOldReplica();
     sim.rebuilding.add(2L);
     sim.runSeconds(20);
     assertThat(sim.regions.get(1L).getPeersCount()).isEqualTo(2);
@@ -143,11 +143,11 @@ class CorruptPeerRepairTest {
     start(3, true);
     sim.stopping.add(3L);
     sim.runSeconds(20);
-    assertKept();
+    corruptStore2AndAssertPeersKept();
   }
 
   @Test
-  void removedPeersThatTheirStoreStillCountsDoNotDelayScheduling() {
+  void staleCorruptionReportsDoNotDelayScheduling() {
     sim = new PdSim(PdConfig.DEFAULT, FirstSeed.get());
     for (long id = 1; id <= 4; id++) {
       sim.addStore(id, "zone", "a");
@@ -166,7 +166,7 @@ class CorruptPeerRepairTest {
     assertThat(AdminOperators.start(sim.scheduling, sim.image(), new AdminOperators.Merge(1, 2)))
         .isNull();
 
-    damage(2, 1, 2);
+    markCorrupt(2, 1, 2);
     sim.runSeconds(120);
     assertRepaired();
   }
@@ -179,8 +179,8 @@ class CorruptPeerRepairTest {
       sim.runSeconds(1);
     }
     assertThat(sim.regions.get(1L).getPeersCount()).isEqualTo(4);
-    damage(1, 1);
-    damage(2, 1);
+    markCorrupt(1, 1);
+    markCorrupt(2, 1);
     for (int second = 0; second < 120; second++) {
       sim.reportStore(1);
       sim.reportStore(2);
@@ -196,7 +196,7 @@ class CorruptPeerRepairTest {
   void aStoreThatIsLowOnSpaceKeepsItsReplicasUntilItHasRoom(boolean rules) {
     start(3, rules);
     sim.freeBytes = id -> id == 2 ? 1L << 30 : sim.capacityBytes;
-    assertKept();
+    corruptStore2AndAssertPeersKept();
 
     sim.freeBytes = _ -> sim.capacityBytes;
     sim.runSeconds(120);
@@ -209,7 +209,7 @@ class CorruptPeerRepairTest {
     start(3, rules);
     sim.freeBytes = id -> id == 3 ? 1L << 30 : sim.capacityBytes;
     sim.reportStore(3);
-    assertKept();
+    corruptStore2AndAssertPeersKept();
 
     sim.freeBytes = _ -> sim.capacityBytes;
     sim.runSeconds(120);
@@ -217,12 +217,12 @@ class CorruptPeerRepairTest {
   }
 
   @Test
-  void aStoreThatCannotStartLosesItsReplicasEvenIfAnotherIsLowOnSpace() {
+  void rebuildingStoresPeersAreRemovedEvenIfAVoterIsLowOnSpace() {
     start(3, true);
     sim.freeBytes = id -> id == 3 ? 1L << 30 : sim.capacityBytes;
     sim.reportStore(3);
     sim.rebuilding.add(2L);
-    damage(2, 1, 2, 3);
+    markCorrupt(2, 1, 2, 3);
     sim.runSeconds(120);
     assertThat(sim.regions.values()).allMatch(region -> region.getPeersCount() == 2);
   }
@@ -233,7 +233,7 @@ class CorruptPeerRepairTest {
     start(3, rules);
     CheckerKind checker = rules ? CheckerKind.RULE : CheckerKind.REPLICA;
     sim.scheduling.pause(checker, 3600);
-    assertKept();
+    corruptStore2AndAssertPeersKept();
 
     sim.scheduling.pause(checker, 0);
     sim.runSeconds(120);
@@ -242,19 +242,19 @@ class CorruptPeerRepairTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void replicasAreKeptWhereNoPeerWouldBeAddedBack(boolean rules) {
+  void corruptPeersAreKeptIfNoReplacementCanBeScheduled(boolean rules) {
     start(3, rules, Map.of("replica-schedule-limit", 0), Map.of());
-    assertKept();
+    corruptStore2AndAssertPeersKept();
 
     start(3, rules, Map.of("enable-make-up-replica", false), Map.of());
-    assertKept();
+    corruptStore2AndAssertPeersKept();
 
     start(3, rules, Map.of(), Map.of("location-labels", "zone", "isolation-level", "zone"));
-    assertKept();
+    corruptStore2AndAssertPeersKept();
 
     start(3, rules);
     sim.setOffline(2);
-    assertKept();
+    corruptStore2AndAssertPeersKept();
   }
 
   /**
@@ -262,11 +262,11 @@ class CorruptPeerRepairTest {
    * left short of a peer.
    */
   @Test
-  void aPeerOfOverlappingRulesIsKeptUntilItWouldBeAddedBack() {
+  void withOverlappingRulesCorruptPeerIsKeptUntilReplaceable() {
     start(3, true);
     sim.rules = SimRules.votersAndOneInZone(2, RuleRole.VOTER, "a");
     sim.freeBytes = id -> id == 2 ? 1L << 30 : sim.capacityBytes;
-    assertKept();
+    corruptStore2AndAssertPeersKept();
 
     sim.freeBytes = _ -> sim.capacityBytes;
     sim.runSeconds(120);
@@ -285,7 +285,7 @@ class CorruptPeerRepairTest {
     sim.freeBytes = id -> id == 4 ? sim.capacityBytes : 6L << 30;
     sim.runSeconds(20);
     var before = Map.copyOf(sim.regions);
-    damage(3, 1, 2, 3);
+    markCorrupt(3, 1, 2, 3);
     sim.runSeconds(120);
     assertThat(sim.regions).isEqualTo(before);
   }
@@ -302,23 +302,23 @@ class CorruptPeerRepairTest {
       return changed.build();
     });
     sim.runSeconds(30);
-    assertKept();
+    corruptStore2AndAssertPeersKept();
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void replicasAreAddedBackEvenIfOfflineOnesAreNotReplaced(boolean rules) {
+  void repairWorksWithReplaceOfflineReplicaDisabled(boolean rules) {
     start(3, rules, Map.of("enable-replace-offline-replica", false), Map.of());
-    damage(2, 1, 2, 3);
+    markCorrupt(2, 1, 2, 3);
     sim.runSeconds(120);
     assertRepaired();
   }
 
   @Test
-  void aStoreThatCannotStartLosesItsReplicasEvenIfNoneIsAddedBack() {
+  void rebuildingStoresPeersAreRemovedWithMakeUpReplicaDisabled() {
     start(3, true, Map.of("enable-make-up-replica", false), Map.of());
     sim.rebuilding.add(2L);
-    damage(2, 1, 2, 3);
+    markCorrupt(2, 1, 2, 3);
     sim.runSeconds(120);
     assertThat(sim.regions.values()).allMatch(region -> region.getPeersCount() == 2);
   }
@@ -326,7 +326,7 @@ class CorruptPeerRepairTest {
   /** Runs until store 2's peer of region 1 is demoted. Returns the region's original peers. */
   private List<Peer> beginRemoval() {
     List<Peer> before = sim.regions.get(1L).getPeersList();
-    damage(2, 1);
+    markCorrupt(2, 1);
     sim.reportStore(2);
     sim.loop.runOnce();
     assertThat(sim.regions.get(1L).getPeers(1).getRole()).isEqualTo(PeerRole.Learner);
@@ -337,8 +337,8 @@ class CorruptPeerRepairTest {
    * Runs until PD has replaced store 2's peer of region 1 with a learner, while the store still
    * holds the old replica.
    */
-  private void missRemoval() {
-    damage(2, 1);
+  private void replacePeerWhileStoreKeepsOldReplica() {
+    markCorrupt(2, 1);
     sim.staleCorruptRegions.put(2L, List.of(1L));
     sim.runSeconds(60);
     Peer successor = sim.regions.get(1L).getPeers(1);
@@ -346,9 +346,9 @@ class CorruptPeerRepairTest {
     assertThat(sim.corruptPeers).doesNotContainKey(successor.getId());
   }
 
-  private void assertKept() {
+  private void corruptStore2AndAssertPeersKept() {
     var before = Map.copyOf(sim.regions);
-    damage(2, 1, 2, 3);
+    markCorrupt(2, 1, 2, 3);
     sim.runSeconds(120);
     assertThat(sim.regions).isEqualTo(before);
   }
@@ -357,8 +357,8 @@ class CorruptPeerRepairTest {
   @ValueSource(booleans = {true, false})
   void lastVoterOfDataCenterIsKeptUntilRemovalIsForced(boolean rules) {
     startTwoSites(rules, "east", "west", "east");
-    assertKept();
-    assertThat(force(2)).isNull();
+    corruptStore2AndAssertPeersKept();
+    assertThat(forceRemoval(2)).isNull();
     sim.runSeconds(120);
     assertRepaired();
   }
@@ -367,7 +367,7 @@ class CorruptPeerRepairTest {
   @ValueSource(booleans = {true, false})
   void theLastVoterOfADataCenterIsReplacedOnlyWithinIt(boolean rules) {
     startTwoSites(rules, "east", "west", "east", "east");
-    assertKept();
+    corruptStore2AndAssertPeersKept();
     sim.addStore(5, "zone", "west");
     sim.runSeconds(120);
     assertRepaired();
@@ -378,7 +378,7 @@ class CorruptPeerRepairTest {
   void rebuildingStoreIsDemotedWithoutWaitingForSpareInItsSite() {
     startTwoSites(true, "east", "west", "east", "west");
     sim.rebuilding.add(2L);
-    damage(2, 1);
+    markCorrupt(2, 1);
     sim.reportStore(2);
     sim.loop.runOnce();
     assertThat(sim.regions.get(1L).getPeersList()).hasSize(3);
@@ -388,11 +388,11 @@ class CorruptPeerRepairTest {
   @Test
   void rebuildingStoreDoesNotCountTowardsQuorumForForcedRemoval() {
     start(3, true);
-    damage(1, 1, 2, 3);
-    damage(2, 1, 2, 3);
+    markCorrupt(1, 1, 2, 3);
+    markCorrupt(2, 1, 2, 3);
     sim.rebuilding.add(1L);
     sim.runSeconds(20);
-    assertThat(force(2)).contains("nothing was removed");
+    assertThat(forceRemoval(2)).contains("nothing was removed");
   }
 
   private void startTwoSites(boolean rules, String... zones) {
@@ -444,13 +444,13 @@ class CorruptPeerRepairTest {
     sim.runSeconds(5);
   }
 
-  private void damage(int store, long... regions) {
+  private void markCorrupt(int store, long... regions) {
     for (long region : regions) {
       sim.corruptPeers.put(sim.regions.get(region).getPeers(store - 1).getId(), region);
     }
   }
 
-  private String force(long store) {
+  private String forceRemoval(long store) {
     return AdminOperators.start(
         sim.scheduling, sim.image(), new AdminOperators.RemoveCorruptPeers(store));
   }

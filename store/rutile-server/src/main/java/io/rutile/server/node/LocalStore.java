@@ -52,7 +52,7 @@ public final class LocalStore {
   }
 
   /** Keeps stores from affecting how this process exits, unless one is still open at shutdown. */
-  public static void leaveExitToHost() {
+  public static void markProcessEmbedded() {
     ExitHandler.markEmbedded();
   }
 

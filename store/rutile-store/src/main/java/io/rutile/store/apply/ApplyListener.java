@@ -17,7 +17,7 @@ public interface ApplyListener {
 
   /**
    * Region {@code targetId} is applying CommitMerge, and needs the source to apply up to {@code
-   * commit}, its last index.
+   * commit}, the index of its PrepareMerge.
    *
    * @param entries the tail of the source's log, which its local peer may lack
    */

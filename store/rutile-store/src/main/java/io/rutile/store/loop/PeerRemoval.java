@@ -45,13 +45,13 @@ public final class PeerRemoval {
    * Decides whether to keep the peer's data. The data of a corrupt replica that a live leader has
    * removed is deleted, so that it does not delay the repair.
    *
-   * @param sameRange whether the peer is known not to have missed a split, which could leave it
-   *     with the last copy of another region
+   * @param rangeIsCurrent whether the peer's key range is known to be up to date. A peer that
+   *     missed a split may hold the last copy of a split-off region.
    */
-  static DataPolicy dataPolicy(StoreContext store, Peer peer, boolean sameRange) {
+  static DataPolicy dataPolicy(StoreContext store, Peer peer, boolean rangeIsCurrent) {
     ReadView view = peer.handle().view();
     boolean isBeingRepaired =
-        sameRange
+        rangeIsCurrent
             && view != null
             && view.leaderId() != 0
             && store.directory().isQuarantined(peer.image().start(), peer.image().end());

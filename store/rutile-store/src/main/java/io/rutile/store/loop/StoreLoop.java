@@ -491,9 +491,9 @@ public final class StoreLoop implements Agent, PeerHost {
     links.transport().sendSnapshot(head, source, done);
   }
 
-  private void destroy(Peer peer, boolean sameRange) {
+  private void destroy(Peer peer, boolean rangeIsCurrent) {
     if (!peer.deferRemoval()) {
-      PeerRemoval.DataPolicy policy = PeerRemoval.dataPolicy(store, peer, sameRange);
+      PeerRemoval.DataPolicy policy = PeerRemoval.dataPolicy(store, peer, rangeIsCurrent);
       unloadAndRemove(peer, PeerRemoval.prepare(store, peer.image(), policy));
     }
   }

@@ -54,8 +54,8 @@ public record ElectionConfig(
     @Setting(
             key = "raft-store-max-leader-lease",
             about =
-                "Maximum duration of a leader lease after its last renewal; shortened to what the"
-                    + " election timeout allows.",
+                "Duration of a leader lease after a renewal, unless store liveness prolongs it;"
+                    + " shortened to what the election timeout allows.",
             byDefault = "9s",
             online = true)
         Duration maxLeaderLease,

@@ -6,7 +6,7 @@ import java.util.Map;
 
 /**
  * Histograms of task wait and run times, with TiKV's metric names. Tasks are short and frequent, so
- * only one in {@value #TIMED} is sampled, and each sample is counted that many times.
+ * only one in {@value #SAMPLE_INTERVAL} is sampled, and each sample is counted that many times.
  */
 final class TaskTimes {
   /** The sampling interval, in tasks. Must be a power of two. */

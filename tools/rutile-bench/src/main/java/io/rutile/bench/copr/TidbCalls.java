@@ -35,13 +35,13 @@ import picocli.CommandLine.Option;
 
 /**
  * Makes the same kinds of calls as TiDB, so that {@code bin/train-start} gets their classes into
- * the start-up cache. It measures nothing, and writes into a table's key range, so use it only on
+ * the startup cache. It measures nothing, and writes into a table's key range, so use it only on
  * disposable clusters.
  */
 @Command(
     name = "tidb-calls",
     hidden = true,
-    description = "Sends TiDB's RPCs to train the start-up cache.")
+    description = "Sends TiDB's RPCs to train the startup cache.")
 public final class TidbCalls implements Callable<Integer> {
   private static final int ROUNDS = 60;
   private static final int ROWS_PER_ROUND = 20;

@@ -23,8 +23,8 @@ import io.rutile.proto.pdpb.QueryRegionRequest;
 import io.rutile.proto.pdpb.RequestHeader;
 
 /**
- * Makes the PD calls for {@link TidbCalls}. No other workload that trains the start-up cache makes
- * these calls.
+ * Makes the PD calls for {@link TidbCalls}, so that their classes get into the JVM's startup cache.
+ * No other training workload makes these calls.
  */
 final class TidbPdCalls {
   private static final ByteString KEY = ByteString.copyFromUtf8("/rutile/rehearsal");

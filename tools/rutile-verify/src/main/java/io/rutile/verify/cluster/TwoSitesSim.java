@@ -41,7 +41,7 @@ public final class TwoSitesSim {
   private static final int TIMEOUT_SECONDS = 25;
   private static final long RECOVERY_TIMEOUT_NANOS = 600 * SimWorld.SECOND;
 
-  /** PD changes no state until it has been the leader for this long. */
+  /** A new PD leader changes no replication state for this long, unless a site is corrupt. */
   private static final long SETTLE_NANOS = 60 * SimWorld.SECOND;
 
   private static final long MAX_PARTITION_NANOS = 6 * SimWorld.SECOND;

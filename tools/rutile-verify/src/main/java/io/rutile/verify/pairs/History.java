@@ -29,7 +29,7 @@ public final class History {
   /**
    * A GC run that dropped versions up to a safe point.
    *
-   * @param publishedTs a timestamp taken when GC ran
+   * @param ranAtTs a timestamp taken when GC ran
    */
   private record GcRun(long safePoint, long ranAtTs) {}
 

@@ -38,7 +38,7 @@ import java.util.stream.Stream;
 
 /**
  * The expected behavior for every pair of a way to change data ({@link Change}) and a way to read
- * it ({@link View}). The {@link Judge} enforces it, and {@code docs/reference/pairs.md} is
+ * it ({@link View}). The {@link ResultChecker} enforces it, and {@code docs/reference/pairs.md} is
  * generated from it. Each pair must be in exactly one rule, so adding a change or a view fails
  * until its pairs have rules.
  */

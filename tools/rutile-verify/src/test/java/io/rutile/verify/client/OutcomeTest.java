@@ -412,7 +412,7 @@ class OutcomeTest {
 
   /** Each commit waits for the holder's lock, so it cannot finish before the interrupt is seen. */
   @Test
-  void anInterruptedCommitHasATokenOrIsStopped() {
+  void interruptedCommitIsAbortedOrUndetermined() {
     Transaction locking = db.begin();
     try (Transaction holder = db.begin(PESSIMISTIC.withLockTtl(LONG_TIMEOUT))) {
       holder.getAll(List.of(left, right));

@@ -27,7 +27,9 @@ import java.util.List;
 public record MissingReplicas(int repairable, int withoutQuorum) {
   public static final MissingReplicas NONE = new MissingReplicas(0, 0);
 
-  /** Counts the missing replicas for a store, assuming that adding missing peers is enabled. */
+  /**
+   * Counts the missing replicas for a store, assuming that {@code enable-make-up-replica} is on.
+   */
   public static MissingReplicas of(StoreInfo store, Planning planning) {
     ClusterImage image = planning.image();
     if (StoreFilters.permanentPeerTarget(planning, store) != null) {

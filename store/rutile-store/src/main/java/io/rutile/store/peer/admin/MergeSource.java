@@ -36,13 +36,13 @@ import org.slf4j.LoggerFactory;
 /**
  * The source region's side of a merge. Owned by: store loop.
  *
- * <p>The source's leader proposes PrepareMerge, after which the source accepts no proposals and
- * serves no reads. The source peer that shares a store with the target's leader then repeatedly
- * sends that leader the tail of its log, until the leader proposes CommitMerge with those entries.
- * To apply CommitMerge, the apply worker asks the local source peer to append any missing entries
- * from the command, apply them, and freeze (stop processing input). One engine write then extends
- * the target and tombstones the source. A crash at any point is safe: both logs hold the commands,
- * and the source's log is deleted only after that write is synced.
+ * <p>The source's leader proposes PrepareMerge, after which the source accepts no proposals except
+ * RollbackMerge, and serves only stale reads. The source peer that shares a store with the target's
+ * leader then repeatedly sends that leader the tail of its log, until the leader proposes
+ * CommitMerge with those entries. To apply CommitMerge, the apply worker asks the local source peer
+ * to append any missing entries from the command, apply them, and freeze (stop processing input).
+ * One engine write then extends the target and tombstones the source. A crash at any point is safe:
+ * both logs hold the commands, and the source's log is deleted only after that write is synced.
  *
  * <p>CommitMerge takes effect only at the target epoch that PrepareMerge names. A source peer that
  * sees a newer target epoch concludes that the merge has failed, and once a majority agrees, the

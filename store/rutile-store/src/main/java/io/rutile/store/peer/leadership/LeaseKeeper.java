@@ -30,9 +30,10 @@ import org.jspecify.annotations.Nullable;
  * and sends no appends or heartbeats, but keeps its term until check-quorum ends it. So no election
  * is needed if the support returns before then.
  *
- * <p>Any liveness change among the region's stores invalidates the lease and increments a revision
- * number, which is part of the stamp. So a lease depends only on messages with the current stamp,
- * and a follower can distinguish those from older messages.
+ * <p>A change in the support that the lease depends on, or in a covered region's members,
+ * invalidates the lease and increments a revision number, which is part of the stamp. So a lease
+ * depends only on messages with the current stamp, and a follower can distinguish those from older
+ * messages.
  */
 public final class LeaseKeeper {
   private final Replica replica;
