@@ -10,7 +10,6 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.MetricRegistry;
-import io.rutile.client.debug.ConsistencyReport;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.RaftLog;
@@ -328,7 +327,9 @@ final class DebugService extends DebugGrpc.DebugImplBase {
         () -> {
           HashComparison comparison =
               store.checkConsistency(request.getRegionId()).toCompletableFuture().join();
-          return ConsistencyReport.toResponse(ConsistencyVerdict.await(comparison, HASH_TIMEOUT));
+          return RegionConsistencyCheckResponse.newBuilder()
+              .setReport(ConsistencyVerdict.await(comparison, HASH_TIMEOUT))
+              .build();
         });
   }
 

@@ -11,7 +11,6 @@ import io.grpc.netty.NettyServerBuilder;
 import io.rutile.base.config.ConfigItem;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.MetricRegistry;
-import io.rutile.client.debug.ConsistencyReport;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineStatistics;
 import io.rutile.engine.api.KvEngine;
@@ -158,8 +157,8 @@ class DebugServiceTest {
   @Test
   void checksConsistencyOnlyForLocalRegions() {
     var request = RegionConsistencyCheckRequest.newBuilder();
-    assertThat(ConsistencyReport.of(debug.checkRegionConsistency(request.setRegionId(2).build())))
-        .contains("stores [5] match the leader in all data as of log index 11");
+    assertThat(debug.checkRegionConsistency(request.setRegionId(2).build()).getReport())
+        .isEqualTo("stores [5] match the leader in all data as of log index 11");
     assertThatThrownBy(() -> debug.checkRegionConsistency(request.setRegionId(3).build()))
         .hasMessageContaining("region 3");
   }

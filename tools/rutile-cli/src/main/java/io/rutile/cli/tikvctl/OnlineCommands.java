@@ -1,7 +1,6 @@
 package io.rutile.cli.tikvctl;
 
 import com.google.protobuf.ByteString;
-import io.rutile.client.debug.ConsistencyReport;
 import io.rutile.proto.debugpb.GetMetricsRequest;
 import io.rutile.proto.debugpb.GetMetricsResponse;
 import io.rutile.proto.debugpb.ModifyTikvConfigRequest;
@@ -119,10 +118,12 @@ final class OnlineCommands {
       return ctl.withRemoteStore(store -> {
         RegionConsistencyCheckRequest request =
             RegionConsistencyCheckRequest.newBuilder().setRegionId(region).build();
-        ctl.print(
-            ConsistencyReport.of(
-                    store.client().debug(debug -> debug.checkRegionConsistency(request)))
-                .orElseThrow(() -> new TikvCtlException(NO_REPORT)));
+        String report =
+            store.client().debug(debug -> debug.checkRegionConsistency(request)).getReport();
+        if (report.isEmpty()) {
+          throw new TikvCtlException(NO_REPORT);
+        }
+        ctl.print(report);
         ctl.print("success!");
       });
     }
