@@ -70,8 +70,8 @@ public final class Bulk {
   }
 
   /**
-   * Reports the number of completed entries to {@code listener}, on the calling thread, after every
-   * few thousand entries. If the listener throws, the operation stops.
+   * Reports the number of completed entries to {@code listener}, on the calling thread, after each
+   * batch of entries. If the listener throws, the operation stops.
    */
   public Bulk withProgress(LongConsumer listener) {
     return new Bulk(db, raw, listener, timestamp, checkpoint);

@@ -46,7 +46,7 @@ public final class Transaction implements KeyReader, AutoCloseable {
 
   /**
    * {@inheritDoc} In a {@linkplain TransactionOptions#PESSIMISTIC pessimistic} transaction, this is
-   * {@link #getForUpdate}.
+   * {@link #getForUpdate}, unless the transaction has already put or deleted the key.
    */
   @Override
   public Optional<Bytes> get(Bytes key) {

@@ -73,8 +73,8 @@ public final class TransactionOptions {
   }
 
   /**
-   * Sets whether a transaction of up to 256 keys is committed as soon as all of them are
-   * prewritten, which saves a round trip. It is on by default.
+   * Sets whether a transaction of up to 256 keys, which total at most 4 KiB, is committed as soon
+   * as all of them are prewritten, which saves a round trip. It is on by default.
    */
   public TransactionOptions withAsyncCommit(boolean enabled) {
     return new TransactionOptions(

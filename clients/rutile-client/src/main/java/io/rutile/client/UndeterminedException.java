@@ -5,7 +5,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A commit or a raw write may or may not have taken effect: it was sent, and no response came
- * before the timeout or an interrupt. A transaction is still all or nothing.
+ * before the timeout or an interrupt, or a raw batch failed midway. A transaction is still all or
+ * nothing.
  *
  * <p>Repeating the work blindly could apply it twice. For a commit, pass the {@link #token} to
  * {@link Rutile#outcome} to find out. {@link Rutile#run} throws this only after it has tried that

@@ -215,8 +215,9 @@ public final class Watch implements AutoCloseable, Iterable<Change> {
   /**
    * Returns the timestamp up to which every change has been handed out. A change that goes to a
    * listener counts once the listener has returned normally. The checkpoint advances even while
-   * nothing changes, and stays valid after the watch has failed or been closed. A new watch from it
-   * misses nothing; it repeats nothing if the latest change was {@link Change#lastInCommit}.
+   * nothing changes, and stays valid after the watch has been closed or has failed, except with
+   * {@link MissedChangesException} or {@link SnapshotTooOldException}. A new watch from it misses
+   * nothing; it repeats nothing if the latest change was {@link Change#lastInCommit}.
    */
   public long checkpoint() {
     return buffer.checkpoint();

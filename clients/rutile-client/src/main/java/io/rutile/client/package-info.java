@@ -2,10 +2,10 @@
  * The client for applications: transactions, snapshots and raw keys on a Rutile or TiKV cluster.
  * Start with {@code Rutile.connect}.
  *
- * <p>This package is the whole API. No argument may be null. Methods block unless their names end
- * in {@code Async}; those return at once, and complete their futures on the executor of {@code
- * ClientOptions}. Cancelling such a future does not stop its request. Failures are unchecked
- * subclasses of {@code RutileClientException}.
+ * <p>This package is the whole API. No argument may be null unless it is marked {@code Nullable}.
+ * Methods block unless their names end in {@code Async}; those return at once, and complete their
+ * futures on the executor of {@code ClientOptions}. Cancelling such a future does not stop its
+ * request. Failures are unchecked subclasses of {@code RutileClientException}.
  */
 @NullMarked
 package io.rutile.client;

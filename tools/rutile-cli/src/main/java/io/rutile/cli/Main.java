@@ -34,7 +34,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
  * The entry point of {@code rutile}. The exit code is 0 on success or when a signal stops a server,
- * 1 on failure, 2 on a usage error, and 130 or 143 when a signal stops a tool.
+ * 1 on failure, 2 on a usage error, and 130 or 143 when a signal stops a tool. {@link KvCommand}
+ * has further codes.
  *
  * <p>An expected failure ({@link RutileException} or an I/O error) prints one line on standard
  * error. Anything else is a bug and prints its stack trace.

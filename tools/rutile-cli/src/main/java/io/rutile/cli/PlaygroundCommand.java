@@ -31,8 +31,8 @@ import picocli.CommandLine.Spec;
 
 /**
  * {@code rutile playground}: runs PD and a store in this process until a signal arrives. With
- * several stores, each gets its own process so that it can be killed. These are the production
- * servers, with smaller caches.
+ * several stores, each gets its own process by default, so that it can be killed. These are the
+ * production servers, with smaller caches.
  */
 @Command(
     name = "playground",

@@ -12,7 +12,8 @@ import java.util.Optional;
 /**
  * A RawKV client. Single-key operations are atomic. A write is retried if its response is lost,
  * except for compare-and-swap and for puts and deletes with {@code forCas} set, which fail with
- * UNDETERMINED. Methods block, copy their arguments and throw {@link KvException}. Thread-safe.
+ * UNDETERMINED. Methods block, copy their arguments and throw {@link KvException} or {@link
+ * io.rutile.client.pd.PdException}. Thread-safe.
  *
  * @deprecated Use {@link io.rutile.client.Rutile#raw}.
  */

@@ -82,7 +82,7 @@ public final class Transaction {
   /**
    * Commits, and waits until the locks are removed. The transaction ends whatever the result.
    *
-   * @return the commit ts; 0 if there was nothing to write
+   * @return the commit ts; 0 if no key was written or locked
    * @throws KvException UNDETERMINED if the transaction may or may not have committed; after any
    *     other failure none of its writes is visible
    */

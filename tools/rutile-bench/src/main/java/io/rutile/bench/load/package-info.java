@@ -4,8 +4,7 @@
  * be read as ratios on any machine.
  *
  * <p>Threads: the load's workers run on the channels' event loops and never block; the engine
- * baseline has a thread per request in flight. The tool measures real time, so it reads the system
- * clock.
+ * baseline has its own threads. The tool measures real time, so it reads the system clock.
  */
 @NullMarked
 package io.rutile.bench.load;

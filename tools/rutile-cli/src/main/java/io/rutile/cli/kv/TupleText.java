@@ -50,8 +50,8 @@ final class TupleText {
   }
 
   /**
-   * Formats a value. Plain text and {@link Bytes#ofLong} numbers are always escaped, since they can
-   * parse as tuples by accident.
+   * Formats a value. Plain text and small {@link Bytes#ofLong} numbers are always escaped, since
+   * they can parse as tuples by accident.
    */
   static String formatValue(Bytes value) {
     boolean isPlainValue =

@@ -21,7 +21,8 @@ import picocli.CommandLine.Spec;
 
 /**
  * {@code rutile move}: inspects a TiKV cluster before and during its migration to Rutile. Only
- * {@code --give-back} changes anything. Exits with 1 if there is a blocker or PD is unreachable.
+ * {@code --give-back} changes anything. Exits with 1 if there is a blocker, there is nothing to
+ * give back, or PD is unreachable.
  */
 @Command(
     name = "move",

@@ -16,7 +16,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * A JSON file that an administrator has edited. UTF-8, UTF-16 and UTF-32 are detected, with or
- * without a BOM. Every error names the file and the line.
+ * without a BOM. Every error names the file, and the line if one is at fault.
  *
  * @param ignored fields that will have no effect, but that do not look like typos
  */

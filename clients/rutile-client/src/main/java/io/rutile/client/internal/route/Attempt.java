@@ -117,7 +117,7 @@ final class Attempt<Q extends MessageLite, R> {
     if (error == null) {
       return Futures.finish(response);
     }
-    // Only TiKV returns this error, because it ignores the identity headers.
+    // TiKV returns this error, because it ignores the identity headers that Rutile checks first.
     if (error.hasStoreNotMatch()) {
       router.cluster().channels().onWrongServer(store, error.getMessage());
       router.cluster().transport().retireStream(store);

@@ -7,7 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** The kind of replica that a read is sent to first. A retry always goes to the leader. */
+/**
+ * The kind of replica that a read is sent to first. After a failed attempt, it goes to the leader.
+ */
 public enum Replica {
   LEADER,
   /** A follower, which gets a read index from the leader before it responds. */

@@ -19,7 +19,7 @@ public final class RequestException extends RutileException {
     CONFLICT(ErrorCategory.RETRY_LATER),
     DEADLOCK(ErrorCategory.RETRY_LATER),
     ALREADY_EXISTS(ErrorCategory.CALLER),
-    /** Rejected permanently; the message is the server's. */
+    /** Rejected permanently, by a server or by this client. */
     REJECTED(ErrorCategory.CALLER),
     PERMISSION_DENIED(ErrorCategory.CALLER),
     /** The timestamp is below the GC safe point. */

@@ -9,7 +9,8 @@ import java.util.function.Predicate;
 
 /**
  * A region and the peer that is believed to lead it. Immutable. Routes are compared by identity, so
- * a region error updates the region cache only if the route that caused the error is still cached.
+ * invalidating a route or changing its leader has no effect once the region cache holds a newer
+ * one.
  */
 public final class Route {
   private final Region meta;

@@ -4,7 +4,7 @@ import io.grpc.Status;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A request in flight. It completes on an event loop, and fails only with a {@link
+ * A request in flight. It normally completes on an event loop, and fails only with a {@link
  * StatusRuntimeException}. It has no deadline of its own; the sender calls {@link #abandon} to time
  * it out.
  */

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 
 /**
  * A small file from which an export or import resumes after a crash. It is replaced atomically, and
- * a file that is not a checkpoint of the same job is never touched.
+ * a non-empty file that is not a checkpoint of the same job is never touched.
  *
  * @param job one line of ASCII that identifies the work and its cluster
  */

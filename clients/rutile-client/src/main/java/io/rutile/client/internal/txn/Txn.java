@@ -244,7 +244,7 @@ public final class Txn {
    * Commits, and so ends the transaction whatever the result. After any failure but UNDETERMINED,
    * none of its writes is visible.
    *
-   * @return the commit ts; 0 if there was nothing to write
+   * @return the commit ts; 0 if no key was written or locked
    */
   public CompletableFuture<Long> commit() {
     return commit(Committer::commit);
