@@ -17,7 +17,7 @@ import java.util.Optional;
  * @param dataDir a directory that only this process uses
  * @param clientUrl the listen URL for gRPC, HTTP and the etcd facade
  * @param advertiseClientUrl the advertised client URL, or empty to use {@code clientUrl}
- * @param peerUrl the listen URL for Raft messages; unused by a single member
+ * @param peerUrl the listen URL for Raft messages
  * @param advertisePeerUrl the advertised peer URL, or empty to use {@code peerUrl}
  * @param initialCluster the initial members as {@code name=peerUrl}, or empty for this member alone
  * @param clusterToken a token that distinguishes clusters with the same initial members

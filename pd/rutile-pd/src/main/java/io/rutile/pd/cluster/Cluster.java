@@ -483,7 +483,7 @@ public final class Cluster implements AutoCloseable {
     return repairDetector.isRepairInFlight(image(), placement.current());
   }
 
-  /** The cluster version, which is the lowest version of any store. */
+  /** The cluster version, which is the lowest version of any store that is not a tombstone. */
   public ReleaseVersion version() {
     return StoreRegistry.clusterVersion(image());
   }

@@ -28,12 +28,12 @@ import org.slf4j.LoggerFactory;
 /**
  * The single thread that updates the cluster's state and makes scheduling decisions. It handles
  * commands in order, builds and publishes the next {@link ClusterImage} (an immutable snapshot of
- * that state), and ticks the scheduling coordinator. It never waits for a disk or the network. A
- * single-threaded simulation calls {@link #runOnce} instead of starting the thread, and {@link
- * #call} then runs its task inline.
+ * that state), and ticks the scheduling coordinator. Its only blocking I/O is to the local region
+ * file. A single-threaded simulation calls {@link #runOnce} instead of starting the thread, and
+ * {@link #call} then runs its task inline.
  *
  * <p>The queue needs no explicit bound: heartbeats {@linkplain #report block} while it is long, and
- * every other command corresponds to one waiting request.
+ * the other commands come at most a few per request.
  */
 public final class ClusterLoop implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterLoop.class);

@@ -74,7 +74,7 @@ public final class MinResolvedTs {
     return regionMapComplete;
   }
 
-  /** The cluster's minimum, or 0 until every store has reported. */
+  /** The cluster's minimum, or 0 until every store that counts has reported for the first time. */
   public long clusterMinimum() {
     return clusterMinimum;
   }

@@ -545,7 +545,7 @@ public final class StoreRegistry {
     return total / Math.max(1, stores) * 9 / 10;
   }
 
-  /** Deletes the records of tombstone stores, and returns how many. */
+  /** Deletes the records of tombstone stores that have no peers left, and returns how many. */
   public int deleteTombstones() {
     return deleteTombstones(0);
   }
@@ -593,7 +593,7 @@ public final class StoreRegistry {
     }
   }
 
-  /** The lowest version of all stores in use; it decides which features the cluster may use. */
+  /** The lowest version of all stores in use. A store must be compatible with it to register. */
   static ReleaseVersion clusterVersion(ClusterImage image) {
     ReleaseVersion lowest = null;
     for (StoreInfo store : image.liveStores()) {

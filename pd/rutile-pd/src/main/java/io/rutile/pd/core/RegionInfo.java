@@ -253,7 +253,7 @@ public final class RegionInfo {
     return false;
   }
 
-  /** Whether no peer is down or pending, so that operators may touch the region. */
+  /** Whether no peer is down or pending. */
   public boolean isHealthy() {
     return downPeers.isEmpty() && pendingPeers.isEmpty();
   }

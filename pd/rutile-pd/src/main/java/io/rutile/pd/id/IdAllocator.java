@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Allocates IDs for stores, regions, peers and operators, starting at 1. Blocks of {@link #STEP}
- * are reserved in advance, so that most calls need no write. The rest of a block is lost when the
- * leader changes.
+ * Allocates IDs for stores, regions, peers and DR auto-sync states, starting at 1. Blocks of {@link
+ * #STEP} are reserved in advance, so that most calls need no write. The rest of a block is lost
+ * when the leader changes.
  *
  * <p>The stored counter may be too low if PD's data was restored from an old copy, and a duplicate
  * ID makes stores destroy a region. So a starting PD asks the stores for their highest IDs ({@link

@@ -6,7 +6,7 @@ import io.rutile.meta.MetaKv;
 /**
  * The TiKV version that PD's members report, and that stores adopt when they start. BR, Lightning
  * and TiCDC refuse a cluster that is much newer than they are, so it can differ from {@link
- * ReleaseVersion#CURRENT}. It has no effect on Rutile's own behavior.
+ * ReleaseVersion#CURRENT}. It turns none of Rutile's features on or off.
  *
  * <p>It has its own key, because earlier releases refuse unknown items in the stored settings.
  */

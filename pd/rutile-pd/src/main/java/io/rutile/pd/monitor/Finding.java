@@ -61,7 +61,9 @@ public record Finding(
 
   /** The severity of a problem, most severe first. */
   public enum Severity {
-    /** Requests fail, or recent writes are not being backed up. */
+    /**
+     * Requests fail, recent writes are not being backed up, or corrupt data is not being repaired.
+     */
     CRITICAL,
     /** The cluster serves, but needs attention. */
     WARNING,

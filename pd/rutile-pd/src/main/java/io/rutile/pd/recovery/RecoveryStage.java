@@ -30,7 +30,10 @@ public enum RecoveryStage {
   FORCE_LEADER("force leader"),
   /** Force leaders demote the failed voters to learners, so that the survivors form a majority. */
   DEMOTE_FAILED_VOTER("demote failed voter"),
-  /** Empty regions are created for ranges with no surviving data. */
+  /**
+   * Regions are created for ranges that no region covers: on a remnant if there is one, or else
+   * empty.
+   */
   CREATE_EMPTY_REGION("create empty region"),
   /** Force leaders return to normal Raft operation. */
   EXIT_FORCE_LEADER("exit force leader"),

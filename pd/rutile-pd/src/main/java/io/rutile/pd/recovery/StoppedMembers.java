@@ -22,7 +22,7 @@ final class StoppedMembers {
     regionIds.putAll(survey.stoppedMembers());
   }
 
-  /** Retries each outstanding removal. It has no effect while scheduling is halted. */
+  /** Retries each outstanding removal. Called while no recovery is running. */
   void retryRemovals() {
     regionIds
         .entrySet()

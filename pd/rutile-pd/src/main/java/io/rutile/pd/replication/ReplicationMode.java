@@ -29,8 +29,8 @@ import tools.jackson.databind.json.JsonMapper;
  * DrAutoSync}. A state is persisted before it is published.
  *
  * <p>The state does not change in the first minute of a leader term, because stores that have not
- * reported yet would appear down. The only exception is that reported corruption ends the sync
- * state.
+ * reported yet would appear down. The exceptions are that reported corruption ends the sync state,
+ * and that turning the mode on starts sync_recover.
  *
  * <p>Virtual threads make changes under a lock; the status is published as one immutable value.
  */

@@ -20,9 +20,9 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the operators that an administrator requests. Except for scatters, they replace any
- * running operator of the region and ignore the schedule and store limits. Checkers may later undo
- * them. Stateless; called on the cluster loop.
+ * Builds the operators that an administrator requests. They replace any running operator of the
+ * region and ignore the schedule limits and, except for scatters, the store limits. Checkers may
+ * later undo them. Stateless; called on the cluster loop.
  */
 public final class AdminOperators {
   private AdminOperators() {}

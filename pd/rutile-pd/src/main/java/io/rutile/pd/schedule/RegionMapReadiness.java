@@ -15,11 +15,11 @@ import java.util.concurrent.TimeUnit;
 /**
  * Tracks whether a new PD leader's region map is complete enough for scheduling.
  *
- * <p>Nothing is scheduled until most regions of each store have reported, or five minutes have
- * passed, because replicas missing from the region map would look like spare capacity. Balancing
- * waits for all regions as long as reports keep arriving, because a region that has not reported
- * has no size and no leader. If the stores have also restarted, their first reports have no sizes,
- * and size-based scheduling waits for the sizes in the same way.
+ * <p>No checker or scheduler runs until most regions of each store have reported, or five minutes
+ * have passed, because replicas missing from the region map would look like spare capacity.
+ * Balancing waits for all regions as long as reports keep arriving, because a region that has not
+ * reported has no size and no leader. If the stores have also restarted, their first reports have
+ * no sizes, and size-based scheduling waits for the sizes in the same way.
  *
  * <p>Stores may start long after PD, and at different times. So the wait starts over at the first
  * heartbeat of each store that holds regions. While the region map is incomplete, PD waits up to
@@ -98,7 +98,10 @@ final class RegionMapReadiness {
     }
   }
 
-  /** Updates the readiness, and returns whether anything may be scheduled. Called at every tick. */
+  /**
+   * Updates the readiness, and returns whether checkers and schedulers may run. Called at every
+   * tick unless scheduling is halted.
+   */
   boolean update(ClusterImage image) {
     long now = image.nowNanos();
     prepared =

@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The checks common to all of PD's RPCs: this member is the leader, and the cluster ID matches. It
+ * The checks common to most of PD's RPCs: this member is the leader, and the cluster ID matches. It
  * also converts failures to responses. Errors in the request go in the response header, with status
  * OK. Other errors become gRPC statuses. Clients search a status's text for {@code "not leader"},
  * or, before version 8.0, for {@code "is not leader"}.

@@ -7,7 +7,7 @@ import io.rutile.pd.core.ClusterException;
 import io.rutile.rpc.server.GrpcServerConfig;
 import java.util.Map;
 
-/** Limits on requests and connections to PD. They grow with the heap. */
+/** Limits on requests and connections to PD. Most grow with the heap. */
 public final class RequestLimits {
   private static final long QUOTA_BYTES = Share.REQUESTS.bytes();
 

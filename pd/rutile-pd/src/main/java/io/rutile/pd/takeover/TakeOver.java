@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * to that key, which keeps the old members from campaigning, and revokes the lease. The old leader
  * can then neither allocate timestamps beyond its TSO window nor extend that window. The old PD's
  * state is read only once the lease has certainly expired, so that no write follows and the next
- * timestamp is above all earlier ones. On any failure, the key is released and the old PD resumes.
+ * timestamp is above all earlier ones. On an error, the key is released and the old PD resumes.
  */
 public final class TakeOver {
   private static final Logger LOG = LoggerFactory.getLogger(TakeOver.class);

@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
  * bound is persisted in advance.
  *
  * <p>{@link #allocate} is thread-safe and lock-free: one compare-and-set reserves a whole batch.
- * {@link #start}, {@link #stop}, {@link #update} and {@link #reset} change the window, one at a
- * time.
+ * {@link #start}, {@link #stop}, {@link #update}, {@link #reset} and {@link #advanceTo} change the
+ * window, one at a time.
  *
  * <p>The wall clock is only a hint. Timestamps follow it forward, never back, and follow a jump
  * only once a window beyond it is durable. While they are more than a window ahead of the wall
@@ -54,7 +54,7 @@ public final class TimestampOracle {
   private final TsoMetrics metrics;
   private final ReentrantLock windowLock = new ReentrantLock();
 
-  /** The last allocated timestamp, which never decreases. */
+  /** The current timestamp, at or above every allocated one. It never decreases. */
   private final AtomicLong last = new AtomicLong();
 
   /** Null while not serving. Written under the window lock. */
@@ -291,7 +291,7 @@ public final class TimestampOracle {
     }
   }
 
-  /** The last allocated timestamp. */
+  /** The current timestamp, at or above every allocated one. */
   public long current() {
     return last.get();
   }

@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
  * <p>If there is a spare store, the new peer is added first. Otherwise the corrupt peer is removed
  * so that its own store can take the new one. That requires a majority of the region's voters to be
  * intact: connected, caught up and not corrupt. A store accepts no new peer until all replicas with
- * data in the corrupt file have been removed. So these removals begin only when all of them are
- * possible, and when {@linkplain #blockReason nothing would keep PD from adding the peers back}.
- * The remaining voters must also have free space, or the leader rejects the change.
+ * data in the corrupt file have been removed. So the removals of voters begin only when all
+ * removals are possible, and when {@linkplain #blockReason nothing would keep PD from adding the
+ * peers back}. The remaining voters must also have free space, or the leader rejects the change.
  *
  * <p>In dr-auto-sync, a data center's last voter is replaced only within that data center. If that
  * is not possible, it is kept unless its store is rebuilding.

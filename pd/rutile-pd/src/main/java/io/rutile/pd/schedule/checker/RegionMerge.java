@@ -19,8 +19,8 @@ import java.util.TreeMap;
 
 /**
  * Builds the operators that merge two adjacent regions. The source's peers first move to the
- * target's stores. Both regions get an operator, so that no other operator starts on either region.
- * Stateless.
+ * target's stores. Both regions get an operator, so that only an urgent operator can start on
+ * either region. Stateless.
  */
 public final class RegionMerge {
   private RegionMerge() {}

@@ -208,7 +208,9 @@ public final class ReplicaChecker {
             "cannot remove the peer");
   }
 
-  /** The least isolated voter. Ties go to the one on the fullest store. */
+  /**
+   * An unhealthy voter, or else the least isolated one. Ties go to the one on the fullest store.
+   */
   private static @Nullable Peer worstPeer(
       ClusterImage image, RegionInfo region, boolean excludeLeader) {
     List<String> labels = image.config().replication().locationLabels();

@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes a region satisfy its placement rules. For each rule, it fixes missing peers, down peers and
- * those on offline stores, wrong roles, and poor isolation. Orphan peers are removed only once
- * healthy peers satisfy every rule, since until then they may be the only good copies. Stateless.
+ * those on offline stores, wrong roles, and poor isolation. Healthy orphan peers are removed only
+ * once healthy peers satisfy every rule, since until then they may be the only good copies.
+ * Stateless.
  */
 public final class RuleChecker {
 

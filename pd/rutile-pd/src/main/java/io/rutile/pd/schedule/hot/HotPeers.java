@@ -22,17 +22,17 @@ import org.jspecify.annotations.Nullable;
  * applies to the peer that serves it. It comes from store heartbeats if the store reports per-peer
  * statistics, and is otherwise attributed to the region's leader.
  *
- * <p>Only peers that reach a threshold are cached, so a quiet region's heartbeat costs two
- * comparisons. On a store with many hot peers, the threshold rises to 80% of the {@value #TOP_N}th
- * highest load. A cached peer's hot degree rises by one with each hot report and falls by one with
- * each cold report, and the peer is evicted at zero. A peer that moves keeps its history.
+ * <p>Only peers that reach a threshold are cached, so a quiet region's heartbeat costs little. On a
+ * store with many hot peers, the threshold rises to 80% of the {@value #TOP_N}th highest load. A
+ * cached peer's hot degree rises by one with each hot report and falls by one with each cold
+ * report, and the peer is evicted at zero. A peer that moves keeps its history.
  *
  * <p>Owned by: the cluster loop.
  */
 public final class HotPeers {
   /**
-   * The maximum number of cached regions for reads, and separately for writes. A hot region takes
-   * more heap here than in the region map.
+   * The approximate limit on cached regions for reads, and separately for writes. A hot region
+   * takes more heap here than in the region map.
    */
   static final long MAX_REGIONS = Share.PD_METADATA.bytes() / (16 << 10);
 

@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the steps that take a region from its current peers to the target peers without losing its
- * quorum. New peers join as learners and catch up first. Outgoing voters are demoted in the same
- * joint change that promotes the new ones, and are removed last. An outgoing leader transfers
- * leadership beforehand.
+ * quorum. New peers join as learners and catch up first. With joint consensus, outgoing voters are
+ * demoted in the same change that promotes the new ones. They are removed last. An outgoing leader
+ * transfers leadership beforehand.
  *
  * <p>The builder itself checks whether a store may take a peer or the leader, so that no caller can
  * forget to.
@@ -108,7 +108,10 @@ public final class OperatorBuilder {
     return this;
   }
 
-  /** Transfers leadership to the best other voter, before any other step. */
+  /**
+   * Transfers leadership to the best other voter, before any other step if that peer is already a
+   * voter.
+   */
   public OperatorBuilder evictLeader() {
     shouldEvictLeader = true;
     return this;

@@ -41,7 +41,7 @@ public sealed interface OperatorStep {
     return command(region);
   }
 
-  /** Whether the step moves data and so may take long. */
+  /** Whether the step may take long, because it moves data or waits for another region. */
   default boolean isSlow() {
     return false;
   }

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * being removed and has no explicit limit loses peers as fast as the other stores take them.
  *
  * <p>Each store has a token bucket for each direction, in which one token is one full-size region.
- * A bucket holds one token, or one second's worth if that is more. No move begins until the bucket
- * has a whole token.
+ * A bucket holds one token, or about one second's worth if that is more. Moving a small region
+ * costs less than a token.
  *
  * <p>Owned by: the cluster loop.
  */

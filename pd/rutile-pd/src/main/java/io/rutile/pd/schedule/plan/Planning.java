@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param ids supplies new peer IDs, or 0 if none is available
  * @param random the source of randomness for picking candidates
  * @param rejectingLeaders stores to which no leader may be transferred
- * @param pinningLeaders stores from which no leader may be transferred
+ * @param pinningLeaders stores from which balancers may not transfer leaders
  * @param pinsHotRegions whether a scheduler controls the placement of all hot regions
  * @param rules the placement rules, used only if they are enabled
  * @param hot load statistics; read-only here
@@ -81,7 +81,7 @@ public record Planning(
     return RegionFitter.fit(rules.of(region), region, image);
   }
 
-  /** Whether the region is hot, so that only the hot region scheduler should move it. */
+  /** Whether the region is hot, so that moving or merging it could unbalance the load. */
   public boolean isHot(RegionInfo region) {
     return hot.isHot(region.id(), schedule().hotRegionCacheHitsThreshold());
   }

@@ -8,7 +8,10 @@ import io.rutile.pd.schedule.plan.Proposal;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Examines the whole cluster and proposes operators. An instance's settings never change. */
+/**
+ * Examines the whole cluster and proposes operators. Changing a scheduler's settings replaces the
+ * instance.
+ */
 public interface Scheduler {
   /** PD's name, for example {@code balance-leader-scheduler}. */
   String name();
@@ -50,7 +53,9 @@ public interface Scheduler {
     return false;
   }
 
-  /** Whether this scheduler forbids transferring leaders from the store, even while paused. */
+  /**
+   * Whether this scheduler keeps the balancers from taking the store's leaders, even while paused.
+   */
   default boolean pinsLeaders(StoreInfo store) {
     return false;
   }
