@@ -15,8 +15,8 @@ import java.util.concurrent.CompletionStage;
  * PD's replicated, revisioned key-value store. Thread-safe.
  *
  * <p>A write completes once it is committed and locally applied. It fails with {@link
- * MetaStoreException} if this member is not the leader, or if the outcome is not known in time.
- * Futures complete on the store's thread, so dependent stages must not block.
+ * MetaStoreException} if this member is not the leader, or if it loses leadership before the
+ * outcome is known. Futures complete on the store's thread, so dependent stages must not block.
  *
  * <p>Services fill in the response headers.
  */
@@ -95,7 +95,8 @@ public interface MetaStore extends AutoCloseable {
 
   /**
    * Asks the leader to transfer leadership to a voter, or to the most up-to-date voter if {@code
-   * memberId} is 0. Best effort: nothing happens if the target is inactive.
+   * memberId} is 0. Best effort: nothing happens if the target is inactive, or if a follower passes
+   * 0.
    */
   void transferLeadership(long memberId);
 

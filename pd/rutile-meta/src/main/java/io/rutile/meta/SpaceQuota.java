@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Enforces the space quota of PD's metadata store: keeps the data that clients write within the
- * heap, while rejecting as few writes as possible. Every write passes through here, but PD's own
- * bookkeeping is never rejected.
+ * heap, while rejecting as few writes as possible. Transactions and lease grants pass through here,
+ * but PD's own bookkeeping is never rejected.
  *
  * <p>MVCC history never causes a rejection: when it fills the quota, its older half is compacted
  * early. When live data fills the quota, only writes that add live data are rejected. Two small

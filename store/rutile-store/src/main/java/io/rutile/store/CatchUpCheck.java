@@ -96,7 +96,10 @@ public final class CatchUpCheck {
     return store.quarantine().version() != quarantineVersion;
   }
 
-  /** Advances the check without blocking. Returns true to be called again, false if caught up. */
+  /**
+   * Advances the check without blocking. Returns true to be called again: some region is behind or
+   * ignored.
+   */
   public boolean poll(Missing missing) {
     long now = clock.monotonicNanos();
     collectResponses(now);

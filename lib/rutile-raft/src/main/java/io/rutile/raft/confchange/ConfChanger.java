@@ -106,7 +106,7 @@ public final class ConfChanger {
 
   private void applyAll(List<ConfChangeSingle> changes) {
     for (ConfChangeSingle change : changes) {
-      // The state machine sets the node ID of a rejected change to 0.
+      // As in etcd, a change with node ID 0 is skipped.
       if (change.getNodeId() != 0) {
         apply(change.getChangeType(), change.getNodeId());
       }

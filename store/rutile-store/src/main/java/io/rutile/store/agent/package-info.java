@@ -1,7 +1,7 @@
 /**
  * Runs a store's single-threaded components. An agent's state belongs to the caller of {@link
  * io.rutile.store.agent.Agent#runOnce}: a pool thread in production, the simulator in tests. Agents
- * communicate only through mailboxes.
+ * send each other commands through mailboxes.
  */
 @NullMarked
 package io.rutile.store.agent;

@@ -29,8 +29,8 @@ public sealed interface AdminOutcome {
       implements AdminOutcome {}
 
   /**
-   * A conf change entry was applied. The change must always be passed to the Raft core, as an empty
-   * change if it was rejected.
+   * A conf change entry was applied. The change must be passed to the Raft core, unless it was
+   * rejected.
    */
   record PeersChanged(
       long index,
@@ -53,7 +53,9 @@ public sealed interface AdminOutcome {
   record LogCompacted(long index, long term, long truncatedIndex, long truncatedTerm)
       implements AdminOutcome {}
 
-  /** PrepareMerge was applied: the region accepts no more proposals while it waits to be merged. */
+  /**
+   * PrepareMerge was applied: the region accepts only RollbackMerge while it waits to be merged.
+   */
   record MergePrepared(long index, long term, RegionImage image, MergeState state)
       implements AdminOutcome {}
 

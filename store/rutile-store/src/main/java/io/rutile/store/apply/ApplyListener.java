@@ -24,8 +24,8 @@ public interface ApplyListener {
   void catchUp(long sourceId, long targetId, long commit, List<Entry> entries);
 
   /**
-   * A committed entry refers to an SST that this store has lost, or the entry is not supported by
-   * this release. Apply is paused until a snapshot replaces the region's data.
+   * A committed entry needs an SST or a merge source that this store has lost, or the entry is not
+   * supported by this release. Apply is paused until a snapshot replaces the region's data.
    */
   void dataMissing(long regionId);
 

@@ -12,8 +12,8 @@ import io.rutile.store.region.Epochs;
  * PrepareFlashback and FinishFlashback. This class applies that rule to entries that TiKV proposed.
  * Entries that Rutile proposed follow the more lenient rule of Rutile's earlier releases. A leader
  * therefore proposes only entries on which both rules agree: it sets the flag on admin commands
- * during a flashback, and it proposes no admin commands or flashback writes while a change of the
- * flashback state is pending.
+ * during a flashback, and while a change of the flashback state is pending it proposes no flashback
+ * writes, and no other admin commands except conf changes.
  */
 public final class FlashbackRules {
   private FlashbackRules() {}

@@ -7,7 +7,7 @@ public final class StoreHealth {
 
   /**
    * The store's condition, from best to worst. A store that is not {@link #HEALTHY} declines leader
-   * transfers.
+   * transfers, except urgent ones.
    */
   public enum Condition {
     HEALTHY,

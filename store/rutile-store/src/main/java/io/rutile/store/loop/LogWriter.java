@@ -13,7 +13,8 @@ import java.util.List;
 /**
  * The writer of the shared Raft log. It combines all queued appends, of any regions, into one write
  * and one fsync. The next batch builds up during that write, so batches grow with the load. Loops
- * that write their own appends send it only compactions and removals, unless the disk is full.
+ * that write their own appends send it only compactions, removals and barriers, unless the disk is
+ * full.
  *
  * <p>Owned by: the thread that is running it.
  */

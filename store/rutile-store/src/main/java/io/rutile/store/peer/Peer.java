@@ -567,7 +567,10 @@ public final class Peer {
     leadership.failover().inheritEmbargo(uninitialized.leadership.failover());
   }
 
-  /** Applies this merge source's whole log and then stops the peer, as the target requested. */
+  /**
+   * Applies this merge source's log through PrepareMerge and then stops the peer, as the target
+   * requested.
+   */
   public void catchUp(StoreCommand.CatchUp request) {
     pollProgress();
     admin.merge().onCatchUp(request);

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * key for the rarer range lookups. Thread-safe.
  *
  * <p>Invariant: the ranges of its initialized regions do not overlap. A region's entry is changed
- * only by the loop that owns its peer. Adjacent regions may belong to other loops, so the key index
- * is guarded by this object's monitor, which is held for only a few map operations.
+ * only by the loop that owns its peer or its merge target. Adjacent regions may belong to other
+ * loops, so the key index is guarded by this object's monitor.
  */
 public final class RegionDirectory {
   /** The maximum number of siblings that an epoch_not_match error lists. */
@@ -38,7 +38,7 @@ public final class RegionDirectory {
   /** Ranges reserved for incoming snapshots, by region ID. */
   private final Map<Long, List<RegionImage>> rangeClaims = new HashMap<>();
 
-  /** Ranges of removed peers whose data has yet to be deleted. */
+  /** Ranges of removed peers whose tombstones have yet to be written. */
   private final List<RegionImage> clearing = new ArrayList<>();
 
   /** Ranges of stopped peers whose records have yet to become tombstones, by region. */

@@ -39,7 +39,10 @@ public final class RegionHandle {
     return loopIndex;
   }
 
-  /** The latest read view, or null while the peer is uninitialized. */
+  /**
+   * The latest read view, or null while the peer is uninitialized, is restoring a snapshot or has
+   * stopped.
+   */
   public @Nullable ReadView view() {
     return view;
   }
@@ -62,7 +65,10 @@ public final class RegionHandle {
     return dataIndex;
   }
 
-  /** Publishes the applied index and the data index. Called only by the apply worker. */
+  /**
+   * Publishes the applied index and the data index. Called by the apply worker, or by the store
+   * loop before it registers the region with the worker.
+   */
   public void publishApplied(long index, long lastChange) {
     dataIndex = lastChange;
     appliedIndex = index;

@@ -131,7 +131,10 @@ public final class LoopMetrics {
     snapshots.add(ready.snapshot() == null ? 0 : 1);
   }
 
-  /** Counts a received message that was dropped because its peer is absent or a queue is full. */
+  /**
+   * Counts a received message that was dropped because it is stale, its peer is absent or a queue
+   * is full.
+   */
   public void recordDroppedMessage(String reason) {
     dropped.labels(reason).increment();
   }

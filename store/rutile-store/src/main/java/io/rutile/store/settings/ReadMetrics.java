@@ -46,7 +46,7 @@ public final class ReadMetrics {
     return registry.counter(PREFIX + name, help).labels();
   }
 
-  /** Counts a lease read. */
+  /** Counts a read that was served without the store loop. */
   public void recordLocalRead() {
     local.increment();
   }

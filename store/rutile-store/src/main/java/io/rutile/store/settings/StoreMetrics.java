@@ -404,7 +404,7 @@ public final class StoreMetrics {
     proposals.increment();
   }
 
-  /** Records a lease read. */
+  /** Records a lease read or stale read that was served without the store loop. */
   public void recordLocalRead(long beganNanos, long endedNanos) {
     reads.recordLocalRead();
     if ((beganNanos >>> 4 & READ_SAMPLE_INTERVAL - 1) == 0) {

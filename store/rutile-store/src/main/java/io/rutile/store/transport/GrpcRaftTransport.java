@@ -23,8 +23,8 @@ import java.util.stream.IntStream;
  * iteration's messages for a store go out in one frame (a {@code BatchRaftMessage}). A link that is
  * down or whose queue is full drops messages, since Raft retransmits.
  *
- * <p>Called by store loops; never blocks. Snapshots are read and sent by virtual threads, and the
- * caller limits their concurrency.
+ * <p>Thread-safe; never blocks. Snapshots are read and sent by virtual threads, and the caller
+ * limits their concurrency.
  */
 public final class GrpcRaftTransport implements RaftTransport {
   /** Notified of link failures, on any thread. */

@@ -6,7 +6,7 @@ import io.rutile.store.snapshot.SnapshotSource;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Sends Raft messages to other stores. Called by store loops; must not block. */
+/** Sends Raft messages to other stores. Called by store loops and other threads; must not block. */
 public interface RaftTransport extends AutoCloseable {
   /**
    * Sends one loop iteration's messages for a store, in order. Any message may be lost, and all are

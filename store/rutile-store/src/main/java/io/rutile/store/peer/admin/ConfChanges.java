@@ -37,10 +37,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Executes the conf changes that PD requests. Owned by: store loop.
  *
- * <p>PD's view may be out of date, so the leader decides whether a change is safe. It appends an
- * empty entry, the probe, and proposes the change only once a quorum of the resulting configuration
- * and every promoted learner have acknowledged it. That proves that they are up, hold the whole log
- * and can write to their disks. See {@code specs/ReplicaRepair.tla}.
+ * <p>PD's view may be out of date, so the leader decides whether a change is safe. For most changes
+ * it appends an empty entry, the probe, and proposes the change only once a quorum of the resulting
+ * configuration and every promoted learner have acknowledged it. That proves that they are up, hold
+ * the whole log and can write to their disks. See {@code specs/ReplicaRepair.tla}.
  *
  * <p>A request that is invalid or unsafe is logged and dropped; PD repeats it.
  */
@@ -288,7 +288,7 @@ public final class ConfChanges {
           replica.messenger().sendTombstone(member);
         }
       }
-      // Only a heartbeat makes a store create a new peer.
+      // Appends do not make a store create a new peer, but a heartbeat does.
       replica.node().ping();
       replica.markDirty();
     }

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>They keep CommitMerge small and self-contained. CommitMerge carries the log gap: the entries
  * that some peer may lack. So every peer must be nearly up to date, and those entries must be
- * ordinary writes.
+ * ordinary writes or log compactions.
  *
  * <p>Each peer must also still have those entries when it applies PrepareMerge. Without them, a
  * Rutile peer rejects a command that the others accept, and a TiKV peer crashes its store. So every

@@ -175,7 +175,7 @@ public final class MergeSource {
     return state != null || catchUp != null || mergedInto != null;
   }
 
-  /** Whether the peer must freeze once it has applied its whole log. */
+  /** Whether the peer must freeze once it has applied its log through PrepareMerge. */
   public boolean isWaitingForApply() {
     return catchUp != null;
   }

@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A command for one peer of a store loop. Each variant says whether it may be lost. */
+/** A command for one peer of a store loop. It is never lost, unless its variant says otherwise. */
 public sealed interface PeerCommand extends StoreCommand {
   long regionId();
 

@@ -7,8 +7,8 @@ import java.util.function.Consumer;
 
 /**
  * The store loop as its peers see it. Called on the loop's thread, unless a method says otherwise.
- * Output is buffered until the end of the iteration, and is then sent in this order: messages, log
- * appends, apply commands.
+ * Messages and log appends are buffered until the end of the iteration, and are then sent in that
+ * order. Apply commands are queued at once, but do not wake the worker.
  */
 public interface PeerHost {
   /** The time at which this loop iteration began. */
@@ -33,7 +33,7 @@ public interface PeerHost {
   /** Compacts the log below an index, once the engine has synced the applied changes. */
   void compactLog(long regionId, long firstKeptIndex);
 
-  /** Sends a command to the loop that owns the region, which may be this one. */
+  /** Sends a command to the loop that owns the region, which may be this one. Thread-safe. */
   void post(long regionId, StoreCommand command);
 
   /** Whether many peers have work in this iteration. */

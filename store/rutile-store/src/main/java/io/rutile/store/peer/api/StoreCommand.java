@@ -11,7 +11,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A command for a store loop. Each variant says whether it may be lost. */
+/** A command for a store loop. It is never lost, unless its variant says otherwise. */
 public sealed interface StoreCommand
     permits PeerCommand,
         StoreCommand.Messages,
@@ -89,8 +89,8 @@ public sealed interface StoreCommand
   record ReplicationChanged(Runnable done) implements ForAllPeers {}
 
   /**
-   * Asks a merge source to apply its log up to {@code commit}, its last index. If a split has yet
-   * to create the source's peer, the command waits for it. Never lost.
+   * Asks a merge source to apply its log up to {@code commit}, the index of PrepareMerge. If a
+   * split has yet to create the source's peer, the command waits for it. Never lost.
    *
    * @param entries the tail of the source's log, which this peer may lack
    */

@@ -26,8 +26,8 @@ import java.util.concurrent.atomic.AtomicReference;
 /**
  * The services that all peers of a store share. Each is thread-safe.
  *
- * @param settings the config, which may change at run time, except for {@code election} and {@code
- *     pools}
+ * @param settings the config, which may change at run time, except for most of {@code election} and
+ *     {@code pools}
  * @param cachedLogBytes the total size of all peers' entry caches
  * @param workers the pools for tasks that may block
  * @param imports the uploaded SSTs that regions ingest

@@ -28,11 +28,11 @@ import org.jspecify.annotations.Nullable;
  * to declare the leader's store failed. So the follower may vote as soon as its store has withdrawn
  * that support.
  *
- * <p>A peer campaigns only when the stores that suspect the leader's store, including its own, form
- * a quorum, so a store that is cut off or was paused does not start elections. Voters campaign one
- * after another, in an order that differs by region, which avoids split votes and spreads the new
- * leaders. A voter campaigns early when a client is waiting for it, or when it has rejected a
- * candidate whose log is behind.
+ * <p>A peer campaigns against a leader only when the stores that suspect the leader's store,
+ * including its own, form a quorum, so a store that is cut off or was paused does not start
+ * elections. Voters campaign one after another, in an order that differs by region, which avoids
+ * split votes and spreads the new leaders. A voter campaigns early when a client is waiting for it,
+ * or when it has rejected a candidate whose log is behind.
  *
  * <p>The store loop schedules {@link #attempt}s, to limit the number of concurrent elections.
  */

@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
  * supporting stores extend it. Each of its messages is stamped with the epoch of the recipient
  * store's support. A leader that is not covered relies on Raft's timers alone.
  *
- * <p>A covered leader that loses the quorum's support is <em>suspended</em>: it serves no requests
- * and sends no appends or heartbeats, but keeps its term until check-quorum ends it. So no election
- * is needed if the support returns before then.
+ * <p>A covered leader that loses the quorum's support is <em>suspended</em>: it serves only stale
+ * reads and sends no appends or heartbeats, but keeps its term until check-quorum ends it. So no
+ * election is needed if the support returns before then.
  *
  * <p>A change in the support that the lease depends on, or in a covered region's members,
  * invalidates the lease and increments a revision number, which is part of the stamp. So a lease

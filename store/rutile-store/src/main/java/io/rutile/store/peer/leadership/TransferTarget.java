@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
  * The follower's side of a leader transfer: responds to the offers of leadership that {@link
  * LeaderTransfer} sends. Owned by: store loop.
  *
- * <p>A follower ignores offers if its store is not fit to lead, or if its data is corrupt or
- * missing. Otherwise it first proves that it could serve. It writes to the data engine, after the
- * entries that it has yet to apply, then syncs its Raft log, and only then accepts.
+ * <p>A follower normally ignores offers if its store is not fit to lead, or if its data is corrupt
+ * or missing. Otherwise it first proves that it could serve. It writes to the data engine, after
+ * the entries that it has yet to apply, then syncs its Raft log, and only then accepts.
  */
 final class TransferTarget {
   /**
-   * The {@code priority} value that marks an offer from a leader whose disk is stalled. Any
-   * follower with a working disk accepts it.
+   * The {@code priority} value that marks an offer from a leader whose disk is stalled. A follower
+   * with a working disk accepts it even if its store is otherwise not fit to lead.
    */
   static final long URGENT = 1;
 

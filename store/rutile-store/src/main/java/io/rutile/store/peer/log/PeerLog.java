@@ -30,7 +30,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A peer's log component: persists and applies Readys, and is the only class that modifies the
+ * A peer's log component: persists and applies Readys, and is the only component that modifies the
  * {@link Replica}. Owned by: store loop.
  *
  * <p>Entries, hard state and snapshots go to the log writer, and a Ready's persisted messages wait

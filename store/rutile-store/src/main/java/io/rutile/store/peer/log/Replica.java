@@ -232,7 +232,7 @@ public final class Replica {
     return Math.max(leaderCommit, node.commitIndex()) - handle.appliedIndex();
   }
 
-  /** Whether the apply worker is installing a snapshot. */
+  /** Whether a snapshot is being installed in the engine. */
   public boolean isInstalling() {
     return installing;
   }
@@ -268,7 +268,9 @@ public final class Replica {
     return slot.isFrozen();
   }
 
-  /** Whether the peer is in unsafe recovery's force leader state, and so must serve no requests. */
+  /**
+   * Whether the peer is in unsafe recovery's force leader state, and so serves only stale reads.
+   */
   public boolean isRecovering() {
     return node.elections().hasLostVoters();
   }
