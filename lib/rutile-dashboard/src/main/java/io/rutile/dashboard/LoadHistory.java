@@ -97,7 +97,7 @@ public final class LoadHistory {
         .toList();
   }
 
-  /** Serves the history as JSON. The {@code minutePoints} query parameter selects the time span. */
+  /** Serves the history as JSON. The {@code minutes} query parameter selects the time span. */
   public HttpResponse serve(HttpRequest request, long nowMillis) {
     long spanMinutes =
         Math.clamp(request.longQueryParameter("minutes", RECENT_MINUTES), 1, MINUTES_KEPT);

@@ -3,7 +3,10 @@ package io.rutile.profiler;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
-/** A profile could not be taken: another one is running, or this platform has no profiler. */
+/**
+ * A profile could not be taken, for example because another one is running or this platform has no
+ * profiler.
+ */
 public final class ProfilerException extends RutileException {
   private static final long serialVersionUID = 1;
   private static final String CODE = "KV:Server:Profiler";

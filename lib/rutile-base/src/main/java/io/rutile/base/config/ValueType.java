@@ -238,7 +238,7 @@ enum ValueType {
     return quoted.append('"').toString();
   }
 
-  /** The type of a record component, or null for a nested record. */
+  /** The type of a record component, or null if a setting cannot have that type. */
   static @Nullable ValueType of(Class<?> type) {
     if (type == boolean.class || type == Boolean.class) {
       return BOOL;

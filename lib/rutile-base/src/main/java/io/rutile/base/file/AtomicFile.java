@@ -28,7 +28,9 @@ public final class AtomicFile {
     replace(file, tempFile -> Files.write(tempFile, contents));
   }
 
-  /** Creates or replaces the file, durably. If that fails, the old one is untouched. */
+  /**
+   * Creates or replaces the file, durably. If writing the contents fails, the old one is untouched.
+   */
   public static void replace(Path file, Contents contents) throws IOException {
     Path target = resolve(file);
     Path tempFile = tempFileOf(target);

@@ -25,7 +25,7 @@ public record LogGap(Kind kind, long beginTs, long endTs, KeyRange range) {
     DELETE_RANGE("a range deletion"),
     UNSAFE_RECOVERY("an unsafe recovery"),
     LATE_COMMIT("a commit below the resolved ts"),
-    /** Backups ignore this kind, because no schema refers to the table's rows any more. */
+    /** Does not invalidate a backup, because no schema refers to the table's rows any more. */
     DROPPED_TABLE("the destruction of a dropped table"),
     UNKNOWN("a change whose record in PD is corrupt");
 

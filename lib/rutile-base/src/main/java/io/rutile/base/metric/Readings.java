@@ -4,8 +4,8 @@ import java.util.Map;
 
 /**
  * A source of several metrics that is read at scrape time, for values that are tracked elsewhere,
- * such as those of the engine, the process and its threads. Called by one thread at a time; must be
- * fast.
+ * such as those of the engine, the process and its threads. Must be fast and thread-safe, since
+ * scrapes may overlap.
  */
 @FunctionalInterface
 public interface Readings {

@@ -8,7 +8,7 @@ public enum ErrorCategory {
   RETRY_LATER,
   /** The request is wrong; retrying it unchanged cannot succeed. */
   CALLER,
-  /** Stored data is corrupt. The affected region or process stops. */
+  /** Stored or received data is corrupt. */
   CORRUPTION,
   /** An internal invariant was violated. */
   BUG;

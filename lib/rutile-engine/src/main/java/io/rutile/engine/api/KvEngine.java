@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
  * A store's key-value engine: ordered keys in the column families of {@link Cf}. All methods are
  * thread-safe and may block on disk. Failures are thrown as {@link EngineException}.
  *
- * <p>Closing the engine also closes its snapshots, cursors and SST readers. Any later call on them
- * or on the engine throws {@link EngineException} of kind CLOSED, except {@code close}, which does
- * nothing.
+ * <p>Closing the engine also closes its snapshots, cursors and SST readers. Any later read or write
+ * through them or the engine throws {@link EngineException} of kind CLOSED, and another {@code
+ * close} does nothing.
  */
 public interface KvEngine extends EngineReader, AutoCloseable {
   EngineSnapshot snapshot();

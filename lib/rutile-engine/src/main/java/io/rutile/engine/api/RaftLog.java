@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A full disk throws {@link EngineException} of kind NO_SPACE; nothing of the batch is then
  * visible, and the log stays usable. Any other failed write or fsync leaves the disk's contents
- * unknown, so every later call throws.
+ * unknown, so every later read or write throws.
  */
 public interface RaftLog extends AutoCloseable {
   /**

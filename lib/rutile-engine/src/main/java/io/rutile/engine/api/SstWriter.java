@@ -6,7 +6,10 @@ public interface SstWriter extends AutoCloseable {
 
   void delete(byte[] key);
 
-  /** Completes and syncs the file. If no key was written, leaves no file and returns 0. */
+  /**
+   * Completes and syncs the file. If no key was written, returns 0, and {@link #close} deletes the
+   * file.
+   */
   long finish();
 
   /** Discards an unfinished file. */

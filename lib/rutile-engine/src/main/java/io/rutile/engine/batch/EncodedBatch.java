@@ -247,7 +247,7 @@ public final class EncodedBatch implements WriteBatch {
     }
   }
 
-  /** Calls the visitor for each operation, in order, without copying anything. */
+  /** Calls the visitor for each operation, in order, copying only the bounds of range deletions. */
   public void forEachInPlace(InPlaceVisitor visitor) {
     Cursor cursor = new Cursor(buffer);
     while (cursor.position < size) {

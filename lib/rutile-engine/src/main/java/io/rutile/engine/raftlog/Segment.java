@@ -144,7 +144,7 @@ final class Segment {
     liveBytes += delta;
   }
 
-  /** Appends a frame. If this throws, the file holds no complete new frame. */
+  /** Appends a frame. If this fails on a full disk, the file holds no complete new frame. */
   void append(byte[] frame, int length, ByteBuffer staging) throws IOException {
     int written = 0;
     while (written < length) {

@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  * the last synced write, segments {@code <id>.raftlog} with consecutive IDs, and retired files
  * {@code <id>.recycled} that await reuse.
  *
- * <p>A file gets a segment's name only after its header is durable, and each rename or deletion is
- * durable before the next begins, so the IDs are still consecutive after any crash. Owned by the
- * log writer.
+ * <p>A file gets a segment's name only after its header is durable, and each rename is durable
+ * before the next begins, so the IDs are still consecutive after any crash. Owned by the log
+ * writer.
  */
 final class SegmentDirectory {
   private static final Pattern SEGMENT = Pattern.compile("(\\d{20})\\.raftlog");

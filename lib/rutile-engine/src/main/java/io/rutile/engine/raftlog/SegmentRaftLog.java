@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
  * goes to the files and verifies checksums, since the caller caches recent entries itself.
  *
  * <p>Threads: writes, purges and segment changes hold {@code writeLock}. Reads only lock the group
- * briefly, and keep the segment open while they read. A write is validated, written and synced
- * before it is published in the index, so a crash cannot undo a synced write that a reader has
- * seen.
+ * briefly, and keep the segment open while they read. A write is validated, written and, if
+ * requested, synced before it is published in the index, so a crash cannot undo a synced write that
+ * a reader has seen.
  *
  * <p>Segments are removed strictly in ID order, after {@link LogPurger} has rewritten the live data
  * of the oldest segment. The remaining frames are thus always contiguous, and replaying them
@@ -298,7 +298,7 @@ public final class SegmentRaftLog implements RaftLog {
     }
   }
 
-  // The methods below are shared with LogPurger, and are called with writeLock held.
+  // The methods below are shared with LogPurger. Those that use the writer's state need writeLock.
 
   ReentrantLock writeLock() {
     return writeLock;

@@ -77,8 +77,8 @@ final class DeletedSpace {
   }
 
   /**
-   * Returns the next range that is worth compacting, most garbage first. Each pass lists the files
-   * once, and ends by returning empty.
+   * Returns the next range that is worth compacting: range deletions first, then those with the
+   * most garbage. Each pass lists the files once, and ends by returning empty.
    */
   synchronized Optional<SparseRange> nextRange() {
     for (Span range = deletedRanges.poll(); range != null; range = deletedRanges.poll()) {

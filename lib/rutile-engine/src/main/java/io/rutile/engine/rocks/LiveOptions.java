@@ -182,7 +182,9 @@ final class LiveOptions {
     database.setOptions(cfHandles[cf.ordinal()], changes.build());
   }
 
-  /** Whether a column family has more than twice the L0 files that trigger its compaction. */
+  /**
+   * Whether the default or write CF has more than twice the L0 files that trigger its compaction.
+   */
   boolean isLevel0Backlogged() throws RocksDBException {
     for (Cf cf : List.of(Cf.DEFAULT, Cf.WRITE)) {
       CfConfig config = current().of(cf);

@@ -33,8 +33,9 @@ final class OpenFiles {
   }
 
   /**
-   * Leaves a quarter of the limit, and no less than {@link #RESERVED_DESCRIPTORS}, for connections,
-   * logs and compaction files. Client connections get an eighth of the limit.
+   * Leaves a quarter of the limit for connections, logs and compaction files, or {@link
+   * #RESERVED_DESCRIPTORS} if that is more, but at most three quarters. Client connections get an
+   * eighth of the limit.
    */
   static int clampToProcessLimit(int configured, long limit) {
     long maxAllowed = Math.max(limit / 4, Math.min(limit / 4 * 3, limit - RESERVED_DESCRIPTORS));

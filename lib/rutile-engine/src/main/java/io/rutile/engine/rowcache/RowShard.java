@@ -20,8 +20,7 @@ import org.slf4j.LoggerFactory;
  * existing pages are swept (compacted) in round-robin order. If space is short, a sweep also evicts
  * the rows that have not been read since the page's previous sweep.
  *
- * <p>Thread-safe. Only the engine's writers wait for the lock; readers treat a busy shard as a
- * miss.
+ * <p>Thread-safe. Only writers and purges wait for the lock; readers treat a busy shard as a miss.
  */
 final class RowShard {
   private static final Logger LOG = LoggerFactory.getLogger(RowShard.class);

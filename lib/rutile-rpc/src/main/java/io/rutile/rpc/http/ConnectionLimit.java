@@ -22,10 +22,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the connections of one port within their share of the process's file descriptors.
  *
- * <p>At the limit, a new connection replaces one that has long been idle. Rejecting the new one
- * instead would let an application that leaks connections lock out all other clients, including the
- * other stores' Raft streams. The victim is chosen from a fixed-size sample, so the cost per
- * connection does not depend on the limit.
+ * <p>At the limit, a new connection replaces an existing one, preferably one that has long been
+ * idle. Rejecting the new one instead would let an application that leaks connections lock out all
+ * other clients, including the other stores' Raft streams. The victim is chosen from a fixed-size
+ * sample, so the cost per connection does not depend on the limit.
  *
  * <p>Thread-safe.
  */

@@ -4,8 +4,8 @@ package io.rutile.rpc.http;
 @FunctionalInterface
 public interface HttpHandler {
   /**
-   * Handles a request. An {@link HttpException} becomes a response with its status and message; any
-   * other exception becomes status 500 with its message.
+   * Handles a request. An {@link HttpException} becomes a response with its status and message, an
+   * interrupt becomes status 503, and any other exception becomes status 500 with its message.
    */
   HttpResponse handle(HttpRequest request) throws Exception;
 }

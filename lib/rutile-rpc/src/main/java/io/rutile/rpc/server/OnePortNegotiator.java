@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Gives every connection a {@link ProtocolSniffer}. It implements an internal interface of gRPC, so
- * gRPC's version is pinned, and {@code OnePortServerTest} fails when it changes.
+ * gRPC's version is pinned, and {@code DirectSenderTest} fails when it changes.
  *
  * @param beforeGrpc the handlers to install in front of gRPC's own, nearest first
  */

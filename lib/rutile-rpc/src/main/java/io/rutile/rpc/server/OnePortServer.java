@@ -186,7 +186,10 @@ public final class OnePortServer implements AutoCloseable {
       return this;
     }
 
-    /** Checks every call and HTTP request before any other interceptor. Applies only with TLS. */
+    /**
+     * Checks every call and HTTP request. Runs before the {@linkplain #interceptor added
+     * interceptors}, and applies only with TLS.
+     */
     public Builder access(AccessControl control) {
       this.access = control;
       return this;
@@ -237,7 +240,10 @@ public final class OnePortServer implements AutoCloseable {
       return this;
     }
 
-    /** The largest gRPC message accepted; by default as large as the quota. */
+    /**
+     * The largest gRPC message accepted; by default {@link MemoryQuota#messageLimitBytes}, but at
+     * most the quota.
+     */
     public Builder maxRequestBytes(int bytes) {
       this.maxRequestBytes = bytes;
       return this;

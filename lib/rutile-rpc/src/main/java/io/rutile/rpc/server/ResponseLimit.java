@@ -25,7 +25,7 @@ public final class ResponseLimit implements ServerInterceptor {
   private final MemoryQuota quota;
 
   /**
-   * @param quota the server's quota, which the server charges for every response in flight
+   * @param quota the server's quota, which the server charges for every unary response in flight
    */
   public ResponseLimit(MemoryQuota quota) {
     this.quota = quota;

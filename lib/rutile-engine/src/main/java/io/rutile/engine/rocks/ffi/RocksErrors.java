@@ -6,7 +6,7 @@ import org.rocksdb.Status;
 
 /**
  * Translates RocksDB's status codes to {@link EngineException}s. Corruption is reported from here,
- * since every error path passes through it.
+ * since failed reads and writes pass through it.
  */
 public final class RocksErrors {
   private RocksErrors() {}

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractRocksIterator;
 
 /**
- * An in-place cursor over a RocksDB iterator. Creating, seeking and freeing use the Java API, like
- * any other cursor; only the frequent steps and entry accesses use the C API.
+ * An in-place cursor over a RocksDB iterator. Creating, seeking and freeing use the Java API; only
+ * the frequent steps and entry accesses use the C API.
  *
  * <p>A scan that has taken many forward steps, or is known to be long, switches from the iterator
  * to reading SST blocks directly, which is several times faster ({@link MergingIterator}). If it
