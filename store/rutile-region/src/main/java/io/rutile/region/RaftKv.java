@@ -76,9 +76,9 @@ public interface RaftKv {
   }
 
   /**
-   * Starts or finishes a flashback of the region. In between, ordinary writes, and reads at or
-   * above {@code startTs}, fail with flashback_in_progress, and the region keeps its range and
-   * peers. The state survives restarts and leader changes. Idempotent.
+   * Starts or finishes a flashback of the region. In between, ordinary writes, and ordinary
+   * transactional reads at or above {@code startTs}, fail with flashback_in_progress, and the
+   * region keeps its range and peers. The state survives restarts and leader changes. Idempotent.
    *
    * @param startTs the flashback's start_ts, or 0 to finish it
    */

@@ -19,8 +19,8 @@ public sealed interface ReadGuard {
   record Replica(long startTs, List<KeyRange> ranges) implements ReadGuard {}
 
   /**
-   * Stale read at {@code readTs}, on any replica whose safe ts has passed it. Otherwise the read
-   * fails with data_is_not_ready.
+   * Stale read at {@code readTs}, on any replica whose safe ts has reached it, or on the leader if
+   * no memory lock blocks it. Otherwise the read fails with data_is_not_ready.
    */
   record Stale(long readTs) implements ReadGuard {}
 

@@ -95,7 +95,7 @@ public final class RegionErrors {
             + regionId);
   }
 
-  /** {@code current} lists this region first, then the regions that were split from it. */
+  /** {@code current} lists this region first, then neighbors that may have been split from it. */
   public static RegionErrorException epochNotMatch(String text, List<Region> current) {
     return retryElsewhere(
         "EpochNotMatch",
@@ -297,8 +297,7 @@ public final class RegionErrors {
 
   /**
    * Returns the error for a request that can never fit into memory, for responses in which clients
-   * check only the region error. RaftEntryTooLarge is the only region error that clients report
-   * instead of retrying.
+   * check only the region error. It is RaftEntryTooLarge, which clients report instead of retrying.
    */
   public static RegionErrorException requestTooLarge(String message) {
     return new RegionErrorException(

@@ -60,7 +60,7 @@ public interface RegionSnapshot extends EngineReader, AutoCloseable {
 
   /**
    * The leader's in-memory pessimistic locks, by encoded key. They never block a read, so only
-   * write commands and lock scans see them.
+   * write commands and reads that list locks see them.
    */
   default SortedTree<byte[]> unreplicatedLocks() {
     return SortedTree.empty();

@@ -40,7 +40,7 @@ public interface TxnHooks {
 
   /**
    * A snapshot is about to be applied. Its sender may have run GC at a safe point that this store
-   * has not seen yet. Called on apply workers.
+   * has not seen yet. Called on workers.
    */
   void beforeApplySnapshot();
 

@@ -1,6 +1,6 @@
 /**
- * A store's process-level metrics: threads, engine, disk and settings. They are collected on each
- * scrape, and nothing here runs in between.
+ * A store's process-level metrics: threads, engine, disk, settings and calls to PD. Except for
+ * {@link io.rutile.server.metrics.PdMetrics}, they are collected on each scrape.
  */
 @NullMarked
 package io.rutile.server.metrics;

@@ -16,11 +16,11 @@ final class PdConnector {
   private PdConnector() {}
 
   /**
-   * Blocks until PD responds.
+   * Blocks until PD accepts the connection.
    *
    * @param attemptTimeout the length of each attempt; {@code log} gets a line after each failed
    *     attempt
-   * @throws PdException if PD rejects the connection
+   * @throws PdException for any error except that PD is unavailable or denies permission
    */
   static PdClient connect(
       ChannelPool channels,

@@ -81,7 +81,8 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
    * The dependencies of {@link #start}.
    *
    * @param tso fetches one TSO timestamp
-   * @param reportMin receives the minimum safe ts of this store's leader regions after each round
+   * @param reportMin receives the minimum safe ts of this store's leader regions after each
+   *     periodic round
    * @param subscribers the consumers that get extra rounds for the regions that they subscribe to
    * @param worker a single-threaded pool, closed with this object
    */

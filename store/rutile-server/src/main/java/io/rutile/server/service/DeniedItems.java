@@ -31,8 +31,7 @@ final class DeniedItems {
             .build();
       }
     }
-    // Raw scans and batch gets have only region errors, and RaftEntryTooLarge is the only one that
-    // clients do not retry.
+    // Raw scans and batch gets have only region errors. Clients do not retry RaftEntryTooLarge.
     FieldDescriptor regionError = response.getDescriptorForType().findFieldByName("region_error");
     return regionError == null
         ? prototype

@@ -45,8 +45,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Assembles a store's gRPC services.
  *
- * <p>Owns the virtual threads for debug requests and snapshot files. Close it after the server that
- * hosts the services, which may still be writing responses until then.
+ * <p>Owns the threads for the services' blocking work. Close it after the server that hosts the
+ * services, which may still be writing responses until then.
  */
 public final class StoreServices implements AutoCloseable {
 

@@ -1,8 +1,8 @@
 /**
  * A store's gRPC services, in front of the storage facade.
  *
- * <p>They run on the transport's event loops, so nothing here blocks: a request is handed to the
- * storage pools, and its response is written once it completes.
+ * <p>They are called on the transport's event loops and never block those: a request is handed to
+ * the storage pools or another executor, and its response is written once it completes.
  *
  * <p>Invariant: every request gets exactly one response, even after an unexpected failure.
  */

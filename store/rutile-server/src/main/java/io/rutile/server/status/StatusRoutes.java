@@ -24,7 +24,7 @@ import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The routes of the status port, with TiKV's paths and formats. Anything else is 404.
+ * The routes of the status port that have TiKV's paths and formats.
  *
  * <p>Thread-safe. Call {@link #stop} before closing the server that uses the routes.
  */

@@ -51,10 +51,7 @@ public final class BufferBatchGet implements ReadCommand<BufferBatchGetResponse>
     return ReadGuard.LEADER;
   }
 
-  /**
-   * Memory locks cannot hide a transaction's own locks, so this only raises max_ts, like every
-   * read.
-   */
+  /** Memory locks cannot hide a transaction's own locks, so this only raises max_ts. */
   @Override
   public void beforeSnapshot(ConcurrencyView concurrency) {
     concurrency.updateMaxTs(request.getVersion(), false);

@@ -67,7 +67,9 @@ public abstract sealed class Command<R extends Message>
     return context;
   }
 
-  /** The encoded keys to latch; empty for a scan that prepares another command. */
+  /**
+   * The encoded keys to latch; empty for a flashback step or a scan that prepares another command.
+   */
   public final List<byte[]> latchKeys() {
     return latchKeys;
   }

@@ -19,8 +19,9 @@ import io.rutile.txn.record.SharedLocks;
 import java.util.List;
 
 /**
- * The second step of preparing a flashback, once the region rejects other writes: rolls back every
- * lock in the range, batch by batch, and continues with {@link FlashbackPrepare}. Needs no latches.
+ * The second step of preparing a flashback, once the region rejects other writes: rolls back all
+ * other transactions' locks in the range, batch by batch, and continues with {@link
+ * FlashbackPrepare}. Needs no latches.
  */
 public final class FlashbackRollbackLocks extends Command<PrepareFlashbackToVersionResponse> {
   static final WriteBatchData.Flags FLAGS = new WriteBatchData.Flags(false, true);

@@ -141,7 +141,7 @@ public final class ConcurrencyManager implements ConcurrencyView {
     return Bytes.compare(start, end) < 0 ? table.subMap(start, true, end, false) : Map.of();
   }
 
-  /** The minimum start_ts of all published locks, which the resolved ts must not reach. */
+  /** The minimum start_ts of all published locks, which the resolved ts must not exceed. */
   public OptionalLong globalMinLock() {
     long min = TimeStamp.MAX;
     boolean found = false;

@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * its lock, and then writes.
  */
 public interface ConcurrencyView {
-  /** Returns max_ts. Every read so far had a timestamp at or below it. */
+  /**
+   * Returns max_ts. Every read so far had a timestamp at or below it, except for stale reads and
+   * reads at {@code TimeStamp.MAX}.
+   */
   long maxTs();
 
   /**

@@ -15,7 +15,7 @@ import io.rutile.proto.kvrpcpb.TxnLockNotFound;
 import io.rutile.proto.kvrpcpb.TxnNotFound;
 import io.rutile.proto.kvrpcpb.WriteConflict;
 
-/** The one place where {@link TxnError} becomes {@code kvrpcpb.KeyError}. */
+/** Converts a {@link TxnError} to a {@code kvrpcpb.KeyError}. */
 public final class KeyErrors {
   private KeyErrors() {}
 

@@ -51,7 +51,8 @@ public sealed interface TxnError {
    *
    * @param startTs the start_ts of the failed transaction
    * @param conflictStartTs the start_ts of the conflicting transaction
-   * @param conflictCommitTs the commit_ts of the conflicting transaction; 0 if it rolled back
+   * @param conflictCommitTs the timestamp of the conflicting write record; 0 for a lock that was
+   *     not committed
    */
   record Conflict(
       long startTs,

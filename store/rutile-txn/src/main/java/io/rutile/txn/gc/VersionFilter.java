@@ -67,7 +67,7 @@ public final class VersionFilter implements CompactionFilter {
   private volatile RemainingGarbageListener listener = (rows, activeSafePoints) -> {};
   private volatile @Nullable GcMetrics metrics;
 
-  /** Enables the filter. Rows with garbage that a compaction cannot drop go to {@code sink}. */
+  /** Attaches the engine. Rows with garbage that a compaction cannot drop go to {@code sink}. */
   void bind(EngineReader reader, RemainingGarbageListener sink, GcMetrics gcMetrics) {
     engine = reader;
     listener = sink;

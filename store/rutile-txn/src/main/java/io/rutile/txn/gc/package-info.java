@@ -1,7 +1,7 @@
 /**
  * Garbage collection: removes data that no reader can see any more, and destroys whole ranges on
- * request. Owns the thread {@code gc-worker-0}, where blocking engine work runs. Invariant: no
- * version that a reader at or above the safe point can see is removed.
+ * request. Blocking engine work runs on the GC thread, {@code gc-worker-0}, and on the {@code
+ * gc-task} pool. Invariant: no version that a reader at or above the safe point can see is removed.
  *
  * <ol>
  *   <li>{@code GcWorker} polls the safe point and starts a GC round.
@@ -12,8 +12,8 @@
  *   <li>{@code LocalRemover} writes all those deletions, without Raft.
  * </ol>
  *
- * <p>Two other jobs share the thread through {@code GcRuntime}: {@code raw.RawCollector} for RawKV
- * in API V2, and the one-time {@code upgrade.OrphanSweep}.
+ * <p>Other jobs share the GC thread through {@code GcRuntime}: {@code raw.RawCollector} and {@code
+ * raw.RawExpiry} for RawKV in API V2, and the one-time {@code upgrade.OrphanSweep}.
  */
 @NullMarked
 package io.rutile.txn.gc;

@@ -22,8 +22,9 @@ import org.slf4j.LoggerFactory;
  * A thread pool with three priority queues, served in order: high, normal, low. One poll in {@link
  * #FAIRNESS_INTERVAL} checks the low queue first, so that it cannot starve.
  *
- * <p>New tasks are rejected when the queues are full, but continuations of accepted work are always
- * queued. The semaphore counts queued tasks, and a worker acquires one permit per task.
+ * <p>New tasks are rejected when the queues are full, but high-priority tasks and continuations of
+ * accepted work are always queued. The semaphore counts queued tasks, and a worker acquires one
+ * permit per task.
  *
  * <p>Thread-safe. {@link #close} waits a total of at most {@link #MAX_CLOSE_NANOS} for the workers
  * to finish, and then runs any tasks left in the queues.

@@ -42,8 +42,8 @@ import java.util.function.Supplier;
 /**
  * Serves raw writes. A plain write is checked and proposed on the calling thread: it needs no
  * latch, snapshot or thread handoff, and uses only the scheduler's admission control. Writes marked
- * {@code for_cas}, compare-and-swap, and all writes in API V2 run through the scheduler.
- * Thread-safe.
+ * {@code for_cas}, compare-and-swap, and puts and deletes in API V2 run through the scheduler.
+ * Range deletions bypass it altogether. Thread-safe.
  */
 public final class RawService {
   private final RaftKv raftKv;

@@ -9,8 +9,9 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Drops expired RawKV entries while the default CF of an API V1TTL store is compacted. Each replica
- * uses the same clock here as for its reads, and the store keeps that clock from running ahead of
- * PD's. RocksDB leaves a tombstone where an older value of the key may remain. Thread-safe.
+ * uses the same clock here as for its reads, and the store keeps that clock from running more than
+ * a few seconds ahead of PD's. RocksDB leaves a tombstone where an older value of the key may
+ * remain. Thread-safe.
  */
 public final class TtlFilter implements CompactionFilter {
   private final Clock clock;

@@ -1,7 +1,7 @@
 /**
- * RawKV: the storage formats of API V1, V1TTL and V2, reads, writes and compare-and-swap. Runs on
- * the read pool, the scheduler's pool and, for plain writes, the caller's thread. Invariant: an
- * expired or deleted entry is never visible.
+ * RawKV: the storage formats of API V1, V1TTL and V2, reads, writes, compare-and-swap and GC. Runs
+ * on the read pool, the scheduler's pool, the GC thread and, for plain writes and short requests,
+ * the caller's thread. Invariant: an expired or deleted entry is never visible.
  */
 @NullMarked
 package io.rutile.txn.raw;

@@ -23,7 +23,7 @@ public sealed interface LastChange {
     }
   }
 
-  /** The key has no earlier Put or Delete. */
+  /** The key has no earlier Put or Delete. TiKV also writes this hint after a Delete. */
   record NotExist() implements LastChange {
     @Override
     public long timestampPart() {

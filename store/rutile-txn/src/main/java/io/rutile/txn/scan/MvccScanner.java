@@ -22,7 +22,7 @@ import io.rutile.txn.record.WriteRef;
 import io.rutile.txn.record.WriteType;
 
 /**
- * An MVCC scan of a range at a timestamp, forward or reverse, that neither allocates nor copies per
+ * An MVCC scan of a range at a timestamp, forward or reverse, that usually allocates nothing per
  * row. The key and value are exposed by address, and are valid until the next {@link #next}.
  *
  * <pre>{@code

@@ -29,7 +29,7 @@ public final class RowBlocks implements BlockScanner {
 
   /**
    * @param backward whether each range is read from its end to its start
-   * @param keyOnly whether values are left empty
+   * @param keyOnly whether {@link #fill} leaves values empty
    */
   public RowBlocks(
       EngineReader reader,

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the scheduler runs: a transactional command or an atomic raw write.
+ * What the scheduler runs: a transactional command, or a raw write that is atomic or versioned.
  *
  * @param <R> the response message
  */
@@ -38,8 +38,8 @@ public interface Work<R extends Message> {
   }
 
   /**
-   * Whether this is system work, which finishes other work. It runs at high priority and is never
-   * rejected as busy.
+   * Whether this is system work, which finishes other work. It runs at high priority and is exempt
+   * from admission control.
    */
   boolean isSystem();
 

@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the two flashback requests. Prepare puts the region into the flashback state, which blocks
- * other requests, and then rolls back its locks. Finish leaves that state once the old values are
- * restored and committed. Both are idempotent. A caller must prepare all its ranges of a region
- * before it finishes any.
+ * other writes and newer reads, and then rolls back its locks. Finish leaves that state once the
+ * old values are restored and committed. Both are idempotent. A caller must prepare all its ranges
+ * of a region before it finishes any.
  *
  * <p>Thread-safe.
  */

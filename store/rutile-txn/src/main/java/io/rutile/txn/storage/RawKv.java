@@ -36,8 +36,8 @@ public interface RawKv {
 
   /**
    * Serves a batch of point gets. Those with the same region and read options share one snapshot
-   * and one task. {@code sink} is called exactly once for each request, in no particular order,
-   * possibly from several threads.
+   * and one task. {@code sink} receives exactly one response for each request, in no particular
+   * order, possibly from several threads.
    */
   void getAll(List<RawGet> requests, BatchSink<RawGetResponse> sink);
 
@@ -45,7 +45,9 @@ public interface RawKv {
 
   CompletionStage<RawPutResponse> put(RawPutRequest request);
 
-  /** Serves puts with one write per region. {@code sink} is called as in {@link #getAll}. */
+  /**
+   * Serves puts, batching those for the same region. {@code sink} is called as in {@link #getAll}.
+   */
   void putAll(List<RawPut> requests, BatchSink<RawPutResponse> sink);
 
   CompletionStage<RawBatchPutResponse> batchPut(RawBatchPutRequest request);

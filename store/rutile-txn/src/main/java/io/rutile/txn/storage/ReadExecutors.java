@@ -4,8 +4,8 @@ import io.rutile.base.threshold.Threshold;
 import io.rutile.txn.read.ReadExecutor;
 
 /**
- * The two executors that share the read pool: {@code lookups} for reads that are known to be small,
- * and {@code queries} for all others.
+ * The two executors that share the read pool: {@code queries} for coprocessor requests, large scans
+ * and checksums, and {@code lookups} for all other reads.
  */
 record ReadExecutors(ReadExecutor lookups, ReadExecutor queries) {
   /**

@@ -58,8 +58,8 @@ public interface TxnKv {
 
   /**
    * Serves a batch of point gets. Those with the same region and read options share one snapshot
-   * and one task. {@code sink} is called exactly once for each request, in no particular order,
-   * possibly from several threads.
+   * and one task. {@code sink} receives exactly one response for each request, in no particular
+   * order, possibly from several threads.
    */
   void getAll(List<GetRequest> requests, BatchSink<GetResponse> sink);
 
@@ -100,7 +100,7 @@ public interface TxnKv {
   /** Destroys a key range on this store only, without replication. */
   CompletionStage<UnsafeDestroyRangeResponse> unsafeDestroyRange(UnsafeDestroyRangeRequest request);
 
-  /** First phase of a flashback: closes the region to other requests. */
+  /** First phase of a flashback: closes the region to other writes and to newer reads. */
   CompletionStage<PrepareFlashbackToVersionResponse> prepareFlashbackToVersion(
       PrepareFlashbackToVersionRequest request);
 

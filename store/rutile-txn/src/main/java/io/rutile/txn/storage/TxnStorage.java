@@ -62,9 +62,9 @@ import org.jspecify.annotations.Nullable;
  * Assembles one store's transaction layer: the pools, the scheduler, the concurrency manager, and
  * the {@link RawKv} and {@link TxnKv} facades.
  *
- * <p>Owns the threads {@code read-i}, {@code scheduler-i}, {@code gc-worker-0} and {@code
- * gc-task-i}. Close it before the RaftKv and the engine, because closing completes the requests it
- * has accepted.
+ * <p>Owns the threads {@code read-i}, {@code query-i}, {@code scheduler-i}, {@code gc-worker-0} and
+ * {@code gc-task-i}. Close it before the RaftKv and the engine, because closing completes the
+ * requests it has accepted.
  */
 public final class TxnStorage implements AutoCloseable {
   private static final long ENGINE_POLL_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * Deletes the orphan values that earlier releases left in the default CF, which no lock or write
  * record refers to. It makes one rate-limited pass with {@link OrphanScan}. Progress is stored in
  * the engine, so a restart resumes the pass and a finished pass is not repeated. A store that first
- * starts empty, or before the cluster has a safe point, has no orphans and is finished at once.
+ * starts before the cluster has a safe point has no orphans and is finished at once.
  *
  * <p>A bulk load writes old values before their write records, which makes them look orphaned for a
  * while. So nothing is deleted while an SST import or a Raft snapshot is incomplete ({@link

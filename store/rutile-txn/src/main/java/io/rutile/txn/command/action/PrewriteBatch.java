@@ -20,8 +20,8 @@ public final class PrewriteBatch {
   /**
    * The result of a request that did not fail.
    *
-   * @param locked errors for keys that other transactions have locked; nothing is written unless
-   *     the list is empty
+   * @param locked errors for keys that other transactions have locked. If there are any, a prewrite
+   *     writes nothing, and a flush writes the other keys
    * @param minCommitTs the largest min_commit_ts of the locks, or the commit_ts if the transaction
    *     has already committed; 0 for 2PC
    */
