@@ -162,8 +162,8 @@ public record GapStore(LogMetaStore metaStore) {
    */
   Set<Long> copyImports(ObjectStorage storage, Set<Long> copied, LongSupplier timestamps) {
     List<GapRecord> imports =
-        read(GapRecord.PENDING).stream()
-            .map(Stored::record)
+        read(GapRecord.PENDING_PREFIX).stream()
+            .map(StoredRecord::record)
             .filter(record -> record.gap().kind().isImport())
             .toList();
     List<GapRecord> missing =

@@ -22,7 +22,7 @@ final class LogFlusher {
   private final TaskContext context;
   private final FlushSignals signals;
   private final SealedKeys sealer = new SealedKeys();
-  private final GapBoard gaps;
+  private final GapStore gaps;
   private Set<Long> copiedImports = Set.of();
   private List<FlushBatch> pending = List.of();
   private long lastFlushNanos;
@@ -32,7 +32,7 @@ final class LogFlusher {
   LogFlusher(TaskContext context, FlushSignals signals) {
     this.context = context;
     this.signals = signals;
-    this.gaps = new GapBoard(context.parts.metaStore());
+    this.gaps = new GapStore(context.deps.metaStore());
     this.lastFlushNanos = context.clock.monotonicNanos();
     this.lastCheckNanos = lastFlushNanos;
     this.keysRefreshedNanos = lastFlushNanos;
@@ -108,7 +108,7 @@ final class LogFlusher {
     try (ObjectStorage storage = context.openStorage()) {
       // Imported rows can be older than the published checkpoint, and so be restorable at once.
       copiedImports = gaps.copyImports(storage, copiedImports, context.cluster::timestamp);
-      new LogFlush(storage, context.parts.storeId(), flushTs, cipher).write(pending);
+      new LogFlush(storage, context.deps.storeId(), flushTs, cipher).write(pending);
     }
     List<FlushBatch> durable = pending;
     pending = List.of();
