@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A split can add and remove thousands of watches. So adding or removing a subscription only
  * invalidates the index, and the next reader rebuilds it. Thread-safe; the monitor is never held
- * while calling other objects.
+ * while notifying a subscription.
  */
 final class RegionSubscriptions {
   private record Index(List<Subscription> changefeeds, RangeIndex<Subscription> watches) {}

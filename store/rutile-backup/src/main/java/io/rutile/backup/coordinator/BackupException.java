@@ -9,7 +9,10 @@ import io.rutile.base.error.RutileException;
 public final class BackupException extends RutileException {
   private static final long serialVersionUID = 1;
 
-  /** The cause. Except for the last two kinds, nothing has been written to the cluster. */
+  /**
+   * The cause. Nothing has been written to the cluster, except with the last two kinds, or if GC
+   * passed the restored history during the restore.
+   */
   public enum Kind {
     INVALID_ARGUMENT,
     /** The backups, the log and the cluster do not match each other. */

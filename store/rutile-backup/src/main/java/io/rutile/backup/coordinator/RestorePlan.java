@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The inputs of a restore, checked against each other. Building it reads only metadata.
+ * The inputs of a restore, checked against each other. Building it does not touch the cluster.
  *
  * @param backups the backups in the order in which they are restored
  */

@@ -21,7 +21,10 @@ final class Probe {
 
   private Probe() {}
 
-  /** Returns the first lock, or else the first write record after the timestamp. */
+  /**
+   * Returns the first lock, or else the first write record after the timestamp that is not a
+   * rollback.
+   */
   static Optional<File> transactional(RegionSnapshot snapshot, KeyRange range, long afterTs) {
     try (EngineIterator locks = snapshot.iterator(Cf.LOCK, range.start(), range.end(), NO_CACHE)) {
       if (locks.seekToFirst()) {

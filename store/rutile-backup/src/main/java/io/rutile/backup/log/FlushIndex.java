@@ -13,8 +13,8 @@ import java.util.TreeSet;
 
 /**
  * A point-in-time listing of a log backup's flushes, checked against the {@link FlushReceipt}s that
- * prove each flush was written. Flushes written by TiKV or by earlier releases have no receipts.
- * Used by one thread.
+ * prove each flush was written. Empty flushes, and those written by TiKV or by earlier releases,
+ * have no receipts. Used by one thread.
  */
 final class FlushIndex {
   private final ObjectStorage storage;

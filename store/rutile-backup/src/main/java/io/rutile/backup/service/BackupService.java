@@ -15,8 +15,8 @@ import io.rutile.rpc.server.ReadyStream;
 import java.util.concurrent.Executor;
 
 /**
- * The backup service that BR calls. Errors are reported in the responses; only an invalid request
- * ends with an error status.
+ * The backup service that BR calls. A backup's errors are reported in its responses, but an invalid
+ * request may end with an error status.
  */
 public final class BackupService extends BackupGrpc.BackupImplBase {
   private final BackupEndpoint backups;

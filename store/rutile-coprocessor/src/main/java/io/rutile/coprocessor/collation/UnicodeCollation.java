@@ -17,7 +17,10 @@ final class UnicodeCollation extends Collation {
   /** The weight of every supplementary character in {@code utf8mb4_unicode_ci}. */
   private static final int SUPPLEMENTARY_WEIGHT = 0xFFFD;
 
-  /** In LIKE, a character with more weights than this after its first matches only itself. */
+  /**
+   * In LIKE with {@code utf8mb4_unicode_ci}, a character with more weights than this after its
+   * first matches only itself.
+   */
   private static final int MAX_TAIL_LENGTH_IN_LIKE = 3;
 
   private final UnicodeWeights weights;

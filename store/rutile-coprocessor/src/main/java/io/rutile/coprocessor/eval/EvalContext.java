@@ -163,7 +163,7 @@ public final class EvalContext {
 
   /**
    * Handles an invalid time: throws for a write in strict mode, and otherwise warns. The caller
-   * returns NULL.
+   * usually returns NULL.
    */
   public void handleInvalidTime(EvalException error) {
     if (isStrict() && hasFlag(IN_INSERT | IN_UPDATE_OR_DELETE)) {

@@ -4,7 +4,8 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
 /**
- * An invalid or unsupported plan. It is rejected with {@code other_error} before any row is read.
+ * An invalid or unsupported plan. It is rejected with {@code other_error}, usually before any row
+ * is read.
  */
 public final class PlanException extends RutileException {
   private static final long serialVersionUID = 1;

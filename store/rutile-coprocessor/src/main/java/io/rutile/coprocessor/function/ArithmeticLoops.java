@@ -8,10 +8,10 @@ import io.rutile.coprocessor.vector.Column;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The hottest arithmetic operations, as loops over the columns' arrays with no call or branch per
- * row. Each loop computes all results, even for NULL rows, and only records whether any result
- * overflowed. In that case, a second pass finds the row, and ignores the overflow if the row is
- * NULL.
+ * The hottest arithmetic operations, as loops over the columns' arrays. Those for integers and
+ * reals have no call or branch per row: each computes all results, even for NULL rows, and only
+ * records whether any result overflowed. In that case, a second pass finds the row, and ignores the
+ * overflow if the row is NULL.
  */
 final class ArithmeticLoops {
   private ArithmeticLoops() {}

@@ -6,7 +6,7 @@ import java.util.function.Supplier;
 
 /**
  * Tracks the memory of the coprocessor request that runs on this thread. Columns, row blocks and
- * output buffers reserve from it whenever they grow, so executors and functions need no checks of
+ * output buffers reserve from it whenever they grow, so executors and functions need few checks of
  * their own. There are three kinds of memory, each bounded differently:
  *
  * <ul>

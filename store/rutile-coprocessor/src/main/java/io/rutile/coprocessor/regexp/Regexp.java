@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A compiled regular expression, matched against UTF-8 text by a Pike VM. All NFA threads advance
- * together in priority order, so the time is at most the product of the text and pattern lengths. A
+ * together in priority order, so the time is at most the product of the text and program lengths. A
  * lazy {@link Automaton} speeds up tests that need no positions.
  *
  * <p>Owned by: the thread that runs the request. Its buffers are reused between texts.

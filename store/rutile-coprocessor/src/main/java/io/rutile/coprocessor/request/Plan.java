@@ -28,7 +28,9 @@ final class Plan {
   private static final int MAX_SHORT_RUN_BYTES = Threshold.of(64 << 10);
   private static final int MAX_FUNCTION_CALLS = Threshold.of(16);
 
-  /** Comparison, logic and arithmetic functions, which take at most linear time. */
+  /**
+   * Comparison, logic and arithmetic functions and numeric casts, which take at most linear time.
+   */
   private static final Pattern CHEAP_NAMES =
       Pattern.compile(
           "(LT|LE|GT|GE|EQ|NE|NullEQ|In|Plus|Minus|Multiply|UnaryNot|Cast(Int|Real|Decimal)As)"

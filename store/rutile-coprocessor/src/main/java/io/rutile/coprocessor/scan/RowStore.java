@@ -4,7 +4,10 @@ import io.rutile.base.bytes.KeyRange;
 import io.rutile.txn.mvcc.BlockScanner;
 import org.jspecify.annotations.Nullable;
 
-/** The rows that a request may see: those of one region at one timestamp. */
+/**
+ * The rows that a request may see at its timestamp: those of its region, and those that an index
+ * lookup locates.
+ */
 @FunctionalInterface
 public interface RowStore {
   /**

@@ -192,8 +192,9 @@ public final class TableRows implements RowReader {
   }
 
   /**
-   * Locates the values in a block. If all rows are in format v2, each column is located lazily on
-   * first use, because a row's header locates all its columns and most rows have the same header.
+   * Locates the values in a block. If all rows are in format v2 and have integer handles, each
+   * column is located lazily on first use, because a row's header locates all its columns and most
+   * rows have the same header.
    */
   @Override
   public void locate(RowBlock block) {

@@ -95,7 +95,7 @@ public final class JsonPath {
     return single ? found.getFirst() : JsonBuilder.array(found);
   }
 
-  /** All values that the path matches, in document order. */
+  /** All values that the path matches, without duplicates. */
   List<Json> select(Json document) {
     return select(document, legs);
   }
@@ -162,7 +162,10 @@ public final class JsonPath {
       }
     }
 
-    /** A non-array acts as a one-element array, except that it has no {@code last}. */
+    /**
+     * A non-array acts as a one-element array, except that {@code last} matches only as the end of
+     * a range.
+     */
     private void addElements(Json value, Index from, Index to) {
       if (value.type() != Json.Type.ARRAY) {
         if (from.isFirst() && (!to.fromLast() || to.number() == 0)) {
