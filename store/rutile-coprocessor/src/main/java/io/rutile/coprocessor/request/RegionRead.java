@@ -4,6 +4,7 @@ import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.collect.Lists;
 import io.rutile.base.error.CorruptionException;
+import io.rutile.coprocessor.eval.EvalException;
 import io.rutile.coprocessor.eval.PlanException;
 import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.proto.coprocessor.Request;
@@ -108,7 +109,7 @@ final class RegionRead implements ReadCommand<Response> {
     Response.Builder response;
     try {
       response = QueryMemory.run(env.memory(), env.memory().limitBytes(), () -> runOnce(env));
-    } catch (PlanException | CorruptionException e) {
+    } catch (PlanException | EvalException | CorruptionException e) {
       response = Response.newBuilder().setOtherError(String.valueOf(e.getMessage()));
     }
     // A query's own scan time, if it has one, overrides the default: the whole processing time.

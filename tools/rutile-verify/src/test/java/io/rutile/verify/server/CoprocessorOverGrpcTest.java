@@ -31,6 +31,9 @@ import io.rutile.proto.resourceusageagent.ResourceUsageRecord;
 import io.rutile.proto.tikvpb.BatchCommandsRequest;
 import io.rutile.proto.tikvpb.BatchCommandsResponse;
 import io.rutile.proto.tikvpb.TikvGrpc;
+import io.rutile.proto.tipb.AnalyzeIndexReq;
+import io.rutile.proto.tipb.AnalyzeReq;
+import io.rutile.proto.tipb.AnalyzeType;
 import io.rutile.proto.tipb.Chunk;
 import io.rutile.proto.tipb.ColumnInfo;
 import io.rutile.proto.tipb.DAGRequest;
@@ -431,6 +434,22 @@ class CoprocessorOverGrpcTest {
             .coprocessor(
                 query(timestamp(), 0, 6, 9).setData(ByteString.copyFrom("?!", UTF_8)).build());
     assertThat(garbled.getOtherError()).contains("failed to decode the coprocessor request");
+  }
+
+  @Test
+  void analyzeOutsideATableGetsAnError() {
+    AnalyzeReq analyze =
+        AnalyzeReq.newBuilder()
+            .setTp(AnalyzeType.TypeIndex)
+            .setIdxReq(AnalyzeIndexReq.newBuilder().setBucketSize(4).setNumColumns(1))
+            .build();
+    Request.Builder request =
+        query(timestamp(), 0, 6, 9).setTp(104).setData(analyze.toByteString());
+    request.getRangesBuilder(0).setStart(ByteString.copyFrom("t", UTF_8));
+
+    Response response = client.tikv().coprocessor(request.build());
+
+    assertThat(response.getOtherError()).contains("record key or index key expected");
   }
 
   @Test
