@@ -3,7 +3,7 @@ package io.rutile.verify.check;
 /**
  * One client call in a history.
  *
- * @param client the caller, which has at most one call open at a time
+ * @param client the caller, which waits for one call at a time
  * @param call the time of the call, on one clock for the whole history
  * @param output the response; meaningless if the outcome is unknown
  * @param returned the time of the response, or {@link #OPEN} if there was none: the call may then

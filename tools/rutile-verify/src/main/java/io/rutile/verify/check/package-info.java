@@ -1,7 +1,7 @@
 /**
  * History checkers for single-key linearizability, snapshot isolation, dependency cycles and
- * workload invariants. They are pure functions of a recorded history, and an unknown verdict is a
- * failure.
+ * workload invariants. Except for {@link io.rutile.verify.check.FeedMatcher}, they are pure
+ * functions of a recorded history. An unknown verdict is a failure.
  */
 @NullMarked
 package io.rutile.verify.check;

@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 /**
  * The simulated bank workload. Some clients transfer money with every commit protocol, while others
  * sum the accounts in a current or an old snapshot. An empty account has no row, and some values
- * are long. Every transaction is recorded for the replay checker.
+ * are long. Committed transfers and completed reads are recorded for the replay checker.
  */
 final class BankClients implements SimGc.Clients {
   private static final int ACCOUNTS = 6;

@@ -294,7 +294,7 @@ final class BankCommit {
   }
 
   /**
-   * Commits the remaining keys of a committed transaction, unless the client crashes.
+   * Commits the remaining keys of a committed transaction, unless the client crashes or times out.
    *
    * @throws IllegalStateException if a key fails to commit
    */

@@ -427,8 +427,8 @@ final class ClusterFaults {
   }
 
   /**
-   * Removes a random peer directly, as only an admin operator does. PD's schedulers demote a voter
-   * first.
+   * Removes a random peer with an admin operator, which demotes a voter first only if that lowers
+   * the quorum. PD's schedulers demote it in any case.
    */
   private void removePeer(RegionInfo region) {
     long store = region.peers().get(random.nextInt(region.peers().size())).getStoreId();

@@ -44,7 +44,7 @@ public final class ClusterSteps {
     cluster = simCluster;
   }
 
-  /** Returns one trace for each merge that was prepared. */
+  /** Returns one trace for each prepared merge whose source has three peers. */
   public List<Trace> merges() {
     return regions.merges();
   }

@@ -12,7 +12,7 @@ import io.rutile.proto.kvrpcpb.APIVersion;
 public enum Coverage {
   ALL,
 
-  /** With TiKV: no flashback, import, restore in place or range deletion. */
+  /** With TiKV: no flashback, import, restore in place or range deletion of transactional keys. */
   STREAMS,
 
   /** With TiKV: no feed, watch, incremental backup or log backup. */

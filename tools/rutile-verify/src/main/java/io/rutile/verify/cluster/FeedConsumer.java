@@ -33,9 +33,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A CDC consumer that subscribes to all keys as TiCDC does: it opens one stream per store and one
- * subscription per region, resubscribes from the last resolved ts after any error, and holds GC
- * back at its checkpoint. It occasionally stalls or drops a stream. {@link FeedMatcher} checks the
- * protocol, and the {@link ResultChecker} checks the content.
+ * subscription per region, resubscribes from the last resolved ts after a retryable error, and
+ * holds GC back at its checkpoint. It occasionally stalls or drops a stream. {@link FeedMatcher}
+ * checks the protocol, and the {@link ResultChecker} checks the content.
  */
 final class FeedConsumer {
   private static final long MAX_POLL_NANOS = 400 * World.MILLI;

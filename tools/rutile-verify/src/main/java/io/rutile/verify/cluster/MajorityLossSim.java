@@ -48,10 +48,10 @@ import org.jspecify.annotations.Nullable;
  * almost full disk.
  *
  * <p>Afterwards the cluster must have every key that a survivor's readable peer had at the time of
- * the loss, and every write acknowledged since. If only one store was lost, it must have all
- * acknowledged writes. No deleted key may reappear next to a write that followed its deletion. Once
- * new stores have joined, all regions must be fully replicated, and all remnants (data of removed
- * peers) deleted.
+ * the loss, and every write acknowledged since. If only one store was lost and no row is corrupt,
+ * it must have all acknowledged writes. No deleted key may reappear next to a write that followed
+ * its deletion. Once new stores have joined, all regions must be fully replicated, and all remnants
+ * (data of removed peers) deleted.
  */
 public final class MajorityLossSim {
   /** Probes that take a few dozen runs to hit. */

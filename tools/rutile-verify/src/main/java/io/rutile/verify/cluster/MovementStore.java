@@ -287,8 +287,8 @@ final class MovementStore implements SimTxnLayer.Extension {
   }
 
   /**
-   * Checks that accounted memory is within its quotas, and that no transaction committed below a
-   * resolved ts.
+   * Checks that accounted memory is within its quotas and, unless stores were lost, that no
+   * transaction committed below a resolved ts.
    */
   void checkInvariants() {
     if (!cluster.hasLostStores && lateCommits.recent().isPresent()) {

@@ -73,7 +73,7 @@ final class RegionSteps {
     }
   }
 
-  /** Returns one trace for each merge that was prepared. */
+  /** Returns one trace for each prepared merge whose source has three peers. */
   List<Trace> merges() {
     List<Trace> merges = new ArrayList<>();
     Set<String> seenMerges = new HashSet<>();

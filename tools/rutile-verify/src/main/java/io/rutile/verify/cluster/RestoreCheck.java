@@ -175,7 +175,8 @@ final class RestoreCheck {
   }
 
   /**
-   * Restores to a point in the log and reads the result. Returns false if the restore is rejected.
+   * Restores to a point in the log and reads the result. If that is rejected, it may restore to the
+   * advised point instead. Returns whether anything was restored.
    */
   private boolean restoreWithLog(Chain chain, long restoreTs) {
     if (restoreTs <= chain.backupTs() || !target.coverage.hasStreams()) {

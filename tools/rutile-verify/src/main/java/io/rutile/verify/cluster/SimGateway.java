@@ -33,8 +33,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store incarnation's connection to the simulated PD, which calls PD's services directly. Startup
- * calls wait for a PD leader; all others fail while there is none.
+ * A store incarnation's connection to the simulated PD, which calls PD's services directly. While
+ * PD has no leader, startup calls and lookups elect one at once, timestamps are still served, and
+ * other calls fail or are dropped.
  */
 final class SimGateway implements PdGateway, HeartbeatSink {
   private final SimPlacement placement;

@@ -37,7 +37,7 @@ final class SimWorld extends World {
   /** One in this many attempts uses the longer timeout. */
   private static final int LONG_ATTEMPT_ONE_IN = 4;
 
-  /** One in this many reads, or writes, goes to a random peer. */
+  /** One in this many idempotent calls, or other writes, goes to a random peer. */
   private static final int MISROUTED_READ_ONE_IN = 3;
 
   private static final int MISROUTED_WRITE_ONE_IN = 20;

@@ -20,8 +20,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * A client that reads tables through every read path ({@link View}), and reports the results to the
- * {@link ResultChecker}.
+ * A client that reads tables through every {@link View} except streams and backups, and reports the
+ * results to the {@link ResultChecker}.
  */
 final class TableReader {
   private static final List<View> RPCS =

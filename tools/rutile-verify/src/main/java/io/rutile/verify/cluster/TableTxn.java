@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One transaction on a {@link Table}, using any commit protocol. It may write a key twice, and its
- * client may die at any step. Used once, by one client.
+ * client may die during the commit. Used once, by one client.
  */
 final class TableTxn {
   static final List<Change> PROTOCOLS =

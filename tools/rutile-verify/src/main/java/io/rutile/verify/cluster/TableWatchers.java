@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Applications that watch key ranges through the Java client's own watch logic: one on all keys,
- * and one on a part of each table. When a watch ends with an error, its application starts over.
+ * and one on a part of each transactional table. When a watch ends with an error, its application
+ * starts over.
  */
 final class TableWatchers {
   private static final long MAX_POLL_NANOS = 400 * World.MILLI;

@@ -122,7 +122,7 @@ public final class History {
 
   /**
    * Returns the values that a read may return. There is more than one only around a raw or bulk
-   * change.
+   * change, or an expiry.
    */
   Set<Optional<String>> possibleValues(String key, Observation observation) {
     Set<Optional<String>> values = new LinkedHashSet<>();

@@ -18,7 +18,7 @@ import java.util.function.IntFunction;
 
 /**
  * A {@code tikv-server} or {@code pd-server} under test, which keeps its ports and files across
- * restarts. Only the test thread modifies it; any thread may read it.
+ * restarts. Except for {@link #close}, only the test thread modifies it; any thread may read it.
  */
 public class ServerProcess {
   public final String name;

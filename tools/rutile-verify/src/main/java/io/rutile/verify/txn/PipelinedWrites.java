@@ -19,7 +19,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
-/** A pipelined transaction, which flushes its buffer several times and then commits with 2PC. */
+/**
+ * A pipelined transaction, which flushes its buffer up to three times and then commits with 2PC.
+ */
 final class PipelinedWrites {
   private static final int MAX_RETRIES = 6;
 

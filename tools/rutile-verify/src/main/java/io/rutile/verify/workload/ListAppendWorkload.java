@@ -166,7 +166,7 @@ public final class ListAppendWorkload {
     clients.end();
     Set<String> keys = new TreeSet<>();
     history.forEach(record -> keys.addAll(record.reads.keySet()));
-    // A write to every key settles the transactions whose requests may still be in flight.
+    // Locking every key settles the transactions whose requests may still be in flight.
     withRetries(() ->
         db.run(
             TransactionOptions.PESSIMISTIC,

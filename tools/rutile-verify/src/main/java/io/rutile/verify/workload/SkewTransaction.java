@@ -49,7 +49,7 @@ final class SkewTransaction {
 
   /**
    * A key that sorts after all the workload's keys, and exists if and only if the transaction has
-   * committed.
+   * committed a write.
    */
   Bytes commitMarker() {
     return Bytes.of(keys.getLast() + "/" + startTs());
