@@ -5,7 +5,6 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.rutile.txn.pool.TaskSpec.Kind;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -16,6 +15,7 @@ import java.util.SequencedMap;
 import java.util.SequencedSet;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,17 +29,17 @@ import org.jspecify.annotations.Nullable;
  * blocked.
  *
  * <p><b>Order.</b> Slots are shared by weighted fair queuing, first among <i>flows</i> (the tasks
- * of one resource group and priority), and then among a flow's {@linkplain Level levels}, which
- * classify statements by their running time so far. The statements of a level are served
- * round-robin, with a longer quantum for the oldest tasks. Every weight is positive, so no task
- * starves.
+ * of one resource group and priority), then between a flow's two <i>lanes</i> (its lookups and its
+ * queries), and then among a lane's {@linkplain Level levels}, which classify statements by their
+ * running time so far. The statements of a level are served round-robin, with a longer quantum for
+ * the oldest tasks. Every weight is positive, so no task starves.
  *
  * <p><b>Permits.</b> A suspended task holds a thread, a snapshot and memory, so a task needs a
- * permit to keep running after its first few slices. Permits are limited, but every flow can get
- * one for its lookups and one for its queries. A task that gets no permit is restarted, and then
- * waits for a permit without holding any resources. Short tasks need no permit, so long tasks
- * cannot lock them out. The exception is while a flow's restarts waste too much time: each of its
- * new tasks then waits for a permit before it starts.
+ * permit to keep running after its first few slices. Permits are limited, but every lane can get
+ * one. A task that gets no permit is restarted, and then waits for a permit without holding any
+ * resources. Short tasks need no permit, so long tasks cannot lock them out. The exception is while
+ * a lane's restarts waste too much time: each of its new tasks then waits for a permit before it
+ * starts. A lane's permits are granted in order of arrival, whatever the level.
  *
  * <p><b>Memory.</b> While the permit holders use over a quarter of the memory quota, no more tasks
  * are admitted and only the oldest holders run: one per slot, and one per flow. The other holders
@@ -74,7 +74,7 @@ final class ReadScheduler {
   private static final long MAX_CHARGE_NANOS = 10 * SLICE_NANOS;
 
   /**
-   * While restarts have wasted more than 1/n of a flow's running time, its new tasks may not start
+   * While restarts have wasted more than 1/n of a lane's running time, its new tasks may not start
    * without a permit.
    */
   private static final int WASTE_DIVISOR = 32;
@@ -82,13 +82,16 @@ final class ReadScheduler {
   private static final long WASTE_BURST_NANOS = MILLISECONDS.toNanos(200);
 
   /**
-   * The number of permits that a flow may have beyond two per slot. A statement can get only one of
+   * The number of permits that a lane may have beyond two per slot. A statement can get only one of
    * these extra permits.
    */
   static final int EXTRA_PERMITS = 32;
 
   /** A budget has enough permits for this many flows to reach their limit. */
   static final int FULL_FLOWS = 4;
+
+  /** The weight of a flow's lookups, relative to its queries. */
+  private static final int LOOKUP_WEIGHT = 2;
 
   private static final int MAX_STATEMENTS = 4096;
 
@@ -142,6 +145,9 @@ final class ReadScheduler {
     /** Whether the task is among the oldest permit holders, which run even if memory is short. */
     private boolean isAmongOldest;
 
+    /** For a restarted task, its position in the order of arrival. */
+    private long arrival;
+
     private int slicesWithoutPermit;
     private long ranNanos;
     private long quantumNanos;
@@ -155,8 +161,8 @@ final class ReadScheduler {
       return Objects.requireNonNull(statement);
     }
 
-    private Permits permits() {
-      return statement().flow.permits.get(spec.kind().ordinal());
+    private Lane lane() {
+      return statement().lane();
     }
   }
 
@@ -187,6 +193,9 @@ final class ReadScheduler {
      */
     int active;
 
+    /** While the statement is in {@link Lane#inactive}, its position in the order of arrival. */
+    long arrival;
+
     long ranNanos;
 
     Statement(Flow flow, TaskSpec spec) {
@@ -194,6 +203,10 @@ final class ReadScheduler {
       this.kind = spec.kind();
       this.isLookup =
           kind == Kind.LOOKUP && spec.statement() == TaskSpec.NO_STATEMENT && !spec.isRestart();
+    }
+
+    Lane lane() {
+      return flow.lane(kind);
     }
 
     Level level() {
@@ -204,10 +217,7 @@ final class ReadScheduler {
     }
   }
 
-  /**
-   * The queue of waiting statements for one flow, kind and level. If the kinds shared a queue, the
-   * time charged for its lookups would make its queries lose every free permit to other levels.
-   */
+  /** The queue of waiting statements for one lane and level. */
   private static final class LevelQueue {
     final Level level;
     final SequencedSet<Statement> statements = new LinkedHashSet<>();
@@ -220,15 +230,54 @@ final class ReadScheduler {
     }
   }
 
-  /** The permits of one flow and kind of task. */
-  private static final class Permits {
+  /**
+   * The tasks of one flow and kind. Each kind has its own share of time and its own permits, so
+   * that a flood of one kind cannot crowd out the other.
+   */
+  private static final class Lane {
+    final Kind kind;
+
+    /** Indexed by {@link Level}. */
+    final List<LevelQueue> queues = Stream.of(Level.values()).map(LevelQueue::new).toList();
+
     /** The tasks that hold a permit, oldest first. */
     final SequencedSet<Task> holders = new LinkedHashSet<>();
 
-    final Deque<Task> waiting = new ArrayDeque<>();
+    /** The restarted tasks that are waiting for a permit, oldest first. */
+    final Deque<Task> restarted = new ArrayDeque<>();
+
+    /** The statements that have a waiting task but no active one, oldest first. */
+    final SequencedSet<Statement> inactive = new LinkedHashSet<>();
 
     /** How much more time restarts may waste. While it is negative, new tasks need a permit. */
     long wasteCreditNanos = WASTE_BURST_NANOS;
+
+    double virtualTime;
+
+    /**
+     * The virtual time of the queue that was served last. An idle queue is advanced to this time,
+     * so it cannot accumulate credit.
+     */
+    double queueClock;
+
+    Lane(Kind kind) {
+      this.kind = kind;
+    }
+
+    LevelQueue queue(Level level) {
+      return queues.get(level.ordinal());
+    }
+
+    /** Returns the task that should get the next free permit, if any. */
+    @Nullable Task nextForPermit() {
+      Task task = restarted.peekFirst();
+      if (inactive.isEmpty()) {
+        return task;
+      }
+      Statement oldest = inactive.getFirst();
+      boolean isNext = task == null ? wasteCreditNanos < 0 : oldest.arrival < task.arrival;
+      return isNext ? oldest.waiting.getFirst() : task;
+    }
   }
 
   /** What the tasks of one kind hold, over all flows. */
@@ -240,26 +289,17 @@ final class ReadScheduler {
   }
 
   private static final class Flow {
-    private static final List<Level> LEVELS = List.of(Level.values());
-
     final Priority priority;
     final double weight;
-    final List<LevelQueue> queues = new ArrayList<>();
 
-    /**
-     * Indexed by {@link Kind}. Each kind has its own permits, so that a slow lookup never waits for
-     * a query to end.
-     */
-    final List<Permits> permits = List.of(new Permits(), new Permits());
+    /** Indexed by {@link Kind}. */
+    final List<Lane> lanes = Stream.of(Kind.values()).map(Lane::new).toList();
 
     int tasks;
     double virtualTime;
 
-    /**
-     * The virtual time of the queue that was served last. An idle queue is advanced to this time,
-     * so it cannot accumulate credit.
-     */
-    double queueClock;
+    /** Like {@link Lane#queueClock}, for the lanes. */
+    double laneClock;
 
     Flow(FlowKey key) {
       priority = key.priority;
@@ -270,15 +310,10 @@ final class ReadScheduler {
                 case NORMAL -> 8;
                 case LOW -> 1;
               };
-      for (Kind _ : Kind.values()) {
-        for (Level level : LEVELS) {
-          queues.add(new LevelQueue(level));
-        }
-      }
     }
 
-    LevelQueue queue(Kind kind, Level level) {
-      return queues.get(kind.ordinal() * LEVELS.size() + level.ordinal());
+    Lane lane(Kind kind) {
+      return lanes.get(kind.ordinal());
     }
   }
 
@@ -301,7 +336,7 @@ final class ReadScheduler {
   private int running;
   private int runningInReserve;
   private int runningPaced;
-  private int awaitingPermit;
+  private long arrivals;
 
   /**
    * The virtual time of the flow that was served last. An idle flow is advanced to this time, so it
@@ -322,7 +357,7 @@ final class ReadScheduler {
     markOldest();
   }
 
-  /** Limits the slots that long statements may occupy, unless they have high priority. */
+  /** Limits the slots that long queries may occupy, unless they have high priority. */
   void setPacedSlots(int pacedSlots) {
     this.pacedSlots = pacedSlots;
   }
@@ -350,11 +385,11 @@ final class ReadScheduler {
       return;
     }
     activate(task);
-    awaitingPermit++;
     if (resumed) {
-      task.permits().waiting.addFirst(task);
+      task.lane().restarted.addFirst(task);
     } else {
-      task.permits().waiting.addLast(task);
+      task.arrival = ++arrivals;
+      task.lane().restarted.addLast(task);
     }
   }
 
@@ -401,7 +436,7 @@ final class ReadScheduler {
     }
     Task task = expedited.poll();
     if (task != null) {
-      return occupySlot(task, task.statement().flow.queue(Kind.LOOKUP, Level.LOOKUP));
+      return occupySlot(task, task.lane().queue(Level.LOOKUP));
     }
     Task best = null;
     for (Flow flow : flows.values()) {
@@ -418,7 +453,7 @@ final class ReadScheduler {
     Task best = null;
     for (Flow flow : flows.values()) {
       if (best == null || flow.virtualTime < best.statement().flow.virtualTime) {
-        Task candidate = nextRunnable(flow.queue(Kind.LOOKUP, Level.LOOKUP));
+        Task candidate = nextRunnable(flow.lane(Kind.LOOKUP).queue(Level.LOOKUP));
         best = candidate == null ? best : candidate;
       }
     }
@@ -427,11 +462,22 @@ final class ReadScheduler {
 
   private @Nullable Task nextRunnable(Flow flow) {
     Task best = null;
+    for (Lane lane : flow.lanes) {
+      if (best == null || lane.virtualTime < best.lane().virtualTime) {
+        Task candidate = nextRunnable(flow, lane);
+        best = candidate == null ? best : candidate;
+      }
+    }
+    return best;
+  }
+
+  private @Nullable Task nextRunnable(Flow flow, Lane lane) {
+    Task best = null;
     double bestTime = Double.POSITIVE_INFINITY;
-    for (LevelQueue queue : flow.queues) {
+    for (LevelQueue queue : lane.queues) {
       if (queue.statements.isEmpty()
           || queue.virtualTime >= bestTime
-          || (isPaced(flow, queue) && runningPaced >= pacedSlots)) {
+          || (isPaced(flow, lane, queue) && runningPaced >= pacedSlots)) {
         continue;
       }
       Task task = nextRunnable(queue);
@@ -454,8 +500,11 @@ final class ReadScheduler {
     return null;
   }
 
-  private static boolean isPaced(Flow flow, LevelQueue queue) {
-    return queue.level == Level.LONG && flow.priority != Priority.HIGH;
+  /**
+   * A lookup is never paced: it reads few entries, so a slow one is mostly waiting for the disk.
+   */
+  private static boolean isPaced(Flow flow, Lane lane, LevelQueue queue) {
+    return lane.kind == Kind.QUERY && queue.level == Level.LONG && flow.priority != Priority.HIGH;
   }
 
   private @Nullable Task nextRunnable(Statement statement) {
@@ -463,7 +512,8 @@ final class ReadScheduler {
       if (!task.hasPermit) {
         return mayStart(task) ? task : null;
       }
-      if (task.isAmongOldest || !isMemoryShort(budgetOf(task))) {
+      boolean isNew = task.ranNanos == 0 && !task.spec.isRestart();
+      if (isNew || task.isAmongOldest || !isMemoryShort(budgetOf(task))) {
         return task;
       }
     }
@@ -473,8 +523,8 @@ final class ReadScheduler {
   /** Whether a task may start, given the risk that it will have to restart. */
   private boolean mayStart(Task task) {
     return task.statement().active == 0
-        ? task.permits().wasteCreditNanos >= 0 || hasSparePermit(task)
-        : task.permits().holders.size() < 2 * slots && hasSparePermit(task);
+        ? task.lane().wasteCreditNanos >= 0
+        : task.lane().holders.size() < 2 * slots && hasSparePermit(task);
   }
 
   private Task serve(Task task) {
@@ -483,8 +533,11 @@ final class ReadScheduler {
     LevelQueue queue = Objects.requireNonNull(statement.queue);
     flowClock = Math.max(flowClock, flow.virtualTime);
     flow.virtualTime = flowClock;
-    flow.queueClock = Math.max(flow.queueClock, queue.virtualTime);
-    queue.virtualTime = flow.queueClock;
+    Lane lane = statement.lane();
+    flow.laneClock = Math.max(flow.laneClock, lane.virtualTime);
+    lane.virtualTime = flow.laneClock;
+    lane.queueClock = Math.max(lane.queueClock, queue.virtualTime);
+    queue.virtualTime = lane.queueClock;
     return occupySlot(take(task), queue);
   }
 
@@ -493,7 +546,7 @@ final class ReadScheduler {
    * it may not start without one.
    */
   private Task take(Task task) {
-    if (!task.hasPermit && task.permits().wasteCreditNanos < 0) {
+    if (!task.hasPermit && task.lane().wasteCreditNanos < 0) {
       grantPermit(task);
     }
     Statement statement = task.statement();
@@ -505,11 +558,14 @@ final class ReadScheduler {
   }
 
   /** Keeps a statement in the queue of its level for as long as it has a waiting task. */
-  private static void updateQueue(Statement statement) {
-    LevelQueue queue =
-        statement.waiting.isEmpty()
-            ? null
-            : statement.flow.queue(statement.kind, statement.level());
+  private void updateQueue(Statement statement) {
+    Lane lane = statement.lane();
+    if (statement.active > 0 || statement.waiting.isEmpty()) {
+      lane.inactive.remove(statement);
+    } else if (lane.inactive.add(statement)) {
+      statement.arrival = ++arrivals;
+    }
+    LevelQueue queue = statement.waiting.isEmpty() ? null : lane.queue(statement.level());
     if (queue != statement.queue) {
       if (statement.queue != null) {
         statement.queue.statements.remove(statement);
@@ -521,10 +577,11 @@ final class ReadScheduler {
     }
   }
 
-  private static void activate(Task task) {
+  private void activate(Task task) {
     if (!task.active) {
       task.active = true;
       task.statement().active++;
+      updateQueue(task.statement());
     }
   }
 
@@ -532,7 +589,7 @@ final class ReadScheduler {
     activate(task);
     task.queue = queue;
     running++;
-    runningPaced += isPaced(task.statement().flow, queue) ? 1 : 0;
+    runningPaced += isPaced(task.statement().flow, task.lane(), queue) ? 1 : 0;
     return task;
   }
 
@@ -541,7 +598,7 @@ final class ReadScheduler {
       runningInReserve--;
     } else {
       running--;
-      runningPaced -= isPaced(task.statement().flow, task.queue) ? 1 : 0;
+      runningPaced -= isPaced(task.statement().flow, task.lane(), task.queue) ? 1 : 0;
       task.queue = null;
     }
   }
@@ -571,7 +628,7 @@ final class ReadScheduler {
     updateQueue(statement);
     // The oldest tasks get about half of the time. With equal shares, a burst of long tasks would
     // all time out before any finished, and the same would happen when they were retried.
-    int quanta = task.isAmongOldest ? Math.ceilDiv(task.permits().holders.size(), slots) : 1;
+    int quanta = task.isAmongOldest ? Math.ceilDiv(task.lane().holders.size(), slots) : 1;
     // A quantum ends with its level, or a stream of newcomers would starve the rest of the queue.
     if (statement.queue == served && task.quantumNanos < quanta * QUANTUM_NANOS) {
       Objects.requireNonNull(statement.queue).statements.addFirst(statement);
@@ -583,7 +640,7 @@ final class ReadScheduler {
   }
 
   private Verdict restart(Task task) {
-    task.permits().wasteCreditNanos -= task.ranNanos;
+    task.lane().wasteCreditNanos -= task.ranNanos;
     return Verdict.RESTART;
   }
 
@@ -593,9 +650,10 @@ final class ReadScheduler {
     releaseSlot(task);
     Statement statement = task.statement();
     statement.active--;
+    updateQueue(statement);
     statement.flow.tasks--;
     if (task.hasPermit) {
-      task.permits().holders.remove(task);
+      task.lane().holders.remove(task);
       budgetOf(task).holders.remove(task);
       markOldest();
       budgetOf(task).heldBytes -= task.heldBytes;
@@ -611,11 +669,12 @@ final class ReadScheduler {
     task.quantumNanos += cost;
     statement.ranNanos += cost;
     updateQueue(statement);
-    Permits flowPermits = task.permits();
-    flowPermits.wasteCreditNanos =
-        Math.min(flowPermits.wasteCreditNanos + cost / WASTE_DIVISOR, WASTE_BURST_NANOS);
+    Lane lane = task.lane();
+    lane.wasteCreditNanos =
+        Math.min(lane.wasteCreditNanos + cost / WASTE_DIVISOR, WASTE_BURST_NANOS);
     if (task.queue != null) {
       task.queue.virtualTime += (double) cost / task.queue.level.weight;
+      lane.virtualTime += (double) cost / (lane.kind == Kind.LOOKUP ? LOOKUP_WEIGHT : 1);
       statement.flow.virtualTime += cost / statement.flow.weight;
     }
   }
@@ -625,22 +684,22 @@ final class ReadScheduler {
   }
 
   private boolean mayGrantPermit(Task task) {
-    Permits flowPermits = task.permits();
+    Lane lane = task.lane();
     Budget budget = budgetOf(task);
     int maxPerFlow = 2 * slots + EXTRA_PERMITS;
-    return flowPermits.holders.isEmpty()
-        || (flowPermits.holders.size() < maxPerFlow
+    return lane.holders.isEmpty()
+        || (lane.holders.size() < maxPerFlow
             && budget.holders.size() < FULL_FLOWS * maxPerFlow
             && (budget.holders.size() < slots || !isMemoryShort(budget)));
   }
 
   private boolean hasSparePermit(Task task) {
-    return task.permits().waiting.isEmpty() && mayGrantPermit(task);
+    return task.lane().nextForPermit() == null && mayGrantPermit(task);
   }
 
   private void grantPermit(Task task) {
     task.hasPermit = true;
-    task.permits().holders.add(task);
+    task.lane().holders.add(task);
     budgetOf(task).holders.add(task);
     markOldest();
   }
@@ -650,9 +709,9 @@ final class ReadScheduler {
       budget.holders.stream().limit(slots).forEach(task -> task.isAmongOldest = true);
     }
     for (Flow flow : flows.values()) {
-      for (Permits flowPermits : flow.permits) {
-        if (!flowPermits.holders.isEmpty()) {
-          flowPermits.holders.getFirst().isAmongOldest = true;
+      for (Lane lane : flow.lanes) {
+        if (!lane.holders.isEmpty()) {
+          lane.holders.getFirst().isAmongOldest = true;
         }
       }
     }
@@ -662,29 +721,30 @@ final class ReadScheduler {
     return budget.heldBytes > memoryQuota.getAsLong() / 4;
   }
 
-  /** Gives free permits to restarted tasks, in the order of their arrival within each flow. */
+  /** Gives free permits to the tasks that cannot start without one. */
   private void grantPermits() {
-    while (awaitingPermit > 0) {
-      Permits best = null;
-      double bestTime = Double.POSITIVE_INFINITY;
+    while (true) {
+      Task best = null;
       for (Flow flow : flows.values()) {
-        for (Permits flowPermits : flow.permits) {
-          if (!flowPermits.waiting.isEmpty()
-              && mayGrantPermit(flowPermits.waiting.getFirst())
-              && flow.virtualTime < bestTime) {
-            best = flowPermits;
-            bestTime = flow.virtualTime;
+        for (Lane lane : flow.lanes) {
+          Task task = lane.nextForPermit();
+          if (task != null
+              && mayGrantPermit(task)
+              && (best == null || flow.virtualTime < best.statement().flow.virtualTime)) {
+            best = task;
           }
         }
       }
       if (best == null) {
         return;
       }
-      Task task = best.waiting.remove();
-      awaitingPermit--;
-      grantPermit(task);
-      task.statement().waiting.addFirst(task);
-      updateQueue(task.statement());
+      grantPermit(best);
+      activate(best);
+      if (best.spec.isRestart()) {
+        best.lane().restarted.remove();
+        best.statement().waiting.addFirst(best);
+        updateQueue(best.statement());
+      }
     }
   }
 
@@ -705,15 +765,13 @@ final class ReadScheduler {
   private void expedite(Predicate<Task> filter) {
     Predicate<Task> move = task -> filter.test(task) && expedited.add(task);
     for (Flow flow : flows.values()) {
-      for (Permits flowPermits : flow.permits) {
-        awaitingPermit -= flowPermits.waiting.size();
-        flowPermits.waiting.removeIf(move);
-        awaitingPermit += flowPermits.waiting.size();
-      }
-      for (LevelQueue queue : flow.queues) {
-        for (Statement statement : List.copyOf(queue.statements)) {
-          statement.waiting.removeIf(move);
-          updateQueue(statement);
+      for (Lane lane : flow.lanes) {
+        lane.restarted.removeIf(move);
+        for (LevelQueue queue : lane.queues) {
+          for (Statement statement : List.copyOf(queue.statements)) {
+            statement.waiting.removeIf(move);
+            updateQueue(statement);
+          }
         }
       }
     }

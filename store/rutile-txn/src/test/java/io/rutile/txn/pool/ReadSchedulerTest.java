@@ -284,6 +284,45 @@ class ReadSchedulerTest {
     assertThat(clients.stream().map(client -> client.completed)).allMatch(count -> count > 100);
   }
 
+  /** More clients than permits, so that new tasks must wait for one. */
+  @ParameterizedTest
+  @CsvSource({"58, 58", "100, 40", "100, 90", "100, 190"})
+  void aStatementOfManyTasksGetsPermitsAmongNewcomers(int clients, long taskMillis) {
+    for (int i = 0; i < clients; i++) {
+      new Client(1, taskMillis * MILLIS + i * 37L * MICROS).start();
+    }
+    time.advanceNanos(5 * SECONDS);
+    Client paged = new Client(10, 19 * MILLIS).start();
+    long roundNanos = clients * taskMillis * MILLIS / SLOTS;
+    time.advanceNanos(2L * paged.tasks * roundNanos);
+    assertThat(paged.completed).isPositive();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"LOOKUP, QUERY", "QUERY, LOOKUP"})
+  void aFloodOfOneKindLeavesTheOtherItsShare(Kind flooding, Kind slow) {
+    List<Client> others = new ArrayList<>();
+    for (int i = 0; i < 8; i++) {
+      Client flood = new Client(1, 1500 * MICROS);
+      flood.kind = flooding;
+      flood.start();
+      Client other = new Client(1, SECONDS);
+      other.kind = slow;
+      others.add(other.start());
+    }
+    time.advanceNanos(10 * SECONDS);
+    assertThat(ranNanos(others)).isGreaterThan(0.3 * SLOTS * 10 * SECONDS);
+  }
+
+  /** Batch gets on a cold disk raise the p99 themselves, which turns pacing on. */
+  @Test
+  void slowLookupsAreNotPaced() {
+    scheduler.setPacedSlots(1);
+    List<Client> lookups = lookups(SLOTS, 300 * MILLIS);
+    time.advanceNanos(3 * SECONDS);
+    assertThat(lookups).allMatch(client -> client.completed >= 9);
+  }
+
   @Test
   void aMediumQueryPassesLongOnes() {
     sessions(12, 15, 3 * SECONDS, NORMAL);
