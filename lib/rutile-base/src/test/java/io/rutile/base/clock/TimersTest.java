@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -42,6 +43,26 @@ class TimersTest {
     assertThat(timeout.cancel()).isFalse();
     timers.advanceNanos(10);
     assertThat(ran).isEmpty();
+  }
+
+  @Test
+  void threadTimersCancelOnlyATaskThatHasNotStarted() throws InterruptedException {
+    try (ThreadTimers timers = new ThreadTimers("timers-test")) {
+      CountDownLatch started = new CountDownLatch(1);
+      Semaphore finish = new Semaphore(0);
+      Timers.Timeout running =
+          timers.after(
+              0,
+              () -> {
+                started.countDown();
+                finish.acquireUninterruptibly();
+              });
+      Timers.Timeout queued = timers.after(0, () -> {});
+      assertThat(started.await(10, TimeUnit.SECONDS)).isTrue();
+      List<Boolean> results = List.of(running.cancel(), queued.cancel(), queued.cancel());
+      finish.release();
+      assertThat(results).containsExactly(false, true, false);
+    }
   }
 
   @Test

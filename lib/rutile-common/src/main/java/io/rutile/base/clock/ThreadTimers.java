@@ -3,6 +3,7 @@ package io.rutile.base.clock;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,14 +22,22 @@ public final class ThreadTimers implements Timers, AutoCloseable {
 
   @Override
   public Timeout after(long delayNanos, Runnable task) {
+    // Future.cancel alone would also return true for a task that is running.
+    AtomicBoolean pending = new AtomicBoolean(true);
     ScheduledFuture<?> future =
-        executor.schedule(() -> run(task), delayNanos, TimeUnit.NANOSECONDS);
-    return () -> future.cancel(false);
+        executor.schedule(() -> runIfPending(task, pending), delayNanos, TimeUnit.NANOSECONDS);
+    return () -> {
+      boolean cancelled = pending.getAndSet(false);
+      future.cancel(false);
+      return cancelled;
+    };
   }
 
-  private static void run(Runnable task) {
+  private static void runIfPending(Runnable task, AtomicBoolean pending) {
     try {
-      task.run();
+      if (pending.getAndSet(false)) {
+        task.run();
+      }
     } catch (RuntimeException e) {
       LOG.error("timer task failed", e);
     }
