@@ -511,6 +511,7 @@ public final class GrpcPdClient implements PdClient {
   public void close() {
     timestamps.close();
     timer.shutdownNow();
+    calls.failScheduledRetries();
   }
 
   private CompletableFuture<Optional<RegionInfo>> regionByKey(

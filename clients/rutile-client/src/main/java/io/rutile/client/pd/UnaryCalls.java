@@ -8,8 +8,11 @@ import io.rutile.base.clock.Clock;
 import io.rutile.base.error.Async;
 import io.rutile.client.pd.PdException.Kind;
 import io.rutile.proto.pdpb.ResponseHeader;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -27,6 +30,7 @@ final class UnaryCalls {
   private final ScheduledExecutorService timer;
   private final Clock clock;
   private final long timeoutNanos;
+  private final Set<CompletableFuture<?>> awaitingRetry = ConcurrentHashMap.newKeySet();
 
   /**
    * @param timeoutNanos the timeout of a request, including retries
@@ -55,6 +59,14 @@ final class UnaryCalls {
     return result;
   }
 
+  /** Fails the requests that are waiting for a retry. Call it after shutting down the timer. */
+  void failScheduledRetries() {
+    for (CompletableFuture<?> result : awaitingRetry) {
+      awaitingRetry.remove(result);
+      result.completeExceptionally(new PdException(Kind.CLOSED, "client is closed"));
+    }
+  }
+
   private final class Attempt<Q, R> implements Runnable {
     private final MethodDescriptor<Q, R> method;
     private final Function<Long, Q> request;
@@ -77,6 +89,7 @@ final class UnaryCalls {
 
     @Override
     public void run() {
+      awaitingRetry.remove(result);
       Async.whenComplete(
           leaders.leader().thenAccept(members -> send(members.clusterId(), members.knownLeader())),
           (sent, failure) -> {
@@ -124,10 +137,15 @@ final class UnaryCalls {
 
     private void retryOrFail(Throwable failure) {
       boolean permanent = failure instanceof PdException error && error.kind() != Kind.UNAVAILABLE;
-      if (permanent || timer.isShutdown() || clock.monotonicNanos() >= deadlineNanos) {
+      if (permanent || clock.monotonicNanos() >= deadlineNanos) {
         result.completeExceptionally(toPdException(failure));
-      } else {
+        return;
+      }
+      awaitingRetry.add(result);
+      try {
         timer.schedule(this, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+      } catch (RejectedExecutionException closed) {
+        failScheduledRetries();
       }
     }
   }

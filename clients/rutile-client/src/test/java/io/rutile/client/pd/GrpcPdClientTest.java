@@ -144,6 +144,21 @@ class GrpcPdClientTest {
   }
 
   @Test
+  void closeFailsARequestThatIsBeingRetried() {
+    pd.stopLeader();
+    int discoveries = pd.discoveries.get();
+    CompletableFuture<Long> retried = client.allocId(1);
+    while (pd.discoveries.get() <= discoveries + 4) {
+      LockSupport.parkNanos(1_000_000);
+    }
+    client.close();
+    assertThatThrownBy(() -> retried.get(10, TimeUnit.SECONDS))
+        .cause()
+        .isInstanceOfSatisfying(
+            PdException.class, e -> assertThat(e.kind()).isEqualTo(PdException.Kind.CLOSED));
+  }
+
+  @Test
   void aBatchIsOneRangeOfTimestamps() {
     TsoRange range = client.tsoBatch(100).join();
     assertThat(range.last() - range.first()).isEqualTo(99);
