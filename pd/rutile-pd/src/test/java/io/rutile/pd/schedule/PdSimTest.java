@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.testing.FirstSeed;
 import io.rutile.pd.config.PdConfig;
+import io.rutile.pd.schedule.operator.Operator;
 import io.rutile.pd.schedule.operator.OperatorKind;
 import io.rutile.pd.schedule.placement.RuleRole;
 import io.rutile.pd.schedule.placement.RuleSet;
@@ -345,6 +346,46 @@ class PdSimTest {
     sim.heartbeatFilter = report -> Optional.of(lag.apply(report));
     sim.runSeconds(3);
     assertThat(scatter(sim, 3)).matches(RegionScatterer::isTransient);
+  }
+
+  @Test
+  void scatterChoosesOnlyLeadersThatTheRulesAllow() {
+    PdSim sim = new PdSim(config(Map.of("schedule", Map.of("region-schedule-limit", 0))), SEED);
+    sim.rules = SimRules.leaderInZoneWithLearner("a", "c", "", "");
+    sim.addStore(1, "zone", "a");
+    for (long id = 2; id <= 5; id++) {
+      sim.addStore(id, "zone", "b");
+    }
+    sim.addStore(6, "zone", "c");
+    sim.addRegions(2, 1, 1, 2, 3);
+    sim.runSeconds(60);
+
+    assertThat(scatter(sim, 1)).isNull();
+    assertThat(scatter(sim, 2)).isNull();
+    sim.runSeconds(30);
+
+    assertThat(sim.regions.get(2L).getPeersList())
+        .extracting(Peer::getStoreId)
+        .containsExactlyInAnyOrder(1L, 4L, 5L, 6L);
+    assertThat(sim.leaders).containsEntry(2L, 1L);
+  }
+
+  @Test
+  void scatterDoesNotReplaceAReplicaRepair() {
+    PdSim sim = new PdSim(PdConfig.DEFAULT, SEED);
+    for (long id = 1; id <= 4; id++) {
+      sim.addStore(id);
+    }
+    sim.addRegions(1, 1, 1, 2);
+    for (int i = 0; i < 60 && sim.scheduling.operators().operator(1) == null; i++) {
+      sim.runSeconds(1);
+    }
+    Operator repair = sim.scheduling.operators().operator(1);
+
+    for (int i = 0; i < 2; i++) { // The second scatter would move the peers to unpicked stores.
+      assertThat(scatter(sim, 1)).isEqualTo("region 1 is running " + repair.description());
+    }
+    assertThat(repair.isRunning()).isTrue();
   }
 
   private static @Nullable String scatter(PdSim sim, long regionId) {

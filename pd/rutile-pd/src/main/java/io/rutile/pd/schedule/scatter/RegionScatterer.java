@@ -37,6 +37,10 @@ public final class RegionScatterer {
   private static final String NO_LEADER = " has no leader";
   private static final String CATCHING_UP = " has peers that are catching up";
 
+  /** The kinds of running operator that a scatter must not replace. */
+  private static final Set<OperatorKind> REPAIR_KINDS =
+      Set.of(OperatorKind.REPAIR, OperatorKind.REPLICA);
+
   private static final class Group {
     private final Map<Long, Integer> peers = new HashMap<>();
     private final Map<Long, Integer> leaders = new HashMap<>();
@@ -74,6 +78,10 @@ public final class RegionScatterer {
     if (!region.isHealthy() || region.inJointState()) {
       return Proposal.nothing("region " + region.id() + " is not healthy");
     }
+    Operator running = planning.operators().operator(region.id());
+    if (running != null && REPAIR_KINDS.contains(running.kind())) {
+      return Proposal.nothing("region " + region.id() + " is running " + running.description());
+    }
     long now = planning.image().nowNanos();
     groups.values().removeIf(group -> now - group.usedNanos > GROUP_TTL_NANOS);
     Group group =
@@ -92,10 +100,11 @@ public final class RegionScatterer {
     if (leader != 0) {
       builder.leader(leader);
     }
+    if (!builder.isFeasible()) {
+      return Proposal.nothing("no target store can lead region " + region.id());
+    }
     Operator operator = builder.build();
-    if (operator == null
-        && builder.isFeasible()
-        && chosen.stream().anyMatch(store -> region.peerOnStore(store) == null)) {
+    if (operator == null && chosen.stream().anyMatch(store -> region.peerOnStore(store) == null)) {
       return Proposal.nothing("no peer ID is available yet");
     }
     if (operator != null
@@ -182,8 +191,7 @@ public final class RegionScatterer {
     long best = 0;
     int fewest = Integer.MAX_VALUE;
     for (long id : chosen) {
-      StoreInfo store = planning.image().store(id);
-      boolean eligible = store != null && StoreFilters.leaderTarget(planning, store) == null;
+      boolean eligible = planning.mayLead(region, id);
       int count = pickCount(group.leaders, id);
       boolean keepsLeader = count == fewest && id == region.leaderStoreId();
       if (eligible && (count < fewest || keepsLeader)) {
