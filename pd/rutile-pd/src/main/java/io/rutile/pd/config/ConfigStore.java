@@ -5,7 +5,9 @@ import io.rutile.base.error.CorruptionException;
 import io.rutile.meta.MetaKv;
 import io.rutile.pd.meta.MetaPaths;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -23,6 +25,10 @@ import tools.jackson.databind.json.JsonMapper;
 public final class ConfigStore {
   private static final JsonMapper JSON = JsonMapper.shared();
   private static final TypeReference<Map<String, Object>> MAP = new TypeReference<>() {};
+
+  /** The items that each member reads once, from its own startup settings. */
+  private static final List<String> STARTUP_ONLY_ITEMS =
+      List.of("tso-save-interval", "tso-update-physical-interval");
 
   private final Clock clock;
   private final MetaKv meta;
@@ -62,7 +68,9 @@ public final class ConfigStore {
       return initial;
     }
     try {
-      return initial.with(JSON.readValue(stored, MAP));
+      Map<String, Object> persisted = JSON.readValue(stored, MAP);
+      persisted.keySet().removeAll(STARTUP_ONLY_ITEMS);
+      return initial.with(persisted);
     } catch (JacksonException | ConfigException e) {
       throw new CorruptionException("PD:json:ErrJSONUnmarshal", "stored configuration", e);
     }
@@ -134,19 +142,29 @@ public final class ConfigStore {
    * Changes items, all or none. Keys may be nested maps, dotted ({@code
    * schedule.leader-schedule-limit}) or unqualified.
    *
-   * @throws ConfigException if an item is unknown, invalid or temporarily overridden
+   * @throws ConfigException if an item is unknown, invalid, startup-only or temporarily overridden
    */
   public void change(Map<String, ?> changes) {
     lock.lock();
     try {
       ConfigItems.resolve(changes).keySet().forEach(temporary::checkNotOverridden);
       PdConfig changed = current.with(changes);
+      checkStartupOnlyItems(current.toMap(), changed.toMap());
       guard.accept(current, changed);
       meta.exemptUpTo(MetaKv.MAX_DOCUMENT_BYTES).put(paths.config(), serialize(changed));
       current = changed;
       listener.accept(effective());
     } finally {
       lock.unlock();
+    }
+  }
+
+  private static void checkStartupOnlyItems(Map<String, Object> before, Map<String, Object> after) {
+    for (String item : STARTUP_ONLY_ITEMS) {
+      if (!Objects.equals(before.get(item), after.get(item))) {
+        throw new ConfigException(
+            item + " cannot be changed online; set it in the config file and restart PD");
+      }
     }
   }
 

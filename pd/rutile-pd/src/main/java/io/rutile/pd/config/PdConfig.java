@@ -6,7 +6,7 @@ import io.rutile.base.config.Section;
 import io.rutile.base.config.Setting;
 import java.util.Map;
 
-/** The cluster settings that can change at runtime, in the sections of TiKV's PD. */
+/** The cluster settings, in the sections of TiKV's PD. All but the TSO's can change at runtime. */
 @Section("")
 public record PdConfig(
     ScheduleConfig schedule,
@@ -15,11 +15,12 @@ public record PdConfig(
     ServiceConfig pdServer,
     GcConfig gc,
     @Setting(
-            about = "Size of the TSO window that PD persists ahead of the clock.",
+            about =
+                "Size of the TSO window that PD persists ahead of the clock. Read at startup only.",
             byDefault = "5s")
         ReadableDuration tsoSaveInterval,
     @Setting(
-            about = "Interval between updates of the TSO's physical time.",
+            about = "Interval between updates of the TSO's physical time. Read at startup only.",
             byDefault = "50ms",
             min = "1ms",
             max = "10s")

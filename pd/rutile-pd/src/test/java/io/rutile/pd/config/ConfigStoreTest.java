@@ -94,6 +94,18 @@ class ConfigStoreTest {
         .hasMessageStartingWith(pair[0]);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"tso-save-interval", "tso-update-physical-interval"})
+  void tsoIntervalsComeOnlyFromTheStartupSettings(String item) {
+    assertThatThrownBy(() -> config.change(Map.of(item, "1s")))
+        .hasMessageStartingWith(item + " cannot be changed online");
+    config.change(Map.of(item, config.current().toMap().get(item), LIMIT, 5));
+
+    PdConfig edited = PdConfig.DEFAULT.with(Map.of(item, "1s"));
+    assertThat(new ConfigStore(clock, meta, new MetaPaths(7), edited).current())
+        .isEqualTo(edited.with(Map.of(LIMIT, 5)));
+  }
+
   @Test
   void drAutoSyncNeedsLabelsAndReplicaCounts() {
     Map<String, Object> dr = Map.of("label-key", "dc", "primary", "east", "dr", "west");
