@@ -41,9 +41,7 @@ public record ServerSection(
             online = true)
         Duration endPointSlowLogThreshold,
     @Setting(
-            about =
-                "Time allowed at shutdown for transferring leaders to other stores, and then for"
-                    + " requests in flight.",
+            about = "Time allowed at shutdown for transferring leaders to other stores.",
             byDefault = "20s",
             online = true)
         Duration gracefulShutdownTimeout,

@@ -28,8 +28,9 @@ import picocli.CommandLine.Spec;
 
 /**
  * {@code rutile tikv-ctl}: inspects and repairs a stopped store ({@code --data-dir}) or a running
- * one ({@code --host}). The exit code is 0 on success, 1 on failure or corruption, and 2 on a usage
- * error.
+ * one ({@code --host}). The exit code is 0 on success, 1 on failure, and 2 on a usage error. As in
+ * TiKV, {@code bad-regions} succeeds even if it lists regions; {@code bad-ssts} fails if it lists
+ * files.
  */
 @Command(
     name = "tikv-ctl",
