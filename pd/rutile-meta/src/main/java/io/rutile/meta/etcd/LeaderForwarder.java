@@ -10,8 +10,9 @@ import io.rutile.rpc.server.CallProxy;
 import java.util.Set;
 
 /**
- * Forwards leader-only calls from any member to the leader. A call is forwarded at most once: if
- * leadership has moved meanwhile, the recipient rejects it.
+ * Forwards leader-only calls from any member to the leader. A call is forwarded at most once. If
+ * leadership has moved meanwhile, the recipient rejects it, except for LeaseTimeToLive, which it
+ * answers from its own lease deadlines.
  */
 public final class LeaderForwarder implements ServerInterceptor {
   private static final Metadata.Key<String> FORWARDED =
