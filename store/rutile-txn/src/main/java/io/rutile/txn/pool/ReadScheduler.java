@@ -357,7 +357,10 @@ final class ReadScheduler {
     markOldest();
   }
 
-  /** Limits the slots that long queries may occupy, unless they have high priority. */
+  /**
+   * Limits the slots that long queries may occupy, unless they have high priority or queries are
+   * {@linkplain #arePermitsScarce running out of permits}.
+   */
   void setPacedSlots(int pacedSlots) {
     this.pacedSlots = pacedSlots;
   }
@@ -438,15 +441,30 @@ final class ReadScheduler {
     if (task != null) {
       return occupySlot(task, task.lane().queue(Level.LOOKUP));
     }
+    boolean skipPaced = runningPaced >= pacedSlots && !arePermitsScarce();
     Task best = null;
     for (Flow flow : flows.values()) {
       if (flow.tasks > 0
           && (best == null || flow.virtualTime < best.statement().flow.virtualTime)) {
-        Task candidate = nextRunnable(flow);
+        Task candidate = nextRunnable(flow, skipPaced);
         best = candidate == null ? best : candidate;
       }
     }
     return best == null ? null : serve(best);
+  }
+
+  /**
+   * Whether a flow's queries are waiting for permits, or soon will be. Paced queries hold their
+   * permits for longer, so pacing them then would block short queries while slots are idle.
+   */
+  private boolean arePermitsScarce() {
+    for (Flow flow : flows.values()) {
+      Lane lane = flow.lane(Kind.QUERY);
+      if (lane.holders.size() > 2 * slots + EXTRA_PERMITS / 2 || lane.nextForPermit() != null) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private @Nullable Task takeLookup() {
@@ -460,24 +478,24 @@ final class ReadScheduler {
     return best == null ? null : take(best);
   }
 
-  private @Nullable Task nextRunnable(Flow flow) {
+  private @Nullable Task nextRunnable(Flow flow, boolean skipPaced) {
     Task best = null;
     for (Lane lane : flow.lanes) {
       if (best == null || lane.virtualTime < best.lane().virtualTime) {
-        Task candidate = nextRunnable(flow, lane);
+        Task candidate = nextRunnable(flow, lane, skipPaced);
         best = candidate == null ? best : candidate;
       }
     }
     return best;
   }
 
-  private @Nullable Task nextRunnable(Flow flow, Lane lane) {
+  private @Nullable Task nextRunnable(Flow flow, Lane lane, boolean skipPaced) {
     Task best = null;
     double bestTime = Double.POSITIVE_INFINITY;
     for (LevelQueue queue : lane.queues) {
       if (queue.statements.isEmpty()
           || queue.virtualTime >= bestTime
-          || (isPaced(flow, lane, queue) && runningPaced >= pacedSlots)) {
+          || (skipPaced && isPaced(flow, lane, queue))) {
         continue;
       }
       Task task = nextRunnable(queue);

@@ -433,6 +433,31 @@ class ReadSchedulerTest {
     assertThat(high.completed).isEqualTo(1);
   }
 
+  /** The long queries need two slots, and would take all permits by their number or memory. */
+  @ParameterizedTest
+  @CsvSource({"0, 50", "16, 1000"})
+  void aBacklogOfPacedQueriesDoesNotBlockOthers(long megabytes, long maxMillis) {
+    scheduler.setPacedSlots(1);
+    for (int i = 0; i < 120; i++) {
+      Client report = new Client(1, 500 * MILLIS).holding(megabytes << 20).pausing(30 * SECONDS);
+      time.after(i * 250L * MILLIS, report::start);
+    }
+    Client medium = new Client(1, 10 * MILLIS).pausing(50 * MILLIS).start();
+    time.advanceNanos(60 * SECONDS);
+    assertThat(medium.completed).isGreaterThan(500);
+    assertThat(medium.maxLatency).isLessThan(maxMillis * MILLIS);
+  }
+
+  @Test
+  void aBacklogLiftsThePacingLimitForEveryGroup() {
+    scheduler.setPacedSlots(1);
+    sessions(50, 1, SECONDS, NORMAL);
+    time.advanceNanos(10 * SECONDS);
+    Client other = new Client(1, SECONDS).in("other", 1).start();
+    time.advanceNanos(2 * SECONDS);
+    assertThat(other.completed).isPositive();
+  }
+
   /** Floods of every kind and priority, beside each other. Every client must keep completing. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
