@@ -62,9 +62,10 @@ final class PairsReference {
   static String page() {
     return "Each way to change data can be combined with each way to see it, and shows exactly what"
         + " was committed, except as listed here. A [simulation](../internals/verification.md#data-movement)"
-        + " and a [test of real processes](../internals/verification.md#the-swarm-test) check all "
+        + " checks all "
         + PairTable.pairs().size()
-        + " pairs.\n\n- **Changes:** "
+        + " pairs, and a [test of real processes](../internals/verification.md#the-swarm-test)"
+        + " draws from the same table.\n\n- **Changes:** "
         + titles(EnumSet.allOf(Change.class), Change::title)
         + ".\n- **Views:** "
         + titles(EnumSet.allOf(View.class), View::title)
