@@ -6,8 +6,8 @@ import java.util.ArrayDeque;
 
 /**
  * Compacts revisions older than an hour, like the auto-compaction of PD's etcd. A watch can resume
- * within that hour. The current revision is sampled every few minutes, and history is compacted up
- * to the newest sample that is old enough.
+ * within that hour, unless {@link SpaceQuota} or a client compacts sooner. The current revision is
+ * sampled every few minutes, and history is compacted up to the newest sample that is old enough.
  *
  * <p>Followers take samples too, so that a new leader does not have to wait another hour.
  *

@@ -22,12 +22,12 @@ import org.slf4j.LoggerFactory;
  * but PD's own bookkeeping is never rejected.
  *
  * <p>MVCC history never causes a rejection: when it fills the quota, its older half is compacted
- * early. When live data fills the quota, only writes that add live data are rejected. Two small
- * reserves keep a full cluster running: one for history, and one for {@linkplain
- * Footprint#essentialBytes essential} data such as leases.
+ * early. When live data fills the quota, only writes that add live data or are very large are
+ * rejected. Two small reserves keep a full cluster running: one for history, and one for
+ * {@linkplain Footprint#essentialBytes essential} data such as leases.
  *
  * <p>An early compaction keeps the revisions that this member's watches still need. Clients' writes
- * wait until those revisions are delivered, which keeps the history bounded; PD's own writes do not
+ * wait until those revisions are delivered, which keeps the history bounded; exempt writes do not
  * wait. The waiting writes share one short deadline, after which compaction ignores lagging
  * watches.
  *

@@ -8,8 +8,7 @@ import io.rutile.proto.etcdserverpb.MemberListResponse;
 /**
  * Serves etcd's MemberList call on the peer port. etcd serves its API on that port too, so {@code
  * tiup playground} passes peer URLs to {@code --join}; a joining member uses this call to find the
- * client port. Calls on the peer port must not block, so this always returns the local member list,
- * without a read barrier.
+ * client port. It always returns the local member list, without a read barrier.
  */
 public final class PeerMemberList extends ClusterGrpc.ClusterImplBase {
   private final EtcdClusterService cluster;

@@ -244,7 +244,10 @@ public final class Cluster implements AutoCloseable {
     return cluster;
   }
 
-  /** The scheduling coordinator. Use it only on the loop's thread; see {@link ClusterLoop#call}. */
+  /**
+   * The scheduling coordinator. Except for its thread-safe methods, use it only on the loop's
+   * thread; see {@link ClusterLoop#call}.
+   */
   public SchedulingCoordinator scheduling() {
     return scheduling;
   }

@@ -45,7 +45,7 @@ public final class StoreRegistry {
   /** A pseudo store ID for the limits of stores that have none of their own. */
   private static final long DEFAULT_LIMITS_ID = 0;
 
-  /** How long tombstone stores stay listed. */
+  /** How long a tombstone store stays listed after its last heartbeat. */
   private static final long TOMBSTONE_RETENTION_NANOS = Duration.ofDays(30).toNanos();
 
   private static final Set<String> ENGINES = Set.of("", "tikv", "tiflash", "tiflash_compute");

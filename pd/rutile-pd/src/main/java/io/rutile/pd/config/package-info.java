@@ -1,4 +1,4 @@
-/** PD's configuration: records with PD's own keys, defaults and units. Immutable values. */
+/** PD's configuration: immutable records with PD's own keys, defaults and units. */
 @NullMarked
 package io.rutile.pd.config;
 

@@ -5,7 +5,7 @@ import io.rutile.base.error.RutileException;
 import io.rutile.proto.pdpb.ErrorType;
 
 /**
- * A rejected request, reported as an error in the response header. The messages match TiKV's PD.
+ * A rejected request, reported as an error in the response header. Most messages match TiKV's PD.
  */
 public final class ClusterException extends RutileException {
   private final ErrorType type;

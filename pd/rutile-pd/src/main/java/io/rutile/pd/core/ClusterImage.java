@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot of all the state that scheduling depends on. It is immutable, so schedulers and
- * checkers are functions of it, and other threads get a consistent view.
+ * A snapshot of the cluster's settings, stores and regions. It is immutable, so schedulers,
+ * checkers and other threads get a consistent view.
  *
  * @param config the effective settings
  * @param stores every store by ID, including tombstones

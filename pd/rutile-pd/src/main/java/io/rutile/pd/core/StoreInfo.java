@@ -195,8 +195,8 @@ public record StoreInfo(
   }
 
   /**
-   * The statistics to keep. PD does not use the per-thread and per-operation statistics itself, so
-   * it drops them if they are too large.
+   * The statistics to keep. PD has no further use for the per-thread and per-operation statistics,
+   * so it drops them if they are too large.
    */
   private static StoreStats trimStats(StoreStats reported) {
     StoreStats stats = reported.toBuilder().clearPeerStats().build();

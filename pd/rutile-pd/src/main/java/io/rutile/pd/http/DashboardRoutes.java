@@ -102,7 +102,7 @@ public final class DashboardRoutes {
         JsonMapper.shared().writeValueAsBytes(session.cluster().heat().map(kind, since).toJson()));
   }
 
-  /** The cluster-wide settings, all of which can change at runtime. */
+  /** The cluster-wide settings. All but the TSO's can change at runtime. */
   private static HttpResponse settings(LeaderSession session, HttpRequest request) {
     List<ConfigItem> items =
         PdFile.mapper().items().stream()

@@ -91,7 +91,10 @@ public final class OperatorRoutes {
     return Json.streamed(Iterables.concat(pages).iterator());
   }
 
-  /** Formats one page of operators on the cluster loop, the only thread that may read them. */
+  /**
+   * Formats one page of operators on the cluster loop, the only thread that may read their
+   * progress.
+   */
   private static List<Object> formatPage(Cluster cluster, List<Operator> page, boolean asObjects) {
     return cluster.schedule(_ ->
         page.stream()

@@ -16,7 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The JSON of resource groups in PD's API: enums are numbers, and zero values are omitted. */
+/** The JSON of resource groups in PD's API: enums are numbers, and most zero values are omitted. */
 final class ResourceGroupJson {
   private ResourceGroupJson() {}
 

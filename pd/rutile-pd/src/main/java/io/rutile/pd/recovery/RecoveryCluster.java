@@ -17,7 +17,7 @@ public interface RecoveryCluster {
   /** Allocates a region or peer ID. */
   long newId();
 
-  /** Halts or resumes all schedulers, checkers and operators. */
+  /** Halts or resumes all schedulers and checkers. Halting cancels the running operators. */
   void haltScheduling(boolean halted);
 
   /** Drops PD's region map, because recovered regions may report epochs that look stale. */

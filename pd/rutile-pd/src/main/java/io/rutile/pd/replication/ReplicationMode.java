@@ -24,9 +24,9 @@ import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Manages the replication mode, which stores receive in every heartbeat response. In dr-auto-sync
- * mode, each tick checks the stores of both data centers and applies the transitions of {@link
- * DrAutoSync}. A state is persisted before it is published.
+ * Manages the replication mode, which stores receive in every store heartbeat response. In
+ * dr-auto-sync mode, each tick checks the stores of both data centers and applies the transitions
+ * of {@link DrAutoSync}. A state is persisted before it is published.
  *
  * <p>The state does not change in the first minute of a leader term, because stores that have not
  * reported yet would appear down. The exceptions are that reported corruption ends the sync state,

@@ -20,9 +20,10 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the operators that an administrator requests. They replace any running operator of the
- * region and ignore the schedule limits and, except for scatters, the store limits. Checkers may
- * later undo them. Stateless; called on the cluster loop.
+ * Builds the operators that an administrator requests. They ignore the schedule limits and the
+ * store limits, and replace any running operator of the region. Scatters differ: they can be held
+ * to the store limits, and do not replace a repair. Checkers may later undo these operators.
+ * Stateless; called on the cluster loop.
  */
 public final class AdminOperators {
   private AdminOperators() {}

@@ -26,9 +26,9 @@ import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The registry of schedulers and their settings. Each change is persisted and then applied to the
- * {@link SchedulingCoordinator} on the cluster loop. Virtual threads make changes one at a time,
- * under a lock.
+ * The registry of schedulers and their settings. Each change except a pause is persisted before it
+ * is applied to the {@link SchedulingCoordinator} on the cluster loop. Virtual threads make changes
+ * one at a time, under a lock.
  *
  * <p>A default scheduler runs unless it is stored as removed. Any other scheduler runs only if it
  * is stored.
@@ -233,9 +233,9 @@ public final class SchedulerTable {
   }
 
   /**
-   * Persists and installs a scheduler. Only scatter-range schedulers count against the space quota,
-   * since only their number is unbounded. An evict-leader scheduler can therefore be added even if
-   * PD is out of space.
+   * Persists and installs a scheduler. The space quota applies only to very large settings, and to
+   * scatter-range schedulers, whose number is unbounded. An evict-leader scheduler can therefore be
+   * added even if PD is out of space.
    */
   private void save(String name, Map<String, Object> newSettings) {
     boolean perRange = name.startsWith(ScatterRangeScheduler.name(""));

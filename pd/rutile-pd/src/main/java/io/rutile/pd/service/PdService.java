@@ -91,7 +91,7 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.function.Function;
 
 /**
- * The service {@code pdpb.PD}. Each method delegates: {@link Gate} checks the caller, and one of
+ * The service {@code pdpb.PD}. Most methods delegate: {@link Gate} checks the caller, and one of
  * the {@code *Calls} classes does the work. Methods that are neither here nor in {@link
  * PdGcService} return UNIMPLEMENTED.
  */

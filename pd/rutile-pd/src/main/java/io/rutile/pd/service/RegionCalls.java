@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The region lookup RPCs, each served from one immutable {@link RegionImage}. A missing region is
- * not an error.
+ * not an error, unless a batch scan demands that its ranges be fully covered.
  */
 final class RegionCalls {
   private RegionCalls() {}

@@ -16,9 +16,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The old PD's leader holds a leased leader key in its etcd. The takeover writes another owner
  * to that key, which keeps the old members from campaigning, and revokes the lease. The old leader
- * can then neither allocate timestamps beyond its TSO window nor extend that window. The old PD's
- * state is read only once the lease has certainly expired, so that no write follows and the next
- * timestamp is above all earlier ones. On an error, the key is released and the old PD resumes.
+ * can then neither allocate timestamps beyond its TSO window nor extend that window. The etcd keys
+ * to import are read only once the lease has certainly expired, so that no write follows and the
+ * next timestamp is above all earlier ones. On an error, the key is released and the old PD
+ * resumes.
  */
 public final class TakeOver {
   private static final Logger LOG = LoggerFactory.getLogger(TakeOver.class);

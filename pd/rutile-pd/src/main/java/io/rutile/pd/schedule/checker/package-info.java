@@ -1,6 +1,6 @@
 /**
- * Checkers, which examine one region at a time and propose operators to fix it. They are functions
- * of the {@code ClusterImage}, called by the cluster loop.
+ * Checkers, which examine one region of the {@code ClusterImage} at a time and propose operators to
+ * fix it. The cluster loop calls them, but a dry run may use any thread.
  */
 @NullMarked
 package io.rutile.pd.schedule.checker;

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * the region's operator. Without heartbeats, the current command is resent every few seconds.
  *
  * <p>An operator is canceled if its region changes in a way that its own steps do not explain, or
- * if its current step waits for a store that is down or removed.
+ * if its current step waits for a store that is disconnected or removed.
  *
  * <p>Owned by: the cluster loop.
  */

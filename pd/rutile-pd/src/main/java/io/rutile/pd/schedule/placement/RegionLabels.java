@@ -14,10 +14,13 @@ import org.jspecify.annotations.Nullable;
  * all of it. The split checker splits regions that span a boundary.
  */
 public final class RegionLabels {
-  /** The label that exempts a region from all but essential scheduling. */
+  /**
+   * The label that exempts a region from the merge checker, the leader, region and hot region
+   * balancers, and the grant-hot-region scheduler.
+   */
   public static final String SCHEDULE = "schedule";
 
-  /** The label that keeps a region from being merged. */
+  /** The label that keeps a region from being merged, except by an administrator. */
   public static final String MERGE = "merge_option";
 
   public static final String DENY = "deny";

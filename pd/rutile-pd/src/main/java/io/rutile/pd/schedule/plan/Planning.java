@@ -86,7 +86,10 @@ public record Planning(
     return hot.isHot(region.id(), schedule().hotRegionCacheHitsThreshold());
   }
 
-  /** Whether balancers must not move the region, because another scheduler would move it back. */
+  /**
+   * Whether the leader and region balancers must not move the region, because another scheduler
+   * would move it back.
+   */
   public boolean isPinned(RegionInfo region) {
     return pinsHotRegions && isHot(region);
   }

@@ -23,7 +23,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Scatters the regions of a group across the stores. Each peer goes to the store that was picked
+ * Scatters the regions of a group across the stores. Each voter goes to the store that was picked
  * least often for the group, and the leader to the store with the fewest of the group's leaders. A
  * group's counters expire three minutes after its last use.
  *

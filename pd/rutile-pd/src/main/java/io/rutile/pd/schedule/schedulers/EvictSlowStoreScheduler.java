@@ -81,7 +81,7 @@ public final class EvictSlowStoreScheduler implements Scheduler {
         : LeaderEviction.propose(planning, "evict-slow-store", this::rejectsLeaders, batch);
   }
 
-  /** The only slow store, or 0 if there are none or several. */
+  /** The only slow store, if its score has reached {@link #EVICT_SCORE}; otherwise 0. */
   private static long slowStore(Planning planning) {
     long found = 0;
     for (StoreInfo store : planning.image().liveStores()) {

@@ -54,13 +54,16 @@ public interface Scheduler {
   }
 
   /**
-   * Whether this scheduler keeps the balancers from taking the store's leaders, even while paused.
+   * Whether this scheduler forbids balancing leader transfers from the store, even while paused.
    */
   default boolean pinsLeaders(StoreInfo store) {
     return false;
   }
 
-  /** Whether this scheduler keeps the balancers from moving hot regions, even while paused. */
+  /**
+   * Whether this scheduler keeps the leader and region balancers from moving hot regions, even
+   * while paused.
+   */
   default boolean pinsHotRegions() {
     return false;
   }
