@@ -159,6 +159,11 @@ public final class ConfigStore {
     }
   }
 
+  /** Whether the item with this dotted key can be changed without a restart. */
+  public static boolean isOnline(String key) {
+    return !STARTUP_ONLY_ITEMS.contains(key);
+  }
+
   private static void checkStartupOnlyItems(Map<String, Object> before, Map<String, Object> after) {
     for (String item : STARTUP_ONLY_ITEMS) {
       if (!Objects.equals(before.get(item), after.get(item))) {

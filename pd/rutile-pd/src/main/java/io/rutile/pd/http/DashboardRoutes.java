@@ -8,6 +8,7 @@ import io.rutile.base.release.ReleaseVersion;
 import io.rutile.dashboard.DashboardFiles;
 import io.rutile.dashboard.SettingsPage;
 import io.rutile.pd.cluster.LeaderSession;
+import io.rutile.pd.config.ConfigStore;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.config.PdFile;
 import io.rutile.pd.core.ClusterImage;
@@ -107,23 +108,30 @@ public final class DashboardRoutes {
     List<ConfigItem> items =
         PdFile.mapper().items().stream()
             .map(item ->
-                new ConfigItem(item.key(), item.about(), item.allowed(), item.defaultValue(), true))
+                new ConfigItem(
+                    item.key(),
+                    item.about(),
+                    item.allowed(),
+                    item.defaultValue(),
+                    ConfigStore.isOnline(item.key())))
             .toList();
     return SettingsPage.of(items, byKey(session.config().current()), byKey(PdConfig.DEFAULT));
   }
 
   private static Map<String, Object> byKey(PdConfig config) {
     Map<String, Object> values = new HashMap<>();
-    config
-        .toMap()
-        .forEach((key, value) -> {
-          if (value instanceof Map<?, ?> section) {
-            section.forEach((item, itemValue) -> values.put(key + "." + item, itemValue));
-          } else {
-            values.put(key, value);
-          }
-        });
+    flatten("", config.toMap(), values);
     return values;
+  }
+
+  /** Adds a section's items at every depth. An item may itself be a map, so maps are added too. */
+  private static void flatten(String prefix, Map<?, ?> section, Map<String, Object> values) {
+    section.forEach((key, value) -> {
+      values.put(prefix + key, value);
+      if (value instanceof Map<?, ?> nested) {
+        flatten(prefix + key + ".", nested, values);
+      }
+    });
   }
 
   /** Counts all regions, and those with each kind of problem. */

@@ -154,6 +154,12 @@ class DashboardRoutesTest {
           assertThat(item.get("default").stringValue()).isEqualTo("3");
           assertThat(item.get("online").booleanValue()).isTrue();
         })
+        .anySatisfy(item -> {
+          assertThat(item.get("key").stringValue()).isEqualTo("tso-save-interval");
+          assertThat(item.get("online").booleanValue()).isFalse();
+        })
+        .anySatisfy(item ->
+            assertThat(item.get("key").stringValue()).startsWith("replication-mode.dr-auto-sync."))
         .allSatisfy(item -> assertThat(item.get("value")).isEqualTo(item.get("default")));
   }
 
