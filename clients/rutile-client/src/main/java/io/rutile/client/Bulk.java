@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The format is one JSON object per line, in key order: {@code {"key":"a","value":"b"}}. What is
  * not printable UTF-8 appears in hexadecimal, as {@code key_hex} or {@code value_hex}.
  *
- * <p>Imports and deletions are not atomic. They use many small transactions, so watches and log
- * backups see them. Immutable: each {@code with} method returns a changed copy.
+ * <p>Imports and deletions are not atomic. Except for raw keys, they use many small transactions,
+ * so watches and log backups see them. Immutable: each {@code with} method returns a changed copy.
  */
 public final class Bulk {
   /**

@@ -33,9 +33,9 @@ public final class RawKv implements KeyReader {
   }
 
   /**
-   * Returns a view whose puts and deletes are linearizable with {@link #compareAndSwap}. Use it for
-   * every write to a key that is also swapped. Its writes are never resent: a lost response is an
-   * {@link UndeterminedException}.
+   * Returns a view whose puts and deletes, except {@link #deleteRange}, are linearizable with
+   * {@link #compareAndSwap}. Use it for every write to a key that is also swapped. Its writes are
+   * never resent: a lost response is an {@link UndeterminedException}.
    */
   public RawKv atomic() {
     return new RawKv(new RawOps(ops.router(), ops.timeout(), true), calls, ttlSeconds);

@@ -277,9 +277,9 @@ public final class Rutile implements AutoCloseable {
   }
 
   /**
-   * Returns the snapshot of {@code age} ago, for stale reads: any replica serves them without
-   * asking its leader. A replica that has not caught up that far passes the read to the leader, so
-   * choose an age above the stores' {@code resolved-ts.advance-ts-interval}.
+   * Returns the snapshot of {@code age} ago, for stale reads: any voting replica serves them
+   * without asking its leader. A replica that has not caught up that far passes the read to the
+   * leader, so choose an age above the stores' {@code resolved-ts.advance-ts-interval}.
    */
   public Snapshot staleSnapshot(Duration age) {
     long ageMillis = Calls.requirePositive("age", age).toMillis();

@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
  * nothing.
  *
  * <p>Repeating the work blindly could apply it twice. For a commit, pass the {@link #token} to
- * {@link Rutile#outcome} to find out. {@link Rutile#run} throws this only after it has tried that
- * for its {@linkplain TransactionOptions#withSettleTimeout settle timeout}, or if it is
- * interrupted.
+ * {@link Rutile#outcome} to find out. {@link Rutile#run} tries that itself for up to its
+ * {@linkplain TransactionOptions#withSettleTimeout settle timeout}, and throws this if that fails
+ * or it is interrupted.
  */
 public final class UndeterminedException extends RutileClientException {
   private final @Nullable String token;

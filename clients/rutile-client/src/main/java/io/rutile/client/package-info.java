@@ -3,9 +3,9 @@
  * Start with {@code Rutile.connect}.
  *
  * <p>This package is the whole API. No argument may be null unless it is marked {@code Nullable}.
- * Methods block unless their names end in {@code Async}; those return at once, and complete their
- * futures on the executor of {@code ClientOptions}. Cancelling such a future does not stop its
- * request. Failures are unchecked subclasses of {@code RutileClientException}.
+ * Methods may block unless their names end in {@code Async}; those return at once, and complete
+ * their futures on the executor of {@code ClientOptions}. Cancelling such a future does not stop
+ * its request. A failed request throws an unchecked {@code RutileClientException}.
  */
 @NullMarked
 package io.rutile.client;

@@ -56,9 +56,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>When a replica applies an ingest command, it must have the files, or it can only be repaired
  * by a snapshot. So before the leader proposes the command, it checks that every other replica's
- * store has the files, and sends any that are missing. It does not wait for unreachable stores if a
- * majority has the files: their replicas will need a snapshot anyway. If a replica is added in the
- * meantime, the epoch changes and no longer matches the epoch of the files.
+ * store has the files, and sends any that are missing. If a transfer fails, it goes ahead provided
+ * that a majority has the files: the other replicas will need a snapshot. If a replica is added in
+ * the meantime, the epoch changes and no longer matches the epoch of the files.
  *
  * <p>Thread-safe; blocks on the disk. Downloads, log applies and duplicate scans each have a
  * concurrency limit, and wait until they can run.

@@ -87,8 +87,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link PdClient} over gRPC. {@link LeaderTracker} finds the leader, {@link UnaryCalls} retries
- * requests, and {@link TimestampBatcher} batches TSO requests. One daemon thread schedules retries;
- * everything else runs on the channels' event loops. The caller owns the channels.
+ * requests, and {@link TimestampBatcher} batches TSO requests. One daemon thread runs retries and
+ * periodic checks; responses are handled on the channels' event loops. The caller owns the
+ * channels.
  */
 public final class GrpcPdClient implements PdClient {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);

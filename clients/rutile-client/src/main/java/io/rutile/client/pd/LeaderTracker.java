@@ -34,12 +34,12 @@ import org.jspecify.annotations.Nullable;
  * frozen members therefore cause no delay. Concurrent callers share one discovery.
  *
  * <p>Members that have not noticed a leader's failure still report that leader. So the most
- * recently failed leader is trusted again only when a majority has responded and no member reports
- * a different leader.
+ * recently failed leader is trusted again only when a majority has responded or failed, and no
+ * member has reported a different leader.
  *
  * <p>Addresses may be retired or reused, so a failure at one address says nothing about the others.
- * Until a member has responded, a discovery waits for all addresses, and a late response is still
- * used.
+ * Until a member has responded or denied access, a discovery waits for all addresses, and a late
+ * response is still used.
  *
  * <p>Thread-safe; no method blocks.
  */

@@ -19,12 +19,13 @@ import org.slf4j.LoggerFactory;
  *   <li>Check that the inputs match each other, that the target is usable, and that every file is
  *       present. A failure here leaves the cluster's data untouched.
  *   <li>Create the keyspaces, ingest the backups' files, then apply the log. Meanwhile the stores
- *       are in import mode and PD does not schedule the range; both settings expire if the
- *       coordinator dies.
+ *       are in import mode, and during the ingests PD does not schedule the range; both settings
+ *       expire if the coordinator dies.
  *   <li>Compare the checksum of each backup, and of the log, with the cluster's.
  * </ol>
  *
- * <p>If a restore is interrupted, running it again resumes it.
+ * <p>If a restore is interrupted, running it again resumes it, unless the backup's storage is
+ * read-only.
  */
 public final class RestoreCoordinator {
   private static final Logger LOG = LoggerFactory.getLogger(RestoreCoordinator.class);
@@ -37,7 +38,7 @@ public final class RestoreCoordinator {
 
   /**
    * @param restoreTs the point in time that was restored; 0 for raw data
-   * @param keys the number of live keys in the restored range, as counted by the cluster
+   * @param keys the number of live keys in the restored range
    * @param logKeys the number of keys that the log changed or deleted
    * @param expiredKeys the number of raw keys in the backup that are missing from a cluster with
    *     TTL

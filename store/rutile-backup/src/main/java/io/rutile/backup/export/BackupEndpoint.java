@@ -37,8 +37,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 /**
- * Backs up the regions that this store leads. Other regions are skipped silently, because the
- * client asks every store and retries the ranges that are missing.
+ * Backs up the regions that this store leads, or with {@code replica_read} all that it holds. Other
+ * regions are skipped silently, because the client asks every store and retries the ranges that are
+ * missing.
  *
  * <p>At most {@code backup.num-threads} regions are read at a time across all requests. A request
  * starts no further regions while its client is slow to read. {@link #run} blocks, and may be

@@ -181,8 +181,9 @@ final class RegionExport {
   }
 
   /**
-   * Checks that GC has not passed the oldest timestamp that the backup reads. GC removes versions
-   * even from open snapshots, so this must run after the last read.
+   * If {@code gc.retention} is set, checks that GC has not passed the oldest timestamp that the
+   * backup reads. GC removes versions even from open snapshots, so this must run after the last
+   * read.
    */
   private void checkRetention() {
     BackupRequest request = task.request();

@@ -152,7 +152,7 @@ final class TaskHealth {
         .build();
   }
 
-  /** Returns a failure's message without the task's credentials, which a server may have echoed. */
+  /** Returns a failure's message without the task's S3 secrets, which a server may have echoed. */
   String describe(RuntimeException failure) {
     String text = failure.getMessage() == null ? failure.toString() : failure.getMessage();
     S3 s3 = task.info().getStorage().getS3();

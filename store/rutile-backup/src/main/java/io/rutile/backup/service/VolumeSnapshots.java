@@ -24,8 +24,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prepares a store for a volume snapshot backup. While the client holds a lease, changes to the
- * store's regions are suspended, and the client waits for leaders to apply in-flight commands. A
+ * Prepares a store for a volume snapshot backup. While the client holds a lease, region changes
+ * such as splits are suspended, and the client waits for leaders to apply in-flight commands. A
  * broken stream does not end its lease, so that the snapshot stays valid. Thread-safe.
  */
 public final class VolumeSnapshots {

@@ -13,9 +13,9 @@ import picocli.CommandLine.Spec;
 
 /**
  * {@code rutile pd-ctl}: inspects and changes a running PD, with the subcommands of PD's own tool.
- * It prints JSON. The exit code is 0 on success, 1 if the subcommand is unknown, is misused or
- * fails, and 2 if there is none or pd-ctl's own flags are invalid. Options not declared here belong
- * to a subcommand; see {@link Arguments}.
+ * Most queries print JSON. The exit code is 0 on success, 1 if the subcommand is unknown, is
+ * misused or fails, and 2 if there is none or pd-ctl's own flags are invalid. Options not declared
+ * here belong to a subcommand; see {@link Arguments}.
  */
 @Command(
     name = "pd-ctl",

@@ -5,7 +5,9 @@ import io.rutile.engine.api.Cf;
 import io.rutile.store.region.DataKeys;
 import java.util.Arrays;
 
-/** Converts the keys that users pass to tikv-ctl, which are engine keys with the prefix 'z'. */
+/**
+ * Converts the keys that users pass to tikv-ctl, most of which are engine keys with the prefix 'z'.
+ */
 final class EngineKeys {
   private EngineKeys() {}
 

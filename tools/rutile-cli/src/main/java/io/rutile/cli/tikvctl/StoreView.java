@@ -24,7 +24,9 @@ interface StoreView extends AutoCloseable {
 
   APIVersion apiVersion();
 
-  /** Returns the IDs of the regions that have a peer on this store. */
+  /**
+   * Returns the IDs of the regions that have a peer on this store, or on a stopped one a tombstone.
+   */
   List<Long> regions();
 
   /**

@@ -8,9 +8,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Sends all requests for a store on one {@link BatchStream}, and replaces the stream when it
- * breaks. Large requests go as unary calls, so that they neither delay the others nor take the
- * stream down by exceeding the store's message limit. The streams end with the channels.
+ * Sends the requests for a store on one {@link BatchStream}, and replaces the stream when it
+ * breaks. RPCs without a batch codec go as unary calls. So do large requests, so that they neither
+ * delay the others nor take the stream down by exceeding the store's message limit. The streams end
+ * with the channels.
  */
 public final class BatchTransport implements Transport {
   private static final int MAX_BATCHED_BYTES = 1 << 20;

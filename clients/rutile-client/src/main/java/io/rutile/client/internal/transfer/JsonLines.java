@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * An entry as one line of JSON: {@code {"key":"a","value_hex":"00ff"}}. Each field is text or, with
  * the suffix {@code _hex}, hexadecimal. Only printable UTF-8 is written as text, so a line is safe
- * for terminals and at most twice as long as its entry.
+ * for terminals and a key or value at most doubles in length.
  */
 public final class JsonLines {
   private static final String EXAMPLE_LINE = "{\"key\":\"...\",\"value\":\"...\"}";

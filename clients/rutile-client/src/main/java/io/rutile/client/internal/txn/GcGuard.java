@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  * Checks one snapshot against the GC safe point after each of its reads. A store may run GC as soon
  * as the safe point has advanced, so a safe point fetched from PD before the read proves nothing.
  *
- * <p>The check is skipped while the timestamp is less than a second old. Such a recent safe point
- * would break every transaction in flight, so it is assumed not to occur, and short transactions
- * never query PD.
+ * <p>For a timestamp fresh from PD, the check is skipped for the first second. Such a recent safe
+ * point would break every transaction in flight, so it is assumed not to occur, and short
+ * transactions never ask PD for the safe point.
  *
  * @param safePoint null to disable the check
  * @param skipCheckUntilNanos monotonic time until which the check is skipped

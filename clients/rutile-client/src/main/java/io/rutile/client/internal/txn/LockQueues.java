@@ -16,8 +16,8 @@ import java.util.function.Supplier;
 
 /**
  * Limits how many of a client's transactions queue at a store for one key; the others wait here, in
- * order of arrival. A store times out a waiter after a second, so a long queue there would cost
- * each transaction one more request for every second that it waits.
+ * order of arrival. A store times out a waiter after at most a second, so a long queue there would
+ * cost each transaction one more request for every second that it waits.
  *
  * <p>The stores' deadlock detection cannot see these waits, so only a transaction that holds no
  * lock may wait here. Thread-safe.

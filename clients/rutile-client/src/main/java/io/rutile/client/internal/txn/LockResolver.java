@@ -44,7 +44,7 @@ public final class LockResolver {
     this.statusCheck = statusCheck;
   }
 
-  /** Returns a resolver that treats every transaction as expired, for GC. */
+  /** Returns a resolver that treats every transaction as expired, for GC and flashback. */
   public static LockResolver ignoringTtls(Router router) {
     return new LockResolver(router, new StatusCheck(router, true));
   }

@@ -11,8 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The GC safe point of a keyspace. Stores serve reads below the safe point from whatever versions
- * are left, so the client has to reject such reads.
+ * The GC safe point of a keyspace. Unless {@code gc.retention} is set, stores serve reads below the
+ * safe point from whatever versions are left, so the client has to reject such reads.
  *
  * <p>Thread-safe. One request to PD is in flight at a time, and all callers that arrive meanwhile
  * share the next request.
