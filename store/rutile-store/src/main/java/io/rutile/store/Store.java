@@ -118,8 +118,9 @@ public interface Store extends RaftKv, AutoCloseable {
 
   /**
    * Starts a consistency check of a region that this store leads. The stage completes once the
-   * leader has sent its hash, and fails if it cannot. A replica that differs from the majority is
-   * replaced.
+   * leader has sent its hash, and fails if it cannot. A replica that differs from the majority in
+   * two checks is replaced. If the cluster has TiKV stores, a replica that differs from the leader
+   * stops its store instead.
    */
   CompletionStage<HashComparison> checkConsistency(long regionId);
 

@@ -23,7 +23,8 @@ import java.util.function.LongPredicate;
  * forgotten, or lead a term that it may enter again.
  *
  * <p>A peer that has heard from a leader grants no vote for an election timeout, except in a leader
- * transfer. This period is called the <em>vote embargo</em>, and leader leases rely on it.
+ * transfer or after {@link #forgetLeader}. This period is called the <em>vote embargo</em>, and
+ * leader leases rely on it.
  */
 public final class Elections {
   /** The context of a campaign for a leader transfer. TiKV uses the same bytes. */

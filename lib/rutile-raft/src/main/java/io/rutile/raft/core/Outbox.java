@@ -7,8 +7,8 @@ import java.util.List;
 
 /**
  * Holds outgoing messages until the next Ready. Append responses, granted votes and vote requests
- * imply that some state is durable, so they wait for the Ready's write. All other messages may be
- * sent at once.
+ * imply that some state is durable, so they wait for the Ready's write. All other messages,
+ * including pre-votes and responses to a stale leader, may be sent at once.
  */
 final class Outbox {
   private List<Message> immediate = List.of();

@@ -62,7 +62,7 @@ final class PeerState {
   /** The leader's ID if the connection to it broke after its last message, otherwise 0. */
   long unreachableLeader;
 
-  /** The last vote or pre-vote request that arrived during the embargo. */
+  /** The last vote or pre-vote request that was deferred until the embargo ends. */
   @Nullable Message deferredRequest;
 
   /** The minimum index of the snapshot that this follower has requested, or 0. */

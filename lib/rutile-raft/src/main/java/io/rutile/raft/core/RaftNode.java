@@ -85,8 +85,9 @@ public final class RaftNode {
   }
 
   /**
-   * Starts an election, unless this peer leads, cannot lead, has an unapplied conf change or may
-   * still be bound by a leader's lease. Even a sole voter leads only once its vote is durable.
+   * Starts an election, unless campaigns are suspended or this peer leads, cannot lead, has an
+   * unapplied conf change or may still be bound by a leader's lease. Even a sole voter leads only
+   * once its vote is durable.
    */
   public void campaign() {
     wake();
@@ -307,9 +308,9 @@ public final class RaftNode {
   }
 
   /**
-   * Stops the logical clock: {@link #tick()} has no effect until {@link #wake()} or any input. A
-   * {@link LeaderLease} expires meanwhile, unless its {@link LeaseBound}s prolong it or this is the
-   * only voter.
+   * Stops the logical clock: {@link #tick()} has no effect until {@link #wake()}, or an input such
+   * as a message or a proposal. A {@link LeaderLease} expires meanwhile, unless its {@link
+   * LeaseBound}s prolong it or this is the only voter.
    */
   public void quiesce() {
     peer.quiesced = true;

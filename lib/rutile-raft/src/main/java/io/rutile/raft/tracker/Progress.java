@@ -5,7 +5,7 @@ package io.rutile.raft.tracker;
  *
  * <p>{@code match} is the last index that the follower has acknowledged as durable, and {@code
  * next} is the next index to send. In PROBE the leader sends one append and waits. In REPLICATE it
- * advances {@code next} without waiting. In SNAPSHOT it sends nothing until the snapshot is
+ * advances {@code next} without waiting. In SNAPSHOT it sends no appends until the snapshot is
  * reported, or an acknowledgment makes it unnecessary.
  *
  * <p>Events only {@linkplain #scheduleSend schedule} a send. The messages are built with the next

@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  * @param resultsFlush sends the buffered results
  * @param listener receives all other events for peers
  * @param scan runs a region scan on another thread
- * @param install replaces a region's data on another thread
+ * @param install replaces a region's data, or ingests SSTs, on another thread
  * @param imports the SSTs that entries refer to
  */
 public record ApplyServices(

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decodes {@code raft_cmdpb.RaftCmdRequest} bytes in place. An admin request is parsed into a
  * message. Ordinary requests are visited one by one, with their keys decoded straight into engine
- * form, and only the epoch version and flags of their header are read. Unknown content causes an
- * {@link UnknownEntryException}, except for reads, which change nothing. The owning worker reuses
- * one reader for all entries.
+ * form, and only the epoch version and flags of their header are read. An unknown flag, request
+ * type or field outside the header causes an {@link UnknownEntryException}. Reads are skipped,
+ * since they change nothing. The owning worker reuses one reader for all entries.
  */
 final class EntryReader {
   /** Receives the requests of an entry. Keys carry the data prefix. */

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * stores, or TiKV's ({@link MvccHash}, {@link RawHash}) if a TiKV store leads or may hold a
  * replica.
  *
- * <p>Both contexts hold a method byte and a safe point, in opposite byte orders. They can be told
- * apart because a timestamp's highest byte is never 0, while the lowest byte of TiKV's safe point
- * always is.
+ * <p>Both MVCC contexts hold a method byte and a safe point, in opposite byte orders. They can be
+ * told apart because a timestamp's highest byte is never 0, while the lowest byte of TiKV's safe
+ * point always is.
  */
 public final class HashMethod {
   private HashMethod() {}

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * The writes that share one proposed entry, and their futures. Created by the store loop, passed to
- * the apply worker with the committed entry, and completed there.
+ * the apply worker with the committed entry, and normally completed there.
  *
  * @param requests the number of client requests in the writes
  * @param unconditional whether the entry is certain to take effect once it is committed

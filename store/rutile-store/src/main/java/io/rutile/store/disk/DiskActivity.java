@@ -16,7 +16,7 @@ public final class DiskActivity {
     LOG,
     /** A write to the data engine. */
     DATA,
-    /** A sync of the data engine, which no client waits for and which compactions can delay. */
+    /** A sync of the data engine, which clients rarely wait for and which compactions can delay. */
     DATA_SYNC
   }
 

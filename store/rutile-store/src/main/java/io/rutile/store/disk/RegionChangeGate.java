@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Suspends region changes during a volume snapshot backup, in which each store's volume is copied
- * at a different time. Regions keep their ranges, peers, leaders and logs, and ingest no SSTs.
- * Writes continue, and a merge that has started may finish.
+ * at a different time. Regions keep their ranges, peers and logs, and ingest no SSTs. Leaders are
+ * transferred only in an emergency or for a shutdown. Writes continue, and a merge that has started
+ * may finish.
  *
  * <p>The suspension is a lease that the client must keep renewing. Thread-safe.
  */

@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
  * quickly. By then the store's pending writes are committed or promised to other peers, so they
  * cannot be dropped, and none is acknowledged before it is written. The writer therefore waits and
  * retries. Meanwhile the disk counts as already full, whatever the file system reports: new writes
- * fail immediately with disk_full, and leader reads continue. Once space is freed, everything
- * resumes.
+ * fail immediately with disk_full unless they are allowed on a full disk, and leader reads
+ * continue. Once space is freed, everything resumes.
  */
 public final class StoreDisk implements DiskSpace, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StoreDisk.class);

@@ -82,7 +82,9 @@ public final class LivenessView {
     return of(storeId).bound();
   }
 
-  /** Whether this store's disk is hung and the store is giving up its leaders. */
+  /**
+   * Whether a store loop is blocked, as by a hung disk, and this store is giving up its leaders.
+   */
   public boolean isStandingDown() {
     return standingDown;
   }
@@ -109,7 +111,7 @@ public final class LivenessView {
     return hasGranted(epoch) && of(storeId).grantedEpoch() != epoch;
   }
 
-  /** Whether a store is reachable in both directions, and its disk can persist a vote. */
+  /** Whether a store is reachable in both directions, and none of its store loops is blocked. */
   public boolean canVote(long storeId) {
     NeighborStatus status = of(storeId);
     return status.state() == State.SUPPORTING && !status.late() && !status.unfit();

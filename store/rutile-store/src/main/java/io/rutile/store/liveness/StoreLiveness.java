@@ -164,10 +164,10 @@ public final class StoreLiveness implements Agent {
   }
 
   /**
-   * Reports whether this store is unfit to lead because its disk is hung. An unfit store stands
-   * down: it releases all support, so its leases end and its regions elect other leaders at once.
-   * It stands down only while a majority of the stores are healthy, because otherwise no other
-   * store could take over, and this store can still serve reads.
+   * Reports whether this store is unfit to lead because a store loop is blocked, as by a hung disk.
+   * An unfit store stands down: it releases all support, so its leases end and its regions elect
+   * other leaders at once. It stands down only while a majority of the stores are healthy, because
+   * otherwise no other store could take over, and this store can still serve reads.
    */
   public void setUnfit(boolean unfit) {
     offer(new Input.Fitness(unfit));

@@ -314,7 +314,7 @@ public final class StoreAgents implements AutoCloseable {
   }
 
   public void start() {
-    reporter.tick(); // PD schedules nothing before the store's first heartbeat.
+    reporter.tick(); // PD may be waiting for the store's first heartbeat.
     pools.add(new AgentPool(writePath, context.clock(), this::onFailure));
     for (Agent agent : standalone) {
       pools.add(new AgentPool(List.of(agent), context.clock(), this::onFailure));

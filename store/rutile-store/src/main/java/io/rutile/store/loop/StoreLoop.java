@@ -41,8 +41,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each iteration handles commands, runs the ticks that are due, and processes the Readys of
  * every dirty peer (one that has had input). It then sends the messages, hands all new entries to
- * the log writer as one command, and passes committed entries to the apply workers. So one fsync
- * serves all regions of an iteration, and only votes and acknowledgments wait for the disk.
+ * the {@link LoopLog}, and passes committed entries to the apply workers. So one fsync normally
+ * serves all regions of an iteration. With a log writer, only votes and acknowledgments wait for
+ * the disk.
  *
  * <p>Owned by: the thread that is running it. Other threads use {@link #mailbox()}.
  */

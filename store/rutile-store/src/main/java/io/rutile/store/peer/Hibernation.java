@@ -20,10 +20,10 @@ import java.util.concurrent.TimeUnit;
  * Lets an idle region hibernate: its peers stop Raft's ticks and heartbeats. Owned by: store loop.
  *
  * <p>An idle leader asks its followers to hibernate once they have the whole log. A follower that
- * agrees hibernates at once. The leader hibernates when all followers have agreed and nothing has
- * happened since. Any message, proposal or read index wakes a Raft node, and a leader's next
- * message wakes its followers, so a disagreement between peers costs only a few messages. There are
- * two ways to ask:
+ * agrees hibernates at once. The leader hibernates when all followers on live stores have agreed
+ * and nothing has happened since. Any message, proposal or read index wakes a Raft node, and a
+ * leader's next message wakes its followers, so a disagreement between peers costs only a few
+ * messages. There are two ways to ask:
  *
  * <ul>
  *   <li>A leader whose lease is tied to store liveness (see {@link LeaseKeeper}) sets a flag on its

@@ -44,8 +44,8 @@ import java.util.List;
  * leadership, requests, admin and repair), and drives its Raft node. See {@code
  * docs/internals/peer.md}. Owned by: the store loop of its region.
  *
- * <p>Inputs only change state and mark the peer dirty. At the end of the loop iteration, {@link
- * #drive} proposes the queued requests and handles the node's Readys.
+ * <p>Most inputs only change state and mark the peer dirty. At the end of the loop iteration,
+ * {@link #drive} proposes the queued requests and handles the node's Readys.
  *
  * <p>Each component may call only the components listed before it. This class forwards events in
  * the other direction, such as a role change or a restored snapshot.
@@ -486,8 +486,8 @@ public final class Peer {
   // Store-wide events.
 
   /**
-   * Starts an election now. Used for a sole voter, and for a new split region whose parent this
-   * store led.
+   * Starts an election now. Used for a sole voter, a new split region whose parent this store led,
+   * and a region that unsafe recovery has created.
    */
   public void campaign() {
     node.campaign();

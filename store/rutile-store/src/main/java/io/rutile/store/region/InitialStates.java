@@ -11,8 +11,8 @@ import io.rutile.proto.raftserverpb.RaftTruncatedState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 
 /**
- * The initial state of a region created by bootstrap or split. Its log begins at index 5 in term 5,
- * so that an uninitialized peer, whose log begins at 0, always needs a snapshot.
+ * The initial state of a region created by bootstrap, a split or unsafe recovery. Its log begins at
+ * index 5 in term 5, so that an uninitialized peer, whose log begins at 0, always needs a snapshot.
  */
 public final class InitialStates {
   public static final long LOG_INDEX = 5;

@@ -36,13 +36,15 @@ public final class LocalRecords {
     return states;
   }
 
-  /** The stored state of a region, which may be a tombstone; null if it was never here. */
+  /**
+   * The stored state of a region, which may be a tombstone; null if it was never initialized here.
+   */
   public static @Nullable RegionLocalState regionState(EngineReader engine, long regionId) {
     byte[] stored = engine.get(Cf.RAFT, LocalKeys.regionState(regionId));
     return stored == null ? null : parseRegionState(regionId, stored);
   }
 
-  /** The apply state of a region; null if it has no data here. */
+  /** The apply state of a region; null if it has no initialized peer here. */
   public static @Nullable RaftApplyState applyState(EngineReader engine, long regionId) {
     byte[] stored = engine.get(Cf.RAFT, LocalKeys.applyState(regionId));
     return stored == null

@@ -13,8 +13,8 @@ import io.rutile.raft.core.LeaderLease;
  * @param appliedTerm the term of the last applied entry. A leader reads locally only once it has
  *     applied an entry of its own term, and hence all earlier committed entries
  * @param maxTsSynced whether max_ts has been synced with PD since the peer became leader
- * @param flashbackStartTs the start_ts of the flashback in progress, or 0. During a flashback, only
- *     the flashback itself may read
+ * @param flashbackStartTs the start_ts of the flashback in progress, or 0. During a flashback,
+ *     ordinary reads at or above that timestamp are rejected
  * @param safeTs the highest timestamp at which stale reads may be served
  */
 public record ReadView(

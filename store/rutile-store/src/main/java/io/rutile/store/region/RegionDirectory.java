@@ -47,7 +47,7 @@ public final class RegionDirectory {
   /** The ranges that are quarantined because they hold corrupt data. */
   private volatile List<KeyRange> quarantined = List.of();
 
-  /** The regions that a split has persisted, but whose peers have not been created yet. */
+  /** The regions that a split or unsafe recovery has claimed, and whose peers do not exist yet. */
   private final Map<Long, RegionImage> splitClaims = new HashMap<>();
 
   private long highestId;

@@ -70,7 +70,7 @@ public final class RegionImage {
     return confVer;
   }
 
-  /** Whether the local peer has been initialized by bootstrap, a split or a snapshot. */
+  /** Whether the local peer has been initialized, and so knows its region's range and members. */
   public boolean initialized() {
     return peerIds.length > 0;
   }

@@ -142,7 +142,7 @@ public record ElectionConfig(
 
   /**
    * Returns the store liveness timeout. It is zero if store liveness is off, which is the default
-   * when Raft's timers have non-default settings.
+   * when the Raft tick or the election timeout has been changed.
    */
   public Duration livenessTimeout() {
     if (storeLivenessTimeout != null) {

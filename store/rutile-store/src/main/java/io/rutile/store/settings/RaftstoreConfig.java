@@ -503,8 +503,9 @@ public record RaftstoreConfig(
   }
 
   /**
-   * One store loop's share of the append backlog, above which incoming appends are dropped. A
-   * leader's flow control is per region, so only the follower's store can bound the total.
+   * One store loop's share of the append backlog. The incoming appends in its mailbox are limited
+   * to half of this. A leader's flow control is per region, so only the follower's store can bound
+   * the total.
    */
   public long loopBacklogBytes() {
     return log.appendBacklogBytes() / pools.storeLoops();

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <p>PD sends the mode at store startup and in each store heartbeat response. In dr-auto-sync mode,
  * the labels of all stores are fetched each time, so new stores and changed labels are at most one
  * heartbeat stale. While a store's label is unknown, commits that depend on it wait for all of the
- * region's peers.
+ * region's voters.
  */
 public final class GlobalReplicationState {
   private final PdGateway pd;

@@ -20,8 +20,8 @@ import java.util.stream.IntStream;
 /**
  * The Raft transport over gRPC. For each store, it has a few {@code BatchRaft} streams that the
  * store loops share, one stream for liveness heartbeats, and one for each snapshot. A loop
- * iteration's messages for a store go out in one frame (a {@code BatchRaftMessage}). A link that is
- * down or whose queue is full drops messages, since Raft retransmits.
+ * iteration's messages for a store are batched into frames ({@code BatchRaftMessage}s). A link that
+ * is down or whose queue is full drops messages, since Raft retransmits.
  *
  * <p>Thread-safe; never blocks. Snapshots are read and sent by virtual threads, and the caller
  * limits their concurrency.

@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
  * since that follower cannot compact its log on its own.
  */
 final class LogGc {
-  /** A hibernated region is not woken to truncate less than this. */
+  /** Above this log size, a hibernated region is woken to compact even a few entries. */
   private static final long MAX_HIBERNATED_LOG_BYTES = 16 << 10;
 
   private final Replica replica;

@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
  * store loop.
  *
  * <p>A transfer blocks writes until it completes or times out. So the leader first offers
- * leadership to its possible successors, like TiKV's pre-transfer message, and transfers it only to
- * a successor that accepts.
+ * leadership to its possible successors, like TiKV's pre-transfer message. Except in {@link
+ * #drain}, it transfers leadership only to a successor that accepts.
  *
  * <p>An offer is urgent when the leader's disk is stalled. It then needs acceptances from a
  * majority, because a successor needs a majority to be elected and to commit. When most disks are
@@ -101,7 +101,7 @@ public final class LeaderTransfer {
     }
   }
 
-  /** Offers the region to all other voters, since the store is unfit to lead. */
+  /** Offers the region to other voters, since the store or this replica is unfit to lead. */
   public void evacuate() {
     boolean urgent = replica.store().health().condition().isDiskStalled();
     Offer pending = pendingOffer();

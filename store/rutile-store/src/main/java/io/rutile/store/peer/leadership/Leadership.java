@@ -112,7 +112,7 @@ public final class Leadership {
 
   /**
    * Handles {@code MsgTransferLeader}, which is an offer of leadership if this peer is a follower,
-   * and a follower's acceptance if this peer is the leader.
+   * and a follower's acceptance or request if this peer is the leader.
    */
   public void onTransferMessage(Message message) {
     if (isLeading()) {

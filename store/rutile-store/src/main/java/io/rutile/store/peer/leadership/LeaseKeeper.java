@@ -23,12 +23,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A leader becomes <em>covered</em> when the stores of all voters use the protocol and a quorum
  * of them supports its store. Its lease is then bounded by that support, and only responses from
- * supporting stores extend it. Each of its messages is stamped with the epoch of the recipient
- * store's support. A leader that is not covered relies on Raft's timers alone.
+ * supporting stores extend it. Its appends, heartbeats and snapshots are stamped with the epoch of
+ * the recipient store's support. A leader that is not covered relies on Raft's timers alone.
  *
- * <p>A covered leader that loses the quorum's support is <em>suspended</em>: it serves only stale
- * reads and sends no appends or heartbeats, but keeps its term until check-quorum ends it. So no
- * election is needed if the support returns before then.
+ * <p>A covered leader that loses the quorum's support is <em>suspended</em>, unless its store is
+ * standing down: it serves only stale reads and sends no appends or heartbeats, but keeps its term
+ * until check-quorum ends it. So no election is needed if the support returns before then.
  *
  * <p>A change in the support that the lease depends on, or in a covered region's members,
  * invalidates the lease and increments a revision number, which is part of the stamp. So a lease

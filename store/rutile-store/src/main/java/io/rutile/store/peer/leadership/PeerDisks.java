@@ -102,7 +102,7 @@ public final class PeerDisks {
             .toList();
   }
 
-  /** Whether the peer could take writes if it led. */
+  /** Whether the peer could take at least some writes if it led. */
   boolean mayLead(Peer member) {
     return usageOf(member) != Usage.ALREADY_FULL;
   }

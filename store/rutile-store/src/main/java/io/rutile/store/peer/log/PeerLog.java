@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A peer's log component: persists and applies Readys, and is the only component that modifies the
- * {@link Replica}. Owned by: store loop.
+ * {@link Replica}'s metadata and apply progress. Owned by: store loop.
  *
  * <p>Entries, hard state and snapshots go to the log writer, and a Ready's persisted messages wait
  * for that write. Committed entries go to the apply worker. Neither the log writer nor the apply

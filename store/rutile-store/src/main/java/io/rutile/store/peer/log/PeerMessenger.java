@@ -137,8 +137,8 @@ public final class PeerMessenger {
   }
 
   /**
-   * Whether only a leader sends this type of message, which makes its recipient withhold its vote
-   * for an election timeout.
+   * Whether this is an append, a heartbeat or a snapshot: the messages of a leader that make their
+   * recipient withhold its vote for an election timeout.
    */
   public static boolean isFromLeader(MessageType type) {
     return type == MessageType.MsgAppend

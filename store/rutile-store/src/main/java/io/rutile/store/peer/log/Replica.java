@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A peer's Raft node, together with the state that follows from its log: region metadata, apply
- * progress and snapshot status. Only this package changes it; the peer's other components read it.
- * Owned by: store loop.
+ * progress and snapshot status. Only this package changes that state; the peer's other components
+ * read it, and call the node directly. Owned by: store loop.
  */
 public final class Replica {
   /** Full-size appends in flight to a follower: enough for any link, at a bounded memory cost. */

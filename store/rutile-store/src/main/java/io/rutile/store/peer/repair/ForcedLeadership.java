@@ -29,9 +29,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The survivor that PD chose excludes the failed voters from the quorum, and campaigns among the
  * rest under the usual rules, so it cannot beat a survivor with a longer log. As force leader it
- * holds no lease, and requests fail with {@code RecoveryInProgress}. PD then tells it to demote the
- * failed voters to learners; a survivor that is a learner promotes itself in the same change. After
- * that it leaves this state and starts an ordinary election.
+ * holds no lease, and requests other than stale reads fail with {@code RecoveryInProgress}. PD then
+ * tells it to demote the failed voters to learners; a survivor that is a learner promotes itself in
+ * the same change. After that it leaves this state and starts an ordinary election.
  *
  * <p>Writes that only the failed voters had are lost, even if they were acknowledged.
  */
