@@ -25,8 +25,9 @@ import org.jspecify.annotations.Nullable;
  * declares records for the settings that it uses, so one section may be spread over several
  * records.
  *
- * <p>Values of the wrong type or out of range are rejected, as are unknown keys unless the caller
- * asks for warnings. All problems are reported in one {@link ConfigException}. Immutable.
+ * <p>Values of the wrong type or out of range are rejected (but see {@link
+ * Setting#formerlyIgnored}), as are unknown keys unless the caller asks for warnings. All problems
+ * are reported in one {@link ConfigException}. Immutable.
  *
  * @param <T> the root record
  */

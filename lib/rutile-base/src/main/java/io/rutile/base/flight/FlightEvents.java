@@ -73,7 +73,7 @@ public final class FlightEvents {
     }
   }
 
-  /** A write and fsync of the Raft log, which all regions share. */
+  /** A write of the Raft log, which all regions share, with its fsync if it needs one. */
   @Name("rutile.LogSync")
   @Label("Log Sync")
   @Description("A batch of entries was written to the Raft log and synced")

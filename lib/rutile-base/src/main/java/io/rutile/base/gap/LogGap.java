@@ -35,7 +35,10 @@ public record LogGap(Kind kind, long beginTs, long endTs, KeyRange range) {
       this.description = description;
     }
 
-    /** Whether the change removes committed versions, so that a later scan cannot find them. */
+    /**
+     * Whether the change removes committed versions, so that a later scan cannot find them. The
+     * destruction of a dropped table does not count.
+     */
     public boolean erasesHistory() {
       return this == DELETE_RANGE || this == UNSAFE_RECOVERY || this == UNKNOWN;
     }

@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A pool of gRPC channels by address ({@code host:port}), created on first use and kept until
- * {@link #close()}. gRPC connects and reconnects as needed. The callbacks of calls run on the
- * channel's event loop, so they must not block. Thread-safe.
+ * {@link #closeChannels} or {@link #close()}. gRPC connects and reconnects as needed. The callbacks
+ * of calls run on the channel's event loop, so they must not block. Thread-safe.
  */
 public final class ChannelPool implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ChannelPool.class);
@@ -212,7 +212,8 @@ public final class ChannelPool implements AutoCloseable {
    * may.
    *
    * @return null while gRPC may still retry the call on another connection, or if the pool
-   *     compresses or has no event loops of its own
+   *     compresses, uses gRPC's own event loops or does not {@linkplain #allowDirectSenders allow}
+   *     such senders
    */
   public @Nullable DirectSender directSender(ClientCall<?, ?> call) {
     if (!directSendersAllowed || options.gzip() != null) {

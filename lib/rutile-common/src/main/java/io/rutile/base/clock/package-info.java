@@ -1,6 +1,6 @@
 /**
- * Clocks, timers and random numbers. All code gets them from here, so that a simulation can control
- * them.
+ * Clocks, timers and random numbers. Code that runs in a simulation gets them from here, so that
+ * the simulation can control them.
  */
 @NullMarked
 package io.rutile.base.clock;

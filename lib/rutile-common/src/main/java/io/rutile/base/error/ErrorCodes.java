@@ -1,6 +1,6 @@
 package io.rutile.base.error;
 
-/** Error codes. They match TiKV's, which operators already know. */
+/** Error codes. Where TiKV has the same error, the code is TiKV's, which operators already know. */
 public final class ErrorCodes {
   public static final String CODEC_IO = "KV:Codec:Io";
   public static final String CODEC_BAD_PADDING = "KV:Codec:BadPadding";

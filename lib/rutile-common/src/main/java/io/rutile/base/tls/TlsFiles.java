@@ -3,8 +3,8 @@ package io.rutile.base.tls;
 import java.nio.file.Path;
 
 /**
- * The PEM files of one identity. TLS is mutual, and the same three files serve both for listening
- * and for connecting. Changes to the files apply to new connections.
+ * The PEM files of one identity. The same three files serve both for listening and for connecting.
+ * Changes to the files apply to new connections.
  *
  * @param ca the trusted certificates
  * @param cert this process's certificate chain

@@ -60,7 +60,7 @@ public interface FileIntegrity {
    */
   void setSuspectListener(Runnable listener);
 
-  /** The files that the engine needs, whether or not they are on disk. */
+  /** The SST files that the engine needs, whether or not they are on disk. */
   List<DataFile> files();
 
   /**

@@ -20,7 +20,8 @@ public interface KvEngine extends EngineReader, AutoCloseable {
   /**
    * A counter that increases with every visible change to the data, after the change is readable
    * and before the call that made it returns. So a snapshot taken since the counter reached its
-   * current value contains every acknowledged write. Records dropped by compactions do not count.
+   * current value contains every acknowledged write. Records dropped by compactions or with a
+   * corrupt file do not count.
    */
   long changeCount();
 
@@ -47,7 +48,8 @@ public interface KvEngine extends EngineReader, AutoCloseable {
   void compactRange(Cf cf, byte[] start, byte[] end, boolean bottommost);
 
   /**
-   * Drops the SST files that are entirely within [start, end). Files that cross a bound are kept.
+   * Drops the SST files that are entirely within [start, end). Files that cross a bound, are in L0
+   * or are being compacted are kept.
    */
   void deleteFilesInRange(Cf cf, byte[] start, byte[] end);
 

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * entirely with {@link EngineException} of kind INVALID_ARGUMENT. The first append to a new group
  * that has not been reset may begin at any index.
  *
- * <p>A full disk throws {@link EngineException} of kind NO_SPACE; nothing of the batch is then
- * visible, and the log stays usable. Any other failed write or fsync leaves the disk's contents
- * unknown, so every later read or write throws.
+ * <p>A write to a full disk throws {@link EngineException} of kind NO_SPACE; nothing of the batch
+ * is then visible, and the log stays usable. Any other failed write, or any failed fsync, leaves
+ * the disk's contents unknown, so every later read or write throws.
  */
 public interface RaftLog extends AutoCloseable {
   /**

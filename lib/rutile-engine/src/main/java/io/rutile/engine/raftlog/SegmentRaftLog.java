@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The sync dominates the cost of a durable append, so all regions of a store share it. Syncing
  * existing blocks costs half as much as syncing a growing file, so segments are recycled. The index
  * (see {@link GroupIndex}) is in memory, and {@link LogRecovery} rebuilds it at startup. Every read
- * goes to the files and verifies checksums, since the caller caches recent entries itself.
+ * of an entry goes to the files and verifies checksums, since the caller caches recent entries
+ * itself.
  *
  * <p>Threads: writes, purges and segment changes hold {@code writeLock}. Reads only lock the group
  * briefly, and keep the segment open while they read. A write is validated, written and, if

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes the options that RocksDB accepts while it is open. The rest of a {@link RocksConfig}
- * takes effect at the next start. Thread-safe; the caller must keep the engine open.
+ * Changes the options that RocksDB accepts while it is open. Its other options take effect at the
+ * next start. Thread-safe; the caller must keep the engine open.
  */
 final class LiveOptions {
   private static final Logger LOG = LoggerFactory.getLogger(LiveOptions.class);
@@ -183,7 +183,8 @@ final class LiveOptions {
   }
 
   /**
-   * Whether the default or write CF has more than twice the L0 files that trigger its compaction.
+   * Whether the default or write CF has more than twice the L0 files that trigger its compaction. A
+   * CF with automatic compactions disabled does not count.
    */
   boolean isLevel0Backlogged() throws RocksDBException {
     for (Cf cf : List.of(Cf.DEFAULT, Cf.WRITE)) {

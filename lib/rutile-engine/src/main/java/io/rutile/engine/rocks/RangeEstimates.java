@@ -90,7 +90,7 @@ final class RangeEstimates {
     }
   }
 
-  /** Estimates the number of the range's entries, excluding tombstones. */
+  /** Estimates the number of the range's entries, excluding the tombstones in SST files. */
   long keys(ColumnFamilyHandle cfHandle, byte[] start, byte[] end) {
     return keysInMemory(cfHandle, start, end)
         + prorate(cfHandle, start, end, fileBytes(cfHandle, start, end), SstSummary::puts);

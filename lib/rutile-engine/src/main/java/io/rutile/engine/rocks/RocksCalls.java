@@ -10,9 +10,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Makes calls to RocksDB, using the engine's {@link UseGate} to keep it open during each call. A
- * {@linkplain RocksErrors#isTransient transient} failure is retried until the call succeeds or the
- * engine closes, since a store exits when a write or an ingest fails. Any other failure becomes an
- * {@code EngineException}. Thread-safe.
+ * {@linkplain RocksErrors#isTransient transient} failure is retried until the call succeeds, the
+ * engine closes or the thread is interrupted, since a store exits when a write or an ingest fails.
+ * Any other failure becomes an {@code EngineException}. Thread-safe.
  *
  * @param name the engine's directory, for messages
  * @param onStall runs before each retry of a call that has failed for about half a second

@@ -429,8 +429,8 @@ public final class RocksKvEngine implements KvEngine {
   }
 
   /**
-   * Applies the options that RocksDB can change while it is open: sizes, triggers, rates and the
-   * block cache. Other options are ignored.
+   * Turns the block reader on or off, and applies the options that RocksDB can change while it is
+   * open: sizes, triggers, rates and the block cache. Other options are ignored.
    */
   public synchronized void configure(RocksConfig newConfig) {
     calls.run(

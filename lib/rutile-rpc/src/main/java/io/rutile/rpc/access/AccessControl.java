@@ -26,10 +26,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Enforces the access policy on one server's ports.
  *
- * <p>It never fails open: it allows only health checks until the first {@link #update}, and a
- * policy stays in force until it is replaced. An update also ends the open streams that the new
- * policy does not allow. A server without TLS cannot identify callers, and does not install this
- * interceptor.
+ * <p>It never fails open: it allows only {@link Right#ANYONE} calls until the first {@link
+ * #update}, and a policy stays in force until it is replaced. An update also ends the open streams
+ * that the new policy does not allow. A server without TLS cannot identify callers, and does not
+ * install this interceptor.
  *
  * <p>Thread-safe.
  */

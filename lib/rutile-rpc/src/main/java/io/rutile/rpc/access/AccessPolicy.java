@@ -22,7 +22,9 @@ public final class AccessPolicy {
   /** Where PD's key-value store keeps the policy. Access control is off while the key is absent. */
   public static final String KEY = "/rutile/access/policy";
 
-  /** In force until a server has learned the real policy: it allows only health checks. */
+  /**
+   * In force until a server has learned the real policy: it allows only {@link Right#ANYONE} calls.
+   */
   static final AccessPolicy PENDING =
       new AccessPolicy(Policy.newBuilder().setEnabled(true).build());
 

@@ -3,8 +3,9 @@ package io.rutile.rpc.access;
 import com.google.protobuf.Message;
 
 /**
- * Restricts a tenant's requests to its keys. It sees every request of the RPCs that need {@link
- * Right#KEYS}, may run on an event loop, and must reject request types that it does not know.
+ * Restricts a tenant's requests to its keys. It sees every request that a tenant sends to the RPCs
+ * that need {@link Right#KEYS}, may run on an event loop, and must reject request types that it
+ * does not know.
  */
 @FunctionalInterface
 public interface RequestFilter {

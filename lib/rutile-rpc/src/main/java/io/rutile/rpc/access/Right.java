@@ -2,7 +2,7 @@ package io.rutile.rpc.access;
 
 /** What an RPC or HTTP route requires of its caller. Each right includes those before it. */
 public enum Right {
-  /** Health checks: no rule is needed. */
+  /** No rule is needed: health checks, and routes that check their caller themselves. */
   ANYONE,
   /** Any name that has an access rule. Covers timestamps, routing and metrics. */
   CLIENT,

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * Serves the requests of one connection sequentially, in arrival order. Reading pauses while a
  * request is being handled or the client is slow to read a response.
  *
- * <p>Owned by the connection's event loop. Only the router and compression run elsewhere.
+ * <p>Owned by the connection's event loop. Access checks, the router, compression and streamed
+ * bodies run elsewhere.
  */
 final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject> {
   /** The time allowed to receive a request, and to send each megabyte of a response. */

@@ -26,7 +26,10 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> delegate, boolean streamed)
     implements PrototypeMarshaller<Q> {
   private static final int INFLATE_BYTES = 64 << 10;
 
-  /** Returns the service with this marshaller on every method that is not client-streaming. */
+  /**
+   * Returns the service with this marshaller on every method that takes protobuf requests and is
+   * not client-streaming.
+   */
   static ServerServiceDefinition install(ServerServiceDefinition service) {
     return ServiceMethods.replace(
         service,
