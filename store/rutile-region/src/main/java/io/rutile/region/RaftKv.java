@@ -60,7 +60,8 @@ public interface RaftKv {
 
   /**
    * Replicates and applies {@code data} atomically. The stage completes after the write is applied
-   * on the leader; a failure with {@code undetermined_result} means that it may still be applied.
+   * on this store, or once it is committed if this store's disk has stalled and another store has
+   * taken over. A failure with {@code undetermined_result} means that it may still be applied.
    *
    * <p>Such a failure comes only after this store has stopped serving the region in the proposal's
    * term, and it does not serve the region again until the write is applied or overwritten in the

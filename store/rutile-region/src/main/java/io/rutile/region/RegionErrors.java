@@ -31,7 +31,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Factories for region errors, one for each variant of {@code errorpb.Error}. Each error has TiKV's
+ * Factories for the variants of {@code errorpb.Error} that a store returns. Each error has TiKV's
  * code and a non-empty message.
  */
 public final class RegionErrors {

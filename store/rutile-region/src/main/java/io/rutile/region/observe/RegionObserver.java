@@ -45,7 +45,7 @@ public interface RegionObserver {
 
   /**
    * Called on an apply worker with the applied data entries in order, once they are readable and
-   * before their proposals complete.
+   * normally before their proposals complete.
    */
   default void onApplied(List<AppliedBatch> batches) {}
 }

@@ -28,7 +28,7 @@ public interface TxnHooks {
   /** The error for a read that is blocked by {@code lock}. */
   RuntimeException lockedError(LockInfo lock);
 
-  /** A new MVCC record reader, for use by one thread. */
+  /** A new MVCC record reader, for use by one thread. Called on workers. */
   RecordReader recordReader();
 
   /**

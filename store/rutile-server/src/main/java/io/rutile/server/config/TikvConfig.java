@@ -38,9 +38,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A store's configuration, as written in {@code tikv.toml}. Every setting declared here has an
- * effect. TiKV settings that have no effect in Rutile are accepted too, so that existing files
- * work; the resource {@code keys-without-effect.txt} lists them with the reason. Any other key is
- * reported with its file, its line and the allowed alternatives.
+ * effect, unless it is marked obsolete. TiKV settings that have no effect in Rutile are accepted
+ * too, so that existing files work; the resource {@code keys-without-effect.txt} lists them with
+ * the reason. Any other key is reported with its file, its line and the allowed alternatives.
  *
  * <p>{@link #load} reads the file, applies the command line's overrides, and derives the remaining
  * defaults from the machine. The methods that build a module's settings require such a complete

@@ -137,7 +137,7 @@ public final class DiskGeneration {
    *
    * @param running false for the last call, after the store has stopped
    * @throws StoreIdentityException if another process has taken over this store's identity
-   * @throws RutileException if PD did not record it; the next call catches up
+   * @throws RutileException if PD returns an error or does not respond; the next call catches up
    */
   public void advance(boolean running) throws IOException {
     disk.write(confirmed + 1);

@@ -38,8 +38,8 @@ public final class GenerationFile implements DiskGeneration.Disk {
   }
 
   /**
-   * Marks the directory as an old copy, so that no later start accepts it. This is for a copy that
-   * the startup check failed to detect.
+   * Marks the directory as an old copy, so that later starts detect it. This is for a copy that the
+   * startup check failed to detect.
    */
   public synchronized void markOutdated() throws IOException {
     outdated = true;

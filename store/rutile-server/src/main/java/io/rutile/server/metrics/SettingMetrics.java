@@ -9,8 +9,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Exports the numeric settings of {@code raftstore}, {@code rocksdb} and {@code
- * storage.flow-control} under TiKV's metric names, so that dashboards show when one changed.
+ * Exports the numeric settings of {@code raftstore}, {@code rocksdb}, {@code storage.io-rate-limit}
+ * and {@code storage.flow-control} under TiKV's metric names, so that dashboards show when one
+ * changed.
  *
  * @param values all settings by key
  */

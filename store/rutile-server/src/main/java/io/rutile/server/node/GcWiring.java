@@ -144,7 +144,7 @@ final class GcWiring {
 
   /**
    * Returns the store's effective safe points, which are one timestamp below PD's. The store runs
-   * GC up to them and rejects requests below them.
+   * GC up to them and checks requests against them.
    *
    * <p>A starting TiCDC sets its GC barrier at S + 1, then reads and subscribes at S. Running GC up
    * to the barrier would remove a delete committed at S + 1, and the values that were visible at S.

@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Checks a store's API version and data directory at startup, and then keeps incrementing its
  * {@link DiskGeneration}, the counter that reveals old copies of the directory. Startup waits while
- * PD is unavailable, but skips any check that PD does not support. Used by the thread that starts
- * and stops the store.
+ * PD is unavailable, but skips a check that PD rejects or does not support. Used by the thread that
+ * starts and stops the store.
  */
 final class IdentityChecks implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(IdentityChecks.class);

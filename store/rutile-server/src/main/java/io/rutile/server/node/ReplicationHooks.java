@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * #bind}. Until then no client is served: there are no memory locks, and max_ts updates are
  * buffered for the manager.
  *
- * <p>Called on raftstore threads; never blocks.
+ * <p>Thread-safe; never blocks.
  */
 public final class ReplicationHooks implements TxnHooks {
   private final APIVersion api;

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * <p>Startup opens the {@linkplain StorePorts ports}, connects to PD while the engine and the Raft
  * log recover, {@linkplain ClusterMembership joins the cluster}, builds the {@linkplain StoreLayers
  * layers}, and starts serving. Shutdown is the reverse: it transfers leaders to other stores,
- * rejects new calls, completes the calls in flight, and then closes the layers. So every
+ * rejects new calls, waits briefly for the calls in flight, and then closes the layers. So every
  * acknowledged write is durable, and no thread is left running.
  *
  * <p>{@link #start} and {@link #close} are called by one thread.

@@ -69,7 +69,8 @@ import org.slf4j.LoggerFactory;
  * scanned at once, and it gets a round of its own.
  *
  * <p>Threads: {@link RegionObserver} methods run on raftstore and apply threads, and only update
- * {@link #leaderRegions} and the regions' resolvers; periodic rounds run on {@code resolved-ts-0}.
+ * {@link #leaderRegions} and the regions' resolvers, or schedule a round; periodic rounds run on
+ * {@code resolved-ts-0}.
  */
 public final class ResolvedTs implements RegionObserver, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ResolvedTs.class);

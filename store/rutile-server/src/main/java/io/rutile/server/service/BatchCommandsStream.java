@@ -46,11 +46,11 @@ import org.slf4j.LoggerFactory;
  * message, called a frame here, carries a batch of requests, called items. Each response carries
  * its request's ID, and responses may be sent in any order.
  *
- * <p>A frame's point gets are submitted together, so that the gets for one region share a snapshot
- * and a task. Its raw puts are also submitted together, and share a write. Other requests are
- * served individually. A stream with {@value #MAX_IN_FLIGHT} requests in flight is not read until
- * half of them have completed. Reading also pauses while the connection has too many bytes of
- * unsent responses.
+ * <p>A frame's point gets are submitted together, so that the gets for one region can share a
+ * snapshot and a task. Its plain raw puts are also submitted together, so that they can share a
+ * write. Other requests are served individually. A stream with {@value #MAX_IN_FLIGHT} requests in
+ * flight is not read until half of them have completed. Reading also pauses while the connection
+ * has too many bytes of unsent responses.
  *
  * <p>A frame counts against the {@link MemoryQuota} until all its items have a response. If the
  * frame does not fit, its items are rejected with ServerIsBusy, but the stream stays open for the

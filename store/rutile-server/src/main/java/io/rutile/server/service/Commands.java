@@ -115,7 +115,7 @@ final class Commands {
     return Collections.unmodifiableList(all);
   }
 
-  /** The command of an item, or null for items that are not data requests. */
+  /** The command of an item, or null for items that are unsupported or are not data requests. */
   @Nullable Command<?, ?> of(CmdCase item) {
     return items.get(item);
   }

@@ -38,8 +38,8 @@ import org.jspecify.annotations.Nullable;
  * decode and encode BatchCommands.
  *
  * <p>Threads: methods are called on the transport's event loops and never block. The response to a
- * read is written by the thread that finished the read. The response to a write is written by the
- * event loop, so that apply threads spend no time on it.
+ * unary read is written by the thread that finished the read. The response to a write is written by
+ * the event loop, so that apply threads spend no time on it.
  */
 public final class TikvService implements TikvGrpc.AsyncService, BindableService {
   private final Storage storage;

@@ -30,7 +30,8 @@ import java.util.List;
 
 /**
  * Acquires pessimistic locks on all keys or none. If another transaction has locked one of the
- * keys, nothing is written, and the request waits for that key.
+ * keys, nothing is locked, and the request waits for that key. If it conflicts with a shared lock
+ * that still accepts holders, it marks that lock shrink-only and fails instead.
  *
  * <p>In ForceLock mode, the single key is locked even if it has a version newer than for_update_ts.
  * The response then reports the conflict and includes the value.

@@ -7,8 +7,9 @@ import io.rutile.txn.error.TxnException;
 import java.util.List;
 
 /**
- * A transactional write command. The scheduler acquires the latches of {@link #latchKeys()}, takes
- * a snapshot, calls {@link #process}, proposes the resulting changes and responds.
+ * A transactional command that the scheduler runs: a write, or a read-only step of one. The
+ * scheduler acquires the latches of {@link #latchKeys()}, takes a snapshot, calls {@link #process},
+ * proposes the resulting changes and responds.
  *
  * @param <R> the response message
  */

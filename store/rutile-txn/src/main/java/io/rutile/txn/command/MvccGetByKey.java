@@ -10,7 +10,7 @@ import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.MvccInfos;
 
-/** Returns all MVCC records of a key, for debugging. */
+/** Returns all MVCC records of a key except shared locks, for debugging. */
 public final class MvccGetByKey implements ReadCommand<MvccGetByKeyResponse> {
   private final MvccGetByKeyRequest request;
 

@@ -32,7 +32,7 @@ public final class PessimisticRollback extends Command<PessimisticRollbackRespon
     this.nextScan = nextScan;
   }
 
-  /** A request without keys covers all of the transaction's locks in the region. */
+  /** A request without keys covers all matching locks in the region, or in its scope. */
   public static Command<PessimisticRollbackResponse> of(PessimisticRollbackRequest request) {
     return request.getKeysCount() == 0
         ? new PessimisticRollbackScan(request)

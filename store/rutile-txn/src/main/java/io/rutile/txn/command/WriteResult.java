@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The result of processing a command. The scheduler applies {@code modifies} atomically, closes
- * {@code guards} whether or not that succeeds, and wakes the waiters for {@code released}. It then
+ * {@code guards} (also after a region error), and wakes the waiters for {@code released}. It then
  * responds with {@code response}, or runs {@code next} and responds with its result.
  *
  * @param response the response once the write is applied; the default message if {@code next} or

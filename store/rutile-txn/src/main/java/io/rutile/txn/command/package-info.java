@@ -4,7 +4,7 @@
  * replication.
  *
  * <p>A command is immutable; any thread may process it while holding the latches of {@link
- * io.rutile.txn.command.Command#latchKeys()}. Invariant: a failed command changes nothing.
+ * io.rutile.txn.command.Command#latchKeys()}. Invariant: a command that throws writes nothing.
  */
 @NullMarked
 package io.rutile.txn.command;

@@ -73,9 +73,9 @@ public final class GcWorker implements GcProgress, AutoCloseable {
    * Creates the worker.
    *
    * @param restoring whether a restore is running, which pauses the deletion of transactional
-   *     garbage. A restore writes old versions out of order, so a Delete that currently hides no
-   *     version may be needed to hide one that arrives later, and a value's write record may not
-   *     have arrived yet
+   *     garbage, except by the compaction filter. A restore writes old versions out of order, so a
+   *     Delete that currently hides no version may be needed to hide one that arrives later, and a
+   *     value's write record may not have arrived yet
    */
   public GcWorker(Dependencies deps, GcSettings settings, BooleanSupplier restoring) {
     this.restoring = restoring;

@@ -1,4 +1,7 @@
-/** API versions and key modes. Stateless. Invariant: no request reaches data of another mode. */
+/**
+ * API versions and key modes. Stateless. Some transactional requests, such as Commit and
+ * DeleteRange, are checked only for their API version.
+ */
 @NullMarked
 package io.rutile.txn.keymode;
 

@@ -43,10 +43,10 @@ import java.util.function.Function;
  * waiter, up to the first resumable one, are woken after a short delay, so that each need not wait
  * for a separate release.
  *
- * <p>A wait is reported to the deadlock detector when it begins. Most waiters leave soon after
- * their key gets a new holder, so the remaining waiters are reported again only once that holder
- * has kept the key for a while. Otherwise, a key that passes quickly through a long queue would
- * cause a quadratic number of reports.
+ * <p>A wait is reported to the deadlock detector when it begins, unless its transaction holds no
+ * lock yet. Most waiters leave soon after their key gets a new holder, so the remaining waiters are
+ * reported again only once that holder has kept the key for a while. Otherwise, a key that passes
+ * quickly through a long queue would cause a quadratic number of reports.
  *
  * <p>Thread-safe, with one monitor. Acquiring or releasing a lock without waiters does not take the
  * monitor. That is safe because requests are queued, and locks are acquired and released, under the
@@ -133,7 +133,7 @@ public final class LockManager implements LockEvents {
     return queues.size();
   }
 
-  /** Changes the timeout and wake-up delay for new requests. */
+  /** Changes the timeout for new requests, and the wake-up delay. */
   public void setTimeouts(Duration newWaitTimeout, Duration newWakeUpDelay) {
     waitTimeout = newWaitTimeout;
     wakeUpDelay = newWakeUpDelay;

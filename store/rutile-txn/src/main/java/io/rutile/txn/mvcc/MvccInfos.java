@@ -27,7 +27,7 @@ import io.rutile.txn.record.WriteType;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** Collects all MVCC records of a key, for debugging. */
+/** Collects all MVCC records of a key except shared locks, for debugging. */
 public final class MvccInfos {
   /** The heap overhead of one listed record. */
   private static final int RECORD_BYTES = 160;

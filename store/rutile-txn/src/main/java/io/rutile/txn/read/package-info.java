@@ -1,6 +1,6 @@
 /**
- * The read path: admission, one task on the read pool, a snapshot, the read itself, and the
- * response. Any thread may start a read. Invariant: each read is answered exactly once, and its
+ * The read path: admission, one task (inline or on the read pool), a snapshot, the read itself, and
+ * the response. Any thread may start a read. Invariant: each read is answered exactly once, and its
  * snapshot is closed.
  */
 @NullMarked

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *       low-priority nor background work. That saves one or two thread handoffs. An inline attempt
  *       may read {@linkplain CacheOnlyReads only from caches}. The attempt is abandoned, and the
  *       request restarts on the pool, if it needs to read a file, scans a few thousand entries, or
- *       needs more memory than {@link RequestMemory} allows without charging the quota.
+ *       needs too much {@link RequestMemory}.
  *   <li><b>On the pool</b> otherwise. Background work first waits for the background CPU quota, and
  *       is charged to it.
  * </ul>

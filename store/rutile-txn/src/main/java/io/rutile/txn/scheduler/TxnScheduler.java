@@ -25,11 +25,12 @@ import org.jspecify.annotations.Nullable;
  * The transaction scheduler. Runs {@link Work} serially where keys overlap, and concurrently
  * otherwise.
  *
- * <p>A command is admitted and acquires its latches on the calling thread. It takes its snapshot
- * and is processed in one task on the pool, or {@linkplain Dispatcher on the calling thread}, and
- * is then proposed. The thread that completes the proposal releases the memory locks, wakes lock
- * waiters, releases the latches (which dispatches the next commands) and responds. The proposal
- * carries the snapshot's term, so a leader change in between fails it.
+ * <p>A command is admitted and acquires its latches on the calling thread, unless the background
+ * quota delays it. It takes its snapshot and is processed in one task on the pool, or {@linkplain
+ * Dispatcher on the calling thread}, and is then proposed. The thread that completes the proposal
+ * releases the memory locks, wakes lock waiters, releases the latches (which dispatches the next
+ * commands) and responds. The proposal carries the snapshot's term, so a leader change in between
+ * fails it.
  *
  * <p>A request may need several {@linkplain CommandRun executions}, because it works in batches or
  * waits for a lock. All of them share one deadline. A command that is waiting for latches fails at
@@ -177,7 +178,7 @@ public final class TxnScheduler {
     return RegionErrors.serverIsBusy("scheduler is busy");
   }
 
-  /** Runs the continuation of admitted work, which is never rejected as busy. */
+  /** Runs the continuation of admitted work, which admission control never rejects. */
   <R extends Message> void resume(
       Work<R> work, CompletableFuture<R> reply, RequestContext request) {
     admission.tryAcquire(work.writeBytes(), true);

@@ -130,8 +130,8 @@ final class FlashbackRequests {
   }
 
   /**
-   * Returns an error response if the range is invalid or the GC safe point has passed the version,
-   * otherwise null. The client must keep the safe point from advancing afterwards.
+   * Returns an error response if the range is invalid or {@link RetentionGuard} rejects the
+   * version, otherwise null. The client must keep the safe point from advancing afterwards.
    */
   private <R extends Message> @Nullable R validate(
       Command<R> command, ByteString start, ByteString end, long version) {

@@ -35,9 +35,9 @@ public interface RawKv {
   CompletionStage<RawGetResponse> get(RawGetRequest request);
 
   /**
-   * Serves a batch of point gets. Those with the same region and read options share one snapshot
-   * and one task. {@code sink} receives exactly one response for each request, in no particular
-   * order, possibly from several threads.
+   * Serves a batch of point gets. Leader reads with the same region and read options can share one
+   * snapshot and one task. {@code sink} receives exactly one response for each request, in no
+   * particular order, possibly from several threads.
    */
   void getAll(List<RawGet> requests, BatchSink<RawGetResponse> sink);
 

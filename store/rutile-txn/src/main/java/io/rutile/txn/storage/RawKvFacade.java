@@ -38,7 +38,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Implements {@link RawKv}: reads run on the read pool, and writes go to {@link RawService}. */
+/**
+ * Implements {@link RawKv}: reads go to the row cache or a {@link ReadExecutor}, and writes go to
+ * {@link RawService}.
+ */
 final class RawKvFacade implements RawKv {
   private final RaftKv raftKv;
   private final ReadExecutors executors;

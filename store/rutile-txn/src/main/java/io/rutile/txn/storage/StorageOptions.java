@@ -22,7 +22,7 @@ import java.util.Map;
  * @param deadlocks the connection to the deadlock detector's leader, if that is another store
  * @param engine the engine for local work that bypasses replication
  * @param pools creates the thread pools
- * @param memory limits the total size of read responses
+ * @param memory limits the memory of running requests and their responses
  */
 public record StorageOptions(
     Settings settings,

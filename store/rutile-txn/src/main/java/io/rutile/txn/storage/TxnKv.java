@@ -57,9 +57,9 @@ public interface TxnKv {
   CompletionStage<GetResponse> get(GetRequest request);
 
   /**
-   * Serves a batch of point gets. Those with the same region and read options share one snapshot
-   * and one task. {@code sink} receives exactly one response for each request, in no particular
-   * order, possibly from several threads.
+   * Serves a batch of point gets. Leader reads with the same region and read options can share one
+   * snapshot and one task. {@code sink} receives exactly one response for each request, in no
+   * particular order, possibly from several threads.
    */
   void getAll(List<GetRequest> requests, BatchSink<GetResponse> sink);
 

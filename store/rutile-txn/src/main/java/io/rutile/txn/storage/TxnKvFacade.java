@@ -101,8 +101,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@link TxnKv}: validates each request, converts it to a command, and runs that on a
- * read pool or the scheduler.
+ * Implements {@link TxnKv}: validates requests, and runs most of them as commands on a read
+ * executor or the scheduler.
  */
 final class TxnKvFacade implements TxnKv {
   /**
@@ -332,8 +332,8 @@ final class TxnKvFacade implements TxnKv {
   }
 
   /**
-   * Validates a write. It is rejected below the safe point, where the records that would show a
-   * conflict or a rollback may be gone.
+   * Validates a write. With {@code gc.retention} on, it is rejected below the safe point, where the
+   * records that would show a conflict or a rollback may be gone.
    */
   private @Nullable TxnError validate(Command<?> command, long startTs, List<Mutation> mutations) {
     TxnError rejection = deps.checks().checkMutations(command.tag(), command.context(), mutations);

@@ -271,7 +271,8 @@ public final class TxnStorage implements AutoCloseable {
    * @param leaderRegions the regions that this store leads
    * @param localRegions the regions that have a peer on this store
    * @param filter the compaction filter that the engine was opened with
-   * @param restoring whether a restore is running, which pauses GC
+   * @param restoring whether a restore is running, which pauses GC's scans for transactional
+   *     garbage
    * @return the worker, for changing its settings; it is closed with this layer
    */
   public GcWorker startGc(

@@ -122,7 +122,7 @@ public final class Tracker {
   /**
    * The details for the response to a write.
    *
-   * @param timeline null if nothing was written, or if the response does not wait for the write
+   * @param timeline null if nothing was proposed, or if the response does not wait for the write
    */
   public ExecDetailsV2 writeDetails(@Nullable WriteTimeline timeline) {
     long now = clock.monotonicNanos();

@@ -25,7 +25,7 @@ public final class CleanupAction {
    *
    * @param record the key's lock CF record, or null
    * @param currentTs fail with KeyIsLocked unless the lock has expired by then; 0 to ignore the TTL
-   * @param protect whether to write a protected rollback
+   * @param protect whether to write a protected rollback if the transaction has no lock on the key
    * @throws io.rutile.txn.error.TxnException KeyIsLocked, Committed
    */
   public static void cleanUp(
