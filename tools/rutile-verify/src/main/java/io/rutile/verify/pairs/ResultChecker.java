@@ -281,7 +281,7 @@ public final class ResultChecker {
    * Reports that a view of the time from {@code afterTs} to {@code upToTs} was refused because of a
    * bulk change. The check is lenient, because the cluster's record of a bulk change can span whole
    * regions, stays open if its store crashes, and reaches back to the versions that the change
-   * erased or overlaps.
+   * erased or overlaps. A log restore must also meet the stricter rules of {@link LogRefusal}.
    *
    * @param keys the keys of the view
    * @param doneTs a timestamp from after the refusal
@@ -299,6 +299,14 @@ public final class ResultChecker {
               .filter(version -> version.fromTs() <= doneTs)
               .toList();
       require(!reasons.isEmpty(), () -> view + " was refused without a reason: " + error);
+      if (view == View.LOG_RESTORE) {
+        LogRefusal refusal = new LogRefusal(afterTs, upToTs, error);
+        require(
+            reasons.stream()
+                .filter(version -> keys.contains(version.key()))
+                .anyMatch(version -> refusal.isExplainedBy(version, history)),
+            () -> "no change explains " + refusal);
+      }
       reasons.stream()
           .filter(version -> keys.contains(version.key()))
           .filter(version -> version.doneTs() > afterTs && version.fromTs() <= upToTs)
