@@ -1,6 +1,6 @@
 /**
- * API versions and key modes. Stateless. Some transactional requests, such as Commit and
- * DeleteRange, are checked only for their API version.
+ * API versions and key modes. Stateless. Some transactional requests, such as Commit, are checked
+ * only for their API version.
  */
 @NullMarked
 package io.rutile.txn.keymode;

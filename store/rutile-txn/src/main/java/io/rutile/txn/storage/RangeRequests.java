@@ -44,7 +44,8 @@ final class RangeRequests {
   /** Deletes a range from all data CFs through Raft, regardless of locks. */
   CompletionStage<DeleteRangeResponse> deleteRange(DeleteRangeRequest request) {
     Context context = request.getContext();
-    TxnError invalid = checks.checkVersion("delete_range", context);
+    TxnError invalid =
+        checks.checkRange("delete_range", context, request.getStartKey(), request.getEndKey());
     if (invalid != null) {
       return CompletableFuture.completedFuture(deleteError(invalid.text()));
     }

@@ -507,6 +507,13 @@ class TxnKvTest {
             .build();
     assertThat(await(txn().scan(open)).getError().getAbort())
         .contains("InvalidKeyRangeMode", "range: (Some(\"786B\"), None)");
+    DeleteRangeRequest rawKeys =
+        DeleteRangeRequest.newBuilder()
+            .setContext(v2)
+            .setStartKey(bytes("ra"))
+            .setEndKey(bytes("rz"))
+            .build();
+    assertThat(await(txn().deleteRange(rawKeys)).getError()).contains("InvalidKeyRangeMode");
     assertThat(prewrite(prewriteOf(store.tso(), "xk", "v").setContext(v2)).getErrorsList())
         .isEmpty();
     assertThat(prewrite(prewriteOf(store.tso(), "tk", "v")).getErrorsList()).isEmpty();
