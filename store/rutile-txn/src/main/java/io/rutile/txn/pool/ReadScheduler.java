@@ -141,6 +141,7 @@ final class ReadScheduler {
 
     private boolean active;
     private boolean hasPermit;
+    private boolean isInPacedSlot;
 
     /** Whether the task is among the oldest permit holders, which run even if memory is short. */
     private boolean isAmongOldest;
@@ -298,6 +299,9 @@ final class ReadScheduler {
     int tasks;
     double virtualTime;
 
+    /** Like {@link #virtualTime}, but advanced only by slices that pacing limits. */
+    double pacedTime;
+
     /** Like {@link Lane#queueClock}, for the lanes. */
     double laneClock;
 
@@ -343,6 +347,9 @@ final class ReadScheduler {
    * cannot accumulate credit.
    */
   private double flowClock;
+
+  /** Like {@link #flowClock}, for {@link Flow#pacedTime}. */
+  private double pacedClock;
 
   /**
    * @param memoryQuota the quota, in bytes, from which the tasks take their memory
@@ -441,7 +448,8 @@ final class ReadScheduler {
     if (task != null) {
       return occupySlot(task, task.lane().queue(Level.LOOKUP));
     }
-    boolean skipPaced = runningPaced >= pacedSlots && !arePermitsScarce();
+    boolean isPacing = pacedSlots < slots && !arePermitsScarce();
+    boolean skipPaced = isPacing && runningPaced >= pacedSlots;
     Task best = null;
     for (Flow flow : flows.values()) {
       if (flow.tasks > 0
@@ -450,7 +458,34 @@ final class ReadScheduler {
         best = candidate == null ? best : candidate;
       }
     }
-    return best == null ? null : serve(best);
+    if (best == null) {
+      return null;
+    }
+    Statement statement = best.statement();
+    boolean takesPacedSlot =
+        isPacing && isPaced(statement.flow, best.lane(), Objects.requireNonNull(statement.queue));
+    return serve(takesPacedSlot ? awardPacedSlot(best) : best);
+  }
+
+  /**
+   * Returns the task that gets a free paced slot, given one that could. Flows share these slots by
+   * their use of them alone, or a flow's short queries in otherwise idle slots would starve its
+   * long ones.
+   */
+  private Task awardPacedSlot(Task candidate) {
+    Task best = candidate;
+    for (Flow flow : flows.values()) {
+      Lane lane = flow.lane(Kind.QUERY);
+      LevelQueue queue = lane.queue(Level.LONG);
+      if (isPaced(flow, lane, queue) && flow.pacedTime < best.statement().flow.pacedTime) {
+        best = Objects.requireNonNullElse(nextRunnable(queue), best);
+      }
+    }
+    Flow flow = best.statement().flow;
+    pacedClock = Math.max(pacedClock, flow.pacedTime);
+    flow.pacedTime = pacedClock;
+    best.isInPacedSlot = true;
+    return best;
   }
 
   /**
@@ -612,6 +647,7 @@ final class ReadScheduler {
   }
 
   private void releaseSlot(Task task) {
+    task.isInPacedSlot = false;
     if (task.queue == null) {
       runningInReserve--;
     } else {
@@ -675,8 +711,8 @@ final class ReadScheduler {
       budgetOf(task).holders.remove(task);
       markOldest();
       budgetOf(task).heldBytes -= task.heldBytes;
-      cacheStatement(
-          statement); // Many short statements may have evicted this one while the task ran.
+      // Many short statements may have evicted this one while the task ran.
+      cacheStatement(statement);
     }
   }
 
@@ -693,7 +729,11 @@ final class ReadScheduler {
     if (task.queue != null) {
       task.queue.virtualTime += (double) cost / task.queue.level.weight;
       lane.virtualTime += (double) cost / (lane.kind == Kind.LOOKUP ? LOOKUP_WEIGHT : 1);
-      statement.flow.virtualTime += cost / statement.flow.weight;
+      Flow flow = statement.flow;
+      flow.virtualTime += cost / flow.weight;
+      if (task.isInPacedSlot) {
+        flow.pacedTime += cost / flow.weight;
+      }
     }
   }
 

@@ -458,6 +458,19 @@ class ReadSchedulerTest {
     assertThat(other.completed).isPositive();
   }
 
+  @Test
+  void aGroupsShortQueriesDoNotCostItItsShareOfThePacedSlot() {
+    scheduler.setPacedSlots(1);
+    for (int i = 0; i < 2; i++) {
+      new Client(1, SECONDS).in("heavy", 1).start();
+      new Client(1, MILLIS).in("light", 1.0 / 8).start();
+    }
+    Client report = new Client(1, 500 * MILLIS).in("light", 1.0 / 8).start();
+    time.advanceNanos(60 * SECONDS);
+    assertThat(report.completed).isGreaterThan(10);
+    assertThat(report.maxLatency).isLessThan(5 * SECONDS);
+  }
+
   /** Floods of every kind and priority, beside each other. Every client must keep completing. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
