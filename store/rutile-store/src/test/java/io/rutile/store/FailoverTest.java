@@ -399,6 +399,24 @@ class FailoverTest extends LivenessScenario {
   }
 
   @Test
+  void aLeaderGivesUpItsTermBeforeItFailsAWriteAsUndetermined() {
+    start(3, DEFAULTS);
+    long term = term();
+    long region = region();
+    forEachOtherStore(i -> cluster.pause(i));
+    CompletableFuture<Boolean> leadingAtFailure =
+        client
+            .tryPut("b", "2")
+            .handle((_, _) -> cluster.store(0).region(region).orElseThrow().isLeader());
+    await(leadingAtFailure::isDone, 3 * SECOND);
+    assertThat(leadingAtFailure).isCompletedWithValue(false);
+
+    forEachOtherStore(i -> cluster.resume(i));
+    await(() -> term() > term, 2 * SECOND);
+    assertWritable();
+  }
+
+  @Test
   void pausedFollowerDoesNotSuspectOtherStores() {
     start(3, DEFAULTS);
     long term = term();

@@ -508,6 +508,11 @@ public final class Peer {
     if (next == Failover.NEVER
         && requests.hasWritesInFlight()
         && leadership.failover().isCutOffFromLeader()) {
+      // Failing a write releases its latches and memory locks, although it may still commit. So
+      // this term must be over for readers first: only a new leader waits for the whole log.
+      node.elections().stepDown();
+      onRoleChanged();
+      slot.markDirty();
       requests.abandonWrites();
     }
     return next;
