@@ -33,8 +33,10 @@ class DataMovementSimTest {
    */
   @Test
   void invariantsHoldAndEveryPairIsReached() {
-    long first = Long.getLong("rutile.from", 1);
-    int minSeeds = Integer.getInteger("rutile.seeds", Nightly.rounds(25, NIGHT_SEEDS));
+    Long only = Long.getLong("rutile.seed");
+    long first = only != null ? only : Long.getLong("rutile.from", 1);
+    int minSeeds =
+        only != null ? 1 : Integer.getInteger("rutile.seeds", Nightly.rounds(25, NIGHT_SEEDS));
     Probes probes = new Probes();
     PairCounts pairs = new PairCounts();
     BooleanSupplier hasCoverageGaps =
