@@ -49,6 +49,11 @@ public interface RecordReader {
     return false;
   }
 
+  /** Whether this default CF entry is an API V2 RawKV version with a TTL. */
+  default boolean isExpiringRawVersion(byte[] dataKey, byte[] value) {
+    return false;
+  }
+
   /** For a store without a transaction layer. */
   RecordReader NONE =
       new RecordReader() {

@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  * point: all versions above the safe point, and each key's newest version at or below it, with its
  * value, if that version is a visible Put. RawKV versions in API V2 are treated in the same way.
  * The hash excludes the values of other old versions, API V1 raw keys that look like old versions,
- * and raw keys with a TTL. It is valid on a replica that has not run GC at a higher safe point.
- * With a safe point of 0, it covers everything.
+ * and raw values with a TTL: for imported ones, each replica computes the expiry from its own
+ * clock. The hash is valid on a replica that has not run GC at a higher safe point. With a safe
+ * point of 0, no version is old.
  */
 public final class ConsistencyHash {
   /** The first byte of a request's context that selects an MVCC hash, as in TiKV. */
@@ -39,10 +40,10 @@ public final class ConsistencyHash {
   private final CRC32 checksum = new CRC32();
 
   /**
-   * The checksum of RawKV versions at or below the safe point. It is separate, because a leader of
-   * release 0.3.0 or earlier leaves these versions out of its hash.
+   * The checksum that a leader of release 0.3.0 or earlier sends. Of API V2's RawKV versions, it
+   * covers exactly those above the safe point.
    */
-  private final CRC32 oldRawVersions = new CRC32();
+  private final CRC32 legacyChecksum = new CRC32();
 
   private final RecordReader records;
 
@@ -96,9 +97,8 @@ public final class ConsistencyHash {
         }
       }
     }
-    hash.checksum.update(region.toByteArray());
-    long common = hash.checksum.getValue();
-    return RegionHash.exchanged(common ^ hash.oldRawVersions.getValue(), common);
+    hash.addValue(region.toByteArray());
+    return RegionHash.exchanged(hash.checksum.getValue(), hash.legacyChecksum.getValue());
   }
 
   private void addAll(EngineIterator iterator, boolean versioned) {
@@ -106,14 +106,19 @@ public final class ConsistencyHash {
     for (; iterator.valid(); iterator.next()) {
       byte[] key = iterator.key();
       byte[] value = iterator.value();
-      if (!versioned || !(isOld(key) || records.mayExpire(value))) {
+      if (!versioned) {
         add(key, value);
-      } else if (isOld(key) && (finishedRow == null || !KeyCodec.isVersionOf(key, finishedRow))) {
-        finishedRow = KeyCodec.truncateTimestamp(key);
-        if (records.isPermanentRawVersion(key, value)) {
-          oldRawVersions.update(key);
-          oldRawVersions.update(value);
+      } else if (isOld(key)) {
+        if (finishedRow == null || !KeyCodec.isVersionOf(key, finishedRow)) {
+          finishedRow = KeyCodec.truncateTimestamp(key);
+          if (records.isPermanentRawVersion(key, value)) {
+            update(checksum, key, value);
+          }
         }
+      } else if (records.isExpiringRawVersion(key, value)) {
+        update(legacyChecksum, key, value);
+      } else if (!records.mayExpire(value)) {
+        add(key, value);
       }
     }
   }
@@ -155,13 +160,19 @@ public final class ConsistencyHash {
   }
 
   private void add(byte[] key, byte[] value) {
-    checksum.update(key);
-    checksum.update(value);
+    update(checksum, key, value);
+    update(legacyChecksum, key, value);
+  }
+
+  private static void update(CRC32 crc, byte[] key, byte[] value) {
+    crc.update(key);
+    crc.update(value);
   }
 
   private void addValue(byte @Nullable [] value) {
     if (value != null) {
       checksum.update(value);
+      legacyChecksum.update(value);
     }
   }
 

@@ -9,8 +9,8 @@ import java.util.Arrays;
  *
  * @param hash the hash as current releases compute it
  * @param legacyHash the hash as older releases compute it. TiKV up to 8.1 may hash a key with many
- *     recent versions differently (see {@link MvccHash}), and Rutile's earlier releases leave out
- *     old RawKV versions
+ *     recent versions differently (see {@link MvccHash}), and Rutile up to 0.3.0 hashes other RawKV
+ *     versions
  * @param isExchanged whether this is Rutile's own kind of hash, which all replicas send to each
  *     other
  */

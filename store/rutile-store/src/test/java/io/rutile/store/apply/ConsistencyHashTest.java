@@ -165,15 +165,30 @@ class ConsistencyHashTest {
     assertThat(rawHash(live).matches(rawHash().hash())).as("an earlier release's hash").isTrue();
   }
 
+  @Test
+  void replicasMayDisagreeOnTheExpiryOfARawVersion() {
+    RegionHash early = rawHash(0, new byte[] {1, 0, 0, 0, 0, 0, 0, 0, 8, 1});
+    RegionHash late = rawHash(0, new byte[] {1, 0, 0, 0, 0, 0, 0, 0, 9, 1});
+    assertThat(early.hash()).isEqualTo(late.hash());
+    assertThat(early.legacyHash()).isNotEqualTo(late.legacyHash());
+    assertThat(rawHash(0, new byte[] {1, 0}).hash())
+        .isNotEqualTo(rawHash(0, new byte[] {2, 0}).hash());
+  }
+
   /** Hashes one raw key of API V2 with these stored values below the safe point, newest first. */
   private static RegionHash rawHash(byte[]... versions) {
+    return rawHash(20, versions);
+  }
+
+  private static RegionHash rawHash(long safePoint, byte[]... versions) {
     try (MemoryKvEngine engine = new MemoryKvEngine();
         WriteBatch batch = engine.newWriteBatch()) {
       for (int i = 0; i < versions.length; i++) {
         batch.put(Cf.DEFAULT, KeyCodec.appendTimestamp(row(0), 10L - i), versions[i]);
       }
       engine.write(batch, false);
-      return ConsistencyHash.regionHash(engine, REGION, 20, new StoredRecords(APIVersion.V2));
+      return ConsistencyHash.regionHash(
+          engine, REGION, safePoint, new StoredRecords(APIVersion.V2));
     }
   }
 

@@ -7,6 +7,8 @@ import io.rutile.region.observe.RecordReader;
 
 /** The {@link RecordReader} for lock and write records. Owned by one thread. */
 public final class StoredRecords implements RecordReader {
+  private static final int HAS_EXPIRY = 1;
+
   private final WriteRef write = new WriteRef();
   private final APIVersion api;
 
@@ -18,13 +20,22 @@ public final class StoredRecords implements RecordReader {
     this.api = api;
   }
 
-  /** A raw key of API V2 starts with {@code r}, and its value ends with a byte of flags. */
   @Override
   public boolean isPermanentRawVersion(byte[] dataKey, byte[] value) {
+    return isRawVersion(dataKey, value, 0);
+  }
+
+  @Override
+  public boolean isExpiringRawVersion(byte[] dataKey, byte[] value) {
+    return isRawVersion(dataKey, value, HAS_EXPIRY);
+  }
+
+  /** A raw key of API V2 starts with {@code r}, and its value ends with a byte of flags. */
+  private boolean isRawVersion(byte[] dataKey, byte[] value, int flags) {
     return api == APIVersion.V2
         && dataKey[1] == 'r'
         && value.length > 0
-        && value[value.length - 1] == 0;
+        && value[value.length - 1] == flags;
   }
 
   /** A value of API V1TTL ends with its expiry, or 0. */

@@ -5,6 +5,7 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.pd.core.RegionInfo;
+import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
 import io.rutile.store.apply.ConsistencyHash;
@@ -22,9 +23,11 @@ final class ClusterChecker {
   private final SimCluster cluster;
   private final SimPlacement placement;
   private final SimGc gc;
+  private final APIVersion api;
   private long checkedNanos = -1;
 
-  ClusterChecker(SimCluster cluster, SimPlacement placement, SimGc gc) {
+  ClusterChecker(SimCluster cluster, SimPlacement placement, SimGc gc, APIVersion api) {
+    this.api = api;
     this.cluster = cluster;
     this.placement = placement;
     this.gc = gc;
@@ -70,8 +73,8 @@ final class ClusterChecker {
   }
 
   /**
-   * Whether all replicas of each region are equal, ignoring versions that GC may remove. Replicas
-   * must be equal once all entries are applied.
+   * Whether all replicas of each region are equal, ignoring versions that GC may remove and values
+   * with a TTL. Replicas must be equal once all entries are applied.
    */
   boolean replicasEqual() {
     return firstDifference().isEmpty();
@@ -85,7 +88,7 @@ final class ClusterChecker {
       Region region = regionInfo.meta();
       Peer first = region.getPeers(0);
       for (Peer peer : region.getPeersList()) {
-        if (gc.safePoint() != 0) {
+        if (gc.safePoint() != 0 || api != APIVersion.V1) {
           if (!Arrays.equals(hash(region, first), hash(region, peer))) {
             return "region " + region.getId() + ": " + first + " and " + peer + " differ";
           }
@@ -107,7 +110,7 @@ final class ClusterChecker {
         cluster.engine(cluster.indexOf(peer.getStoreId())),
         region,
         gc.safePoint(),
-        new StoredRecords());
+        new StoredRecords(api));
   }
 
   private String compare(Cf cf, Region region, long left, long right) {

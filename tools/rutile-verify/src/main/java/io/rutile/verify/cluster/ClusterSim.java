@@ -4,6 +4,7 @@ import static io.rutile.verify.cluster.ClusterViolation.require;
 
 import io.rutile.base.file.Directories;
 import io.rutile.pd.config.PdConfig;
+import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
 import io.rutile.verify.check.LinearizabilityChecker;
@@ -141,7 +142,7 @@ public final class ClusterSim {
             random.split(),
             random.nextInt(3) * 0.01,
             probes);
-    checker = new ClusterChecker(cluster, placement, gc);
+    checker = new ClusterChecker(cluster, placement, gc, APIVersion.V1);
     injector = new ClusterFaults(world, random.split(), UnaryOperator.identity(), layout);
     registers = new RegisterClients(world);
     bank = new BankClients(world, gc);

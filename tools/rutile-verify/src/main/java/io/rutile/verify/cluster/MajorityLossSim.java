@@ -12,6 +12,7 @@ import io.rutile.pd.recovery.RecoveryException;
 import io.rutile.pd.recovery.RecoveryOutput;
 import io.rutile.pd.recovery.UnsafeRecovery;
 import io.rutile.pd.schedule.AdminOperators;
+import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RaftApplyState;
@@ -113,7 +114,7 @@ public final class MajorityLossSim {
     world =
         new SimWorld(cluster, layers.placement(), layers.txnLayers(), random.split(), 0, probes);
     injector = new ClusterFaults(world, random.split(), UnaryOperator.identity());
-    checker = new ClusterChecker(cluster, world.placement, gc);
+    checker = new ClusterChecker(cluster, world.placement, gc, APIVersion.V1);
     writer = new KeyWriter(world, layers.txnLayers(), random.split());
     world.onStep(checker::checkStep);
   }

@@ -94,7 +94,7 @@ final class MovementCluster extends TableCluster implements AutoCloseable {
     safePoints = new SimSafePoints(world.placement);
     gc.setRegistry(safePoints);
     injector = new ClusterFaults(world, random.split(), layout::boundary);
-    checker = new ClusterChecker(cluster, world.placement, gc);
+    checker = new ClusterChecker(cluster, world.placement, gc, layout.api());
     world.onStep(() -> {
       checker.checkStep();
       for (int i = 0; i < size; i++) {

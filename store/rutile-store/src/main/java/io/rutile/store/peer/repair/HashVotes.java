@@ -31,10 +31,10 @@ final class HashVotes {
 
   /**
    * The message type that carries a hash in {@code extra_ctx}; it is harmless to TiKV and TiFlash.
-   * Release 0.3.1 hashes less data and uses {@code MsgAvailabilityResponse} instead, so that
-   * release and later ones ignore each other's hashes.
+   * Releases that hash differently use different types, and so ignore each other's hashes: 0.3.1
+   * uses {@code MsgAvailabilityResponse}, and 0.4.0 to 0.5.0 {@code MsgAvailabilityRequest}.
    */
-  private static final ExtraMessageType MESSAGE = ExtraMessageType.MsgAvailabilityRequest;
+  private static final ExtraMessageType MESSAGE = ExtraMessageType.MsgVoterReplicatedIndexResponse;
 
   private record Vote(long index, ByteString hash) {}
 

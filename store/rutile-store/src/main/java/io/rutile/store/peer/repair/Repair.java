@@ -67,7 +67,7 @@ public final class Repair {
     switch (message.getExtraMsg().getType()) {
       case MsgCheckStalePeer -> staleCheck.onRequest(message);
       case MsgCheckStalePeerResponse -> staleCheck.onResponse(message);
-      case MsgAvailabilityRequest -> votes.onMessage(message);
+      case MsgVoterReplicatedIndexResponse -> votes.onMessage(message);
       default -> {}
     }
   }
