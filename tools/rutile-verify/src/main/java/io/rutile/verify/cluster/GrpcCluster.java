@@ -10,6 +10,7 @@ import io.rutile.backup.log.RemoteLogCluster;
 import io.rutile.backup.storage.StorageOpener;
 import io.rutile.base.clock.Clock;
 import io.rutile.cdc.Connection;
+import io.rutile.client.internal.route.RequestException;
 import io.rutile.client.pd.PdClient;
 import io.rutile.proto.backup.StorageBackend;
 import io.rutile.proto.kvrpcpb.APIVersion;
@@ -144,10 +145,27 @@ final class GrpcCluster extends TableCluster {
 
   @Override
   <T> T runTool(long seed, BiFunction<ClusterClient, CoordinatorContext, T> tool) {
-    return withChannels(channels ->
-        tool.apply(
-            new GrpcClusterClient(channels, endpoints.pd(), endpoints.http()),
-            CoordinatorContext.system(Thread::startVirtualThread, ProgressListener.NONE)));
+    try {
+      return withChannels(channels ->
+          tool.apply(
+              new GrpcClusterClient(channels, endpoints.pd(), endpoints.http()),
+              CoordinatorContext.system(Thread::startVirtualThread, ProgressListener.NONE)));
+    } catch (RequestException e) {
+      // Reported as transient, so that the caller runs the tool again.
+      throw isRollbackOfErasedCommit(e)
+          ? new RequestException(RequestException.Kind.CONFLICT, e.toString(), e)
+          : e;
+    }
+  }
+
+  /**
+   * Once a range deletion has erased its primary key, a committed transaction looks rolled back. A
+   * store refuses that rollback on a key that another reader has committed in the meantime.
+   */
+  private boolean isRollbackOfErasedCommit(RequestException failure) {
+    String message = String.valueOf(failure.getMessage());
+    return erasedTransactions.stream()
+        .anyMatch(startTs -> message.startsWith("Committed { start_ts: " + startTs + ","));
   }
 
   @Override
