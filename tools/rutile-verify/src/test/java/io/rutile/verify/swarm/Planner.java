@@ -179,8 +179,10 @@ final class Planner {
     boolean losesMajority = chance(hasTables ? 30 : 20);
     // A majority loss takes about as long as two rounds. The final checks of the tables take that
     // long too.
-    List<List<Plan.Step>> rounds =
-        rounds(losesMajority || hasTables ? 1 : pick(List.of(1, 1, 1, 2, 2, 3)));
+    int roundCount = losesMajority || hasTables ? 1 : pick(List.of(1, 1, 1, 2, 2, 3));
+    // The tables are checked against this release's pair table, which older stores do not follow.
+    boolean upgrades = !hasTables && chance(35);
+    List<List<Plan.Step>> rounds = rounds(roundCount, upgrades);
     return new Plan(
         seed,
         firstStores,
@@ -263,14 +265,14 @@ final class Planner {
     }
   }
 
-  private List<List<Plan.Step>> rounds(int count) {
+  private List<List<Plan.Step>> rounds(int count, boolean upgrades) {
     List<List<Plan.Step>> rounds = new ArrayList<>();
 
     for (int round = 0; round < count; round++) {
       startRound();
       rounds.add(
           overlap(
-              round == 0 && chance(20)
+              round == 0 && upgrades
                   ? upgrade()
                   : faults(round == count - 1 && topology.toleratesLoss() && chance(65))));
     }

@@ -44,6 +44,13 @@ class PlannerTest {
   }
 
   @Test
+  void tablesNeverRunOnAnOlderRelease() {
+    assertThat(PLANS.stream().filter(plan -> plan.has(Plan.Kind.UPGRADE)))
+        .isNotEmpty()
+        .noneMatch(plan -> plan.loads().contains(Plan.Load.TABLES));
+  }
+
+  @Test
   void everyRoundOverlapsTwoOrThreeFaults() {
     for (Plan plan : PLANS) {
       for (List<Plan.Step> round : plan.rounds()) {
