@@ -9,15 +9,18 @@ import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.eraftpb.ConfChangeType;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
+import io.rutile.region.observe.TxnHooks;
 import io.rutile.store.heal.HashComparison;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
+import io.rutile.store.testing.SimPd;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -74,6 +77,33 @@ class ConsistencyTest {
 
       assertThat(reportingStores(cluster)).containsExactly(corruptStore);
       assertThat(new SimClient(cluster).get("a")).isEqualTo("1");
+    }
+  }
+
+  @Test
+  void tikvsRawMethodIsRefusedOnceGcHasRun() {
+    SimCluster.UpperLayer collected =
+        new SimCluster.UpperLayer() {
+          @Override
+          public TxnHooks hooks() {
+            return new NoOpTxnHooks() {
+              @Override
+              public OptionalLong gcSafePoint() {
+                return OptionalLong.of(1 << 18);
+              }
+            };
+          }
+        };
+    RaftstoreConfig config =
+        RaftstoreConfig.defaults().with("coprocessor.consistency-check-method", "raw");
+    try (SimCluster cluster =
+        new SimCluster(5, 3, 0, config, directory, (_, _) -> collected, SimPd::new)) {
+      new SimClient(cluster).put("a", "1");
+      ReplicationTest.replicate(cluster, "a");
+      cluster.behaveAsTikv(2);
+      CompletableFuture<HashComparison> check = check(cluster, "a");
+      cluster.runNanos(SECOND);
+      assertThat(check.exceptionNow()).hasMessageContaining("raw method cannot be used");
     }
   }
 

@@ -49,9 +49,9 @@ public interface RecordReader {
     return false;
   }
 
-  /** Whether this default CF entry is an API V2 RawKV version with a TTL. */
-  default boolean isExpiringRawVersion(byte[] dataKey, byte[] value) {
-    return false;
+  /** Cuts the expiry time off an API V2 RawKV version. Returns any other default CF value as is. */
+  default byte[] withoutExpiry(byte[] dataKey, byte[] value) {
+    return value;
   }
 
   /** For a store without a transaction layer. */

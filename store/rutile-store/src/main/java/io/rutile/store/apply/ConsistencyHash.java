@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  * point: all versions above the safe point, and each key's newest version at or below it, with its
  * value, if that version is a visible Put. RawKV versions in API V2 are treated in the same way.
  * The hash excludes the values of other old versions, API V1 raw keys that look like old versions,
- * and raw values with a TTL: for imported ones, each replica computes the expiry from its own
- * clock. The hash is valid on a replica that has not run GC at a higher safe point. With a safe
- * point of 0, no version is old.
+ * API V1TTL's keys with a TTL, and API V2's expiry times, which for imported keys come from each
+ * replica's own clock. It is valid on a replica that has not run GC at a higher safe point. With a
+ * safe point of 0, no version is old.
  */
 public final class ConsistencyHash {
   /** The first byte of a request's context that selects an MVCC hash, as in TiKV. */
@@ -115,10 +115,9 @@ public final class ConsistencyHash {
             update(checksum, key, value);
           }
         }
-      } else if (records.isExpiringRawVersion(key, value)) {
-        update(legacyChecksum, key, value);
       } else if (!records.mayExpire(value)) {
-        add(key, value);
+        update(checksum, key, records.withoutExpiry(key, value));
+        update(legacyChecksum, key, value);
       }
     }
   }

@@ -41,6 +41,11 @@ public final class HashMethod {
         : MvccHash.context(Math.max(gcSafePoint, TimeStamp.compose(1, 0)));
   }
 
+  /** Whether the context's hash covers old versions, which replicas collect at different times. */
+  public static boolean includesGarbage(ByteString context) {
+    return RawHash.isSelectedBy(context);
+  }
+
   /** Describes the data that a context selects, for display to the administrator. */
   public static String scope(ByteString context) {
     if (MvccHash.isSelectedBy(context)) {

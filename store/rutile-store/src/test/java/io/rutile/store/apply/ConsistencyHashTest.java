@@ -171,8 +171,9 @@ class ConsistencyHashTest {
     RegionHash late = rawHash(0, new byte[] {1, 0, 0, 0, 0, 0, 0, 0, 9, 1});
     assertThat(early.hash()).isEqualTo(late.hash());
     assertThat(early.legacyHash()).isNotEqualTo(late.legacyHash());
-    assertThat(rawHash(0, new byte[] {1, 0}).hash())
-        .isNotEqualTo(rawHash(0, new byte[] {2, 0}).hash());
+    assertThat(early.hash())
+        .isNotEqualTo(rawHash(0, new byte[] {2, 0, 0, 0, 0, 0, 0, 0, 8, 1}).hash())
+        .isNotEqualTo(rawHash(0).hash());
   }
 
   /** Hashes one raw key of API V2 with these stored values below the safe point, newest first. */

@@ -4,6 +4,7 @@ import io.rutile.base.codec.Numbers;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.region.observe.RecordReader;
+import java.util.Arrays;
 
 /** The {@link RecordReader} for lock and write records. Owned by one thread. */
 public final class StoredRecords implements RecordReader {
@@ -26,8 +27,11 @@ public final class StoredRecords implements RecordReader {
   }
 
   @Override
-  public boolean isExpiringRawVersion(byte[] dataKey, byte[] value) {
-    return isRawVersion(dataKey, value, HAS_EXPIRY);
+  public byte[] withoutExpiry(byte[] dataKey, byte[] value) {
+    int userBytes = value.length - Long.BYTES - 1;
+    return userBytes >= 0 && isRawVersion(dataKey, value, HAS_EXPIRY)
+        ? Arrays.copyOf(value, userBytes)
+        : value;
   }
 
   /** A raw key of API V2 starts with {@code r}, and its value ends with a byte of flags. */

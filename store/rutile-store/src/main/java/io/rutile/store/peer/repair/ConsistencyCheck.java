@@ -123,6 +123,12 @@ final class ConsistencyCheck {
     String tikvMethod = replica.store().config().peers().consistencyMethod();
     ByteString context =
         HashMethod.context(gcSafePoint.getAsLong(), request.hasTikvStores(), tikvMethod);
+    if (gcSafePoint.getAsLong() != 0 && HashMethod.includesGarbage(context)) {
+      done.completeExceptionally(
+          RegionErrors.serverIsBusy(
+              "nothing was compared: the raw method cannot be used once GC has run"));
+      return;
+    }
     proposer.propose(
         AdminRequest.newBuilder()
             .setCmdType(AdminCmdType.ComputeHash)
@@ -153,10 +159,7 @@ final class ConsistencyCheck {
     } else if (!replica.node().isLeader()) {
       skip(checks, "this peer is not the leader");
     } else if (!hash.isSameInAllReleases()) {
-      skip(
-          checks,
-          "TiKV releases hash this data differently; set coprocessor.consistency-check-method to"
-              + " raw on all stores");
+      skip(checks, "TiKV releases hash this data differently");
     } else {
       proposeVerifyHash(index, hash, checks);
     }
