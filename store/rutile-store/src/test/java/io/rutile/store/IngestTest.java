@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -178,6 +179,48 @@ class IngestTest {
       client.put("c", "2");
       assertThat(client.get("b")).isEqualTo("b");
       ReplicationTest.awaitEqualReplicas(cluster);
+    }
+  }
+
+  @Test
+  void leaderWithoutTheFileLosesItsLeaseBeforeItFailsCommittedWrites() {
+    try (SimCluster cluster = cluster(3)) {
+      SimClient client = new SimClient(cluster);
+      client.put("a", "1");
+      ReplicationTest.replicate(cluster, "a");
+      cluster.runNanos(3 * SECOND);
+      RegionHeartbeatRequest location = ReplicationTest.locate(cluster, "a");
+      int leader = cluster.indexOf(location.getLeader().getStoreId());
+      SSTMeta file = sstMeta(cluster, "b");
+      upload(file, "b", (leader + 1) % 3, (leader + 2) % 3);
+      cluster.store(leader).ingest(SimClient.context(location), List.of(file));
+      CompletableFuture<Boolean> leasedAtFailure =
+          client.tryPut("a", "2").handle((_, _) -> cluster.hasLease(leader, file.getRegionId()));
+      cluster.runUntil(leasedAtFailure::isDone, 5 * SECOND);
+      assertThat(leasedAtFailure).isCompletedWithValue(false);
+      assertThat(client.get("a")).isEqualTo("2");
+
+      ReplicationTest.awaitEqualReplicas(cluster);
+      ReplicationTest.transferLeader(cluster, file.getRegionId(), location.getLeader());
+      cluster.runUntil(() -> cluster.ledTerm(leader, file.getRegionId()) != 0, 5 * SECOND);
+      client.put("a", "3");
+      assertThat(cluster.hasLease(leader, file.getRegionId())).as("after the snapshot").isTrue();
+    }
+  }
+
+  @Test
+  void aRetryDoesNotFindTheFileOfAnAppliedIngest() {
+    try (SimCluster cluster = cluster(3, 1)) {
+      new SimClient(cluster).put("a", "1");
+      SSTMeta file = sstMeta(cluster, "b");
+      upload(file, "b", 0);
+      CompletionStage<Boolean> released =
+          cluster
+              .store(0)
+              .ingest(SimClient.context(ReplicationTest.locate(cluster, "b")), List.of(file))
+              .thenApply(_ -> files.get(0).released.contains(file.getUuid()));
+      cluster.runNanos(SECOND);
+      assertThat(released).isCompletedWithValue(true);
     }
   }
 

@@ -140,7 +140,17 @@ class AdvanceRoundTest {
     }
     handle.publish(
         new ReadView(
-            image, true, rangeChanging, TERM, 1, TERM, true, 0, new LeaderLease(0, 1), safeTs));
+            image,
+            true,
+            rangeChanging,
+            TERM,
+            1,
+            TERM,
+            true,
+            0,
+            new LeaderLease(0, 1),
+            safeTs,
+            () -> false));
     directory.add(handle);
     LeaderRegion led =
         new LeaderRegion(

@@ -60,7 +60,8 @@ class LateCommitCheckTest {
     safeTs.announce(0, 100, 1);
     RegionImage image = new RegionImage(REGION, REGION.getPeers(0));
     handle.publish(
-        new ReadView(image, true, false, 1, 1, 1, true, 0, new LeaderLease(0, 1), safeTs));
+        new ReadView(
+            image, true, false, 1, 1, 1, true, 0, new LeaderLease(0, 1), safeTs, () -> false));
     RegionDirectory directory = new RegionDirectory();
     directory.add(handle);
     check.start(

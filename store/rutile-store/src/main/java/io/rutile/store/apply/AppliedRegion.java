@@ -81,7 +81,6 @@ final class AppliedRegion implements EntryReader.Visitor {
   private @Nullable PendingMerge pendingMerge;
   private final List<SSTMeta> ssts = new ArrayList<>();
   private @Nullable PendingIngest pendingIngest;
-  private boolean paused;
   private final List<Entry> backlog = new ArrayList<>();
 
   AppliedRegion(ApplyCommand.Register registration, ApplyContext context) {
@@ -96,6 +95,7 @@ final class AppliedRegion implements EntryReader.Visitor {
     this.reportedTerm = appliedTerm;
     this.durableIndex = appliedIndex;
     this.dataIndex = appliedIndex;
+    handle.publishApplyPaused(false);
   }
 
   RegionImage image() {
@@ -123,7 +123,7 @@ final class AppliedRegion implements EntryReader.Visitor {
         pending.add(write);
       }
     }
-    if (paused) {
+    if (handle.isApplyPaused()) {
       failPendingWrites();
       touch();
     } else {
@@ -208,7 +208,7 @@ final class AppliedRegion implements EntryReader.Visitor {
         .addKeyValue("index", entry.getIndex())
         .addKeyValue("reason", cause.getMessage())
         .log("cannot apply Raft entry, apply paused until a snapshot arrives");
-    paused = true;
+    handle.publishApplyPaused(true);
     failPendingWrites();
     touch();
     context.services().listener().dataMissing(image.id());
@@ -273,8 +273,7 @@ final class AppliedRegion implements EntryReader.Visitor {
     }
     completeWrites(ingest.entry(), null);
     markApplied(ingest.entry());
-    context.syncNext();
-    context.afterWrite(() -> context.services().imports().release(ingest.files()));
+    context.releaseAfterSync(ingest.files());
     apply(deferred);
   }
 
@@ -329,7 +328,7 @@ final class AppliedRegion implements EntryReader.Visitor {
       context.completeLater(
           write,
           RegionErrors.undeterminedResult(
-              "the peer of region " + image.id() + " was removed before the write was applied"));
+              "the peer of region " + image.id() + " stopped applying its log before the write"));
     }
     pending.clear();
   }

@@ -2,6 +2,7 @@ package io.rutile.store.apply;
 
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
+import io.rutile.proto.importsstpb.SSTMeta;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.observe.AppliedBatch;
@@ -27,8 +28,8 @@ final class ApplyContext {
   private final List<Completion> completions = new ArrayList<>();
   private final List<AppliedBatch> observed = new ArrayList<>();
   private final List<Runnable> afterWrite = new ArrayList<>();
+  private final List<SSTMeta> ingested = new ArrayList<>();
   private final int lane;
-  private boolean syncNext;
   private boolean regionChanged;
   private long puts;
 
@@ -84,9 +85,13 @@ final class ApplyContext {
     afterWrite.add(task);
   }
 
-  /** Syncs the next write, so that nothing up to it is replayed after a crash. */
-  void syncNext() {
-    syncNext = true;
+  /**
+   * Syncs the next write, so that the ingest is not replayed after a crash, and then deletes its
+   * files. That precedes publishing the applied index: a retry that waits for it would otherwise
+   * find the files and propose them again, and no replica could apply that entry.
+   */
+  void releaseAfterSync(List<SSTMeta> files) {
+    ingested.addAll(files);
   }
 
   /**
@@ -118,10 +123,13 @@ final class ApplyContext {
       services.observers().forEach(observer -> observer.beforeApplied(observed));
     }
     batch.setLane(regionChanged ? WriteBatch.SHARED_LANE : lane);
-    services.engine().write(batch, syncNext);
+    services.engine().write(batch, !ingested.isEmpty());
     regionChanged = false;
-    syncNext = false;
     batch.clear();
+    if (!ingested.isEmpty()) {
+      services.imports().release(List.copyOf(ingested));
+      ingested.clear();
+    }
     for (AppliedRegion region : touched) {
       region.publish();
     }

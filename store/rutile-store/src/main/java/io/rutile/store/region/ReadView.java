@@ -1,10 +1,11 @@
 package io.rutile.store.region;
 
 import io.rutile.raft.core.LeaderLease;
+import java.util.function.BooleanSupplier;
 
 /**
  * The state of a peer that readers need, published by its store loop on every change. It
- * corresponds to TiKV's {@code ReadDelegate}. Immutable except for the lease and the safe ts.
+ * corresponds to TiKV's {@code ReadDelegate}. Immutable except for its last three components.
  *
  * @param leader whether the peer leads the region in {@code term}
  * @param rangeChanging whether a split or merge is in progress. Another region may accept writes to
@@ -16,6 +17,7 @@ import io.rutile.raft.core.LeaderLease;
  * @param flashbackStartTs the start_ts of the flashback in progress, or 0. During a flashback,
  *     ordinary reads at or above that timestamp are rejected
  * @param safeTs the highest timestamp at which stale reads may be served
+ * @param applyPaused see {@link RegionHandle#isApplyPaused}
  */
 public record ReadView(
     RegionImage image,
@@ -27,14 +29,16 @@ public record ReadView(
     boolean maxTsSynced,
     long flashbackStartTs,
     LeaderLease lease,
-    SafeTs safeTs) {
+    SafeTs safeTs,
+    BooleanSupplier applyPaused) {
 
   /**
    * Whether this peer is the only writer of its range until another leader is elected: it leads,
-   * all entries of earlier terms are applied, and no split or merge is in progress.
+   * all entries of earlier terms are applied, apply is not paused, and no split or merge is in
+   * progress.
    */
   public boolean ownsRange() {
-    return leader && !rangeChanging && appliedTerm == term;
+    return leader && !rangeChanging && appliedTerm == term && !applyPaused.getAsBoolean();
   }
 
   /** Whether a read at {@code nowNanos} can be served without ReadIndex. */

@@ -18,6 +18,7 @@ public final class RegionHandle {
   private volatile long observedIndex;
   private volatile long mergedInto;
   private volatile int events;
+  private volatile boolean applyPaused;
   private volatile boolean subscribed;
   private volatile boolean hibernating;
 
@@ -72,6 +73,19 @@ public final class RegionHandle {
   public void publishApplied(long index, long lastChange) {
     dataIndex = lastChange;
     appliedIndex = index;
+  }
+
+  /**
+   * Whether apply is paused until a snapshot replaces the data. Set before the writes that wait
+   * behind the pause fail, since they are committed, and no later request may read without them.
+   */
+  public boolean isApplyPaused() {
+    return applyPaused;
+  }
+
+  /** Called only by the apply worker. */
+  public void publishApplyPaused(boolean value) {
+    applyPaused = value;
   }
 
   /** Index of the last entry that observers have seen. It trails the applied index. */

@@ -304,7 +304,8 @@ final class StackUnderTest implements AutoCloseable {
               true,
               flashbackStartTs,
               new LeaderLease(0, 0),
-              new SafeTs(handle::appliedIndex));
+              new SafeTs(handle::appliedIndex),
+              () -> false);
       return CompletableFuture.completedFuture(
           new StoreRegionSnapshot(engine.snapshot(), handle, view, engine.changeCount()));
     }

@@ -241,7 +241,8 @@ public final class Leadership {
                   maxTsSynced,
                   image.region().getIsInFlashback() ? image.region().getFlashbackStartTs() : 0,
                   lease.lease(),
-                  replica.safeTs()));
+                  replica.safeTs(),
+                  replica.handle()::isApplyPaused));
     }
   }
 
