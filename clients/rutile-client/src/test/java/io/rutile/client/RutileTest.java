@@ -21,6 +21,7 @@ import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.GetResponse;
 import io.rutile.proto.kvrpcpb.KeyError;
 import io.rutile.proto.kvrpcpb.KvPair;
+import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.proto.kvrpcpb.PrewriteResponse;
 import io.rutile.proto.kvrpcpb.RawGetResponse;
 import io.rutile.proto.kvrpcpb.RawPutResponse;
@@ -33,7 +34,9 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -387,6 +390,46 @@ class RutileTest {
           .isInstanceOfSatisfying(
               UndeterminedException.class, e -> assertThat(e.token()).contains(token));
     }
+  }
+
+  @Test
+  void aReadResolvesSharedLocksBehindWhichTikvHidesAStatus() {
+    LockInfo secondary = lock(10, "k", "primary");
+    LockInfo shared = lock(20, "primary", "other");
+    Set<Long> resolved = ConcurrentHashMap.newKeySet();
+    cluster.script =
+        request -> {
+          Response.Builder response = Response.newBuilder();
+          if (request.hasResolveLock()) {
+            resolved.add(request.getResolveLock().getStartVersion());
+            response.getResolveLockBuilder();
+          } else if (request.hasGet() && !resolved.contains(10L)) {
+            response.getGetBuilder().getErrorBuilder().setLocked(secondary);
+          } else if (request.getCheckTxnStatus().getLockTs() == 10 && !resolved.contains(20L)) {
+            KeyError.Builder error = response.getCheckTxnStatusBuilder().getErrorBuilder();
+            error.getPrimaryMismatchBuilder().getLockInfoBuilder().addSharedLockInfos(shared);
+          } else if (request.hasCheckTxnStatus()) {
+            long startTs = request.getCheckTxnStatus().getLockTs();
+            response.getCheckTxnStatusBuilder().setCommitVersion(startTs + 1);
+          } else {
+            return succeed(request);
+          }
+          return completedFuture(response);
+        };
+
+    assertThat(db.snapshot().get(KEY)).contains(KEY);
+    assertThat(cluster.received)
+        .filteredOn(Request::hasResolveLock)
+        .map(request -> request.getResolveLock().getCommitVersion())
+        .containsExactly(21L, 11L);
+  }
+
+  private static LockInfo lock(long startTs, String key, String primary) {
+    return LockInfo.newBuilder()
+        .setLockVersion(startTs)
+        .setKey(ByteString.copyFromUtf8(key))
+        .setPrimaryLock(ByteString.copyFromUtf8(primary))
+        .build();
   }
 
   @Test

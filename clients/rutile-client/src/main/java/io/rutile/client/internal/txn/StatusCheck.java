@@ -58,6 +58,10 @@ record StatusCheck(Router router, boolean ignoreTtls) {
                   .setResolvingPessimisticLock(LockResolver.isPessimistic(lock));
           return send(request, backoff)
               .thenCompose(response -> {
+                List<LockInfo> sharedLocks = othersSharedLocks(response.getError(), lock);
+                if (!sharedLocks.isEmpty() && !LockResolver.isPessimistic(lock)) {
+                  return checkAfterResolving(sharedLocks, lock, readTs, backoff);
+                }
                 LockInfo primary = response.getLockInfo();
                 boolean expiredAsyncCommit =
                     !forceSync
@@ -68,6 +72,30 @@ record StatusCheck(Router router, boolean ignoreTtls) {
                     : completedFuture(statusOf(response, lock, readTs));
               });
         });
+  }
+
+  private static List<LockInfo> othersSharedLocks(KeyError error, LockInfo lock) {
+    List<LockInfo> locks = error.getPrimaryMismatch().getLockInfo().getSharedLockInfosList();
+    return locks.stream().anyMatch(shared -> shared.getLockVersion() == lock.getLockVersion())
+        ? List.of()
+        : locks;
+  }
+
+  /**
+   * TiKV reports no status while other transactions hold shared locks on the primary key. Those may
+   * be abandoned, and never block a reader, so they are resolved here. The pause bounds the
+   * recursion by the request's deadline.
+   */
+  private CompletableFuture<TxnStatus> checkAfterResolving(
+      List<LockInfo> sharedLocks, LockInfo lock, long readTs, Backoff backoff) {
+    LockResolver resolver = new LockResolver(router);
+    return resolver
+        .backOffIfLocked(sharedLocks, backoff)
+        .thenCompose(paused -> resolver.resolve(sharedLocks, new LockBypass(0), backoff))
+        .thenCompose(liveLocks ->
+            liveLocks.isEmpty()
+                ? getStatus(lock, readTs, backoff)
+                : completedFuture(new TxnStatus.Alive(false)));
   }
 
   private TxnStatus statusOf(CheckTxnStatusResponse response, LockInfo lock, long readTs) {
