@@ -18,6 +18,10 @@ public enum Coverage {
   /** With TiKV: no feed, watch, incremental backup or log backup. */
   TABLE_CHANGES;
 
+  boolean hasTikv() {
+    return this != ALL;
+  }
+
   boolean hasStreams() {
     return this != TABLE_CHANGES;
   }

@@ -140,7 +140,7 @@ final class FeedConsumer {
             this::onCommitted,
             FeedConsumer::fail,
             cluster.erasedTransactions::contains);
-    if (cluster.coverage != Coverage.ALL) {
+    if (cluster.coverage.hasTikv()) {
       matcher.tolerateTikv();
     }
     stream.subscriptions().put(requestId, new Subscription(span.start(), end, matcher));
@@ -237,7 +237,7 @@ final class FeedConsumer {
 
   /** TiKV may send events after a subscription's error, and TiCDC ignores them. */
   private boolean isLate(StoreStream stream, long requestId) {
-    return cluster.coverage != Coverage.ALL && !stream.subscriptions().containsKey(requestId);
+    return cluster.coverage.hasTikv() && !stream.subscriptions().containsKey(requestId);
   }
 
   private static Subscription subscription(StoreStream stream, long requestId) {

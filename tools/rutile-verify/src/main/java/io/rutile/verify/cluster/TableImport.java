@@ -84,7 +84,11 @@ final class TableImport {
     }
     SSTMeta meta = meta(cluster.layout.api(), slice, keys, random);
     Context context = slice.context();
-    List<Peer> peers = random.nextBoolean() ? slice.region().peers() : List.of(context.getPeer());
+    // A TiKV replica panics if it lacks the SST.
+    List<Peer> peers =
+        random.nextBoolean() || cluster.coverage.hasTikv()
+            ? slice.region().peers()
+            : List.of(context.getPeer());
     List<SSTMeta> files = new ArrayList<>();
     try {
       for (Peer peer : peers) {

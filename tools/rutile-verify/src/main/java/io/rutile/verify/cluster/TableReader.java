@@ -117,6 +117,9 @@ final class TableReader {
       }
       return;
     }
+    if (table.raw() && view == View.STALE_READ && cluster.coverage.hasTikv()) {
+      return; // TiKV serves it from any replica, however far behind.
+    }
     boolean isProtectedFromGc = readTs >= cluster.gc.safePoint();
     long holdTs = isProtectedFromGc ? readTs : Long.MAX_VALUE;
     cluster.gc.acquireHold(holdTs);

@@ -91,9 +91,7 @@ final class TableTxn {
             : RandomChoices.someOf(random, keys, MAX_KEYS)) {
       writes.put(key, randomValue(key));
     }
-    // TiKV refuses to check the status of a transaction whose primary key has a shared lock of
-    // another transaction.
-    if (protocol == Change.SHARED_LOCK && cluster.coverage == Coverage.ALL) {
+    if (protocol == Change.SHARED_LOCK) {
       sharedLockKeys.addAll(RandomChoices.someOf(random, keys, MAX_KEYS));
       sharedLockKeys.removeAll(writes.keySet());
     }
@@ -199,7 +197,7 @@ final class TableTxn {
           mutation.setOp(Op.SharedLock);
         }
       }
-    } else if (random.nextInt(REPEATS_KEY_ONE_IN) == 0 && cluster.coverage == Coverage.ALL) {
+    } else if (random.nextInt(REPEATS_KEY_ONE_IN) == 0 && !cluster.coverage.hasTikv()) {
       // Repeat a key, but only without TiKV stores: TiKV's CDC and resolved ts panic on such a
       // prewrite.
       String key = Latin1.text(request.getMutations(0).getKey());

@@ -247,6 +247,12 @@ final class TxnCalls {
                 .setForceSyncCommit(forceSyncCommit)
                 .setRollbackIfNotExist(true),
             untilNanos);
+    LockInfo onPrimary = response.getError().getPrimaryMismatch().getLockInfo();
+    if (onPrimary.getSharedLockInfosCount() > 0) {
+      // TiKV reports no status until other transactions have released their shared locks.
+      resolve(onPrimary, untilNanos);
+      return status(primary, startTs, currentTs, forceSyncCommit, untilNanos);
+    }
     if (response.hasError()) {
       throw new IllegalStateException("cannot check a transaction's status: " + response);
     }

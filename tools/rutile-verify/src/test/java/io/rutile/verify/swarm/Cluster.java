@@ -107,6 +107,7 @@ final class Cluster implements AutoCloseable {
         plan.hasTikv() && plan.api() == Api.V1 && !plan.loads().contains(Plan.Load.TABLES);
     return plan.api().config()
         + security.config("ca-path")
+        + (plan.hasTikv() ? Setting.MIGRATION_ELECTION_TIMERS : Setting.ELECTION_TIMERS)
         + (canCheckConsistency ? Setting.CONSISTENCY_CHECKS : "");
   }
 

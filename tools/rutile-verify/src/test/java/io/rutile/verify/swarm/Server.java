@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 
 /** A store or PD member process, with the state that fault injection needs. */
 final class Server extends ServerProcess {
@@ -17,6 +18,12 @@ final class Server extends ServerProcess {
     /** Returns whether the exit had a legitimate cause. It may restart the server. */
     boolean isExpected(String log) throws IOException;
   }
+
+  /** TiKV exits if a call to PD fails while it starts. Its service manager restarts it. */
+  private static final Pattern TIKV_STARTED_WITHOUT_PD =
+      Pattern.compile(
+          "failed to get timestamp from PD|Causal timestamp provider initialize failed"
+              + "|failed to (bootstrap|start) raft_server.*RpcFailure");
 
   /** Contains the data directory, and is where {@link #disk} is mounted. */
   final Path home;
@@ -39,6 +46,15 @@ final class Server extends ServerProcess {
 
   void start() {
     start(command.apply(this));
+  }
+
+  /** Returns whether an exit that the harness did not request is acceptable. It may restart. */
+  boolean acceptsExit(String log) throws IOException {
+    if (isTikv && exitReason(log).filter(TIKV_STARTED_WITHOUT_PD.asPredicate()).isPresent()) {
+      start();
+      return true;
+    }
+    return exitPolicy.isExpected(log);
   }
 
   /** The log line that gives a server's reason for exiting. */

@@ -86,8 +86,6 @@ enum Setting {
       storage.block-cache.capacity = "8MB"
       storage.ttl-check-poll-interval = "10s"
       raftstore.capacity = "100GB"
-      raftstore.raft-base-tick-interval = "100ms"
-      raftstore.raft-store-max-leader-lease = "900ms"
       raftstore.pd-heartbeat-tick-interval = "2s"
       raftstore.pd-store-heartbeat-tick-interval = "1s"
       raftstore.warm-up-duration = "1s"
@@ -106,12 +104,11 @@ enum Setting {
   private static final String TIKV_BASE_CONFIG =
       """
       memory-usage-limit = "2GB"
+      pd.update-interval = "1s"
       storage.reserve-space = "0MB"
       storage.reserve-raft-space = "0MB"
       storage.block-cache.capacity = "64MB"
       raftstore.capacity = "100GB"
-      raftstore.raft-base-tick-interval = "100ms"
-      raftstore.raft-store-max-leader-lease = "900ms"
       raftstore.pd-heartbeat-tick-interval = "2s"
       raftstore.pd-store-heartbeat-tick-interval = "1s"
       raftstore.peer-stale-state-check-interval = "10s"
@@ -122,6 +119,19 @@ enum Setting {
       log-backup.min-ts-interval = "1s"
       rocksdb.max-open-files = 1000
       raftdb.max-open-files = 100
+      """;
+
+  static final String ELECTION_TIMERS =
+      """
+      raftstore.raft-base-tick-interval = "100ms"
+      raftstore.raft-store-max-leader-lease = "900ms"
+      """;
+
+  /** Long enough for a debug build of TiKV. */
+  static final String MIGRATION_ELECTION_TIMERS =
+      """
+      raftstore.raft-base-tick-interval = "300ms"
+      raftstore.raft-store-max-leader-lease = "2700ms"
       """;
 
   /** Makes a Rutile or TiKV store exit if one of its replicas differs from the leader. */

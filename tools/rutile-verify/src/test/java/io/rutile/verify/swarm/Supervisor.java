@@ -111,7 +111,7 @@ final class Supervisor {
         String reason =
             Server.exitReason(log).or(() -> log.lines().reduce((_, last) -> last)).orElse("");
         log(server + " exited: " + reason);
-        if (!server.exitPolicy.isExpected(log)) {
+        if (!server.acceptsExit(log)) {
           throw new AssertionError(server + " exited without cause: " + reason);
         }
       }
