@@ -103,7 +103,7 @@ class ConsistencyTest {
       cluster.behaveAsTikv(2);
       CompletableFuture<HashComparison> check = check(cluster, "a");
       cluster.runNanos(SECOND);
-      assertThat(check.exceptionNow()).hasMessageContaining("raw method cannot be used");
+      assertThat(check.exceptionNow()).hasMessageContaining("GC has passed");
     }
   }
 

@@ -41,11 +41,6 @@ public final class HashMethod {
         : MvccHash.context(Math.max(gcSafePoint, TimeStamp.compose(1, 0)));
   }
 
-  /** Whether the context's hash covers old versions, which replicas collect at different times. */
-  public static boolean includesGarbage(ByteString context) {
-    return RawHash.isSelectedBy(context);
-  }
-
   /** Describes the data that a context selects, for display to the administrator. */
   public static String scope(ByteString context) {
     if (MvccHash.isSelectedBy(context)) {
@@ -66,7 +61,9 @@ public final class HashMethod {
       RecordReader records,
       Supplier<OptionalLong> gcSafePoint) {
     if (RawHash.isSelectedBy(context)) {
-      return RawHash.of(data, region);
+      // This hash covers old versions too, which replicas collect at different times.
+      RegionHash hash = RawHash.of(data, region);
+      return ConsistencyHash.isComparable(0, gcSafePoint.get()) ? hash : null;
     }
     boolean useTikvHash = MvccHash.isSelectedBy(context);
     long safePoint = useTikvHash ? MvccHash.safePoint(context) : ConsistencyHash.safePoint(context);

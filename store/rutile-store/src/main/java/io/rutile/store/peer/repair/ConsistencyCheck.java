@@ -123,12 +123,6 @@ final class ConsistencyCheck {
     String tikvMethod = replica.store().config().peers().consistencyMethod();
     ByteString context =
         HashMethod.context(gcSafePoint.getAsLong(), request.hasTikvStores(), tikvMethod);
-    if (gcSafePoint.getAsLong() != 0 && HashMethod.includesGarbage(context)) {
-      done.completeExceptionally(
-          RegionErrors.serverIsBusy(
-              "nothing was compared: the raw method cannot be used once GC has run"));
-      return;
-    }
     proposer.propose(
         AdminRequest.newBuilder()
             .setCmdType(AdminCmdType.ComputeHash)
