@@ -416,6 +416,31 @@ class FailoverTest extends LivenessScenario {
     assertWritable();
   }
 
+  /** A command would otherwise write from that snapshot once the peer leads again. */
+  @Test
+  void aDeposedLeaderFailsTheReadsThatWaitForApply() {
+    start(3, DEFAULTS);
+    RegionHeartbeatRequest location = locate(cluster, "a");
+    cluster.latency(0).stall("apply");
+    var _ = client.tryPut("b", "2");
+    cluster.pause(2);
+    await(() -> !cluster.hasLease(0, region()), 2 * SECOND);
+    CompletableFuture<?> read =
+        cluster
+            .store(0)
+            .snapshot(SimClient.context(location), ReadGuard.LEADER)
+            .toCompletableFuture();
+    cluster.runNanos(SECOND / 2);
+    assertThat(read).isNotDone();
+
+    cluster.resume(2);
+    ReplicationTest.transferLeader(cluster, region(), location.getRegion().getPeers(1));
+    await(() -> cluster.ledTerm(0, region()) == 0, 5 * SECOND);
+    assertThat(read).isCompletedExceptionally();
+    assertThat(((RegionErrorException) read.exceptionNow()).error().hasNotLeader()).isTrue();
+    cluster.latency(0).resume("apply");
+  }
+
   @Test
   void pausedFollowerDoesNotSuspectOtherStores() {
     start(3, DEFAULTS);

@@ -201,8 +201,9 @@ class IngestTest {
       assertThat(client.get("a")).isEqualTo("2");
 
       ReplicationTest.awaitEqualReplicas(cluster);
+      cluster.runNanos(3 * SECOND);
       ReplicationTest.transferLeader(cluster, file.getRegionId(), location.getLeader());
-      cluster.runUntil(() -> cluster.ledTerm(leader, file.getRegionId()) != 0, 5 * SECOND);
+      cluster.runNanos(3 * SECOND);
       client.put("a", "3");
       assertThat(cluster.hasLease(leader, file.getRegionId())).as("after the snapshot").isTrue();
     }

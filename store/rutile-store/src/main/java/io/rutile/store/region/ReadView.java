@@ -32,13 +32,17 @@ public record ReadView(
     SafeTs safeTs,
     BooleanSupplier applyPaused) {
 
+  /** Whether this peer leads, and has applied all entries of earlier terms. */
+  public boolean isEstablishedLeader() {
+    return leader && appliedTerm == term;
+  }
+
   /**
-   * Whether this peer is the only writer of its range until another leader is elected: it leads,
-   * all entries of earlier terms are applied, apply is not paused, and no split or merge is in
-   * progress.
+   * Whether this peer is the only writer of its range until another leader is elected: it is an
+   * established leader, apply is not paused, and no split or merge is in progress.
    */
   public boolean ownsRange() {
-    return leader && !rangeChanging && appliedTerm == term && !applyPaused.getAsBoolean();
+    return isEstablishedLeader() && !rangeChanging && !applyPaused.getAsBoolean();
   }
 
   /** Whether a read at {@code nowNanos} can be served without ReadIndex. */

@@ -198,7 +198,11 @@ public final class PeerRequests {
     return replica.notLeader();
   }
 
-  /** Serves a read from an engine snapshot, once its lease, safe ts or read index is checked. */
+  /**
+   * Serves a read from an engine snapshot, once its lease, safe ts or read index is checked. A
+   * command may propose a write that is based on a leader's snapshot, under that snapshot's term.
+   * So the peer must lead in that term, and the snapshot must hold the entries of all earlier ones.
+   */
   private void serve(ReadRequest request) {
     RegionErrorException error = replica.check(request.context());
     ReadView view = replica.handle().view();
@@ -206,6 +210,8 @@ public final class PeerRequests {
       request.fail(error);
     } else if (view == null) {
       request.fail(RegionErrors.regionNotFound(replica.regionId()));
+    } else if (request.guard() instanceof ReadGuard.Leader && !view.isEstablishedLeader()) {
+      request.fail(replica.notLeader());
     } else {
       long version = replica.handle().appliedIndex();
       EngineSnapshot data = replica.store().engine().snapshot();
@@ -368,7 +374,7 @@ public final class PeerRequests {
   public void onStepDown() {
     RegionErrorException error = replica.notLeader();
     failAdminCommands(error);
-    reads.failUnconfirmed(error);
+    reads.failAll(error);
   }
 
   /**
