@@ -15,6 +15,7 @@ import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.CompressionType;
 import io.rutile.proto.backup.StorageBackend;
+import io.rutile.proto.encryptionpb.EncryptionMethod;
 import io.rutile.verify.pairs.Change;
 import io.rutile.verify.pairs.Observation;
 import io.rutile.verify.pairs.ResultChecker;
@@ -35,6 +36,10 @@ import java.util.function.LongSupplier;
  */
 final class BackupOperator {
   static final String LOG_FOLDER = "log";
+
+  /** What the command line sends by default. TiKV rejects a cipher without a type. */
+  static final CipherInfo PLAINTEXT =
+      CipherInfo.newBuilder().setCipherType(EncryptionMethod.PLAINTEXT).build();
 
   private static final long MAX_INTERVAL_NANOS = 20 * World.SECOND;
   private static final long BACKUP_TIMEOUT_NANOS = 30 * World.SECOND;
@@ -99,7 +104,7 @@ final class BackupOperator {
     if (!stopped) {
       long clusterId = source.runTool(0, (client, _) -> client.clusterId());
       startTs =
-          source.runLogAdmin(admin -> admin.start(clusterId, log, CipherInfo.getDefaultInstance()));
+          source.runLogAdmin(admin -> admin.start(clusterId, log, PLAINTEXT));
     }
     backUp(false);
     require(
@@ -248,7 +253,7 @@ final class BackupOperator {
   private BackupSpec spec(
       KeyRange span, boolean raw, OptionalLong backupTs, Optional<CompletedBackup> base) {
     var files =
-        new BackupSpec.FileOptions(CompressionType.ZSTD, CipherInfo.getDefaultInstance(), 0);
+        new BackupSpec.FileOptions(CompressionType.ZSTD, PLAINTEXT, 0);
     StorageBackend location = source.location("backup-" + nextLocationId++);
     return new BackupSpec(
         location, span, raw, backupTs, base.map(CompletedBackup::location), files);

@@ -83,7 +83,7 @@ final class RestoreCheck {
       List<CompletedBackup> backups,
       OptionalLong point,
       SplittableRandom random) {
-    CipherInfo plain = CipherInfo.getDefaultInstance();
+    CipherInfo plain = BackupOperator.PLAINTEXT;
     var log = new RestoreSpec.Log(cluster.location(BackupOperator.LOG_FOLDER), plain, point);
     RestoreSpec spec =
         new RestoreSpec(
