@@ -36,6 +36,9 @@ public interface ClusterClient {
   /** Returns the stores that hold data, without tombstones and TiFlash. */
   List<Long> storeIds();
 
+  /** Returns false for a TiKV or TiFlash store. */
+  boolean runsRutile(long storeId);
+
   /**
    * Returns regions in key order, from the one that contains {@code start}.
    *

@@ -6,6 +6,7 @@ import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.gap.LogGap;
+import io.rutile.base.release.StoreProgram;
 import io.rutile.client.bulk.BulkClient;
 import io.rutile.client.bulk.BulkException;
 import io.rutile.client.internal.route.Cluster;
@@ -105,6 +106,11 @@ public final class GrpcClusterClient implements ClusterClient {
   @Override
   public List<Long> storeIds() {
     return stores.dataStores().stream().map(Store::getId).sorted().toList();
+  }
+
+  @Override
+  public boolean runsRutile(long storeId) {
+    return StoreProgram.of(PdClient.await(pd.getStore(storeId)).getGitHash(), "").isRutile();
   }
 
   @Override

@@ -57,7 +57,10 @@ final class SstRestore {
         return Optional.of(response.getError().getMessage());
       }
       if (!response.getIsEmpty()) {
-        downloadToFollowers(slice, request);
+        Optional<String> failure = downloadToFollowers(slice, request);
+        if (failure.isPresent()) {
+          return failure;
+        }
         ingest.addSsts(
             request.getSst().toBuilder()
                 .setRange(withoutTimestamps(response.getRange()))
@@ -70,15 +73,23 @@ final class SstRestore {
   }
 
   /**
-   * Ignores transient failures, since a follower may be down. Before ingesting, the leader sends
-   * the file to any follower that lacks it.
+   * Returns the reason to retry, if any. Between Rutile stores a follower may be down: the leader
+   * sends the file to any follower that lacks it, or a snapshot later. A TiKV leader sends no file,
+   * and a TiKV follower panics at an ingest whose file it lacks.
    */
-  private void downloadToFollowers(RegionWalk.Slice slice, DownloadRequest request) {
+  private Optional<String> downloadToFollowers(RegionWalk.Slice slice, DownloadRequest request) {
     for (Peer peer : slice.region().getPeersList()) {
       if (peer.getStoreId() != slice.leader().getStoreId()) {
-        DownloadResponse unused = download(peer, request);
+        DownloadResponse response = download(peer, request);
+        if (response.hasError()
+            && !(cluster.runsRutile(peer.getStoreId())
+                && cluster.runsRutile(slice.leader().getStoreId()))) {
+          return Optional.of(
+              "store " + peer.getStoreId() + ": " + response.getError().getMessage());
+        }
       }
     }
+    return Optional.empty();
   }
 
   /** Downloads a file to a peer. Returns a transient failure, and throws a permanent one. */
@@ -104,6 +115,7 @@ final class SstRestore {
             SSTMeta.newBuilder()
                 .setUuid(newUuid())
                 .setCfName(file.getCf())
+                .setApiVersion(backup.meta().getApiVersion())
                 .setLength(file.getSize())
                 .setCipherIv(file.getCipherIv())
                 .setRegionId(slice.region().getId())

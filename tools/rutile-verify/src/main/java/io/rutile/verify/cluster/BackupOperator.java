@@ -103,8 +103,7 @@ final class BackupOperator {
   void begin() {
     if (!stopped) {
       long clusterId = source.runTool(0, (client, _) -> client.clusterId());
-      startTs =
-          source.runLogAdmin(admin -> admin.start(clusterId, log, PLAINTEXT));
+      startTs = source.runLogAdmin(admin -> admin.start(clusterId, log, PLAINTEXT));
     }
     backUp(false);
     require(
@@ -252,8 +251,7 @@ final class BackupOperator {
 
   private BackupSpec spec(
       KeyRange span, boolean raw, OptionalLong backupTs, Optional<CompletedBackup> base) {
-    var files =
-        new BackupSpec.FileOptions(CompressionType.ZSTD, PLAINTEXT, 0);
+    var files = new BackupSpec.FileOptions(CompressionType.ZSTD, PLAINTEXT, 0);
     StorageBackend location = source.location("backup-" + nextLocationId++);
     return new BackupSpec(
         location, span, raw, backupTs, base.map(CompletedBackup::location), files);

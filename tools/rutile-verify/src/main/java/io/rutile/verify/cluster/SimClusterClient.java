@@ -101,6 +101,11 @@ record SimClusterClient(MovementCluster cluster) implements ClusterClient {
   }
 
   @Override
+  public boolean runsRutile(long storeId) {
+    return true;
+  }
+
+  @Override
   public List<RegionInfo> scanRegions(byte[] start, byte[] end, int limit) {
     return cluster.pd.scanRegions(start, end, limit);
   }
