@@ -102,6 +102,8 @@ final class Planner {
     int firstPds = pds;
     // A migration refuses encryption at rest.
     settings.remove(Setting.ENCRYPTION);
+    // It keeps starting JVMs, whose compilers would starve the cluster.
+    settings.add(Setting.CHEAP_JVM);
     Set<Plan.Load> loads = loadsWithTikv();
     Coverage coverage = api == Api.V1TTL || chance(40) ? Coverage.TABLE_CHANGES : Coverage.STREAMS;
     boolean hasTables = loads.contains(Plan.Load.TABLES);

@@ -104,7 +104,10 @@ enum Setting {
   private static final String TIKV_BASE_CONFIG =
       """
       memory-usage-limit = "2GB"
-      pd.update-interval = "1s"
+      pd.update-interval = "2s"
+      server.inspect-network-interval = "1s"
+      raftstore.inspect-interval = "1s"
+      raftstore.inspect-kvdb-interval = "1s"
       storage.reserve-space = "0MB"
       storage.reserve-raft-space = "0MB"
       storage.block-cache.capacity = "64MB"
@@ -137,7 +140,7 @@ enum Setting {
   /** Makes a Rutile or TiKV store exit if one of its replicas differs from the leader. */
   static final String CONSISTENCY_CHECKS =
       """
-      raftstore.consistency-check-interval = "2s"
+      raftstore.consistency-check-interval = "5s"
       coprocessor.consistency-check-method = "raw"
       """;
 
