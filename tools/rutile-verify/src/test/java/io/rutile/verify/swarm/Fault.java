@@ -17,6 +17,9 @@ interface Fault {
 
   default void heal() throws IOException {}
 
+  /** Runs once all faults are healed, before the time for the cluster's recovery starts. */
+  default void afterHealing() throws IOException {}
+
   /**
    * Polled once all faults are healed, until it returns true. Performs any remaining steps that an
    * administrator would take.

@@ -47,11 +47,11 @@ final class RollingUpgrade implements Fault {
   }
 
   @Override
-  public boolean finish() throws IOException {
-    if (!stores.isEmpty() && bed.admin().isReady(latest)) {
+  public void afterHealing() throws IOException {
+    while (!stores.isEmpty()) {
+      bed.supervisor().await(latest + " serves", () -> bed.admin().isReady(latest));
       upgrade(stores.remove());
     }
-    return stores.isEmpty();
   }
 
   private void upgrade(Server server) throws IOException {

@@ -85,6 +85,9 @@ final class Round {
     }
     active.clear();
     workloads.settling = true;
+    for (Fault fault : faults.values()) {
+      fault.afterHealing();
+    }
     health.awaitRecovery(this::finish);
     health.awaitService(Set.of());
     bed.supervisor().log("recovered");
