@@ -578,8 +578,20 @@ class RutileTest {
   }
 
   @Test
-  void storeCutOffFromPdIsReportedAsUnavailable() {
-    String error = "no leader among PD members [http://pd:2379]: [http://pd:2379: UNAVAILABLE]";
+  void aRawWriteThatTikvHasLostTrackOfIsUndetermined() {
+    String error = "undetermined write result \"async write on_applied callback is dropped\"";
+    RawPutResponse.Builder errorResponse = RawPutResponse.newBuilder().setError(error);
+    respondOnceWith(completedFuture(Response.newBuilder().setRawPut(errorResponse)));
+    assertThatThrownBy(() -> db.raw().put(KEY, KEY)).isInstanceOf(UndeterminedException.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "no leader among PD members [http://pd:2379]: [http://pd:2379: UNAVAILABLE]",
+        "\"[src/storage/mod.rs:3472]: Fail to get ts: TSO batch(0) used up\""
+      })
+  void storeCutOffFromPdIsReportedAsUnavailable(String error) {
     RawPutResponse.Builder errorResponse = RawPutResponse.newBuilder().setError(error);
     respondOnceWith(completedFuture(Response.newBuilder().setRawPut(errorResponse)));
     assertThatThrownBy(() -> db.raw().put(KEY, KEY))

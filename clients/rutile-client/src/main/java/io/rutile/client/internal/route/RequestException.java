@@ -13,6 +13,12 @@ public final class RequestException extends RutileException {
   /** How stores of 0.5.0 or earlier refuse an API V2 raw write during a PD outage. */
   private static final String PD_DOWN_PREFIX = "no leader among PD members";
 
+  /** How TiKV refuses such a write. */
+  private static final String TIKV_PD_DOWN = "Fail to get ts";
+
+  /** How TiKV reports a raw write that it has lost track of. */
+  private static final String TIKV_UNDETERMINED = "undetermined write result";
+
   /** The type of failure. */
   public enum Kind {
     /** The transaction conflicted with another one. None of its writes is visible. */
@@ -63,8 +69,11 @@ public final class RequestException extends RutileException {
     if (isPermissionDenied(error)) {
       return new RequestException(Kind.PERMISSION_DENIED, error);
     }
-    if (error.startsWith(PD_DOWN_PREFIX)) {
+    if (error.startsWith(PD_DOWN_PREFIX) || error.contains(TIKV_PD_DOWN)) {
       return new RequestException(Kind.TIMEOUT, "the store cannot reach PD: " + error);
+    }
+    if (error.startsWith(TIKV_UNDETERMINED)) {
+      return new RequestException(Kind.UNDETERMINED, error);
     }
     return new RequestException(Kind.REJECTED, error + hint(error));
   }
