@@ -17,7 +17,8 @@ final class Responses {
    * Returns false if the write must be retried. Any error other than a region error is a violation.
    */
   static boolean succeeded(Message response) {
-    boolean retry = hasRegionError(response);
+    // In API V2, TiKV refuses a raw write with this text while it cannot reach PD.
+    boolean retry = hasRegionError(response) || errorText(response).contains("Fail to get ts");
     require(retry || errorText(response).isEmpty(), "a write failed: " + response);
     return !retry;
   }

@@ -99,15 +99,16 @@ enum Setting {
 
   /**
    * The configuration of TiKV stores: the same short timers as far as TiKV allows, and less memory
-   * and fewer open files than its defaults.
+   * and fewer open files than its defaults. Its disk probes get more time, because busy stores
+   * would all report themselves as slow, and PD would then move no leader to them.
    */
   private static final String TIKV_BASE_CONFIG =
       """
       memory-usage-limit = "2GB"
       pd.update-interval = "2s"
       server.inspect-network-interval = "1s"
-      raftstore.inspect-interval = "1s"
-      raftstore.inspect-kvdb-interval = "1s"
+      raftstore.inspect-interval = "5s"
+      raftstore.inspect-kvdb-interval = "5s"
       storage.reserve-space = "0MB"
       storage.reserve-raft-space = "0MB"
       storage.block-cache.capacity = "64MB"
