@@ -79,6 +79,7 @@ final class BackupOperator {
   private long truncatedTs;
   private boolean stopped;
   private boolean serviceSafePointsExpired;
+  private long checkpointAtExpiry;
   private boolean failedAfterGc;
 
   /**
@@ -303,6 +304,7 @@ final class BackupOperator {
    */
   private void expireServiceSafePoints() {
     serviceSafePointsExpired = true;
+    checkpointAtExpiry = Math.max(startTs, checkpoint());
     source.gc.releaseHold(heldTs);
     source.expireServiceSafePoints();
   }
@@ -331,8 +333,9 @@ final class BackupOperator {
       return false;
     }
     require(!task.currentErrors().isEmpty(), "log backup has stopped without an error");
+    // The checkpoint may have overtaken GC again since the failure, through flushes in flight.
     require(
-        serviceSafePointsExpired && source.gc.safePoint() > task.resumeTs(),
+        serviceSafePointsExpired && source.gc.safePoint() > checkpointAtExpiry,
         "log backup has stopped without a reason: " + task.currentErrors());
     world.probes.hit("log backup failed after GC");
     failedAfterGc = true;
