@@ -19,7 +19,7 @@ final class Server extends ServerProcess {
     boolean isExpected(String log) throws IOException;
   }
 
-  /** TiKV exits if a call to PD fails while it starts. Its service manager restarts it. */
+  /** TiKV exits if a call to PD fails while it starts. */
   private static final Pattern TIKV_STARTED_WITHOUT_PD =
       Pattern.compile(
           "failed to get timestamp from PD|Causal timestamp provider initialize failed"
@@ -50,8 +50,10 @@ final class Server extends ServerProcess {
 
   /** Returns whether an exit that the harness did not request is acceptable. It may restart. */
   boolean acceptsExit(String log) throws IOException {
-    if (isTikv && exitReason(log).filter(TIKV_STARTED_WITHOUT_PD.asPredicate()).isPresent()) {
-      start();
+    String reason = exitReason(log).orElse("");
+    boolean hasHung = disk.isPresent() && reason.contains("fail-fast: disk probe timed out");
+    if (isTikv && (hasHung || TIKV_STARTED_WITHOUT_PD.matcher(reason).find())) {
+      start(); // As its service manager does.
       return true;
     }
     return exitPolicy.isExpected(log);

@@ -107,6 +107,7 @@ enum Setting {
       memory-usage-limit = "2GB"
       pd.update-interval = "2s"
       server.inspect-network-interval = "1s"
+      raftstore.disk-hang-timeout = "30s"
       raftstore.inspect-interval = "5s"
       raftstore.inspect-kvdb-interval = "5s"
       storage.reserve-space = "0MB"
