@@ -89,7 +89,12 @@ public final class FeedMatcher {
         pendingRows.forEach(this::match);
         pendingRows.clear();
       }
-      case UNKNOWN, UNRECOGNIZED -> violations.accept("unknown row type: " + row);
+      case UNKNOWN, UNRECOGNIZED -> {
+        // TiKV sends an empty row for the commit of a lock that changes no value.
+        if (strict || !row.getKey().isEmpty()) {
+          violations.accept("unknown row type: " + row);
+        }
+      }
     }
   }
 
