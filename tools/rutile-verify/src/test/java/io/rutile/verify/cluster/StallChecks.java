@@ -109,6 +109,19 @@ final class StallChecks {
         .orElse(null);
   }
 
+  /** Checks the counters' reads, and this counter on its recovered leader. */
+  void requireAllIncrements(StallCounters counters, String key) {
+    String missed = counters.violation();
+    if (missed != null) {
+      throw violation(missed);
+    }
+    byte[] bytes = key.getBytes(UTF_8);
+    int store = cluster.indexOf(cluster.pd().locate(bytes).getLeader().getStoreId());
+    if (!counters.isComplete(key, cluster.engine(store).get(Cf.DEFAULT, DataKeys.of(bytes)))) {
+      throw violation("an acknowledged increment of " + key + " is lost");
+    }
+  }
+
   private boolean isCurrent(Region region) {
     RegionHeartbeatRequest report = cluster.pd().report(region.getId());
     return report != null && report.getRegion().equals(region);

@@ -26,13 +26,16 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Stalls single threads of one store for seconds, while a few regions split, merge and change their
  * peers several times a second. The store's loops, apply workers and engine then disagree about
- * which region owns a key. {@link StallChecks} has the invariants. Used by one thread.
+ * which region owns a key. A last round moves leadership instead, so that reads wait for apply
+ * across terms. {@link StallChecks} and {@link StallCounters} have the invariants. Used by one
+ * thread.
  */
 final class StallSim {
   private static final Logger LOG = LoggerFactory.getLogger(StallSim.class);
@@ -43,6 +46,7 @@ final class StallSim {
   private static final int STEPS = 300;
   private static final int RECOVERY_SECONDS = 300;
   private static final List<String> KEYS = List.of("a", "b", "c", "d", "e", "f");
+  private static final List<String> COUNTERS = List.of("b-counter", "e-counter");
   private static final List<String> THREADS =
       List.of(
           "apply",
@@ -60,6 +64,7 @@ final class StallSim {
   private final SplittableRandom random;
   private final SimCluster cluster;
   private final StallChecks checks;
+  private final StallCounters counters;
   private final PriorityQueue<Repair> repairs =
       new PriorityQueue<>(Comparator.comparingLong(Repair::dueNanos));
   private int writes;
@@ -74,6 +79,7 @@ final class StallSim {
             .with("raftstore.apply-pool-size", pick(List.of(1, 2, 3)))
             .with("raftstore.right-derive-when-split", random.nextBoolean())
             .with("raftstore.store-liveness-timeout", pick(List.of("0s", "0s", "3s")))
+            .with("raftstore.raft-store-max-leader-lease", pick(List.of("9s", "10ms")))
             .with("raftstore.inspect-interval", "1s")
             .with("raftstore.raft-log-gc-tick-interval", "1s")
             .with("raftstore.raft-log-gc-threshold", 3)
@@ -82,6 +88,7 @@ final class StallSim {
             .with("raftstore.max-leader-missing-duration", "40s");
     cluster = new SimCluster(seed, STORES, config, directory);
     checks = new StallChecks(cluster);
+    counters = new StallCounters(random);
   }
 
   static void run(long seed, Path directory) {
@@ -91,6 +98,9 @@ final class StallSim {
       sim.runWithFaults();
       sim.recover();
     }
+    sim.replicate();
+    sim.runWithMovingLeaders();
+    sim.recover();
     sim.cluster.close();
   }
 
@@ -112,7 +122,7 @@ final class StallSim {
     addWeighted(mix, List.of(20, 60), this::merge);
     addWeighted(mix, List.of(20), () -> addPeer(anyRegion().getRegion()));
     addWeighted(mix, List.of(0, 2, 6), this::removePeer);
-    addWeighted(mix, List.of(0, 5), this::transferLeader);
+    addWeighted(mix, List.of(0, 5), () -> transferLeader(anyRegion()));
     addWeighted(mix, List.of(2, 5), () -> stall(SLOW_STORE, pick(threads), 20));
     addWeighted(
         mix,
@@ -121,11 +131,25 @@ final class StallSim {
     addWeighted(mix, List.of(0, 2), this::isolate);
     addWeighted(mix, List.of(0, 0, 1), this::crash);
     cluster.network().delaySnapshots(pick(List.of(0L, 0L, 5 * SECOND)));
-    for (int step = 0; step < STEPS; step++) {
+    runSteps(mix, STEPS);
+  }
+
+  private void runWithMovingLeaders() {
+    List<Runnable> mix = new ArrayList<>();
+    addWeighted(mix, List.of(20), () -> transferLeader(locate(pick(COUNTERS))));
+    addWeighted(mix, List.of(15), () -> stall(random.nextInt(STORES), "apply", 1));
+    addWeighted(mix, List.of(20), () -> increment(pick(COUNTERS)));
+    addWeighted(mix, List.of(0, 0, 0, 1), this::isolate);
+    runSteps(mix, STEPS / 2);
+  }
+
+  private void runSteps(List<Runnable> mix, int steps) {
+    for (int step = 0; step < steps; step++) {
       pick(mix).run();
       cluster.runNanos(random.nextLong(SECOND / 5));
       write(pick(KEYS));
       cluster.runNanos(SECOND / 50);
+      increment(pick(COUNTERS));
       repairUntil(cluster.clock().monotonicNanos());
       checks.requireDisjointRanges(SLOW_STORE);
     }
@@ -146,6 +170,7 @@ final class StallSim {
       checks.requireDisjointRanges(SLOW_STORE);
       String problem = checks.findUnrecovered();
       if (problem == null) {
+        COUNTERS.forEach(key -> checks.requireAllIncrements(counters, key));
         return;
       }
       if (seconds >= RECOVERY_SECONDS) {
@@ -200,24 +225,24 @@ final class StallSim {
    * that was applied out of order.
    */
   private void write(String key) {
-    RegionHeartbeatRequest location = cluster.pd().locate(key.getBytes(UTF_8));
+    RegionHeartbeatRequest location = locate(key);
     if (location == null) {
       return;
     }
     String unique = key + writes++;
     byte[] value = unique.getBytes(UTF_8);
-    Context context =
-        Context.newBuilder()
-            .setRegionId(location.getRegion().getId())
-            .setRegionEpoch(location.getRegion().getRegionEpoch())
-            .setPeer(location.getLeader())
-            .build();
     List<Modify> puts =
         List.of(
             new Modify.Put(Cf.DEFAULT, key.getBytes(UTF_8), value),
             new Modify.Put(Cf.DEFAULT, value, value));
-    checks.onWrite(
-        unique, leader(location).propose(RegionContext.of(context), WriteBatchData.of(puts)));
+    checks.onWrite(unique, leader(location).propose(context(location), WriteBatchData.of(puts)));
+  }
+
+  private void increment(String key) {
+    RegionHeartbeatRequest location = locate(key);
+    if (location != null) {
+      counters.increment(leader(location), context(location), key);
+    }
   }
 
   private void split() {
@@ -275,14 +300,30 @@ final class StallSim {
         .sendOperator(region.getId(), RegionHeartbeatResponse.newBuilder().setChangePeer(change));
   }
 
-  private void transferLeader() {
-    Region region = anyRegion().getRegion();
+  private void transferLeader(@Nullable RegionHeartbeatRequest location) {
+    if (location == null) {
+      return;
+    }
+    Region region = location.getRegion();
     TransferLeader.Builder transfer =
         TransferLeader.newBuilder().setPeer(pick(region.getPeersList()));
     cluster
         .pd()
         .sendOperator(
             region.getId(), RegionHeartbeatResponse.newBuilder().setTransferLeader(transfer));
+  }
+
+  private @Nullable RegionHeartbeatRequest locate(String key) {
+    return cluster.pd().locate(key.getBytes(UTF_8));
+  }
+
+  private static RegionContext context(RegionHeartbeatRequest location) {
+    return RegionContext.of(
+        Context.newBuilder()
+            .setRegionId(location.getRegion().getId())
+            .setRegionEpoch(location.getRegion().getRegionEpoch())
+            .setPeer(location.getLeader())
+            .build());
   }
 
   private RegionHeartbeatRequest anyRegion() {
