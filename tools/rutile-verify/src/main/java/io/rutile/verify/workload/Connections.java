@@ -5,14 +5,27 @@ import io.grpc.CallOptions;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.client.ClientOptions;
 import io.rutile.client.RawKv;
 import io.rutile.client.Rutile;
+import io.rutile.client.internal.route.Cluster;
+import io.rutile.client.internal.route.Futures;
+import io.rutile.client.internal.route.Keyspace;
+import io.rutile.client.internal.route.RequestException;
 import io.rutile.client.internal.route.Route;
+import io.rutile.client.internal.route.Router;
+import io.rutile.client.internal.rpc.Rpc;
+import io.rutile.client.internal.txn.LockResolver;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.RegionInfo;
+import io.rutile.proto.kvrpcpb.LockInfo;
+import io.rutile.proto.kvrpcpb.Op;
+import io.rutile.proto.kvrpcpb.ScanLockRequest;
+import io.rutile.proto.kvrpcpb.ScanLockResponse;
 import io.rutile.proto.kvrpcpb.SplitRegionRequest;
 import io.rutile.proto.kvrpcpb.SplitRegionResponse;
 import io.rutile.proto.metapb.Peer;
@@ -23,14 +36,17 @@ import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** A client's connections to one cluster. Thread-safe. */
 public final class Connections implements AutoCloseable {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration RESOLVE_TIMEOUT = Duration.ofSeconds(20);
   private static final long SPLIT_TIMEOUT_SECONDS = 10;
 
   private final ChannelPool channels;
@@ -158,6 +174,63 @@ public final class Connections implements AutoCloseable {
       }
       throw e;
     }
+  }
+
+  /**
+   * Resolves the put and delete locks of ended or expired transactions. A read does not suffice: it
+   * resolves only the first locks of a transaction, and bypasses the rest.
+   *
+   * @return whether the range had no such locks, even of live transactions. If not, or if a request
+   *     failed with a transient error, the caller may retry.
+   */
+  public boolean resolveLocks(Keyspace keyspace, KeyRange range) {
+    Router router = new Router(new Cluster(channels, pd, Clock.system()), keyspace);
+    byte[] from = keyspace.toRequestKey(range.start());
+    byte[] end = keyspace.toRequestEndKey(range.end());
+    boolean wasClear = true;
+    try {
+      while (true) {
+        wasClear &= resolveRegionLocks(router, from, end);
+        Route route = router.regions().cached(from);
+        if (route == null) {
+          return false;
+        }
+        from = Bytes.smallerEnd(route.end(), end);
+        if (Arrays.equals(from, end)) {
+          return wasClear;
+        }
+      }
+    } catch (RequestException e) {
+      if (!e.category().isTransient()) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  private static boolean resolveRegionLocks(Router router, byte[] from, byte[] end) {
+    ScanLockRequest.Builder request =
+        ScanLockRequest.newBuilder()
+            .setStartKey(ByteString.copyFrom(from))
+            .setEndKey(ByteString.copyFrom(end))
+            .setMaxVersion(
+                Futures.await(router.cluster().timestamp(router.backoff(RESOLVE_TIMEOUT))));
+    ScanLockResponse response =
+        Futures.await(
+            router.send(
+                from,
+                Rpc.SCAN_LOCK,
+                context -> request.setContext(context).build(),
+                router.backoff(RESOLVE_TIMEOUT)));
+    LockResolver resolver = new LockResolver(router);
+    Set<Long> transactions = new HashSet<>();
+    for (LockInfo lock : response.getLocksList()) {
+      boolean isWrite = lock.getLockType() == Op.Put || lock.getLockType() == Op.Del;
+      if (isWrite && transactions.add(lock.getLockVersion())) {
+        boolean _ = Futures.await(resolver.resolveRegion(lock, router.backoff(RESOLVE_TIMEOUT)));
+      }
+    }
+    return transactions.isEmpty() && !response.hasError();
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.rutile.verify.swarm;
 import static io.rutile.verify.workload.Connections.withRetries;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.client.Bytes;
 import io.rutile.client.Range;
 import io.rutile.proto.cdcpb.Event.Row;
@@ -51,8 +52,7 @@ final class ChangeFeed implements Workload {
       lastResolved = resolved;
       advancedNanos = System.nanoTime();
     } else if (System.nanoTime() - advancedNanos > STALL_TIMEOUT.toNanos()) {
-      Testbed.attempt(
-          () -> bed.connections().db().snapshot().scan(Range.all()).keysOnly().toList());
+      bed.connections().resolveLocks(bed.api().keyspace(false), KeyRange.ALL);
       advancedNanos = System.nanoTime();
     }
   }

@@ -1,11 +1,10 @@
 package io.rutile.verify.swarm;
 
 import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.testing.Nightly;
 import io.rutile.cli.pdctl.PdHttp;
 import io.rutile.cli.testing.OneNode;
-import io.rutile.client.Bytes;
-import io.rutile.client.Range;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.verify.cluster.Endpoints;
@@ -16,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -95,8 +95,7 @@ final class Tables implements AutoCloseable {
   /** Returns the combinations of a data change and a read path that the run has covered. */
   PairCounts verify() throws IOException {
     if (bed.api() != Api.V1TTL) {
-      supervisor.runWithTimeout(
-          "the locks of other workloads are resolved", this::resolveForeignLocks);
+      resolveForeignLocks();
     }
     supervisor.runWithTimeout("the tables agree with their history", tables::verify);
     for (int i = 0; i < Nightly.rounds(1, RESTORES); i++) {
@@ -108,10 +107,12 @@ final class Tables implements AutoCloseable {
   }
 
   /** A lock would hold back the feeds and watches, which span all keys. */
-  private void resolveForeignLocks() {
+  private void resolveForeignLocks() throws IOException {
     for (int range = 0; range < Testbed.RANGES; range++) {
-      Range keys = Range.prefix(Bytes.of(Keys.key("", range)).slice(0, 2));
-      Testbed.retry(() -> bed.reader(false).scan(keys).keysOnly().toList());
+      KeyRange keys = KeyRange.withPrefix(Arrays.copyOf(Keys.key("", range), 2));
+      supervisor.await(
+          "the locks of other workloads are resolved",
+          () -> bed.connections().resolveLocks(bed.api().keyspace(false), keys));
     }
   }
 
