@@ -282,6 +282,7 @@ class CorruptDataTest {
 
   private static void assertNamesAnSst(ILoggingEvent event) {
     assertThat(event.getLevel()).isEqualTo(Level.ERROR);
+    assertThat(event.getThrowableProxy()).isNotNull();
     assertThat(event.getThrowableProxy().getMessage()).contains(".sst");
   }
 }
