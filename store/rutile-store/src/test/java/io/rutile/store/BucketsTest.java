@@ -22,12 +22,14 @@ class BucketsTest {
   @TempDir Path directory;
 
   private SimCluster cluster(boolean enabled) {
-    RaftstoreConfig config =
-        RaftstoreConfig.defaults()
-            .with("coprocessor.enable-region-bucket", enabled)
-            .with("coprocessor.region-bucket-size", 2_000)
-            .with("raftstore.report-region-buckets-tick-interval", "2s");
-    return new SimCluster(97, 1, config, directory);
+    return new SimCluster(97, 1, config(enabled), directory);
+  }
+
+  private static RaftstoreConfig config(boolean enabled) {
+    return RaftstoreConfig.defaults()
+        .with("coprocessor.enable-region-bucket", enabled)
+        .with("coprocessor.region-bucket-size", 2_000)
+        .with("raftstore.report-region-buckets-tick-interval", "2s");
   }
 
   private static SimClient writeKeys(SimCluster cluster) {
@@ -109,6 +111,17 @@ class BucketsTest {
       assertCoversRegion(left, locate(cluster, key(0)).getRegion());
       assertThat(cluster.store(0).region(right.getRegionId()).orElseThrow().bucketBounds())
           .hasSize(right.getKeysCount());
+    }
+  }
+
+  @Test
+  void bucketsAreDroppedWhenDisabledOnline() {
+    try (SimCluster cluster = cluster(true)) {
+      writeKeys(cluster);
+      long region = awaitBuckets(cluster, key(0), 0).getRegionId();
+      cluster.store(0).configure(config(false));
+      cluster.runNanos(60 * SECOND);
+      assertThat(cluster.store(0).region(region).orElseThrow().bucketBounds()).isEmpty();
     }
   }
 

@@ -71,7 +71,9 @@ final class BucketKeeper {
   void dropOutdated() {
     RegionBuckets current = replica.handle().buckets();
     if (current != null
-        && (!leadership.isLeading() || current.epochVersion() != replica.image().version())) {
+        && (!config().enabled()
+            || !leadership.isLeading()
+            || current.epochVersion() != replica.image().version())) {
       replica.handle().publishBuckets(null);
     }
   }
