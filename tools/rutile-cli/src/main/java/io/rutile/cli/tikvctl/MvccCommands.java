@@ -145,7 +145,10 @@ final class MvccCommands {
   /** Formats the selected records of a key, one per line. */
   private static List<String> formatRecords(MvccInfo info, Filter filter) {
     List<String> lines = new ArrayList<>();
-    if (info.hasLock() && filter.isCfSelected(Cf.LOCK) && filter.commitTs == null) {
+    if (info.hasLock()
+        && filter.isCfSelected(Cf.LOCK)
+        && filter.commitTs == null
+        && filter.matchesStartTs(info.getLock().getStartTs())) {
       lines.add("\tlock cf value: " + format(info.getLock()));
     }
     if (filter.isCfSelected(Cf.WRITE)) {

@@ -163,6 +163,22 @@ class TikvCtlTest {
   }
 
   @Test
+  void startTsFilterAppliesToLocks() {
+    try (KvEngine engine = RocksKvEngine.open(config().engineDir(), config().rocks());
+        WriteBatch batch = engine.newWriteBatch()) {
+      byte[] lock = Lock.builder(LockType.DELETE, VALUE, 55).build().encode();
+      batch.put(Cf.LOCK, KeyText.unescape(KEY), lock);
+      engine.write(batch, true);
+    }
+    assertThat(runSuccessfully("mvcc", "-k", KEY, "--start-ts", "10"))
+        .contains("write cf value")
+        .doesNotContain("lock cf value");
+    assertThat(runSuccessfully("mvcc", "-k", KEY, "--start-ts", "55"))
+        .contains("lock cf value")
+        .doesNotContain("write cf value");
+  }
+
+  @Test
   void recoverMvccRemovesRecordsWithMissingValues() {
     byte[] key = KeyCodec.dataKey(KeyCodec.encode(VALUE));
     try (KvEngine engine = RocksKvEngine.open(config().engineDir(), config().rocks());
