@@ -4,10 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.base.config.ConfigItem;
-import io.rutile.base.config.ConfigMapper;
-import io.rutile.base.config.OtherKeys;
 import io.rutile.base.metric.MetricRegistry;
-import io.rutile.cli.Main;
 import io.rutile.pd.PdServer;
 import io.rutile.pd.PdServerConfig;
 import io.rutile.pd.config.PdFile;
@@ -28,17 +25,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine;
-import picocli.CommandLine.Model.ArgSpec;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 
 /**
  * Checks the generated pages in {@code docs/reference} against the code. {@code -Drewrite=true}
@@ -47,11 +37,6 @@ import picocli.CommandLine.Model.OptionSpec;
 class ReferencePagesTest {
   private static final Path FOLDER = Path.of("../../docs/reference");
 
-  /**
-   * These tools have many subcommands, which follow the original tools and are listed by name only.
-   */
-  private static final Set<String> CONTROL_TOOLS = Set.of("pd-ctl", "tikv-ctl");
-
   @Test
   void rpcs() throws Exception {
     check(
@@ -59,7 +44,7 @@ class ReferencePagesTest {
         "gRPC services",
         "An RPC that is not served returns `UNIMPLEMENTED`. See also the"
             + " [known differences](../compatibility.md).\n"
-            + RpcReference.tables());
+            + RpcReference.lists());
   }
 
   @Test
@@ -95,114 +80,26 @@ class ReferencePagesTest {
 
   @Test
   void storeSettings() throws IOException {
-    check("store-settings.md", "Store settings", settings(TikvConfig.mapper(), "TiKV", true));
+    check(
+        "store-settings.md",
+        "Store settings",
+        SettingsReference.page(TikvConfig.mapper(), "TiKV", true));
   }
 
   @Test
   void pdSettings() throws IOException {
-    check("pd-settings.md", "PD settings", settings(PdFile.mapper(), "PD", false));
+    check("pd-settings.md", "PD settings", SettingsReference.page(PdFile.mapper(), "PD", false));
   }
 
   @Test
   void commands() throws IOException {
-    StringBuilder page = new StringBuilder("Flags take precedence over the configuration file.\n");
-    Main.commandLine().getSubcommands().values().stream()
-        .distinct()
-        .forEach(command -> describe(command, page));
-    check("commands.md", "Commands and flags", page.toString());
+    check("commands.md", "Commands and flags", CommandsReference.page());
   }
 
   private static String routes(String title, List<String> routes) {
     StringBuilder list = new StringBuilder("\n## " + title + "\n\n");
     routes.forEach(route -> list.append("- `").append(route).append("`\n"));
     return list.toString();
-  }
-
-  /**
-   * Renders a settings page. {@code markOnline} is false for PD, whose settings are changed through
-   * {@code pd-ctl config} and do not declare whether they can change online.
-   */
-  private static String settings(ConfigMapper<?> mapper, String original, boolean markOnline) {
-    StringBuilder page =
-        new StringBuilder(
-            "Keys of the TOML file given by `--config`. A derived default depends on the machine or"
-                + " on other settings."
-                + (markOnline ? " An online setting can change while the store runs.\n" : "\n"));
-    Map<String, List<ConfigItem>> sections = new TreeMap<>();
-    mapper
-        .items()
-        .forEach(
-            item -> sections.computeIfAbsent(item.section(), _ -> new ArrayList<>()).add(item));
-    sections.forEach((section, items) -> {
-      page.append("\n## ").append(section.isEmpty() ? "Top level" : "`[" + section + "]`");
-      page.append("\n\n| key | default | allowed | description |\n|---|---|---|---|\n");
-      for (ConfigItem item : items) {
-        page.append(
-            row(
-                "`" + item.name() + "`" + (markOnline && item.online() ? " (online)" : ""),
-                item.defaultValue() == null ? "derived" : "`" + item.defaultValue() + "`",
-                item.allowed(),
-                item.about()));
-      }
-    });
-    page.append(
-        "\n## Other keys of " + original + "\n\n| key | handling | note |\n|---|---|---|\n");
-    for (OtherKeys.Entry other : mapper.otherKeys().entries()) {
-      String handling =
-          switch (other.type()) {
-            case "refused" -> "refused";
-            case "renamed" -> "renamed to";
-            default -> "ignored with a warning";
-          };
-      page.append(row("`" + other.key() + "`", handling, other.note()));
-    }
-    return page.toString();
-  }
-
-  private static void describe(CommandLine command, StringBuilder page) {
-    CommandSpec spec = command.getCommandSpec();
-    if (spec.usageMessage().hidden()) {
-      return;
-    }
-    page.append("\n## `" + spec.qualifiedName() + "`\n\n" + summary(spec) + "\n");
-    List<ArgSpec> arguments =
-        spec.args().stream()
-            .filter(arg ->
-                !(arg instanceof OptionSpec flag && (flag.usageHelp() || flag.versionHelp())))
-            .toList();
-    if (!arguments.isEmpty()) {
-      page.append("\n| argument | description |\n|---|---|\n");
-    }
-    for (ArgSpec argument : arguments) {
-      String names =
-          argument instanceof OptionSpec flag
-              ? String.join("`, `", flag.names())
-              : argument.paramLabel();
-      page.append(
-          row(
-              "`" + names + "`",
-              argument.hidden() && argument.description().length == 0
-                  ? "Accepted and ignored."
-                  : String.join(" ", argument.description())));
-    }
-    List<CommandLine> subcommands = command.getSubcommands().values().stream().distinct().toList();
-    if (!CONTROL_TOOLS.contains(spec.name())) {
-      subcommands.forEach(subcommand -> describe(subcommand, page));
-    } else if (!subcommands.isEmpty()) {
-      page.append("\n| subcommand | description |\n|---|---|\n");
-      subcommands.forEach(child ->
-          page.append(row("`" + child.getCommandName() + "`", summary(child.getCommandSpec()))));
-    }
-  }
-
-  private static String summary(CommandSpec spec) {
-    return String.join(" ", spec.usageMessage().description()).replace("%n", " ");
-  }
-
-  private static String row(String... cells) {
-    return Stream.of(cells)
-        .map(cell -> cell.replace("|", "\\|"))
-        .collect(Collectors.joining(" | ", "| ", " |\n"));
   }
 
   /** The status routes of a store, built on stubs that are never called. */

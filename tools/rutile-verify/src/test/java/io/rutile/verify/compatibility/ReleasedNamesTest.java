@@ -58,7 +58,8 @@ class ReleasedNamesTest {
 
   @Test
   void rpcs() throws IOException {
-    Set<String> served = entries("rpcs.md", "## `(.+)`", "\\| (\\w+) \\| (?:yes|partly) \\|.*");
+    Set<String> served =
+        entries("rpcs.md", "## `(.+)`", "- \\*\\*(?:Served|Partly served)\\*\\*.*: ([\\w, ]+)");
 
     assertThat(ReleasedNames.missing("rpcs", served)).as("RPCs no longer served").isEmpty();
   }
@@ -115,7 +116,10 @@ class ReleasedNamesTest {
         .isSubsetOf(effective);
   }
 
-  /** The entries of a reference page, each preceded by the name of its section. */
+  /**
+   * The entries of a reference page, each preceded by the name of its section. A line may list
+   * several.
+   */
   private static Set<String> entries(String page, String headingRegex, String entryRegex)
       throws IOException {
     Matcher heading = Pattern.compile(headingRegex).matcher("");
@@ -126,7 +130,9 @@ class ReleasedNamesTest {
       if (heading.reset(line).matches()) {
         section = heading.group(1);
       } else if (entry.reset(line).matches()) {
-        entries.add(section + " " + entry.group(1));
+        for (String name : entry.group(1).split(", ", -1)) {
+          entries.add(section + " " + name);
+        }
       }
     }
     return entries;

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -61,6 +63,26 @@ final class RpcReference {
     SERVICES.put("etcdserverpb.Maintenance", "io.rutile.proto.etcdserverpb.MaintenanceGrpc");
   }
 
+  private enum State {
+    SERVED("Served"),
+    PARTLY_SERVED("Partly served"),
+    NOT_SERVED("Not served");
+
+    final String label;
+
+    State(String label) {
+      this.label = label;
+    }
+  }
+
+  private record Rpc(String name, State state, String note) {
+    static Rpc of(String name, boolean served, String note) {
+      State state =
+          !served ? State.NOT_SERVED : note.startsWith(PARTLY) ? State.PARTLY_SERVED : State.SERVED;
+      return new Rpc(name, state, note.replace(PARTLY, ""));
+    }
+  }
+
   private RpcReference() {}
 
   /**
@@ -72,10 +94,11 @@ final class RpcReference {
         || Set.of("pdmetapb.PdPeer", "diagnosticspb.Diagnostics").contains(service);
   }
 
-  static String tables() throws Exception {
+  /** Lists the RPCs of each service. Those with the same state and note share an item. */
+  static String lists() throws Exception {
     Map<String, String> notes = notes();
     Map<String, Set<String>> overridden = servedRpcs();
-    StringBuilder tables = new StringBuilder();
+    StringBuilder lists = new StringBuilder();
     for (var service : SERVICES.entrySet()) {
       Set<String> methods = new TreeSet<>();
       ServiceDescriptor descriptor =
@@ -89,17 +112,24 @@ final class RpcReference {
           .filter(key -> key.startsWith(prefix))
           .forEach(key -> methods.add(key.substring(prefix.length())));
       Set<String> served = overridden.getOrDefault(service.getKey(), Set.of());
-      tables
-          .append("\n## `")
-          .append(service.getKey())
-          .append("`\n\n| RPC | served | notes |\n|---|---|---|\n");
-      for (String method : methods) {
-        String note = notes.getOrDefault(prefix + method, "");
-        String state = !served.contains(method) ? "no" : note.startsWith(PARTLY) ? "partly" : "yes";
-        tables.append("| %s | %s | %s |\n".formatted(method, state, note.replace(PARTLY, "")));
+      List<Rpc> rpcs =
+          methods.stream()
+              .map(name ->
+                  Rpc.of(name, served.contains(name), notes.getOrDefault(prefix + name, "")))
+              .sorted(Comparator.comparing(Rpc::state).thenComparing(Rpc::note))
+              .toList();
+      lists.append("\n## `").append(service.getKey()).append("`\n\n");
+      for (List<Rpc> alike : Markdown.groups(rpcs, rpc -> List.of(rpc.state(), rpc.note()))) {
+        Rpc first = alike.getFirst();
+        lists.append(
+            "- **%s**%s: %s\n"
+                .formatted(
+                    first.state().label,
+                    first.note().isEmpty() ? "" : " (" + first.note() + ")",
+                    alike.stream().map(Rpc::name).collect(Collectors.joining(", "))));
       }
     }
-    return tables.toString();
+    return lists.toString();
   }
 
   /** Maps each service name to the RPCs that Rutile implements. */
