@@ -36,8 +36,9 @@ import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * One pass over all regions that resolves old locks before GC. Each {@link GcScope} has its own
- * target safe point, below which locks are resolved. A transaction whose TTL has not expired blocks
- * GC only in its own scope, and for at most {@link #MAX_WAIT}. Owned by one virtual thread.
+ * target safe point, below which locks of every type are resolved. A transaction whose TTL has not
+ * expired blocks GC only in its own scope, and for at most {@link #MAX_WAIT}, whereas a flashback's
+ * resolver aborts it at once. Owned by one virtual thread.
  */
 final class OldLockResolver {
   private static final Logger LOG = LoggerFactory.getLogger(OldLockResolver.class);

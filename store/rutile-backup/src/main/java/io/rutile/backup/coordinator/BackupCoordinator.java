@@ -54,7 +54,7 @@ public final class BackupCoordinator {
         completedRanges =
             checkpoint.getRangesList().stream().filter(range -> hasFiles(objects, range)).toList();
       }
-      BackupMeta meta = exportWithGcGuard(spec, base, header, storage, completedRanges);
+      BackupMeta meta = exportHoldingGc(spec, base, header, storage, completedRanges);
       if (!spec.storage().hasNoop()) {
         requireFiles(new Backup(spec.storage(), meta, List.of(), List.of()));
       }
@@ -163,7 +163,7 @@ public final class BackupCoordinator {
         .allMatch(file -> BackupVerifier.findDefect(objects, file, false).isEmpty());
   }
 
-  private BackupMeta exportWithGcGuard(
+  private BackupMeta exportHoldingGc(
       BackupSpec spec,
       Optional<Backup> base,
       BackupMeta header,
@@ -173,8 +173,8 @@ public final class BackupCoordinator {
       return export(spec, header, storage, completedRanges);
     }
     boolean full = base.isEmpty();
-    GcGuard guard =
-        new GcGuard(
+    BackupGcHold gcHold =
+        new BackupGcHold(
             cluster,
             "rutile-backup-" + header.getEndVersion(),
             spec.span(),
@@ -182,13 +182,13 @@ public final class BackupCoordinator {
             full
                 ? "back up a later time to a new location"
                 : "take a full backup to a new location");
-    try (Lease _ = guard.acquire(context)) {
+    try (Lease _ = gcHold.acquire(context)) {
       Optional<BaseCheck> check =
           base.map(baseBackup -> new BaseCheck(cluster, context, baseBackup));
       check.ifPresent(baseCheck -> baseCheck.beforeExport(header.getEndVersion()));
       BackupMeta meta = export(spec, header, storage, completedRanges);
       check.ifPresent(BaseCheck::afterExport);
-      guard.renew();
+      gcHold.renew();
       return meta;
     }
   }

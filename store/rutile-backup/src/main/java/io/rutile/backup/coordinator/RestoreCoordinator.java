@@ -69,16 +69,16 @@ public final class RestoreCoordinator {
     // GC could drop a delete before an older put of the same key is restored, which would revive
     // the key. It could also remove a value as an orphan before its commit record is restored.
     // Holding the safe point below the restored history prevents both.
-    GcGuard guard =
-        new GcGuard(
+    BackupGcHold gcHold =
+        new BackupGcHold(
             cluster,
             leaseId + "-" + plan.first().backupTs(),
             plan.first().span(),
             plan.historyStartTs(),
             "incremental backups and logs need a target cluster whose GC has not run past the full backup;"
                 + " use a new cluster, and start TiDB or set gc.retention only after the restore");
-    try (Lease _ = guard.acquire(context)) {
-      return run(spec, plan, guard::renew);
+    try (Lease _ = gcHold.acquire(context)) {
+      return run(spec, plan, gcHold::renew);
     }
   }
 
@@ -153,7 +153,7 @@ public final class RestoreCoordinator {
 
   /**
    * Switches the mode of every store. A store that is down is skipped, because correctness depends
-   * on the GC guard and not on import mode.
+   * on the GC hold and not on import mode.
    */
   private void switchMode(SwitchMode mode) {
     for (long storeId : cluster.storeIds()) {

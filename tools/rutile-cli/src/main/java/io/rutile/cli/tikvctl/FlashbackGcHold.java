@@ -7,9 +7,12 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Manages the service safe point that protects a flashback's target version from GC. A flashback
- * checks it before each region, but renews it only once a minute, since a renewal is a replicated
- * write in PD.
+ * Manages the service safe point that protects a flashback's target version from GC. Unlike the
+ * hold of a backup, it outlives a failed run by a day, because the regions stay closed until the
+ * flashback is resumed, and that needs the same version.
+ *
+ * <p>A flashback checks it before each region, but renews it only once a minute, since a renewal is
+ * a replicated write in PD.
  *
  * <p>Owned by: the command's thread.
  */

@@ -96,7 +96,7 @@ record FlashbackRun(
     requireApiV1(ranges.getFirst().start());
     holdGc();
     try {
-      new FlashbackLocks(leaders).resolve(ranges);
+      new FlashbackLockResolver(leaders).resolve(ranges);
     } catch (RutileException e) {
       gcHold.release(version);
       throw e;

@@ -4,8 +4,13 @@ import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.text.Texts;
 import java.time.Duration;
 
-/** Keeps GC from removing the versions that are visible at a timestamp, or newer. */
-final class GcGuard {
+/**
+ * The service safe point of a backup or restore, which keeps GC from removing the versions that are
+ * visible at a timestamp, or newer. It is a {@link Lease}, so it ends with the run, even a failed
+ * one, or minutes after the coordinator dies. A flashback's hold, in contrast, must outlive a
+ * failed run.
+ */
+final class BackupGcHold {
   private final ClusterClient cluster;
   private final String serviceId;
   private final KeyRange span;
@@ -13,7 +18,8 @@ final class GcGuard {
   private final String hint;
 
   /** The {@code hint} tells the user what to do when GC has passed the timestamp. */
-  GcGuard(ClusterClient cluster, String serviceId, KeyRange span, long timestamp, String hint) {
+  BackupGcHold(
+      ClusterClient cluster, String serviceId, KeyRange span, long timestamp, String hint) {
     this.cluster = cluster;
     this.serviceId = serviceId;
     this.span = span;

@@ -26,8 +26,11 @@ import java.util.Set;
  * Resolves the locks in a flashback's ranges through their primaries, and aborts transactions that
  * are still running. Otherwise the stores would roll back every remaining lock, even those of
  * committed transactions.
+ *
+ * <p>Unlike PD's {@code OldLockResolver}, it never waits for a TTL, leaves pessimistic and shared
+ * locks to that rollback, and passes over regions that are already in flashback.
  */
-final class FlashbackLocks {
+final class FlashbackLockResolver {
   private static final int PAGE_LOCKS = 256;
 
   private final Leaders leaders;
@@ -35,7 +38,7 @@ final class FlashbackLocks {
   private final LockResolver resolver;
   private final long maxStartTs;
 
-  FlashbackLocks(Leaders leaders) {
+  FlashbackLockResolver(Leaders leaders) {
     this.leaders = leaders;
     this.router =
         new Router(new Cluster(leaders.channels(), leaders.pd(), Clock.system()), Keyspace.TXN_V1);
