@@ -127,9 +127,9 @@ final class MembershipChanges {
   }
 
   /**
-   * Promotes one learner that has caught up. The learner must have published its name and URLs,
-   * because until then it can be replaced by any process that joins at its peer URL with an empty
-   * directory.
+   * Promotes one learner that lags by at most {@link #MAX_PROMOTION_LAG_ENTRIES}. The learner must
+   * have published its name and URLs, because until then it can be replaced by any process that
+   * joins at its peer URL with an empty directory.
    */
   void promoteLearner() {
     if (node.status().confState().getLearnersCount() == 0 || node.replication().hasPendingConf()) {

@@ -260,7 +260,7 @@ public final class Replication {
       case PROBE -> from.becomeReplicate();
       case REPLICATE -> from.inflights().freeTo(response.getIndex());
       case SNAPSHOT -> {
-        if (from.isSnapshotCaughtUp()) {
+        if (from.isSnapshotUnneeded()) {
           from.becomeReplicate();
         }
       }

@@ -129,6 +129,11 @@ public final class Progress {
     return kind;
   }
 
+  /**
+   * Whether the peer has caught up: it has persisted the leader's whole log, and needs no snapshot.
+   * A check that tolerates some lag, as for a leader transfer or a promotion, sets its own bound on
+   * {@link #match}.
+   */
   public boolean isCaughtUp(long lastIndex) {
     return match == lastIndex && state != ProgressState.SNAPSHOT && requestedSnapshot == 0;
   }
@@ -172,7 +177,7 @@ public final class Progress {
   }
 
   /** Whether an acknowledgment has made the pending snapshot unnecessary. */
-  public boolean isSnapshotCaughtUp() {
+  public boolean isSnapshotUnneeded() {
     return state == ProgressState.SNAPSHOT && match >= pendingSnapshot;
   }
 

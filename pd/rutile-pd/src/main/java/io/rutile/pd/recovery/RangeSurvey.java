@@ -18,8 +18,8 @@ import java.util.TreeSet;
 /**
  * Finds the gaps (key ranges that no working region serves) and the peers in them, from the unsafe
  * recovery reports of all live stores. A region is working if its leader reports that it is
- * serving, and a quorum of its voters has reported and is caught up. All other regions are treated
- * alike, whatever the cause. Immutable once built.
+ * serving, and a quorum of its voters has reported and is not {@linkplain #laggingPeers lagging}.
+ * All other regions are treated alike, whatever the cause. Immutable once built.
  */
 final class RangeSurvey {
   private final Map<Long, List<ReportedPeer>> peers = new TreeMap<>();

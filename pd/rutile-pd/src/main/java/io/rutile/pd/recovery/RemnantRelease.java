@@ -16,13 +16,13 @@ import java.util.concurrent.TimeUnit;
 /**
  * Decides which remnants (the data of removed peers) a store may delete. Every key of the remnant
  * must belong to a region that is at least as new and has a live majority on other stores. A voter
- * counts toward that majority if it is caught up and its store has sent a heartbeat since the
+ * counts toward that majority if it is not pending and its store has sent a heartbeat since the
  * remnant was created, and at least one such voter must not be corrupt. PD's region map alone is
  * not enough, since it still lists the peers of lost stores.
  *
  * <p>The region map also still lists a region whose peers an unsafe recovery has stopped. Those
  * peers' stores are alive, so each would count the others as a live majority. Therefore a store
- * keeps its data while the region map lists it as a caught-up voter.
+ * keeps its data while the region map lists it as a voter that is not pending.
  */
 final class RemnantRelease {
   private final ClusterImage image;
@@ -58,7 +58,7 @@ final class RemnantRelease {
             .allMatch(region ->
                 region.isReported()
                     && region.epoch().getVersion() >= remnant.getRegionEpoch().getVersion()
-                    && !hasCaughtUpVoterHere(region)
+                    && !hasNonPendingVoterHere(region)
                     && (quarantined || !isAwaitingSecondReplica(region, remnant))
                     && hasLiveMajority(region));
   }
@@ -76,7 +76,7 @@ final class RemnantRelease {
         && image.config().replication().maxReplicas() > 1;
   }
 
-  private boolean hasCaughtUpVoterHere(RegionInfo region) {
+  private boolean hasNonPendingVoterHere(RegionInfo region) {
     return region.voters().stream()
         .anyMatch(voter -> voter.getStoreId() == storeId && !region.isPending(voter.getId()));
   }

@@ -42,7 +42,7 @@ final class GroupCommitDelay {
         endedNanos + Math.min(MAX_DELAY_FACTOR * (endedNanos - beganNanos), MAX_DELAY_NANOS));
   }
 
-  boolean haveLoopsCaughtUp() {
+  boolean haveLoopsPolled() {
     for (int i = 0; i < offered.length; i++) {
       if (loops.get(i).polledCount() < offered[i]) {
         return false;

@@ -197,7 +197,7 @@ final class HealthMonitor implements Agent {
       return disk != Condition.HEALTHY ? disk : Condition.WITHOUT_PD;
     }
     if (!store.health().isReachable()) {
-      // An unreachable store applies nothing, which must not be mistaken for having caught up.
+      // An unreachable store applies nothing, which must not be mistaken for being idle.
       warmUp.restart();
     }
     return previous == Condition.HEALTHY || warmUp.isFinished(store.config().heartbeat().warmUp())
@@ -226,7 +226,7 @@ final class HealthMonitor implements Agent {
     store.health().setCondition(condition);
     DiskActivity disk = store.health().disk();
     switch (condition) {
-      case HEALTHY -> LOG.info("store has caught up and accepts leaders");
+      case HEALTHY -> LOG.info("store has warmed up and accepts leaders");
       case RECOVERING -> LOG.info("store has recovered and is catching up");
       case WITHOUT_PD ->
           LOG.warn("PD is unreachable, transferring leaders to stores that reach it");

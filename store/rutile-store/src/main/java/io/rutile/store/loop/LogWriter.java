@@ -54,7 +54,7 @@ public final class LogWriter implements Agent {
 
   @Override
   public boolean shouldLinger() {
-    return !delay.haveLoopsCaughtUp();
+    return !delay.haveLoopsPolled();
   }
 
   @Override

@@ -5,9 +5,15 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides when a recovering store may lead again: its followers have caught up, and it has applied
- * their writes for long enough to JIT-compile its code and fill its caches. An idle store has no
- * load to warm up on, so it does not wait. Owned by: the health monitor.
+ * Decides when a recovering store may lead again: few of its followers have an apply backlog, and
+ * it has applied their writes for long enough to JIT-compile its code and fill its caches. An idle
+ * store has no load to warm up on, so it does not wait.
+ *
+ * <p>This is a matter of latency, so the followers' own indexes suffice. Whether the store has
+ * caught up is a matter of availability, which {@code CatchUpCheck} proves afterwards by asking the
+ * leaders.
+ *
+ * <p>Owned by: the health monitor.
  */
 final class WarmUp {
   /**
@@ -17,12 +23,12 @@ final class WarmUp {
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /**
-   * The maximum wait for followers to catch up, so that regions that never do cannot keep the store
+   * The maximum wait for lagging followers, so that regions that stay behind cannot keep the store
    * from leading.
    */
-  private static final long MAX_CATCH_UP_NANOS = TimeUnit.MINUTES.toNanos(5);
+  private static final long MAX_LAG_WAIT_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-  /** The store counts as caught up if at most one in this many followers is lagging. */
+  /** The store may lead if at most one in this many followers is lagging. */
   private static final int FOLLOWERS_PER_LAGGING = 100;
 
   private boolean observed;
@@ -52,8 +58,8 @@ final class WarmUp {
       return false;
     }
     long elapsed = lastNanos - firstNanos;
-    boolean caughtUp =
-        last.lagging() <= last.followers() / FOLLOWERS_PER_LAGGING || elapsed >= MAX_CATCH_UP_NANOS;
-    return caughtUp && (elapsed >= length.toNanos() || lastNanos - activeNanos >= IDLE_NANOS);
+    boolean fewLagging =
+        last.lagging() <= last.followers() / FOLLOWERS_PER_LAGGING || elapsed >= MAX_LAG_WAIT_NANOS;
+    return fewLagging && (elapsed >= length.toNanos() || lastNanos - activeNanos >= IDLE_NANOS);
   }
 }

@@ -15,11 +15,11 @@ class GroupCommitDelayTest {
     loops.forEach(loop -> loop.offerWithoutWakeup("persisted"));
     GroupCommitDelay delay = GroupCommitDelay.after(0, MS, loops);
     for (Mailbox<String> loop : loops) {
-      assertThat(delay.haveLoopsCaughtUp()).isFalse();
+      assertThat(delay.haveLoopsPolled()).isFalse();
       loop.offerWithoutWakeup("later");
       loop.poll();
     }
-    assertThat(delay.haveLoopsCaughtUp()).isTrue();
+    assertThat(delay.haveLoopsPolled()).isTrue();
   }
 
   @Test

@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If there is a spare store, the new peer is added first. Otherwise the corrupt peer is removed
  * so that its own store can take the new one. That requires a majority of the region's voters to be
- * intact: connected, caught up and not corrupt. A store accepts no new peer until all replicas with
- * data in the corrupt file have been removed. So the removals of voters begin only when all
+ * intact: connected, not pending and not corrupt. A store accepts no new peer until all replicas
+ * with data in the corrupt file have been removed. So the removals of voters begin only when all
  * removals are possible, and when {@linkplain #blockReason nothing would keep PD from adding the
  * peers back}. The remaining voters must also have free space, or the leader rejects the change.
  *

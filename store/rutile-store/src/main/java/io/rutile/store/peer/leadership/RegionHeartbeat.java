@@ -46,7 +46,7 @@ public final class RegionHeartbeat {
   }
 
   /**
-   * Sends a heartbeat as soon as a pending peer has caught up, since PD's next operator step waits
+   * Sends a heartbeat as soon as a peer is no longer pending, since PD's next operator step waits
    * for that.
    */
   public void onMessageFrom(long peerId) {
