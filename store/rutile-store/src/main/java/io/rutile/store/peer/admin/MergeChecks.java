@@ -87,19 +87,10 @@ final class MergeChecks {
     return true;
   }
 
-  /** The last entry that every peer is known to have. */
-  static long minMatched(RaftStatus status) {
-    long matched = status.persisted();
-    for (PeerProgress progress : status.progress()) {
-      matched = Math.min(matched, progress.match());
-    }
-    return matched;
-  }
-
   private static @Nullable String checkLogGap(Replica replica, RaftStatus status) {
     long maxGap = replica.store().config().peers().mergeMaxLogGap();
     long last = status.lastIndex();
-    long matched = minMatched(status);
+    long matched = replica.node().replication().replicatedIndex();
     long committed = status.commit();
     for (PeerProgress progress : status.progress()) {
       if (progress.state() == ProgressState.SNAPSHOT) {

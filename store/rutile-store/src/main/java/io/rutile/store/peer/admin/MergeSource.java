@@ -119,7 +119,7 @@ public final class MergeSource {
             .setCmdType(AdminCmdType.PrepareMerge)
             .setPrepareMerge(
                 PrepareMergeRequest.newBuilder()
-                    .setMinIndex(MergeChecks.minMatched(replica.node().status()) + 1)
+                    .setMinIndex(replica.node().replication().replicatedIndex() + 1)
                     .setTarget(target))
             .build();
     RegionErrorException error = proposer.propose(command, null);
