@@ -125,8 +125,7 @@ final class LeaseTable implements LeaseView {
     return List.copyOf(leases.keySet());
   }
 
-  @Override
-  public boolean exists(long leaseId) {
+  boolean exists(long leaseId) {
     return leases.containsKey(leaseId);
   }
 

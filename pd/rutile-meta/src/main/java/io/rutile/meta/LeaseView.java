@@ -8,8 +8,6 @@ public interface LeaseView {
   /** Returns the IDs of all leases, in ascending order. */
   List<Long> ids();
 
-  boolean exists(long leaseId);
-
   /** Returns the TTL that the lease was granted with, or 0 for an unknown lease. */
   long grantedTtlSeconds(long leaseId);
 

@@ -1,8 +1,6 @@
 package io.rutile.meta;
 
 import io.rutile.proto.etcdserverpb.CompactionRequest;
-import io.rutile.proto.etcdserverpb.LeaseGrantRequest;
-import io.rutile.proto.etcdserverpb.LeaseGrantResponse;
 import io.rutile.proto.etcdserverpb.RangeRequest;
 import io.rutile.proto.etcdserverpb.RangeResponse;
 import io.rutile.proto.etcdserverpb.TxnRequest;
@@ -21,13 +19,11 @@ import java.util.concurrent.CompletionStage;
  * <p>Services fill in the response headers.
  */
 public interface MetaStore extends AutoCloseable {
-  /** Evaluates the transaction atomically in log order. */
-  CompletionStage<TxnResponse> txn(TxnRequest request);
 
   /**
-   * Like {@link #txn(TxnRequest)}, but rejected unless this member serves as leader in {@code
-   * term}. A write prepared in one term must not take effect in a later one, even under the same
-   * leader.
+   * Evaluates the transaction atomically in log order. It is rejected unless this member serves as
+   * leader in {@code term}, where 0 stands for any term. A write prepared in one term must not take
+   * effect in a later one, even under the same leader.
    */
   CompletionStage<TxnResponse> txn(TxnRequest request, long term);
 
@@ -44,27 +40,12 @@ public interface MetaStore extends AutoCloseable {
    */
   CompletionStage<Void> readBarrier();
 
-  CompletionStage<LeaseGrantResponse> grantLease(LeaseGrantRequest request);
-
-  CompletionStage<Void> revokeLease(long leaseId);
-
-  /** Renews the lease. Returns its TTL in seconds, or 0 if it no longer exists. */
-  CompletionStage<Long> keepLeaseAlive(long leaseId);
-
-  LeaseView leases();
-
   CompletionStage<Void> compact(CompactionRequest request);
 
   /**
    * Returns the latest locally applied revision. The first write creates revision 2, as in etcd.
    */
   long revision();
-
-  /**
-   * Returns the revision up to which all local watches have received their events. Completes on the
-   * watch thread, before any later event is delivered.
-   */
-  CompletionStage<Long> deliveredRevision();
 
   /** Returns the oldest readable revision. */
   long compactRevision();

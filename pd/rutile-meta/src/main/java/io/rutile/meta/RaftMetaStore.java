@@ -115,11 +115,6 @@ public final class RaftMetaStore implements MetaStore {
   }
 
   @Override
-  public CompletionStage<TxnResponse> txn(TxnRequest request) {
-    return txn(request, 0);
-  }
-
-  @Override
   public CompletionStage<TxnResponse> txn(TxnRequest request, long term) {
     Footprint write = growth(request);
     pending.accumulateAndGet(write, Footprint::plus);
@@ -151,25 +146,22 @@ public final class RaftMetaStore implements MetaStore {
     return done;
   }
 
-  @Override
   public CompletionStage<LeaseGrantResponse> grantLease(LeaseGrantRequest request) {
     return propose(MetaCommand.newBuilder().setLeaseGrant(request), LeaseGrantResponse.class);
   }
 
-  @Override
   public CompletionStage<Void> revokeLease(long leaseId) {
     return proposeVoid(
         MetaCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(leaseId)));
   }
 
-  @Override
+  /** Renews the lease. Returns its TTL in seconds, or 0 if it no longer exists. */
   public CompletionStage<Long> keepLeaseAlive(long leaseId) {
     CompletableFuture<Long> done = new CompletableFuture<>();
     loop.offer(new MetaTask.KeepAlive(leaseId, done));
     return done;
   }
 
-  @Override
   public LeaseView leases() {
     return loop.machine().state().leases();
   }
@@ -184,7 +176,10 @@ public final class RaftMetaStore implements MetaStore {
     return loop.machine().state().revision();
   }
 
-  @Override
+  /**
+   * Returns the revision up to which all local watches have received their events. Completes on the
+   * watch thread, before any later event is delivered.
+   */
   public CompletionStage<Long> deliveredRevision() {
     return loop.machine().watches().deliveredRevision();
   }

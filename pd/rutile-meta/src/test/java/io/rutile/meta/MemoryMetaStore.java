@@ -2,8 +2,6 @@ package io.rutile.meta;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.proto.etcdserverpb.CompactionRequest;
-import io.rutile.proto.etcdserverpb.LeaseGrantRequest;
-import io.rutile.proto.etcdserverpb.LeaseGrantResponse;
 import io.rutile.proto.etcdserverpb.RangeRequest;
 import io.rutile.proto.etcdserverpb.RangeResponse;
 import io.rutile.proto.etcdserverpb.TxnRequest;
@@ -53,17 +51,12 @@ public final class MemoryMetaStore implements MetaStore {
   }
 
   @Override
-  public CompletionStage<TxnResponse> txn(TxnRequest request) {
-    return completeWith(() -> state.txn(request, watches::publish));
-  }
-
-  @Override
   public CompletionStage<TxnResponse> txn(TxnRequest request, long term) {
     if (term != 0 && term != leadership.term()) {
       return CompletableFuture.failedFuture(
           new MetaStoreException(MetaStoreException.Kind.NOT_LEADER, "not leader"));
     }
-    return txn(request);
+    return completeWith(() -> state.txn(request, watches::publish));
   }
 
   @Override
@@ -74,31 +67,6 @@ public final class MemoryMetaStore implements MetaStore {
   @Override
   public CompletionStage<Void> readBarrier() {
     return CompletableFuture.completedFuture(null);
-  }
-
-  @Override
-  public CompletionStage<LeaseGrantResponse> grantLease(LeaseGrantRequest request) {
-    return completeWith(() -> state.grant(request));
-  }
-
-  @Override
-  public CompletionStage<Void> revokeLease(long leaseId) {
-    return completeWith(
-            () -> {
-              state.revoke(leaseId, watches::publish);
-              return leaseId;
-            })
-        .thenAccept(revoked -> {});
-  }
-
-  @Override
-  public CompletionStage<Long> keepLeaseAlive(long leaseId) {
-    return completeWith(() -> state.leases().renew(leaseId));
-  }
-
-  @Override
-  public LeaseView leases() {
-    return state.leases();
   }
 
   @Override
@@ -114,11 +82,6 @@ public final class MemoryMetaStore implements MetaStore {
   @Override
   public long revision() {
     return state.revision();
-  }
-
-  @Override
-  public CompletionStage<Long> deliveredRevision() {
-    return CompletableFuture.completedFuture(state.revision());
   }
 
   @Override

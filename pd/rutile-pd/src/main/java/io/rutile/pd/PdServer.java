@@ -540,10 +540,6 @@ public final class PdServer implements AutoCloseable {
     return regions.size();
   }
 
-  public MetricRegistry metrics() {
-    return metrics;
-  }
-
   /** Stops the member. A leader transfers leadership first, to minimize client disruption. */
   @Override
   public void close() {

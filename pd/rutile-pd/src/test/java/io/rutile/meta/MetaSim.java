@@ -422,7 +422,7 @@ final class MetaSim {
     put.addSuccessBuilder().getRequestPutBuilder().setKey(key).setValue(key);
     member
         .store()
-        .txn(put.build())
+        .txn(put.build(), 0)
         .thenAccept(response -> {
           acknowledged.put(key, response.getHeader().getRevision());
           stats.writes++;
@@ -515,7 +515,7 @@ final class MetaSim {
     recover();
     TxnRequest.Builder last = TxnRequest.newBuilder();
     last.addSuccessBuilder().getRequestPutBuilder().setKey(ByteString.copyFromUtf8("last"));
-    assertThat(await(leader().store().txn(last.build()))).isCompleted();
+    assertThat(await(leader().store().txn(last.build(), 0))).isCompleted();
     writesStopped = true;
     for (int i = 0; i < 200; i++) {
       step();

@@ -107,7 +107,7 @@ class SpaceQuotaTest {
   @Test
   void aClusterThatStartsOverTheLimitKeepsRunning() {
     for (int i = 0; i < 40; i++) {
-      MetaKv.await(store.txn(txn(put("/app/" + i, 4_000))));
+      MetaKv.await(store.txn(txn(put("/app/" + i, 4_000)), 0));
     }
     assertThat(quota.usedBytes()).isGreaterThan(quota.limitBytes());
     assertThatThrownBy(() -> write(put("/app/new", 1))).hasMessageContaining(QUOTA_ERROR);

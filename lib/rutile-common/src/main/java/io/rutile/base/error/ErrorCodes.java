@@ -67,7 +67,6 @@ public final class ErrorCodes {
   public static final String STORAGE_ALREADY_EXIST = "KV:Storage:AlreadyExist";
   public static final String STORAGE_DEFAULT_NOT_FOUND = "KV:Storage:DefaultNotFound";
   public static final String STORAGE_COMMIT_TS_EXPIRED = "KV:Storage:CommitTsExpired";
-  public static final String STORAGE_COMMIT_TS_TOO_LARGE = "KV:Storage:CommitTsTooLarge";
   public static final String STORAGE_PESSIMISTIC_LOCK_NOT_FOUND =
       "KV:Storage:PessimisticLockNotFound";
   public static final String STORAGE_ASSERTION_FAILED = "KV:Storage:AssertionFailed";

@@ -18,9 +18,6 @@ import java.util.TreeSet;
 public record Configuration(
     JointQuorum voters, Majority learners, Majority learnersNext, boolean autoLeave) {
 
-  public static final Configuration EMPTY =
-      new Configuration(JointQuorum.simple(Majority.EMPTY), Majority.EMPTY, Majority.EMPTY, false);
-
   public Configuration {
     for (int i = 0; i < learners.size(); i++) {
       require(!voters.contains(learners.id(i)), learners.id(i), "is both a learner and a voter");

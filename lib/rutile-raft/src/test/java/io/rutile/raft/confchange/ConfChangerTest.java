@@ -9,6 +9,7 @@ import io.rutile.proto.eraftpb.ConfChangeTransition;
 import io.rutile.proto.eraftpb.ConfChangeType;
 import io.rutile.proto.eraftpb.ConfChangeV2;
 import io.rutile.proto.eraftpb.ConfState;
+import io.rutile.raft.quorum.JointQuorum;
 import io.rutile.raft.quorum.Majority;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -57,7 +58,10 @@ class ConfChangerTest {
         change(ConfChangeTransition.Auto, "r1"),
         "removes all voters");
     assertRejected(
-        Configuration.EMPTY, change(ConfChangeTransition.Implicit, "v1"), "without voters");
+        new Configuration(
+            JointQuorum.simple(Majority.EMPTY), Majority.EMPTY, Majority.EMPTY, false),
+        change(ConfChangeTransition.Implicit, "v1"),
+        "without voters");
   }
 
   @Test

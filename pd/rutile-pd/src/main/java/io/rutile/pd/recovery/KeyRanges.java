@@ -32,10 +32,6 @@ final class KeyRanges {
     return List.copyOf(byStart.values());
   }
 
-  boolean isEmpty() {
-    return byStart.isEmpty();
-  }
-
   List<KeyRange> overlapping(KeyRange range) {
     List<KeyRange> found = new ArrayList<>();
     byte[] floor = byStart.floorKey(range.start());

@@ -454,22 +454,6 @@ public final class Json implements Comparable<Json> {
     return JsonPrinter.print(this);
   }
 
-  /**
-   * Like {@link #text()}, but without the quotes around strings, dates, times and opaque values.
-   * Escape sequences that remain in a string, such as the two characters {@code \\n}, are
-   * unescaped.
-   */
-  public byte[] unquoted() {
-    return switch (type) {
-      case STRING -> JsonQuotes.unescape(data, stringStart(), end);
-      case DATE, DATETIME, TIMESTAMP, TIME, OPAQUE -> {
-        byte[] text = text();
-        yield Arrays.copyOfRange(text, 1, text.length - 1);
-      }
-      case OBJECT, ARRAY, LITERAL, INTEGER, UNSIGNED, DOUBLE -> text();
-    };
-  }
-
   /** {@link #text()} as a string, for messages. */
   @Override
   public String toString() {

@@ -154,12 +154,19 @@ class JsonTest {
       quoteCharacter = '`',
       value = {
         "\"a\" | a",
-        "\"a\\\\nb\" | `a\nb`",
-        "\"\\\\u4e2d\\\\q\" | 中q",
+        "\"a\\nb\" | `a\nb`",
+        "\"\\u4e2d\" | 中",
         "[\"a\"] | [\"a\"]",
       })
   void unquotesAndUnescapes(String text, String unquoted) {
-    assertEquals(unquoted, new String(parse(text).unquoted(), UTF_8));
+    assertEquals(unquoted, new String(JsonQuotes.unquote(text.getBytes(UTF_8)), UTF_8));
+  }
+
+  @Test
+  void anUnknownEscapeIsValidInAPathButNotInAString() {
+    byte[] text = "\"\\q\"".getBytes(UTF_8);
+    assertEquals("q", new String(JsonQuotes.unescape(text, 1, text.length - 1), UTF_8));
+    assertThrows(EvalException.class, () -> JsonQuotes.unquote(text));
   }
 
   /** Any bytes must quickly yield a value or a declared exception. */

@@ -49,11 +49,6 @@ public final class FileSnapshotSource implements SnapshotSource {
         directory, SnapshotFiles.Kind.OUTGOING, key, data.getMeta().getCfFilesList());
   }
 
-  @Override
-  public long totalBytes() {
-    return data.getFileSize();
-  }
-
   /**
    * Converts to the format of Rutile's first release, which lists only non-empty CFs and expects an
    * SST for each.

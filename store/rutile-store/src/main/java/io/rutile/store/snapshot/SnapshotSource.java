@@ -11,8 +11,6 @@ public interface SnapshotSource extends AutoCloseable {
    */
   RaftSnapshotData toLegacyFormat();
 
-  long totalBytes();
-
   /** The next chunk of at most {@code maxBytes} bytes, empty at the end. */
   byte[] read(int maxBytes);
 

@@ -215,11 +215,6 @@ public final class ConcurrencyManager implements ConcurrencyView {
     }
 
     @Override
-    public byte[] encodedKey() {
-      return slot.key;
-    }
-
-    @Override
     public @Nullable Lock publish(LongFunction<@Nullable Lock> lockFactory) {
       return slot.publish(lockFactory);
     }

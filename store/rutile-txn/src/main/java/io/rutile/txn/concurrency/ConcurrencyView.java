@@ -53,7 +53,6 @@ public interface ConcurrencyView {
 
   /** The handle of one key in the memory lock table; released after the write is applied. */
   interface Guard extends AutoCloseable {
-    byte[] encodedKey();
 
     /**
      * Builds a lock from max_ts and publishes it, replacing any earlier one of this handle. This is

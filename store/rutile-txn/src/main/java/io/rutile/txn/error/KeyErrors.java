@@ -5,7 +5,6 @@ import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 import io.rutile.proto.kvrpcpb.AlreadyExist;
 import io.rutile.proto.kvrpcpb.AssertionFailed;
 import io.rutile.proto.kvrpcpb.CommitTsExpired;
-import io.rutile.proto.kvrpcpb.CommitTsTooLarge;
 import io.rutile.proto.kvrpcpb.Deadlock;
 import io.rutile.proto.kvrpcpb.DebugInfo;
 import io.rutile.proto.kvrpcpb.KeyError;
@@ -48,8 +47,6 @@ public final class KeyErrors {
                   .setAttemptedCommitTs(e.commitTs())
                   .setKey(unsafeWrap(e.key()))
                   .setMinCommitTs(e.minCommitTs()));
-      case TxnError.CommitTsTooLarge e ->
-          out.setCommitTsTooLarge(CommitTsTooLarge.newBuilder().setCommitTs(e.minCommitTs()));
       case TxnError.AssertionFailed e ->
           out.setAssertionFailed(
               AssertionFailed.newBuilder()

@@ -182,24 +182,6 @@ public sealed interface TxnError {
     }
   }
 
-  /** The min_commit_ts exceeds the client's max_commit_ts. */
-  record CommitTsTooLarge(long startTs, long minCommitTs, long maxCommitTs) implements TxnError {
-    @Override
-    public String code() {
-      return ErrorCodes.STORAGE_COMMIT_TS_TOO_LARGE;
-    }
-
-    @Override
-    public String text() {
-      return "min_commit_ts "
-          + Long.toUnsignedString(minCommitTs)
-          + " is larger than max_commit_ts "
-          + Long.toUnsignedString(maxCommitTs)
-          + ", start_ts: "
-          + Long.toUnsignedString(startTs);
-    }
-  }
-
   record AssertionFailed(
       long startTs, byte[] key, Assertion assertion, long existingStartTs, long existingCommitTs)
       implements TxnError {

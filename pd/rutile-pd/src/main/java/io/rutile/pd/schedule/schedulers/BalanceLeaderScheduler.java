@@ -46,10 +46,6 @@ public final class BalanceLeaderScheduler implements Scheduler {
   private final KeyRanges ranges;
   private final int batch;
 
-  BalanceLeaderScheduler() {
-    this(Map.of());
-  }
-
   BalanceLeaderScheduler(Map<String, ?> settings) {
     this.ranges = KeyRanges.parse(settings.get(SchedulerFactory.RANGES));
     this.batch = Settings.integer(settings, BATCH, DEFAULT_BATCH, 1, MAX_BATCH);

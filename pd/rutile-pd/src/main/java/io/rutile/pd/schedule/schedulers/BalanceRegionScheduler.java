@@ -53,10 +53,6 @@ public final class BalanceRegionScheduler implements Scheduler {
    */
   private final Map<Long, Long> failedNanos = new HashMap<>();
 
-  BalanceRegionScheduler() {
-    this(Map.of());
-  }
-
   BalanceRegionScheduler(Map<String, ?> settings) {
     this.ranges = KeyRanges.parse(settings.get(SchedulerFactory.RANGES));
   }

@@ -14,10 +14,6 @@ public final class RandomMergeScheduler implements Scheduler {
 
   private final KeyRanges ranges;
 
-  RandomMergeScheduler() {
-    this(Map.of());
-  }
-
   RandomMergeScheduler(Map<String, ?> settings) {
     this.ranges = KeyRanges.parse(settings.get(SchedulerFactory.RANGES));
   }

@@ -19,10 +19,6 @@ public final class ShuffleLeaderScheduler implements Scheduler {
 
   private final KeyRanges ranges;
 
-  ShuffleLeaderScheduler() {
-    this(Map.of());
-  }
-
   ShuffleLeaderScheduler(Map<String, ?> settings) {
     this.ranges = KeyRanges.parse(settings.get(SchedulerFactory.RANGES));
   }

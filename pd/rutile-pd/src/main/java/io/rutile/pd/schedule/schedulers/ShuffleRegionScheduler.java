@@ -16,10 +16,6 @@ public final class ShuffleRegionScheduler implements Scheduler {
 
   private final KeyRanges ranges;
 
-  ShuffleRegionScheduler() {
-    this(Map.of());
-  }
-
   ShuffleRegionScheduler(Map<String, ?> settings) {
     this.ranges = KeyRanges.parse(settings.get(SchedulerFactory.RANGES));
   }
