@@ -8,7 +8,5 @@ import java.util.Map;
  * @param name the metric name, for example {@code tikv_engine_size_bytes}
  * @param labels the labels in the order in which TiKV registers them, for example {@code db=kv,
  *     type=write}
- * @param counter whether the value only grows while the engine is open
  */
-public record EngineMetric(
-    String name, Map<String, String> labels, double value, boolean counter) {}
+public record EngineMetric(String name, Map<String, String> labels, double value) {}

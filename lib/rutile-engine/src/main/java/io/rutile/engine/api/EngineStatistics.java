@@ -14,7 +14,6 @@ import java.util.Map;
  *     logs, and has yet to be flushed
  * @param pendingCompactionBytes the estimated compaction debt of all CFs
  * @param level0Files the largest number of L0 files in any CF
- * @param writeStalled whether the engine is delaying or stopping writes
  */
 public record EngineStatistics(
     Map<String, Long> properties,
@@ -22,5 +21,4 @@ public record EngineStatistics(
     long usedBytes,
     long unflushedBytes,
     long pendingCompactionBytes,
-    int level0Files,
-    boolean writeStalled) {}
+    int level0Files) {}

@@ -4,28 +4,22 @@ package io.rutile.engine.api;
  * Options for a scan.
  *
  * @param fillCache whether to add the blocks read to the block cache
- * @param readaheadBytes the readahead size for long scans; 0 lets the engine choose
  * @param entries the expected number of entries; 0 if unknown
  * @param afterTs the scan may omit versions and tombstones at or below this timestamp, and so skip
  *     SST files that contain nothing newer; 0 to omit nothing
  */
-public record ReadOptions(boolean fillCache, long readaheadBytes, int entries, long afterTs) {
-  public static final ReadOptions DEFAULT = new ReadOptions(true, 0, 0, 0);
+public record ReadOptions(boolean fillCache, int entries, long afterTs) {
+  public static final ReadOptions DEFAULT = new ReadOptions(true, 0, 0);
 
   public ReadOptions withFillCache(boolean fill) {
-    return new ReadOptions(fill, readaheadBytes, entries, afterTs);
-  }
-
-  public ReadOptions withReadaheadBytes(long bytes) {
-    return new ReadOptions(fillCache, bytes, entries, afterTs);
+    return new ReadOptions(fill, entries, afterTs);
   }
 
   public ReadOptions withEntries(long count) {
-    return new ReadOptions(
-        fillCache, readaheadBytes, (int) Math.min(count, Integer.MAX_VALUE), afterTs);
+    return new ReadOptions(fillCache, (int) Math.min(count, Integer.MAX_VALUE), afterTs);
   }
 
   public ReadOptions withAfterTs(long timestamp) {
-    return new ReadOptions(fillCache, readaheadBytes, entries, timestamp);
+    return new ReadOptions(fillCache, entries, timestamp);
   }
 }

@@ -57,9 +57,6 @@ final class CursorOptions {
     if (snapshot != null) {
       readOptions.setSnapshot(snapshot);
     }
-    if (options.readaheadBytes() > 0) {
-      readOptions.setReadaheadSize(options.readaheadBytes());
-    }
     if (kind == Kind.POOLED_RANGE) {
       bounds = new IteratorBounds(readOptions);
       resources.add(bounds);

@@ -222,8 +222,7 @@ final class RocksMetrics {
                 new EngineMetric(
                     name("compaction_reason"),
                     labels("cf", cause.cfName(), "reason", cause.reason()),
-                    count.sum(),
-                    true)));
+                    count.sum())));
     Statistics statistics = options.statistics();
     if (statistics != null) {
       readStatistics(statistics, sample);
@@ -231,17 +230,14 @@ final class RocksMetrics {
     return statistics(sample);
   }
 
-  private EngineStatistics statistics(Sample sample) throws RocksDBException {
-    long delayed = database.getLongProperty("rocksdb.actual-delayed-write-rate");
-    long stopped = database.getLongProperty("rocksdb.is-write-stopped");
+  private static EngineStatistics statistics(Sample sample) {
     return new EngineStatistics(
         sample.properties,
         sample.metrics,
         sample.usedBytes,
         sample.unflushedBytes,
         sample.pendingCompactionBytes,
-        (int) sample.level0Files,
-        delayed > 0 || stopped > 0);
+        (int) sample.level0Files);
   }
 
   /** Reads the disk usage without the properties that RocksDB returns as string maps. */
@@ -317,7 +313,7 @@ final class RocksMetrics {
     if (cached.ratio >= 0) {
       Map<String, String> labels =
           labels("cf", level.cf.wireName(), "level", Integer.toString(level.number));
-      sample.metrics.add(new EngineMetric(name("compression_ratio"), labels, cached.ratio, false));
+      sample.metrics.add(new EngineMetric(name("compression_ratio"), labels, cached.ratio));
     }
   }
 
@@ -341,7 +337,7 @@ final class RocksMetrics {
     for (Ticker ticker : TICKERS) {
       double count = statistics.getTickerCount(ticker.type);
       Map<String, String> labels = ticker.label.isEmpty() ? labels() : labels("type", ticker.label);
-      sample.metrics.add(new EngineMetric(name(ticker.metric), labels, count, true));
+      sample.metrics.add(new EngineMetric(name(ticker.metric), labels, count));
     }
     for (Histogram histogram : HISTOGRAMS) {
       HistogramData data = statistics.getHistogramData(histogram.type);
@@ -384,12 +380,12 @@ final class RocksMetrics {
     }
 
     void gauge(String metric, long value, String... labelPairs) {
-      metrics.add(new EngineMetric(name(metric), labels(labelPairs), value, false));
+      metrics.add(new EngineMetric(name(metric), labels(labelPairs), value));
     }
 
     void histogram(Histogram histogram, String statistic, double value) {
       Map<String, String> labels = labels("type", histogram.label + statistic);
-      metrics.add(new EngineMetric(name(histogram.metric), labels, value, false));
+      metrics.add(new EngineMetric(name(histogram.metric), labels, value));
     }
   }
 }

@@ -126,9 +126,8 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   }
 
   private GuardedIterator rangeIterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
-    if (!options.fillCache()
-        || options.readaheadBytes() > 0
-        || !IteratorBounds.canStore(lower, upper)) {
+    if (!options.fillCache() || !IteratorBounds.canStore(lower, upper)) {
+
       return engine().open(cf, lower, upper, options, snapshot);
     }
     int pool = poolForReadTier(FIRST_RANGE_POOL + cf.ordinal());

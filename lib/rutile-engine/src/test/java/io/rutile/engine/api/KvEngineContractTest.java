@@ -369,7 +369,6 @@ class KvEngineContractTest {
     assertThat(statistics.metrics())
         .extracting(EngineMetric::name)
         .contains("tikv_engine_size_bytes");
-    assertThat(statistics.writeStalled()).isFalse();
     assertThat(engine().diskUsage())
         .isEqualTo(new EngineDiskUsage(statistics.usedBytes(), statistics.unflushedBytes()));
   }

@@ -253,8 +253,8 @@ public final class MemoryKvEngine implements KvEngine {
       used += approximateSize(cf, Bytes.EMPTY, Bytes.EMPTY);
     }
     EngineMetric size =
-        new EngineMetric("tikv_engine_size_bytes", Map.of("db", "kv"), (double) used, false);
-    return new EngineStatistics(Map.of(), List.of(size), used, 0, 0, 0, false);
+        new EngineMetric("tikv_engine_size_bytes", Map.of("db", "kv"), (double) used);
+    return new EngineStatistics(Map.of(), List.of(size), used, 0, 0, 0);
   }
 
   @Override

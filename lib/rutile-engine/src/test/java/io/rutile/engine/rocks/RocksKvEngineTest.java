@@ -413,7 +413,7 @@ class RocksKvEngineTest {
     EngineIterator sstIterator = reader.iterator();
     EngineSnapshot snapshot = engine.snapshot();
     EngineIterator cursor =
-        snapshot.iterator(Cf.DEFAULT, key(0), key(9), ReadOptions.DEFAULT.withReadaheadBytes(4096));
+        snapshot.iterator(Cf.DEFAULT, key(0), key(9), ReadOptions.DEFAULT.withFillCache(false));
     assertThat(engine.openHandles()).isEqualTo(5);
     snapshot.close();
     assertThat(cursor.seekToFirst()).isTrue();

@@ -280,8 +280,6 @@ public final class RaftNode {
         peer.log.applied(),
         peer.log.lastIndex(),
         peer.log.persisted(),
-        leaderTransferee(),
-        peer.role instanceof Leader leader ? leader.pendingConfIndex : 0,
         peer.configuration.toConfState(),
         List.copyOf(progress));
   }

@@ -8,9 +8,6 @@ import java.util.List;
  *
  * @param leaderId the leader's ID, or 0 if unknown
  * @param persisted the last index reported as durable
- * @param leadTransferee the target of the leader transfer in progress, or 0
- * @param pendingConfIndex the highest index that may hold an unapplied conf change; set only on a
- *     leader
  * @param progress the progress of every peer in ascending ID order; empty unless this node is the
  *     leader
  */
@@ -24,7 +21,5 @@ public record RaftStatus(
     long applied,
     long lastIndex,
     long persisted,
-    long leadTransferee,
-    long pendingConfIndex,
     ConfState confState,
     List<PeerProgress> progress) {}

@@ -395,8 +395,6 @@ final class SimReplicas {
         index,
         index,
         index,
-        0,
-        0,
         ConfState.getDefaultInstance(),
         progress);
   }

@@ -201,7 +201,7 @@ class DebugServiceTest {
         return null;
       }
       case "statistics" -> {
-        return new EngineStatistics(Map.of("rocksdb.x/lock", 5L), List.of(), 0, 0, 0, 0, false);
+        return new EngineStatistics(Map.of("rocksdb.x/lock", 5L), List.of(), 0, 0, 0, 0);
       }
       default -> throw new IllegalStateException(method);
     }

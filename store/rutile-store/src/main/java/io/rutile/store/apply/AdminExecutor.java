@@ -116,7 +116,7 @@ final class AdminExecutor {
       }
     }
     return new AdminOutcome.PeersChanged(
-        entry.getIndex(), entry.getTerm(), change, PeerChanges.of(admin), region.image(), error);
+        entry.getIndex(), entry.getTerm(), change, region.image(), error);
   }
 
   private AdminOutcome compactLog(Entry entry, CompactLogRequest request) {

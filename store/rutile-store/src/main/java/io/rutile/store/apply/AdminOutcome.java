@@ -3,7 +3,6 @@ package io.rutile.store.apply;
 import com.google.protobuf.ByteString;
 import io.rutile.proto.eraftpb.ConfChangeV2;
 import io.rutile.proto.metapb.Region;
-import io.rutile.proto.raftcmdpb.ChangePeerRequest;
 import io.rutile.proto.raftserverpb.MergeState;
 import io.rutile.region.RegionErrorException;
 import io.rutile.store.region.RegionImage;
@@ -36,7 +35,6 @@ public sealed interface AdminOutcome {
       long index,
       long term,
       ConfChangeV2 change,
-      List<ChangePeerRequest> changes,
       RegionImage image,
       @Nullable RegionErrorException error)
       implements AdminOutcome {}

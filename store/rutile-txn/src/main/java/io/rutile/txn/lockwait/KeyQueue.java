@@ -28,7 +28,7 @@ final class KeyQueue {
   long lastChangeNanos;
 
   KeyQueue(byte[] encodedKey) {
-    lastRelease = new ReleasedLock(encodedKey, 0, 0, false);
+    lastRelease = new ReleasedLock(encodedKey, 0, 0);
   }
 
   void add(Waiter waiter) {

@@ -74,7 +74,7 @@ class EngineFlowControlTest {
       clock.advanceNanos(1_000_000_000L * MIB / bytes);
       admitted += flow.tryAdmit(MIB) ? MIB : 0;
     }
-    flow.observe(new EngineStatistics(Map.of(), List.of(), 0, 0, pendingBytes, level0Files, false));
+    flow.observe(new EngineStatistics(Map.of(), List.of(), 0, 0, pendingBytes, level0Files));
     return admitted;
   }
 

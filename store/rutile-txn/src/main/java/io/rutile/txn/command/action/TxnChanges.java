@@ -107,8 +107,7 @@ public final class TxnChanges {
 
   /** Records a released lock without changing the lock CF. */
   void release(byte[] encodedKey, Lock ownLock, long commitTs) {
-    released.add(
-        new ReleasedLock(encodedKey, ownLock.startTs(), commitTs, ownLock.isPessimistic()));
+    released.add(new ReleasedLock(encodedKey, ownLock.startTs(), commitTs));
   }
 
   boolean isRecordingOldValues() {
