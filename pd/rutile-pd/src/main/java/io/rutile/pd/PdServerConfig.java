@@ -129,22 +129,4 @@ public record PdServerConfig(
         quotaBytes,
         config);
   }
-
-  public PdServerConfig withForceNewCluster(boolean force) {
-    return new PdServerConfig(
-        name,
-        dataDir,
-        clientUrl,
-        advertiseClientUrl,
-        peerUrl,
-        advertisePeerUrl,
-        initialCluster,
-        clusterToken,
-        join,
-        mayCreateCluster,
-        force,
-        tls,
-        quotaBytes,
-        config);
-  }
 }

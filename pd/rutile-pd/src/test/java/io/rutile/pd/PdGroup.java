@@ -103,7 +103,7 @@ public final class PdGroup implements AutoCloseable {
   /** Starts a member with the setting {@code force-new-cluster}. */
   PdServer startWithForceNewCluster(String name) {
     PdServerConfig config = configs.get(name);
-    configs.put(name, config.withForceNewCluster(true));
+    configs.put(name, withForceNewCluster(config));
     try {
       return start(name);
     } finally {
@@ -246,5 +246,23 @@ public final class PdGroup implements AutoCloseable {
   public void close() {
     running.values().forEach(PdServer::close);
     channels.close();
+  }
+
+  static PdServerConfig withForceNewCluster(PdServerConfig config) {
+    return new PdServerConfig(
+        config.name(),
+        config.dataDir(),
+        config.clientUrl(),
+        config.advertiseClientUrl(),
+        config.peerUrl(),
+        config.advertisePeerUrl(),
+        config.initialCluster(),
+        config.clusterToken(),
+        config.join(),
+        config.mayCreateCluster(),
+        true,
+        config.tls(),
+        config.quotaBytes(),
+        config.config());
   }
 }

@@ -330,7 +330,7 @@ class PdGroupTest {
   @Test
   void aMemberWithoutDataCannotForceANewCluster() {
     PdServerConfig config =
-        PdServerConfig.single("pd1", directory, "127.0.0.1", 0).withForceNewCluster(true);
+        PdGroup.withForceNewCluster(PdServerConfig.single("pd1", directory, "127.0.0.1", 0));
     assertThatThrownBy(() -> PdServer.start(config))
         .hasMessageContaining(
             "force-new-cluster needs an existing member's data, but there is none");

@@ -45,7 +45,7 @@ class LeaderTransferOperatorTest {
   void aBalancingTransferIsCanceled() {
     for (OperatorKind kind : List.of(OperatorKind.HOT_REGION, OperatorKind.LEADER)) {
       commands.clear();
-      startOperatorThenMoveLeader(kind, new OperatorStep.MoveLeader(1, 2));
+      startOperatorThenMoveLeader(kind, new OperatorStep.MoveLeader(1, 2, List.of()));
       assertThat(operators.operator(1)).as("%s", kind).isNull();
       assertThat(commands).as("%s", kind).hasSize(1);
     }
@@ -53,7 +53,7 @@ class LeaderTransferOperatorTest {
 
   @Test
   void anAdminTransferContinues() {
-    startOperatorThenMoveLeader(OperatorKind.ADMIN, new OperatorStep.MoveLeader(1, 2));
+    startOperatorThenMoveLeader(OperatorKind.ADMIN, new OperatorStep.MoveLeader(1, 2, List.of()));
     assertThat(operators.operator(1)).isNotNull();
     assertThat(commands).hasSize(2);
   }
@@ -63,7 +63,7 @@ class LeaderTransferOperatorTest {
     Peer removedPeer = Objects.requireNonNull(region().peerOnStore(1));
     startOperatorThenMoveLeader(
         OperatorKind.LEADER,
-        new OperatorStep.MoveLeader(1, 2),
+        new OperatorStep.MoveLeader(1, 2, List.of()),
         new OperatorStep.RemovePeer(1, removedPeer.getId()));
     assertThat(operators.operator(1)).isNotNull();
     assertThat(commands).hasSize(2);

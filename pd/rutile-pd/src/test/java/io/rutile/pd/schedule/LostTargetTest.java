@@ -55,7 +55,7 @@ class LostTargetTest {
     long store = name.equals("transfer") ? 2 : 4;
     OperatorStep step =
         switch (name) {
-          case "transfer" -> new OperatorStep.MoveLeader(1, store);
+          case "transfer" -> new OperatorStep.MoveLeader(1, store, List.of());
           case "promote" -> new OperatorStep.PromoteLearner(store, peer(store).getId());
           default -> new OperatorStep.EnterJoint(List.of(peer(store)), List.of(peer(3)));
         };

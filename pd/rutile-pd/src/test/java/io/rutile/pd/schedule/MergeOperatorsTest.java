@@ -74,7 +74,10 @@ class MergeOperatorsTest {
   void replacingOneOperatorCancelsTheOther() {
     Operator other =
         new Operator(
-            "other", OperatorKind.ADMIN, region(1), List.of(new OperatorStep.MoveLeader(1, 2)));
+            "other",
+            OperatorKind.ADMIN,
+            region(1),
+            List.of(new OperatorStep.MoveLeader(1, 2, List.of())));
     assertThat(operators.add(sim.image(), List.of(other))).isNull();
     assertThat(operators.all()).containsExactly(other);
   }

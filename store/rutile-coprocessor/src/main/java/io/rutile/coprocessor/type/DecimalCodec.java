@@ -1,7 +1,6 @@
 package io.rutile.coprocessor.type;
 
 import static io.rutile.coprocessor.type.Decimal.MAX_WORDS;
-import static io.rutile.coprocessor.type.Decimal.WORD_BASE;
 import static io.rutile.coprocessor.type.Decimal.WORD_DIGITS;
 import static io.rutile.coprocessor.type.Decimal.wordsOf;
 
@@ -171,31 +170,6 @@ public final class DecimalCodec {
     for (int i = 0; i < words.length; i++) {
       LITTLE_ENDIAN.set(bytes, pos + Integer.BYTES * (i + 1), words[i]);
     }
-  }
-
-  /** Reads the chunk encoding. */
-  public static Decimal readChunk(ByteReader in) {
-    int integer = in.readUnsignedByte();
-    int fraction = in.readUnsignedByte();
-    int resultFraction = in.readUnsignedByte();
-    boolean negative = in.readByte() != 0;
-    int size = wordsOf(integer) + wordsOf(fraction);
-    if (size > MAX_WORDS || resultFraction > Decimal.MAX_DIGITS) {
-      throw corrupt(
-          integer
-              + " digits before the decimal point and "
-              + fraction
-              + " after it are out of range");
-    }
-    int[] words = new int[size];
-    for (int i = 0; i < MAX_WORDS; i++) {
-      int word = Integer.reverseBytes(in.readInt());
-      if (i < size) {
-        checkWord(word, WORD_BASE);
-        words[i] = word;
-      }
-    }
-    return Decimal.ofWords(negative, words, integer, fraction, resultFraction, Outcome.EXACT);
   }
 
   private static CorruptionException corrupt(String reason) {

@@ -123,11 +123,6 @@ public final class Json implements Comparable<Json> {
     this.depth = depth;
   }
 
-  /** The document in {@code data}: a type byte and the value. */
-  public static Json of(byte[] data) {
-    return of(data, 0, data.length);
-  }
-
   /** The document in {@code data[from, to)}. */
   public static Json of(byte[] data, int from, int to) {
     if (from >= to) {

@@ -12,6 +12,7 @@ import io.rutile.coprocessor.type.Decimal.Outcome;
 import io.rutile.coprocessor.type.Decimal.Rounding;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -91,7 +92,7 @@ class DecimalTest {
       Decimal packed = DecimalCodec.read(in);
       assertEquals(value, packed);
       assertEquals(value.fractionDigits(), packed.fractionDigits());
-      assertSame(value, DecimalCodec.readChunk(in));
+      assertSame(value, readChunk(in));
     }
   }
 
@@ -107,7 +108,6 @@ class DecimalTest {
       }
       try {
         assertThat(DecimalCodec.read(new ByteReader(input)).toString()).isNotEmpty();
-        assertThat(DecimalCodec.readChunk(new ByteReader(input)).toString()).isNotEmpty();
       } catch (CorruptionException expected) {
         // The only failure that a corrupt value may cause.
       }
@@ -215,5 +215,23 @@ class DecimalTest {
       text.append(repeatedDigit != 0 ? repeatedDigit : (char) ('0' + random.nextInt(10)));
     }
     return Decimal.parse(text.toString());
+  }
+
+  /** Reads the chunk encoding, as TiDB does. */
+  private static Decimal readChunk(ByteReader in) {
+    int integer = in.readUnsignedByte();
+    int fraction = in.readUnsignedByte();
+    int resultFraction = in.readUnsignedByte();
+    boolean negative = in.readByte() != 0;
+    int[] words = new int[Decimal.MAX_WORDS];
+    Arrays.setAll(words, _ -> Integer.reverseBytes(in.readInt()));
+    int size = Decimal.wordsOf(integer) + Decimal.wordsOf(fraction);
+    return Decimal.ofWords(
+        negative,
+        Arrays.copyOf(words, size),
+        integer,
+        fraction,
+        resultFraction,
+        Decimal.Outcome.EXACT);
   }
 }

@@ -52,7 +52,7 @@ class JsonTest {
     Json json = parse(text);
     assertEquals(printed, json.toString());
     assertEquals(binary, hex(json));
-    assertEquals(printed, Json.of(HexFormat.of().parseHex(binary)).toString());
+    assertEquals(printed, document(HexFormat.of().parseHex(binary)).toString());
   }
 
   @ParameterizedTest
@@ -142,9 +142,9 @@ class JsonTest {
   void readsTimes() {
     assertEquals("\"-12:34:56.000000\"", Json.ofDuration(-45_296_000_000_000L, 0).toString());
     byte[] datetime = HexFormat.of().parseHex("0f1c0000411042441f");
-    assertEquals("\"2001-01-01 01:01:01.000001\"", Json.of(datetime).toString());
+    assertEquals("\"2001-01-01 01:01:01.000001\"", document(datetime).toString());
     byte[] date = HexFormat.of().parseHex("0e0e0000000042a00f");
-    assertEquals("\"1000-01-01\"", Json.of(date).toString());
+    assertEquals("\"1000-01-01\"", document(date).toString());
     assertEquals("\"base64:type15:Af8=\"", Json.ofOpaque(15, new byte[] {1, -1}).toString());
   }
 
@@ -181,9 +181,9 @@ class JsonTest {
         corrupt[random.nextInt(corrupt.length)] = (byte) random.nextInt();
       }
       try {
-        Json json = Json.of(corrupt);
+        Json json = document(corrupt);
         json.depth();
-        json.compareTo(Json.of(document));
+        json.compareTo(document(document));
         assertTrue(json.text().length < 1000);
       } catch (RutileException e) {
         // Corrupt input may throw this exception.
@@ -198,7 +198,11 @@ class JsonTest {
         HexFormat.of()
             .parseHex(
                 "03" + "02000000" + "1a000000" + "0312000000" + "0312000000" + "0000000008000000");
-    assertThrows(CorruptionException.class, () -> Json.of(overlapping).text());
-    assertArrayEquals(overlapping, Json.of(overlapping).toBytes());
+    assertThrows(CorruptionException.class, () -> document(overlapping).text());
+    assertArrayEquals(overlapping, document(overlapping).toBytes());
+  }
+
+  private static Json document(byte[] data) {
+    return Json.of(data, 0, data.length);
   }
 }

@@ -31,20 +31,4 @@ public interface ReadEnv {
 
   /** The read's statistics and any known timings. Called once, at the end of the read. */
   ExecDetailsV2 execDetails();
-
-  /** An environment with statistics, but no timings or memory limit. */
-  static ReadEnv of(RegionSnapshot snapshot, ReadStatistics statistics) {
-    record Plain(RegionSnapshot snapshot, ReadStatistics statistics) implements ReadEnv {
-      @Override
-      public RequestMemory memory() {
-        return RequestMemory.unlimited();
-      }
-
-      @Override
-      public ExecDetailsV2 execDetails() {
-        return ExecDetailsV2.newBuilder().setScanDetailV2(statistics.toScanDetail()).build();
-      }
-    }
-    return new Plain(snapshot, statistics);
-  }
 }

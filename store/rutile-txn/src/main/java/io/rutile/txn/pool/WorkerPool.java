@@ -1,7 +1,6 @@
 package io.rutile.txn.pool;
 
 import io.rutile.base.clock.Clock;
-import io.rutile.base.metric.MetricRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -63,20 +62,6 @@ public final class WorkerPool implements TaskPool {
   private volatile int maxQueued;
   private volatile boolean closed;
   private volatile long averageTaskNanos;
-
-  /**
-   * @param threads number of workers
-   * @param maxTasksPerWorker the queue limit per worker, beyond which new tasks are rejected
-   */
-  public WorkerPool(ThreadFactory factory, int threads, int maxTasksPerWorker, Clock clock) {
-    this(
-        factory,
-        threads,
-        maxTasksPerWorker,
-        clock,
-        new TaskTimes(new MetricRegistry(), ""),
-        MAX_CLOSE_NANOS);
-  }
 
   WorkerPool(
       ThreadFactory factory, int threads, int maxTasksPerWorker, Clock clock, TaskTimes times) {

@@ -21,6 +21,7 @@ import io.rutile.proto.kvrpcpb.CheckTxnStatusRequest;
 import io.rutile.proto.kvrpcpb.CleanupRequest;
 import io.rutile.proto.kvrpcpb.CommitRequest;
 import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.kvrpcpb.ExecDetailsV2;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.FlushRequest;
 import io.rutile.proto.kvrpcpb.GetRequest;
@@ -73,6 +74,7 @@ import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.ReadStatistics;
+import io.rutile.txn.request.RequestMemory;
 import io.rutile.txn.testing.SingleEngineKv;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -158,7 +160,7 @@ public final class CommandExecutor implements ScriptExecutor {
     try {
       command.beforeSnapshot(concurrency);
       try (RegionSnapshot snapshot = snapshot(command.guard())) {
-        return command.read(ReadEnv.of(snapshot, new ReadStatistics()));
+        return command.read(new PlainEnv(snapshot, new ReadStatistics()));
       }
     } catch (TxnException e) {
       return command.failure(e);
@@ -237,5 +239,18 @@ public final class CommandExecutor implements ScriptExecutor {
   @Override
   public void close() {
     engine.close();
+  }
+
+  /** An environment with statistics, but no timings or memory limit. */
+  private record PlainEnv(RegionSnapshot snapshot, ReadStatistics statistics) implements ReadEnv {
+    @Override
+    public RequestMemory memory() {
+      return RequestMemory.unlimited();
+    }
+
+    @Override
+    public ExecDetailsV2 execDetails() {
+      return ExecDetailsV2.newBuilder().setScanDetailV2(statistics.toScanDetail()).build();
+    }
   }
 }

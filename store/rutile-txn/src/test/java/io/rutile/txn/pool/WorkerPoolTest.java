@@ -21,7 +21,7 @@ class WorkerPoolTest {
     CountDownLatch gate = new CountDownLatch(1);
     CountDownLatch finished = new CountDownLatch(3);
     List<String> executed = new CopyOnWriteArrayList<>();
-    try (WorkerPool pool = new WorkerPool(WorkerPool.threads("test"), 1, 100, Clock.system())) {
+    try (WorkerPool pool = newPool(WorkerPool.threads("test"), 1, 100)) {
       pool.offer(Priority.NORMAL, () -> awaitUninterrupted(gate));
       while (pool.queued() > 0) {
         Thread.onSpinWait();
@@ -44,7 +44,7 @@ class WorkerPoolTest {
   void aFullPoolRejectsNewTasksButNotContinuations() {
     CountDownLatch gate = new CountDownLatch(1);
     List<String> executed = new CopyOnWriteArrayList<>();
-    try (WorkerPool pool = new WorkerPool(WorkerPool.threads("test"), 1, 1, Clock.system())) {
+    try (WorkerPool pool = newPool(WorkerPool.threads("test"), 1, 1)) {
       pool.offer(Priority.NORMAL, () -> awaitUninterrupted(gate));
       while (pool.queued() > 0) {
         Thread.onSpinWait();
@@ -66,7 +66,7 @@ class WorkerPoolTest {
           started.add(thread);
           return thread;
         };
-    try (WorkerPool pool = new WorkerPool(factory, 1, 100, Clock.system())) {
+    try (WorkerPool pool = newPool(factory, 1, 100)) {
       pool.resize(3, 100);
       CountDownLatch allRunning = new CountDownLatch(3);
       for (int i = 0; i < 3; i++) {
@@ -90,7 +90,7 @@ class WorkerPoolTest {
   @Test
   void metricsReportTheCurrentThreadCount() {
     Map<String, Double> samples = new HashMap<>();
-    try (WorkerPool pool = new WorkerPool(WorkerPool.threads("test"), 1, 100, Clock.system())) {
+    try (WorkerPool pool = newPool(WorkerPool.threads("test"), 1, 100)) {
       PoolMetrics metrics = new PoolMetrics(pool, pool, List.of(pool));
       pool.resize(3, 100);
       metrics.read((name, labels, value) -> samples.put(name, value));
@@ -101,7 +101,7 @@ class WorkerPoolTest {
   @Test
   void aTaskThatFailsDoesNotEndItsThread() throws InterruptedException {
     CountDownLatch executed = new CountDownLatch(1);
-    try (WorkerPool pool = new WorkerPool(WorkerPool.threads("test"), 1, 10, Clock.system())) {
+    try (WorkerPool pool = newPool(WorkerPool.threads("test"), 1, 10)) {
       pool.offer(
           Priority.NORMAL,
           () -> {
@@ -119,7 +119,7 @@ class WorkerPoolTest {
 
   @Test
   void aClosedPoolRejectsTasksAndRunsContinuationsInline() {
-    WorkerPool pool = new WorkerPool(WorkerPool.threads("test"), 2, 10, Clock.system());
+    WorkerPool pool = newPool(WorkerPool.threads("test"), 2, 10);
     pool.close();
     List<String> executed = new CopyOnWriteArrayList<>();
     assertThat(pool.offer(Priority.HIGH, () -> executed.add("new"))).isFalse();
@@ -167,7 +167,7 @@ class WorkerPoolTest {
           return workers.getLast();
         };
     AtomicInteger remaining = new AtomicInteger(3_000_000);
-    try (WorkerPool pool = new WorkerPool(factory, 4, 100, Clock.system())) {
+    try (WorkerPool pool = newPool(factory, 4, 100)) {
       for (int i = 0; i < 3; i++) {
         relay(pool, remaining);
       }
@@ -181,5 +181,10 @@ class WorkerPoolTest {
     if (number > 0) {
       pool.resume(number % 2 == 0 ? Priority.HIGH : Priority.LOW, () -> relay(pool, remaining));
     }
+  }
+
+  private static WorkerPool newPool(ThreadFactory factory, int threads, int maxTasksPerWorker) {
+    TaskTimes times = new TaskTimes(new MetricRegistry(), "");
+    return new WorkerPool(factory, threads, maxTasksPerWorker, Clock.system(), times);
   }
 }

@@ -83,9 +83,6 @@ public sealed interface OperatorStep {
    * resent command also lists the peers on the {@code fallbacks}, and the first to accept wins.
    */
   record MoveLeader(long fromStore, long toStore, List<Long> fallbacks) implements OperatorStep {
-    public MoveLeader(long fromStore, long toStore) {
-      this(fromStore, toStore, List.of());
-    }
 
     @Override
     public boolean waitsFor(LongPredicate isLost) {
