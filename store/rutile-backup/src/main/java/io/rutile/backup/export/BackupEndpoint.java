@@ -16,7 +16,7 @@ import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.KeyRange;
 import io.rutile.store.RegionStatus;
 import io.rutile.store.Store;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.gc.RetentionGuard;
 import io.rutile.txn.groups.BackgroundQuota;
 import java.io.IOException;
@@ -62,7 +62,7 @@ public final class BackupEndpoint {
   public record Dependencies(
       Store store,
       KvEngine engine,
-      ConcurrencyView concurrency,
+      ConcurrencyManager concurrency,
       RetentionGuard retention,
       BackgroundQuota quota,
       APIVersion apiVersion,

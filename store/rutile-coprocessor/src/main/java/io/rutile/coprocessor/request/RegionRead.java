@@ -21,7 +21,7 @@ import io.rutile.txn.command.ReadCommand;
 import io.rutile.txn.command.ReadEnv;
 import io.rutile.txn.command.ReadGuards;
 import io.rutile.txn.command.ReadPreparation;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.error.KeyErrors;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.ReadSpec;
@@ -91,7 +91,7 @@ final class RegionRead implements ReadCommand<Response> {
   }
 
   @Override
-  public void beforeSnapshot(ConcurrencyView concurrency) {
+  public void beforeSnapshot(ConcurrencyManager concurrency) {
     ReadPreparation.prepareRanges(concurrency, context, spec, ranges);
   }
 

@@ -67,8 +67,8 @@ class SnapshotFormatsTest {
             sender, bytes -> {}, senderDir, 5, region -> ConfState.getDefaultInstance()));
   }
 
-  private FileSnapshotSource source(Snapshot snapshot) {
-    return new FileSnapshotSource(
+  private SnapshotSource source(Snapshot snapshot) {
+    return new SnapshotSource(
         sender,
         senderDir,
         SnapshotRegistry.keyOf(5, snapshot),
@@ -138,7 +138,7 @@ class SnapshotFormatsTest {
   @Test
   void theLegacyFormatHasOnlyNonEmptySsts() throws Exception {
     Snapshot snapshot = build();
-    FileSnapshotSource source = source(snapshot);
+    SnapshotSource source = source(snapshot);
 
     RaftSnapshotData data = source.toLegacyFormat();
 

@@ -11,7 +11,7 @@ import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.KvPair;
 import io.rutile.region.ReadGuard;
 import io.rutile.txn.command.action.Requests;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.error.KeyErrors;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.MvccReader;
@@ -53,7 +53,7 @@ public final class BufferBatchGet implements ReadCommand<BufferBatchGetResponse>
 
   /** Memory locks cannot hide a transaction's own locks, so this only raises max_ts. */
   @Override
-  public void beforeSnapshot(ConcurrencyView concurrency) {
+  public void beforeSnapshot(ConcurrencyManager concurrency) {
     concurrency.updateMaxTs(request.getVersion(), false);
   }
 

@@ -11,7 +11,7 @@ import io.rutile.txn.command.action.RollbackAction;
 import io.rutile.txn.command.action.RollbackAction.IfMissing;
 import io.rutile.txn.command.action.TxnChanges;
 import io.rutile.txn.command.action.TxnStatusResult;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.error.KeyErrors;
 import io.rutile.txn.error.LockInfos;
 import io.rutile.txn.error.TxnError;
@@ -75,7 +75,7 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
     }
   }
 
-  private void raiseMaxTs(ConcurrencyView concurrency) {
+  private void raiseMaxTs(ConcurrencyManager concurrency) {
     boolean exact = Requests.needsExactTsCheck(context());
     concurrency.updateMaxTs(request.getLockTs(), exact);
     concurrency.updateMaxTs(request.getCurrentTs(), exact);

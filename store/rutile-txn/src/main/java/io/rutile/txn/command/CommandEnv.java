@@ -2,7 +2,7 @@ package io.rutile.txn.command;
 
 import io.rutile.base.memory.MemoryAccount;
 import io.rutile.region.RegionSnapshot;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.mvcc.ReadStatistics;
 
 /**
@@ -17,7 +17,7 @@ import io.rutile.txn.mvcc.ReadStatistics;
  */
 public record CommandEnv(
     RegionSnapshot snapshot,
-    ConcurrencyView concurrency,
+    ConcurrencyManager concurrency,
     TxnStatusView txnStatus,
     boolean recordOldValues,
     ReadStatistics statistics,

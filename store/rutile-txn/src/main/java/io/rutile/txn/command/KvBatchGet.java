@@ -12,7 +12,7 @@ import io.rutile.proto.kvrpcpb.KeyError;
 import io.rutile.proto.kvrpcpb.KvPair;
 import io.rutile.region.ReadGuard;
 import io.rutile.txn.command.action.Requests;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.error.KeyErrors;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.KvRow;
@@ -68,7 +68,7 @@ public final class KvBatchGet implements ReadCommand<BatchGetResponse> {
   }
 
   @Override
-  public void beforeSnapshot(ConcurrencyView concurrency) {
+  public void beforeSnapshot(ConcurrencyManager concurrency) {
     ReadPreparation.prepareKeys(concurrency, context(), spec, encodedKeys);
   }
 

@@ -16,7 +16,7 @@ import io.rutile.proto.kvrpcpb.GetResponse;
 import io.rutile.proto.kvrpcpb.IsolationLevel;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RowCacheReader;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.error.KeyErrors;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.KvRow;
@@ -66,7 +66,7 @@ public final class KvGet implements ReadCommand<GetResponse> {
   }
 
   @Override
-  public void beforeSnapshot(ConcurrencyView concurrency) {
+  public void beforeSnapshot(ConcurrencyManager concurrency) {
     ReadPreparation.prepareKey(concurrency, context(), spec, encodedKey);
   }
 
@@ -76,7 +76,7 @@ public final class KvGet implements ReadCommand<GetResponse> {
    * and any later lock belongs to a transaction that commits above max_ts.
    */
   public @Nullable GetResponse fromCache(
-      ConcurrencyView concurrency,
+      ConcurrencyManager concurrency,
       RowCacheReader rows,
       Function<ReadStatistics, ExecDetailsV2> details) {
     if (spec.isolation() == IsolationLevel.RCCheckTS) {

@@ -11,7 +11,7 @@ import io.rutile.proto.kvrpcpb.ScanResponse;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionSnapshot;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.error.KeyErrors;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
@@ -71,7 +71,7 @@ public final class KvScan implements ReadCommand<Encoded<ScanResponse>> {
   }
 
   @Override
-  public void beforeSnapshot(ConcurrencyView concurrency) {
+  public void beforeSnapshot(ConcurrencyManager concurrency) {
     ReadPreparation.prepareRange(concurrency, context(), spec, lower, upper);
   }
 

@@ -6,7 +6,7 @@ import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.MvccGetByKeyRequest;
 import io.rutile.proto.kvrpcpb.MvccGetByKeyResponse;
 import io.rutile.region.ReadGuard;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.MvccInfos;
 
@@ -40,7 +40,7 @@ public final class MvccGetByKey implements ReadCommand<MvccGetByKeyResponse> {
 
   /** Reads raw records rather than at a timestamp, so there is nothing to prepare. */
   @Override
-  public void beforeSnapshot(ConcurrencyView concurrency) {}
+  public void beforeSnapshot(ConcurrencyManager concurrency) {}
 
   @Override
   public MvccGetByKeyResponse read(ReadEnv env) {

@@ -9,7 +9,7 @@ import io.rutile.proto.kvrpcpb.MvccGetByStartTsRequest;
 import io.rutile.proto.kvrpcpb.MvccGetByStartTsResponse;
 import io.rutile.proto.kvrpcpb.MvccInfo;
 import io.rutile.region.ReadGuard;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.MvccInfos;
 
@@ -46,7 +46,7 @@ public final class MvccGetByStartTs implements ReadCommand<MvccGetByStartTsRespo
 
   /** Reads raw records rather than at a timestamp, so there is nothing to prepare. */
   @Override
-  public void beforeSnapshot(ConcurrencyView concurrency) {}
+  public void beforeSnapshot(ConcurrencyManager concurrency) {}
 
   @Override
   public MvccGetByStartTsResponse read(ReadEnv env) {

@@ -3,7 +3,7 @@ package io.rutile.txn.command;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.ReadGuard;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.error.TxnException;
 
 /**
@@ -50,7 +50,7 @@ public interface ReadCommand<R> {
    *
    * @throws TxnException if a memory lock blocks the read
    */
-  void beforeSnapshot(ConcurrencyView concurrency);
+  void beforeSnapshot(ConcurrencyManager concurrency);
 
   /**
    * Reads and builds the response.

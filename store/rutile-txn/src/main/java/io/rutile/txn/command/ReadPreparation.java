@@ -3,7 +3,7 @@ package io.rutile.txn.command;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.txn.command.action.Requests;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.mvcc.LockCheck;
 import io.rutile.txn.mvcc.ReadSpec;
 
@@ -15,16 +15,19 @@ public final class ReadPreparation {
   private ReadPreparation() {}
 
   static void prepareKey(
-      ConcurrencyView concurrency, Context context, ReadSpec spec, byte[] encodedKey) {
+      ConcurrencyManager concurrency, Context context, ReadSpec spec, byte[] encodedKey) {
     if (raiseMaxTs(concurrency, context, spec)) {
       concurrency.checkKey(encodedKey, lockChecker(spec));
     }
   }
 
   static void prepareKeys(
-      ConcurrencyView concurrency, Context context, ReadSpec spec, Iterable<byte[]> encodedKeys) {
+      ConcurrencyManager concurrency,
+      Context context,
+      ReadSpec spec,
+      Iterable<byte[]> encodedKeys) {
     if (raiseMaxTs(concurrency, context, spec)) {
-      ConcurrencyView.LockVisitor visitor = lockChecker(spec);
+      ConcurrencyManager.LockVisitor visitor = lockChecker(spec);
       for (byte[] encodedKey : encodedKeys) {
         concurrency.checkKey(encodedKey, visitor);
       }
@@ -32,7 +35,7 @@ public final class ReadPreparation {
   }
 
   static void prepareRange(
-      ConcurrencyView concurrency,
+      ConcurrencyManager concurrency,
       Context context,
       ReadSpec spec,
       byte[] encodedStart,
@@ -48,12 +51,12 @@ public final class ReadPreparation {
    * @throws io.rutile.txn.error.TxnException if a memory lock blocks it
    */
   public static void prepareRanges(
-      ConcurrencyView concurrency,
+      ConcurrencyManager concurrency,
       Context context,
       ReadSpec spec,
       Iterable<KeyRange> encodedRanges) {
     if (raiseMaxTs(concurrency, context, spec)) {
-      ConcurrencyView.LockVisitor visitor = lockChecker(spec);
+      ConcurrencyManager.LockVisitor visitor = lockChecker(spec);
       for (KeyRange range : encodedRanges) {
         concurrency.checkRange(range.start(), range.end(), visitor);
       }
@@ -65,12 +68,13 @@ public final class ReadPreparation {
    * memory lock, even if the transaction is known to be committed, since the value may not be in
    * the snapshot yet.
    */
-  private static ConcurrencyView.LockVisitor lockChecker(ReadSpec spec) {
+  private static ConcurrencyManager.LockVisitor lockChecker(ReadSpec spec) {
     ReadSpec strict = spec.withoutReadThrough();
     return (encodedKey, lock) -> LockCheck.check(encodedKey, lock, strict);
   }
 
-  private static boolean raiseMaxTs(ConcurrencyView concurrency, Context context, ReadSpec spec) {
+  private static boolean raiseMaxTs(
+      ConcurrencyManager concurrency, Context context, ReadSpec spec) {
     if (context.getStaleRead()) {
       if (spec.readTs() == 0) {
         throw Requests.badRequest("a stale read needs a timestamp");

@@ -8,7 +8,7 @@ import io.rutile.proto.kvrpcpb.ScanLockRequest;
 import io.rutile.proto.kvrpcpb.ScanLockResponse;
 import io.rutile.region.ReadGuard;
 import io.rutile.txn.command.action.Requests;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.error.KeyErrors;
 import io.rutile.txn.error.LockInfos;
 import io.rutile.txn.error.TxnError;
@@ -68,7 +68,7 @@ public final class ScanLock implements ReadCommand<ScanLockResponse> {
   }
 
   @Override
-  public void beforeSnapshot(ConcurrencyView concurrency) {
+  public void beforeSnapshot(ConcurrencyManager concurrency) {
     concurrency.updateMaxTs(request.getMaxVersion(), Requests.needsExactTsCheck(context()));
     concurrency.checkRange(
         start,

@@ -8,7 +8,7 @@ import io.rutile.region.WriteBatchData;
 import io.rutile.txn.command.action.AcquiredLock;
 import io.rutile.txn.command.action.ReleasedLock;
 import io.rutile.txn.command.action.TxnChanges;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +39,7 @@ public record WriteResult<R extends Message>(
     WriteBatchData.Flags flags,
     List<ReleasedLock> released,
     List<AcquiredLock> acquired,
-    List<ConcurrencyView.Guard> guards,
+    List<ConcurrencyManager.Guard> guards,
     List<TxnOutcome> statuses,
     @Nullable LockWait lockWait,
     @Nullable Command<R> next,
@@ -77,7 +77,7 @@ public record WriteResult<R extends Message>(
     private WriteBatchData.Flags flags = WriteBatchData.Flags.NONE;
     private List<ReleasedLock> released = List.of();
     private List<AcquiredLock> acquired = List.of();
-    private List<ConcurrencyView.Guard> guards = List.of();
+    private List<ConcurrencyManager.Guard> guards = List.of();
     private final List<TxnOutcome> statuses = new ArrayList<>();
     private @Nullable LockWait lockWait;
     private @Nullable Command<R> next;

@@ -16,21 +16,22 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store's {@link ConcurrencyView}. It keeps max_ts in an atomic variable, and memory locks in a
- * concurrent ordered table with one slot per key.
+ * Tracks max_ts, the largest timestamp read on this store, and the memory locks of commits in
+ * flight, which are visible before they reach the engine. The locks are in a concurrent ordered
+ * table with one slot per key. Thread-safe.
  *
- * <p>The order of steps matters. A reader raises max_ts, checks the table, and then takes its
- * snapshot. A writer adds the key's slot to the table. Under the slot's monitor, it reads max_ts
- * and publishes its lock with a larger min_commit_ts. It then writes, and removes the slot only
- * after the write is applied. In every interleaving, either the reader finds the lock (in the table
- * or in its snapshot), or it raised max_ts before the writer read it, so the commit is above the
- * read. If a reader does not find the slot, it ran before the writer added it. The memory fences
- * guarantee this, since the table's own memory ordering is weaker.
+ * <p>Async commit depends on the order of steps. A reader raises max_ts, checks the table, and then
+ * takes its snapshot. A writer adds the key's slot to the table. Under the slot's monitor, it reads
+ * max_ts and publishes its lock with a larger min_commit_ts. It then writes, and removes the slot
+ * only after the write is applied. In every interleaving, either the reader finds the lock (in the
+ * table or in its snapshot), or it raised max_ts before the writer read it, so the commit is above
+ * the read. If a reader does not find the slot, it ran before the writer added it. The memory
+ * fences guarantee this, since the table's own memory ordering is weaker.
  *
  * <p>A key's latch keeps two writers from using its slot at once. A slot is reference counted, so
  * that one command may list a key twice.
  */
-public final class ConcurrencyManager implements ConcurrencyView {
+public final class ConcurrencyManager {
   private final AtomicLong maxTs;
   private final ConcurrentNavigableMap<byte[], Slot> table =
       new ConcurrentSkipListMap<>(Bytes.ORDER);
@@ -45,12 +46,21 @@ public final class ConcurrencyManager implements ConcurrencyView {
     this.limit = new MaxTsLimit(clock, maxDrift);
   }
 
-  @Override
+  /**
+   * Returns max_ts. Every read so far had a timestamp at or below it, except for stale reads and
+   * reads at {@code TimeStamp.MAX}.
+   */
   public long maxTs() {
     return maxTs.get();
   }
 
-  @Override
+  /**
+   * Raises max_ts to at least {@code timestamp}; {@code TimeStamp.MAX} is ignored.
+   *
+   * @param exact whether to validate against the estimated TSO with only a small tolerance, rather
+   *     than the allowed drift
+   * @throws io.rutile.region.RegionErrorException if the TSO cannot have issued such a timestamp
+   */
   public void updateMaxTs(long timestamp, boolean exact) {
     if (TimeStamp.isMax(timestamp) || Long.compareUnsigned(timestamp, maxTs.get()) <= 0) {
       return;
@@ -59,7 +69,10 @@ public final class ConcurrencyManager implements ConcurrencyView {
     raiseMaxTs(timestamp);
   }
 
-  @Override
+  /**
+   * A timestamp a few seconds ahead of the estimated TSO, which the TSO cannot have passed yet; 0
+   * if unknown.
+   */
   public long tsoBound() {
     long millis = limit.estimateMillis();
     return millis == 0 ? 0 : TimeStamp.compose(millis + MaxTsLimit.EXACT_TOLERANCE.toMillis(), 0);
@@ -99,19 +112,19 @@ public final class ConcurrencyManager implements ConcurrencyView {
     limit.onLimitExceeded(callback);
   }
 
-  @Override
+  /** Takes an encoded key's handle. The caller holds its latch, so this does not wait long. */
   public Guard lockKey(byte[] encodedKey) {
     while (true) {
       Slot slot = table.computeIfAbsent(encodedKey, Slot::new);
       if (slot.tryRetain()) {
         VarHandle.fullFence();
-        return new Handle(slot);
+        return new Guard(slot);
       }
       Thread.onSpinWait();
     }
   }
 
-  @Override
+  /** Passes the lock published for an encoded key, if any, to {@code visitor}. */
   public void checkKey(byte[] encodedKey, LockVisitor visitor) {
     VarHandle.fullFence();
     if (table.isEmpty()) {
@@ -123,7 +136,7 @@ public final class ConcurrencyManager implements ConcurrencyView {
     }
   }
 
-  @Override
+  /** Visits every published lock in [start, end) in key order. An empty end is unbounded. */
   public void checkRange(byte[] encodedStart, byte[] encodedEnd, LockVisitor visitor) {
     VarHandle.fullFence();
     if (table.isEmpty()) {
@@ -158,6 +171,13 @@ public final class ConcurrencyManager implements ConcurrencyView {
   /** The number of keys with an open handle. */
   int size() {
     return table.size();
+  }
+
+  /** Checks a memory lock, and fails the request by throwing. */
+  @FunctionalInterface
+  public interface LockVisitor {
+    /** Throws {@link io.rutile.txn.error.TxnException} when the lock blocks the caller. */
+    void visit(byte[] encodedKey, Lock lock);
   }
 
   /** One key's entry in the table; removed permanently once its last handle is closed. */
@@ -205,20 +225,32 @@ public final class ConcurrencyManager implements ConcurrencyView {
     }
   }
 
-  /** Owned by one command, which may close it on a different thread. */
-  private static final class Handle implements Guard {
+  /**
+   * The handle of one key in the table; released after the write is applied. Owned by one command,
+   * which may close it on a different thread.
+   */
+  public static final class Guard implements AutoCloseable {
     private final Slot slot;
     private boolean closed;
 
-    Handle(Slot slot) {
+    private Guard(Slot slot) {
       this.slot = slot;
     }
 
-    @Override
+    /**
+     * Builds a lock from max_ts and publishes it, replacing any earlier one of this handle. This is
+     * atomic for a reader of the key: it either sees the lock, or raised max_ts before it was read
+     * here.
+     *
+     * @param lockFactory builds the lock, with a min_commit_ts above the given max_ts; null
+     *     publishes nothing
+     * @return the lock that {@code lockFactory} built
+     */
     public @Nullable Lock publish(LongFunction<@Nullable Lock> lockFactory) {
       return slot.publish(lockFactory);
     }
 
+    /** Removes the lock and releases the handle. Idempotent. */
     @Override
     public void close() {
       if (!closed) {

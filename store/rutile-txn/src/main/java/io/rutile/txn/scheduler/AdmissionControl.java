@@ -13,11 +13,11 @@ final class AdmissionControl {
 
   private final AtomicLong pendingWriteBytes = new AtomicLong();
   private final AtomicLong memoryBytes = new AtomicLong();
-  private final FlowControl flow;
+  private final EngineFlowControl flow;
   private volatile long pendingWriteThreshold;
   private volatile long memoryQuota;
 
-  AdmissionControl(FlowControl flow, long pendingWriteThreshold, long memoryQuota) {
+  AdmissionControl(EngineFlowControl flow, long pendingWriteThreshold, long memoryQuota) {
     this.flow = flow;
     this.pendingWriteThreshold = pendingWriteThreshold;
     this.memoryQuota = memoryQuota;

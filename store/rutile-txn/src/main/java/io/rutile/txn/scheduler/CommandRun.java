@@ -20,7 +20,7 @@ import io.rutile.txn.command.Command;
 import io.rutile.txn.command.WriteResult;
 import io.rutile.txn.command.WriteResult.LockWait;
 import io.rutile.txn.command.WriteResult.TxnOutcome;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.latch.LatchRequest;
 import io.rutile.txn.locktable.LockTable;
 import io.rutile.txn.request.Dispatcher;
@@ -419,7 +419,7 @@ final class CommandRun<R extends Message> {
         : allowed;
   }
 
-  private static void closeGuards(List<ConcurrencyView.Guard> guards) {
-    guards.forEach(ConcurrencyView.Guard::close);
+  private static void closeGuards(List<ConcurrencyManager.Guard> guards) {
+    guards.forEach(ConcurrencyManager.Guard::close);
   }
 }

@@ -11,7 +11,7 @@ import io.rutile.txn.command.CommandEnv;
 import io.rutile.txn.command.TxnStatusView;
 import io.rutile.txn.command.WriteResult;
 import io.rutile.txn.command.WriteResult.LockWait;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.ReadStatistics;
 import java.util.List;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record CommandWork<R extends Message>(
     Command<R> command,
-    ConcurrencyView concurrency,
+    ConcurrencyManager concurrency,
     TxnStatusView statuses,
     LongPredicate needsOldValues,
     LockWaits<R> waits)

@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.LongAdder;
  * <p>Without pressure, a write costs one counter update. Thread-safe; {@link #observe} is called by
  * one thread at a time.
  */
-public final class EngineFlowControl implements FlowControl {
+public final class EngineFlowControl {
   private static final long NO_LIMIT = Long.MAX_VALUE;
   private static final long MIN_BYTES_PER_SECOND = 1 << 20;
   private static final double INITIAL_LIMIT_FACTOR = 0.8;
@@ -140,7 +140,7 @@ public final class EngineFlowControl implements FlowControl {
     settings = changed;
   }
 
-  @Override
+  /** Whether a write of about {@code bytes} is admitted now. */
   public boolean tryAdmit(long bytes) {
     if (!unthrottled && !tryAdmitUnderPressure(bytes)) {
       rejections.increment();

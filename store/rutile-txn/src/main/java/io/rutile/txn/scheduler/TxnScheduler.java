@@ -51,7 +51,7 @@ public final class TxnScheduler {
       Dispatcher dispatcher,
       Clock clock,
       Timers timers,
-      FlowControl flow,
+      EngineFlowControl flow,
       LockEvents locks,
       LockTables lockTables,
       TxnStatusCache statuses,

@@ -9,7 +9,7 @@ import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.command.ReadPreparation;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.ReadSpec;
 import java.util.List;
@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ExtraRegions {
   private final RaftKv raftKv;
-  private final ConcurrencyView concurrency;
+  private final ConcurrencyManager concurrency;
 
-  ExtraRegions(RaftKv raftKv, ConcurrencyView concurrency) {
+  ExtraRegions(RaftKv raftKv, ConcurrencyManager concurrency) {
     this.raftKv = raftKv;
     this.concurrency = concurrency;
   }

@@ -10,7 +10,7 @@ import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.command.ReadCommand;
 import io.rutile.txn.command.ReadEnv;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.gc.RetentionGuard;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class TxnRead<R> implements Read<R> {
   /** Services shared by all reads of a store. */
   record Services(
-      ConcurrencyView concurrency,
+      ConcurrencyManager concurrency,
       LockTables lockTables,
       RetentionGuard retention,
       Trackers trackers) {}

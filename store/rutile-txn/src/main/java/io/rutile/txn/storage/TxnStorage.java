@@ -31,7 +31,7 @@ import io.rutile.txn.pool.PoolMetrics;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
 import io.rutile.txn.pool.TaskSpec;
-import io.rutile.txn.raw.BatchedCausalTimestamps;
+import io.rutile.txn.raw.CausalTimestamps;
 import io.rutile.txn.raw.RawCollector;
 import io.rutile.txn.raw.RawExpiry;
 import io.rutile.txn.raw.RawService;
@@ -177,8 +177,7 @@ public final class TxnStorage implements AutoCloseable {
             apiVersion,
             settings.writes().maxKeySize(),
             options.clock(),
-            new BatchedCausalTimestamps(
-                options.oracle()::allocate, options.clock(), options.timers()));
+            new CausalTimestamps(options.oracle()::allocate, options.clock(), options.timers()));
     raw = new RawKvFacade(options.raftKv(), executors, rawService, metrics);
     gcWorker = options.pools().create("gc-worker", 1, RangeDestroyer.MAX_QUEUED);
     gcPool = options.pools().create("gc-task", 1, 1);

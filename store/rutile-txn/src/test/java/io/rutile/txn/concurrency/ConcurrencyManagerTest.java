@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rutile.base.clock.ManualTimers;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.region.RegionErrorException;
-import io.rutile.txn.concurrency.ConcurrencyView.Guard;
+import io.rutile.txn.concurrency.ConcurrencyManager.Guard;
 import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockType;
 import java.time.Duration;

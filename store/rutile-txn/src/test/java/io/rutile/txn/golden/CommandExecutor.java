@@ -70,7 +70,6 @@ import io.rutile.txn.command.WriteResult.TxnOutcome;
 import io.rutile.txn.command.action.GcAction;
 import io.rutile.txn.command.action.TxnChanges;
 import io.rutile.txn.concurrency.ConcurrencyManager;
-import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.ReadStatistics;
@@ -91,7 +90,7 @@ import java.util.TreeSet;
 public final class CommandExecutor implements ScriptExecutor {
   private final KvEngine engine = IndexedEngine.wrap(new MemoryKvEngine(), IndexOptions.SMALL);
   private final SingleEngineKv raftKv = new SingleEngineKv(engine);
-  private final ConcurrencyView concurrency;
+  private final ConcurrencyManager concurrency;
   private final Map<Long, Long> committed = new HashMap<>();
   private final List<Runnable> pendingApplies = new ArrayList<>();
   private boolean holding;
@@ -100,7 +99,7 @@ public final class CommandExecutor implements ScriptExecutor {
     this(new ConcurrencyManager(0, Clock.system(), Duration.ofDays(1)));
   }
 
-  public CommandExecutor(ConcurrencyView concurrency) {
+  public CommandExecutor(ConcurrencyManager concurrency) {
     this.concurrency = concurrency;
   }
 
@@ -221,7 +220,7 @@ public final class CommandExecutor implements ScriptExecutor {
 
   private void apply(WriteResult<?> result) {
     raftKv.apply(WriteBatchData.of(result.modifies()));
-    result.guards().forEach(ConcurrencyView.Guard::close);
+    result.guards().forEach(ConcurrencyManager.Guard::close);
     for (TxnOutcome outcome : result.statuses()) {
       if (outcome.commitTs() != 0) {
         committed.put(outcome.startTs(), outcome.commitTs());

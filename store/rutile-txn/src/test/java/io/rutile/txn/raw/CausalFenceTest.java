@@ -12,7 +12,7 @@ class CausalFenceTest {
   private final AtomicLong oracle = new AtomicLong();
   private final CausalFence fence =
       new CausalFence(
-          new BatchedCausalTimestamps(
+          new CausalTimestamps(
               count -> CompletableFuture.completedFuture(oracle.addAndGet(count)), timers, timers));
 
   private long nextTimestamp(long term, long rangeVersion) {

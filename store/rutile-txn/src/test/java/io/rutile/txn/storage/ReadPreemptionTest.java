@@ -19,7 +19,7 @@ import io.rutile.proto.kvrpcpb.ScanRequest;
 import io.rutile.region.ReadGuard;
 import io.rutile.txn.command.ReadCommand;
 import io.rutile.txn.command.ReadEnv;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.pool.PoolMetrics;
 import io.rutile.txn.pool.TaskPool;
@@ -77,7 +77,7 @@ class ReadPreemptionTest {
     }
 
     @Override
-    public void beforeSnapshot(ConcurrencyView concurrency) {}
+    public void beforeSnapshot(ConcurrencyManager concurrency) {}
 
     @Override
     public GetResponse read(ReadEnv env) {

@@ -21,7 +21,7 @@ public final class ClusterMutants {
   private static final ClassDesc VERDICT = ClassDesc.of("io.rutile.txn.mvcc.LockCheck$Verdict");
   private static final String CONCURRENCY = "io.rutile.txn.concurrency.ConcurrencyManager";
   private static final ClassDesc GUARD =
-      ClassDesc.of("io.rutile.txn.concurrency.ConcurrencyView$Guard");
+      ClassDesc.of("io.rutile.txn.concurrency.ConcurrencyManager$Guard");
   private static final ClassDesc CF = ClassDesc.of("io.rutile.engine.api.Cf");
 
   private static final ClassDesc WRITE_TYPE = ClassDesc.of("io.rutile.txn.record.WriteType");
@@ -169,7 +169,7 @@ public final class ClusterMutants {
             "addGuard",
             replaceBody(code ->
                 code.aload(1)
-                    .invokeinterface(GUARD, "close", MethodTypeDesc.of(ConstantDescs.CD_void))
+                    .invokevirtual(GUARD, "close", MethodTypeDesc.of(ConstantDescs.CD_void))
                     .return_())),
         new Mutant(
             "expired async commit rolled back by its primary alone",

@@ -30,7 +30,7 @@ public final class TxnMutants {
   private static final String STAGING = "io.rutile.engine.staging.";
   private static final String CONCURRENCY = "io.rutile.txn.concurrency.ConcurrencyManager";
   private static final ClassDesc GUARD =
-      ClassDesc.of("io.rutile.txn.concurrency.ConcurrencyView$Guard");
+      ClassDesc.of("io.rutile.txn.concurrency.ConcurrencyManager$Guard");
   private static final ClassDesc LATCH_REQUEST = ClassDesc.of("io.rutile.txn.latch.LatchRequest");
   private static final ClassDesc COMMAND_RUN = ClassDesc.of("io.rutile.txn.scheduler.CommandRun");
   private static final ClassDesc NO_LOCK = ClassDesc.of(ACTION + "PrewriteAction$LockStatus$None");
@@ -151,9 +151,7 @@ public final class TxnMutants {
             ACTION + "TxnChanges",
             "addGuard",
             replaceBody(code ->
-                code.aload(1)
-                    .invokeinterface(GUARD, "close", MethodTypeDesc.of(CD_void))
-                    .return_())),
+                code.aload(1).invokevirtual(GUARD, "close", MethodTypeDesc.of(CD_void)).return_())),
         mutant("readers do not see memory locks", CONCURRENCY, "checkKey", doNothing()),
         mutant("scans do not see memory locks", CONCURRENCY, "checkRange", doNothing()),
         mutant("reads do not raise max_ts", CONCURRENCY, "updateMaxTs", doNothing()),

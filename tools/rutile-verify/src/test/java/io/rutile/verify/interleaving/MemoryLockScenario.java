@@ -2,7 +2,7 @@ package io.rutile.verify.interleaving;
 
 import io.rutile.base.clock.ManualTimers;
 import io.rutile.txn.concurrency.ConcurrencyManager;
-import io.rutile.txn.concurrency.ConcurrencyView.Guard;
+import io.rutile.txn.concurrency.ConcurrencyManager.Guard;
 import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockType;
 import java.nio.charset.StandardCharsets;

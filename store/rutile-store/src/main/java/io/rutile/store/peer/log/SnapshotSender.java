@@ -14,10 +14,10 @@ import io.rutile.store.liveness.LivenessView;
 import io.rutile.store.peer.api.PeerCommand;
 import io.rutile.store.peer.api.PeerHost;
 import io.rutile.store.peer.api.StoreContext;
-import io.rutile.store.snapshot.FileSnapshotSource;
 import io.rutile.store.snapshot.SnapshotBuilder;
 import io.rutile.store.snapshot.SnapshotFiles;
 import io.rutile.store.snapshot.SnapshotRegistry;
+import io.rutile.store.snapshot.SnapshotSource;
 import io.rutile.store.snapshot.SnapshotThrottle;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -274,8 +274,8 @@ final class SnapshotSender {
     }
     replica.onSnapshotSent(message.getSnapshot().getMetadata().getIndex());
     String key = SnapshotRegistry.keyOf(replica.regionId(), message.getSnapshot());
-    FileSnapshotSource source =
-        new FileSnapshotSource(
+    SnapshotSource source =
+        new SnapshotSource(
             replica.store().engine(),
             registry.directory(),
             key,

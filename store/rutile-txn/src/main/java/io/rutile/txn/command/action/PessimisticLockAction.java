@@ -3,7 +3,7 @@ package io.rutile.txn.command.action;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.proto.kvrpcpb.WriteConflict.Reason;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.error.LockInfos;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
@@ -83,9 +83,9 @@ public final class PessimisticLockAction {
 
   private final Spec spec;
   private final MvccReader reader;
-  private final ConcurrencyView concurrency;
+  private final ConcurrencyManager concurrency;
 
-  public PessimisticLockAction(Spec spec, MvccReader reader, ConcurrencyView concurrency) {
+  public PessimisticLockAction(Spec spec, MvccReader reader, ConcurrencyManager concurrency) {
     this.spec = spec;
     this.reader = reader;
     this.concurrency = concurrency;

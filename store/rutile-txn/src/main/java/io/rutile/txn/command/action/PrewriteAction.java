@@ -3,7 +3,7 @@ package io.rutile.txn.command.action;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.proto.kvrpcpb.PrewriteRequest.PessimisticAction;
 import io.rutile.proto.kvrpcpb.WriteConflict.Reason;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.error.LockInfos;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnError.LockNotFoundReason;
@@ -29,11 +29,14 @@ import org.jspecify.annotations.Nullable;
 public final class PrewriteAction {
   private final PrewriteTxn txn;
   private final MvccReader reader;
-  private final ConcurrencyView concurrency;
+  private final ConcurrencyManager concurrency;
   private final PrewriteLockWriter writer;
 
   public PrewriteAction(
-      PrewriteTxn txn, MvccReader reader, ConcurrencyView concurrency, PrewriteLockWriter writer) {
+      PrewriteTxn txn,
+      MvccReader reader,
+      ConcurrencyManager concurrency,
+      PrewriteLockWriter writer) {
     this.txn = txn;
     this.reader = reader;
     this.concurrency = concurrency;

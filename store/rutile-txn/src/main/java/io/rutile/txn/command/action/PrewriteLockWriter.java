@@ -3,7 +3,7 @@ package io.rutile.txn.command.action;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.region.OldValue;
 import io.rutile.txn.command.action.PrewriteAction.LockStatus;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.record.LastChange;
 import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockType;
@@ -37,12 +37,12 @@ public final class PrewriteLockWriter {
 
   private final PrewriteTxn txn;
   private final TxnChanges changes;
-  private final ConcurrencyView concurrency;
+  private final ConcurrencyManager concurrency;
   private final List<OnePhaseLock> onePhaseLocks = new ArrayList<>();
   private CommitKind kind;
 
   public PrewriteLockWriter(
-      PrewriteTxn txn, TxnChanges changes, ConcurrencyView concurrency, CommitKind kind) {
+      PrewriteTxn txn, TxnChanges changes, ConcurrencyManager concurrency, CommitKind kind) {
     this.txn = txn;
     this.changes = changes;
     this.concurrency = concurrency;
@@ -138,7 +138,7 @@ public final class PrewriteLockWriter {
   private @Nullable Lock publish(PrewriteMutation mutation, Lock.Builder lock) {
     lock.useOnePc(kind == CommitKind.ONE_PHASE);
     Lock requested = lock.build();
-    ConcurrencyView.Guard guard = concurrency.lockKey(mutation.encodedKey());
+    ConcurrencyManager.Guard guard = concurrency.lockKey(mutation.encodedKey());
     LongFunction<@Nullable Lock> lockFactory =
         maxTs -> {
           long newest = unsignedMax(unsignedMax(maxTs, txn.startTs()), txn.forUpdateTs());

@@ -5,7 +5,7 @@ import io.rutile.base.memory.MemoryAccount;
 import io.rutile.engine.api.Cf;
 import io.rutile.region.Modify;
 import io.rutile.region.OldValue;
-import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockRecord;
 import io.rutile.txn.record.SharedLocks;
@@ -23,7 +23,7 @@ public final class TxnChanges {
   private final List<Modify> modifies = new ArrayList<>();
   private final List<ReleasedLock> released = new ArrayList<>();
   private final List<AcquiredLock> acquired = new ArrayList<>();
-  private final List<ConcurrencyView.Guard> guards = new ArrayList<>();
+  private final List<ConcurrencyManager.Guard> guards = new ArrayList<>();
   private final boolean recordOldValues;
   private final MemoryAccount memory;
   private final List<OldValue> oldValues = new ArrayList<>();
@@ -118,13 +118,13 @@ public final class TxnChanges {
     oldValues.add(oldValue);
   }
 
-  void addGuard(ConcurrencyView.Guard guard) {
+  void addGuard(ConcurrencyManager.Guard guard) {
     guards.add(guard);
   }
 
   /** Releases the memory locks. */
   public void dropGuards() {
-    guards.forEach(ConcurrencyView.Guard::close);
+    guards.forEach(ConcurrencyManager.Guard::close);
     guards.clear();
   }
 
@@ -161,7 +161,7 @@ public final class TxnChanges {
     return acquired;
   }
 
-  public List<ConcurrencyView.Guard> guards() {
+  public List<ConcurrencyManager.Guard> guards() {
     return guards;
   }
 

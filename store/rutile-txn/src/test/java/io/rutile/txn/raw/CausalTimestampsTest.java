@@ -9,11 +9,11 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-class BatchedCausalTimestampsTest {
+class CausalTimestampsTest {
   private final ManualTimers timers = new ManualTimers(0);
   private CompletableFuture<Long> request = new CompletableFuture<>();
   private final CausalTimestamps timestamps =
-      new BatchedCausalTimestamps(_ -> request = new CompletableFuture<>(), timers, timers);
+      new CausalTimestamps(_ -> request = new CompletableFuture<>(), timers, timers);
 
   @Test
   void aWriteWaitsForASlowPd() {
