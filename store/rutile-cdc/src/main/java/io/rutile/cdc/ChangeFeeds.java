@@ -1,5 +1,6 @@
 package io.rutile.cdc;
 
+import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
@@ -428,7 +429,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
               deps.store()
                   .overlapping(
                       oldRegion.getStartKey().toByteArray(), oldRegion.getEndKey().toByteArray());
-          if (pollsLeft > 0 && !RegionRanges.cover(oldRegion, successors)) {
+          if (pollsLeft > 0 && !isReplacedBy(oldRegion, successors)) {
             deps.timers()
                 .after(SPLIT_POLL_NANOS, () -> sendEpochNotMatch(deps, stopped, pollsLeft - 1));
           } else {
@@ -571,5 +572,27 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
         }
       }
     }
+  }
+
+  /**
+   * Returns whether the successors cover the former region's range and none of them is that region
+   * in its old epoch.
+   */
+  private static boolean isReplacedBy(Region former, List<Region> successors) {
+    byte[] coveredUpTo = former.getStartKey().toByteArray();
+    for (Region region : successors) {
+      boolean isFormer =
+          region.getId() == former.getId()
+              && region.getRegionEpoch().getVersion() == former.getRegionEpoch().getVersion();
+      if (isFormer || Bytes.compare(region.getStartKey().toByteArray(), coveredUpTo) > 0) {
+        return false;
+      }
+      coveredUpTo = region.getEndKey().toByteArray();
+      if (coveredUpTo.length == 0) {
+        return true;
+      }
+    }
+    byte[] end = former.getEndKey().toByteArray();
+    return end.length > 0 && Bytes.compare(end, coveredUpTo) <= 0;
   }
 }

@@ -1,9 +1,12 @@
 package io.rutile.cli;
 
+import io.rutile.base.config.ConfigItem;
+import io.rutile.base.config.ConfigMapper;
 import io.rutile.base.log.Logging;
 import io.rutile.base.log.Redaction;
 import io.rutile.base.memory.MemoryBudget;
 import io.rutile.base.thread.Fatal;
+import io.rutile.rpc.http.IndentedJson;
 import io.rutile.rpc.netty.DirectMemory;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.server.config.Machine;
@@ -148,7 +151,7 @@ final class TikvServerCommand implements Callable<Integer> {
         TikvConfig.load(config, configOverrides(), Machine.current(), warnings::add);
     DataDirectories.rejectEmpty("storage.data-dir", loaded.storage().dataDir(), loaded.engineDir());
     if (configInfo != null) {
-      out.println(ConfigInfo.json(TikvConfig.mapper(), loaded, StoreNode.TIKV_VERSION));
+      out.println(configInfo(loaded));
       return 0;
     }
     if (configCheck) {
@@ -205,5 +208,24 @@ final class TikvServerCommand implements Callable<Integer> {
 
   private static @Nullable String joined(@Nullable List<String> parts) {
     return parts == null ? null : String.join(",", parts);
+  }
+
+  /** Renders {@code --config-info json}: every item with its default and current value. */
+  private static String configInfo(TikvConfig config) {
+    ConfigMapper<TikvConfig> mapper = TikvConfig.mapper();
+    Map<String, @Nullable Object> defaults = mapper.values(mapper.defaults());
+    Map<String, @Nullable Object> values = mapper.values(config);
+    List<Map<String, @Nullable Object>> parameters = new ArrayList<>();
+    for (ConfigItem item : mapper.items()) {
+      Map<String, @Nullable Object> parameter = new LinkedHashMap<>();
+      parameter.put("Name", item.key());
+      parameter.put("DefaultValue", ConfigMapper.toDisplayValue(defaults.get(item.key())));
+      parameter.put("ValueInFile", ConfigMapper.toDisplayValue(values.get(item.key())));
+      parameters.add(parameter);
+    }
+    Map<String, Object> info = new LinkedHashMap<>();
+    info.put("Version", StoreNode.TIKV_VERSION);
+    info.put("Parameters", parameters);
+    return IndentedJson.WRITER.writeValueAsString(info);
   }
 }

@@ -2,6 +2,7 @@ package io.rutile.pd.resource;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.CorruptionException;
@@ -235,8 +236,7 @@ public final class ResourceGroups {
     Account account = account(root(keyspaceId) + group.getName(), limits);
     List<GrantedRUTokenBucket> granted = new ArrayList<>();
     synchronized (account) {
-      account.consumed =
-          Consumptions.sum(account.consumed, request.getConsumptionSinceLastRequest());
+      account.consumed = sum(account.consumed, request.getConsumptionSinceLastRequest());
       for (RequestUnitItem item : request.getRuItems().getRequestRUList()) {
         int before = account.bucket.clients();
         long id = clients.get() < MAX_CLIENTS || account.bucket.hasClient(client) ? client : 0;
@@ -271,5 +271,19 @@ public final class ResourceGroups {
                 .setTokens(grant.tokens())
                 .setSettings(TokenLimitSettings.newBuilder().setBurstLimit(grant.burstLimit())))
         .build();
+  }
+
+  /** Adds up two messages, whose fields are all additive counters. */
+  private static Consumption sum(Consumption a, Consumption b) {
+    Consumption.Builder sum = a.toBuilder();
+    for (FieldDescriptor field : Consumption.getDescriptor().getFields()) {
+      Object added = b.getField(field);
+      Object total =
+          added instanceof Double value
+              ? (Object) ((Double) a.getField(field) + value)
+              : (Object) ((Long) a.getField(field) + (Long) added);
+      sum.setField(field, total);
+    }
+    return sum.build();
   }
 }

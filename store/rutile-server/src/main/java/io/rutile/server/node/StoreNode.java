@@ -3,10 +3,12 @@ package io.rutile.server.node;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.metric.MetricRegistry;
+import io.rutile.base.release.Build;
 import io.rutile.base.release.ReleaseVersion;
 import io.rutile.base.thread.Fatal;
 import io.rutile.client.pd.PdClient;
 import io.rutile.server.config.LiveConfig;
+import io.rutile.server.config.Machine;
 import io.rutile.server.config.TikvConfig;
 import io.rutile.server.metrics.DiskMetrics;
 import io.rutile.server.metrics.StoreReadings;
@@ -15,12 +17,15 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * A running store.
@@ -52,7 +57,7 @@ public final class StoreNode implements AutoCloseable {
     TikvConfig config = context.config();
     Clock clock = context.clock();
     MetricRegistry metrics = context.metrics();
-    StartReport.log(live);
+    logStart(live);
     Path directory = StoreDirectories.prepare(config);
     StoreNetwork network = StoreNetwork.open(context);
     PdMetadataWiring pdMetadata = new PdMetadataWiring(directory, clock);
@@ -166,5 +171,24 @@ public final class StoreNode implements AutoCloseable {
     LOG.atInfo().addKeyValue("store_id", storeId()).log("stopping store");
     context.close();
     LOG.atInfo().addKeyValue("store_id", storeId()).log("store stopped");
+  }
+
+  /** Logs the version, the machine resources and the non-default settings. */
+  private static void logStart(LiveConfig live) {
+    Machine machine = Machine.current();
+    LOG.atInfo()
+        .addKeyValue("version", Build.VERSION)
+        .addKeyValue("compatible_tikv", TIKV_VERSION)
+        .addKeyValue("java", Runtime.version())
+        .addKeyValue("pid", ProcessHandle.current().pid())
+        .addKeyValue("cores", machine.cores())
+        .addKeyValue("memory_bytes", machine.memoryBytes())
+        .addKeyValue("heap_bytes", machine.heapBytes())
+        .log("starting Rutile store");
+    LoggingEventBuilder settings = LOG.atInfo();
+    for (Map.Entry<String, @Nullable Object> setting : live.nonDefaultValues().entrySet()) {
+      settings = settings.addKeyValue(setting.getKey(), setting.getValue());
+    }
+    settings.log("non-default settings");
   }
 }

@@ -38,6 +38,8 @@ import io.rutile.txn.read.Read;
 import io.rutile.txn.request.Dispatcher;
 import io.rutile.txn.request.RequestMemory;
 import io.rutile.txn.request.RequestSnapshot;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -200,7 +202,7 @@ public final class RawReads {
 
   public Read<Encoded<RawBatchScanResponse>> batchScan(RawBatchScanRequest request) {
     Context context = request.getContext();
-    List<KeyRange> ranges = RawRanges.fillEndKeys(request.getRangesList());
+    List<KeyRange> ranges = fillEndKeys(request.getRangesList());
     return new RawRead<>(
         context,
         () ->
@@ -212,7 +214,7 @@ public final class RawReads {
         (snapshot, memory) -> {
           // A client with stale region bounds may have split its ranges wrongly. Checking after the
           // snapshot lets it get the epoch error first.
-          RawRanges.check(ranges, request.getReverse());
+          checkRanges(ranges, request.getReverse());
           PairEncoder pairs = new PairEncoder(RawBatchScanResponse.KVS_FIELD_NUMBER, memory);
           RawReader reader = reader(snapshot, request.getCf(), context);
           for (KeyRange range : ranges) {
@@ -359,6 +361,29 @@ public final class RawReads {
         return regionError(RegionErrors.requestTooLarge(e.error().text()).error());
       }
       return errorResponses.apply(cause.getMessage());
+    }
+  }
+
+  /** Fills in each missing end key, except the last range's, with the next range's start key. */
+  private static List<KeyRange> fillEndKeys(List<KeyRange> ranges) {
+    List<KeyRange> resolved = new ArrayList<>(ranges);
+    for (int i = 0; i + 1 < resolved.size(); i++) {
+      KeyRange range = resolved.get(i);
+      if (range.getEndKey().isEmpty()) {
+        resolved.set(i, range.toBuilder().setEndKey(ranges.get(i + 1).getStartKey()).build());
+      }
+    }
+    return resolved;
+  }
+
+  /** Checks that each bounded range starts before its end, or after it for a reverse scan. */
+  private static void checkRanges(List<KeyRange> ranges, boolean reverse) {
+    for (KeyRange range : ranges) {
+      byte[] end = range.getEndKey().toByteArray();
+      int cmp = Arrays.compareUnsigned(range.getStartKey().toByteArray(), end);
+      if (end.length > 0 && (reverse ? cmp <= 0 : cmp >= 0)) {
+        throw RawException.invalidRanges();
+      }
     }
   }
 }

@@ -337,10 +337,7 @@ public sealed interface OperatorStep {
 
     @Override
     public String toString() {
-      return "enter joint state, promote "
-          + JointText.stores(promoted)
-          + ", demote "
-          + JointText.stores(demoted);
+      return "enter joint state, promote " + storesOf(promoted) + ", demote " + storesOf(demoted);
     }
   }
 
@@ -373,10 +370,7 @@ public sealed interface OperatorStep {
 
     @Override
     public String toString() {
-      return "leave joint state, promote "
-          + JointText.stores(promoted)
-          + ", demote "
-          + JointText.stores(demoted);
+      return "leave joint state, promote " + storesOf(promoted) + ", demote " + storesOf(demoted);
     }
   }
 
@@ -456,5 +450,9 @@ public sealed interface OperatorStep {
     public String toString() {
       return "split region with policy " + policy;
     }
+  }
+
+  private static List<Long> storesOf(List<Peer> peers) {
+    return peers.stream().map(Peer::getStoreId).toList();
   }
 }
