@@ -13,7 +13,6 @@ import io.rutile.store.Store;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
 import java.util.Objects;
-import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -84,7 +83,7 @@ final class IncrementalScan {
 
   private void onSnapshotFailed(Throwable failure) {
     long regionId = subscription.id().regionId();
-    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    Throwable cause = Async.unwrap(failure);
     subscription.end(
         cause instanceof RegionErrorException regionError
             ? CdcErrors.ofRegionError(regionError.error(), regionId)

@@ -77,12 +77,7 @@ public final class WriteQuota implements RaftKv {
   private static long bytes(WriteBatchData data) {
     long bytes = 0;
     for (Modify modify : data.modifies()) {
-      bytes +=
-          switch (modify) {
-            case Modify.Put put -> put.key().length + put.value().length;
-            case Modify.Delete delete -> delete.key().length;
-            case Modify.DeleteRange range -> range.start().length + range.end().length;
-          };
+      bytes += modify.sizeBytes();
     }
     return bytes;
   }

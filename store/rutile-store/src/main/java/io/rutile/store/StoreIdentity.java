@@ -97,12 +97,7 @@ public final class StoreIdentity {
   private void prepare(Region region) {
     try (WriteBatch batch = engine.newWriteBatch()) {
       batch.put(Cf.RAFT, LocalKeys.prepareBootstrap(), region.toByteArray());
-      batch.put(
-          Cf.RAFT,
-          LocalKeys.regionState(region.getId()),
-          InitialStates.regionState(region).toByteArray());
-      batch.put(
-          Cf.RAFT, LocalKeys.applyState(region.getId()), InitialStates.applyState().toByteArray());
+      InitialStates.put(batch, region);
       engine.write(batch, true);
     }
   }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.MethodDescriptor;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.DaemonThreads;
+import io.rutile.base.error.Async;
 import io.rutile.proto.etcdserverpb.KVGrpc;
 import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.etcdserverpb.TxnResponse;
@@ -133,7 +134,7 @@ public final class GrpcPdClient implements PdClient {
         client.leaders.leader().join();
         return client;
       } catch (CompletionException e) {
-        PdException failure = UnaryCalls.toPdException(UnaryCalls.unwrap(e));
+        PdException failure = UnaryCalls.toPdException(Async.unwrap(e));
         if (failure.kind() != PdException.Kind.UNAVAILABLE || clock.monotonicNanos() >= deadline) {
           client.close();
           throw failure;

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.ByteString;
+import io.rutile.base.error.Async;
 import io.rutile.proto.pdpb.GCSafePointV2;
 import io.rutile.proto.pdpb.GCState;
 import io.rutile.proto.pdpb.GetAllGCSafePointV2Request;
@@ -152,8 +153,7 @@ final class SafePointCalls {
   static <T> CompletableFuture<T> fallBackIfUnimplemented(
       CompletableFuture<T> result, Supplier<CompletableFuture<T>> fallback) {
     return result.exceptionallyCompose(failure ->
-        UnaryCalls.toPdException(UnaryCalls.unwrap(failure)).kind()
-                == PdException.Kind.UNIMPLEMENTED
+        UnaryCalls.toPdException(Async.unwrap(failure)).kind() == PdException.Kind.UNIMPLEMENTED
             ? fallback.get()
             : failedFuture(failure));
   }

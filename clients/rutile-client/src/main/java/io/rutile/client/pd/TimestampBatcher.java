@@ -151,7 +151,7 @@ final class TimestampBatcher {
         leaders.leader().thenAccept(members -> open(members.clusterId(), members.knownLeader())),
         (opened, failure) -> {
           if (failure != null) {
-            onBroken(null, UnaryCalls.unwrap(failure));
+            onBroken(null, Async.unwrap(failure));
           }
         });
   }

@@ -10,7 +10,6 @@ import io.rutile.client.pd.PdException.Kind;
 import io.rutile.proto.pdpb.ResponseHeader;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -94,7 +93,7 @@ final class UnaryCalls {
           leaders.leader().thenAccept(members -> send(members.clusterId(), members.knownLeader())),
           (sent, failure) -> {
             if (failure != null) {
-              retryOrFail(toPdException(unwrap(failure)));
+              retryOrFail(toPdException(Async.unwrap(failure)));
             }
           });
     }
@@ -114,7 +113,7 @@ final class UnaryCalls {
           future,
           (response, failure) -> {
             if (failure != null) {
-              onFailure(leader, unwrap(failure));
+              onFailure(leader, Async.unwrap(failure));
               return;
             }
             PdException error = errorOf(header.apply(response));
@@ -148,12 +147,6 @@ final class UnaryCalls {
         failScheduledRetries();
       }
     }
-  }
-
-  static Throwable unwrap(Throwable failure) {
-    return failure instanceof CompletionException && failure.getCause() != null
-        ? failure.getCause()
-        : failure;
   }
 
   static PdException toPdException(Throwable failure) {

@@ -19,7 +19,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -149,10 +148,7 @@ public final class VolumeSnapshots {
   }
 
   private static RegionErrorException toRegionError(Throwable failure) {
-    Throwable cause =
-        failure instanceof CompletionException && failure.getCause() != null
-            ? failure.getCause()
-            : failure;
+    Throwable cause = Async.unwrap(failure);
     return cause instanceof RegionErrorException regionError
         ? regionError
         : RegionErrors.serverIsBusy(String.valueOf(cause.getMessage()));

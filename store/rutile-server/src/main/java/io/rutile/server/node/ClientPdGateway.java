@@ -1,5 +1,6 @@
 package io.rutile.server.node;
 
+import io.rutile.base.error.Async;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.PdException;
 import io.rutile.client.pd.RegionHeartbeats;
@@ -86,7 +87,7 @@ final class ClientPdGateway implements PdGateway, AutoCloseable {
           if (failure == null) {
             return true;
           }
-          Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+          Throwable cause = Async.unwrap(failure);
           if (cause instanceof PdException pdError
               && pdError.kind() == PdException.Kind.ALREADY_BOOTSTRAPPED) {
             return false;

@@ -31,8 +31,6 @@ import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Wires up the components that move data into and out of a store: import, backup, CDC and log
@@ -60,7 +58,6 @@ final class DataMovement implements AutoCloseable {
       MetricRegistry metrics,
       MemoryQuota memory) {}
 
-  private static final Logger LOG = LoggerFactory.getLogger(DataMovement.class);
   private static final int FEED_THREADS = 2;
 
   private final LiveConfig live;
@@ -200,12 +197,6 @@ final class DataMovement implements AutoCloseable {
   /** Closes the started components in reverse order, even if some of them fail. */
   @Override
   public void close() {
-    while (!started.isEmpty()) {
-      try {
-        started.pop().close();
-      } catch (Exception e) {
-        LOG.warn("failed to stop a backup, import or CDC component cleanly", e);
-      }
-    }
+    StartupTask.closeAll(started);
   }
 }

@@ -2,7 +2,6 @@ package io.rutile.store.loop;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
-import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.metapb.Peer;
@@ -12,7 +11,6 @@ import io.rutile.store.agent.Mailbox;
 import io.rutile.store.peer.api.StoreCommand;
 import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.region.InitialStates;
-import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.RegionImage;
 import io.rutile.store.region.Remnants;
 import java.util.List;
@@ -128,12 +126,7 @@ public final class RecoveredRegions {
     try (WriteBatch batch = engine.newWriteBatch()) {
       deleteOutsideRemnants(batch, region, kept);
       Remnants.removeOverlap(engine, batch, region);
-      batch.put(
-          Cf.RAFT,
-          LocalKeys.regionState(region.getId()),
-          InitialStates.regionState(region).toByteArray());
-      batch.put(
-          Cf.RAFT, LocalKeys.applyState(region.getId()), InitialStates.applyState().toByteArray());
+      InitialStates.put(batch, region);
       engine.write(batch, sync);
     }
   }

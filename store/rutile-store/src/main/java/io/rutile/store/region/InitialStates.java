@@ -1,5 +1,7 @@
 package io.rutile.store.region;
 
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.eraftpb.HardState;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
@@ -33,6 +35,12 @@ public final class InitialStates {
         .setCommitTerm(LOG_TERM)
         .setTruncatedState(RaftTruncatedState.newBuilder().setIndex(LOG_INDEX).setTerm(LOG_TERM))
         .build();
+  }
+
+  /** Adds the region state and apply state of a new region to the batch. */
+  public static void put(WriteBatch batch, Region region) {
+    batch.put(Cf.RAFT, LocalKeys.regionState(region.getId()), regionState(region).toByteArray());
+    batch.put(Cf.RAFT, LocalKeys.applyState(region.getId()), applyState().toByteArray());
   }
 
   /** The initial Raft state, keeping any term and vote that the peer already has. */

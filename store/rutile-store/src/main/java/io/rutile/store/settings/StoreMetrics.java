@@ -1,5 +1,6 @@
 package io.rutile.store.settings;
 
+import io.rutile.base.error.Async;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.metric.CompatCounter;
 import io.rutile.base.metric.Gauge;
@@ -7,7 +8,6 @@ import io.rutile.base.metric.Histogram;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.proto.raftcmdpb.AdminCmdType;
 import java.util.Locale;
-import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -349,10 +349,7 @@ public final class StoreMetrics {
   }
 
   private void recordFailure(String type, Throwable failure) {
-    Throwable cause =
-        failure instanceof CompletionException && failure.getCause() != null
-            ? failure.getCause()
-            : failure;
+    Throwable cause = Async.unwrap(failure);
     String code = cause instanceof RutileException e ? e.code() : cause.getClass().getSimpleName();
     asyncRequests.labels(type, "err_" + code.substring(code.lastIndexOf(':') + 1)).increment();
   }

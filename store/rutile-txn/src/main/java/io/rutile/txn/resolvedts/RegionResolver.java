@@ -114,7 +114,7 @@ public final class RegionResolver {
       }
       if (scan != null) {
         scan.buffered.add(new Change(index, modify));
-        scan.bufferedBytes += CHANGE_OVERHEAD_BYTES + sizeOf(modify);
+        scan.bufferedBytes += CHANGE_OVERHEAD_BYTES + modify.sizeBytes();
       }
       if (locks != null && index > scannedIndex) {
         track(locks, modify);
@@ -345,14 +345,6 @@ public final class RegionResolver {
       case Modify.Put put -> put.cf();
       case Modify.Delete delete -> delete.cf();
       case Modify.DeleteRange range -> range.cf();
-    };
-  }
-
-  private static long sizeOf(Modify modify) {
-    return switch (modify) {
-      case Modify.Put put -> put.key().length + put.value().length;
-      case Modify.Delete delete -> delete.key().length;
-      case Modify.DeleteRange range -> range.start().length + range.end().length;
     };
   }
 }

@@ -36,15 +36,12 @@ final class SnapshotReads {
   }
 
   boolean contains(byte[] key) {
-    return isFull() || keys.contains(key) || scans.stream().anyMatch(scan -> covers(scan, key));
+    return isFull()
+        || keys.contains(key)
+        || scans.stream().anyMatch(scan -> Bytes.inRange(key, scan.start(), scan.end()));
   }
 
   private boolean isFull() {
     return keys.size() == MAX_KEYS || scans.size() == MAX_SCANS;
-  }
-
-  private static boolean covers(ScanSpec scan, byte[] key) {
-    return Bytes.compare(scan.start(), key) <= 0
-        && (scan.end().length == 0 || Bytes.compare(key, scan.end()) < 0);
   }
 }

@@ -5,7 +5,6 @@ import io.rutile.pd.config.ScheduleConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
-import io.rutile.pd.schedule.operator.Operator;
 import io.rutile.pd.schedule.operator.OperatorBuilder;
 import io.rutile.pd.schedule.operator.OperatorKind;
 import io.rutile.pd.schedule.placement.Locations;
@@ -82,7 +81,7 @@ public final class ReplicaChecker {
     int maxReplicas = planning.image().config().replication().maxReplicas();
     boolean surplus = RegionInfo.isLearner(old) || region.voters().size() > maxReplicas;
     if (surplus) {
-      return proposeOrBlock(
+      return Proposal.ofOrBlocked(
           planning
               .plan("remove-extra-" + status + "-replica", OperatorKind.REPLICA, region)
               .remove(old.getStoreId())
@@ -103,7 +102,7 @@ public final class ReplicaChecker {
     StoreInfo target = choice.store();
     return target == null
         ? Proposal.blocked(choice.reason())
-        : proposeOrBlock(
+        : Proposal.ofOrBlocked(
             move.apply(target).build(), "no peer id is available, or no peer can become leader");
   }
 
@@ -114,10 +113,6 @@ public final class ReplicaChecker {
             .plan(description, OperatorKind.REPLICA, region)
             .addVoter(store.id())
             .evacuate(old.getStoreId());
-  }
-
-  private static Proposal proposeOrBlock(@Nullable Operator operator, String blockReason) {
-    return operator == null ? Proposal.blocked(blockReason) : Proposal.of(operator);
   }
 
   static StoreSelector storeSelector(Planning planning, RegionInfo region) {
@@ -165,7 +160,7 @@ public final class ReplicaChecker {
     }
     Peer spare = spareLearner(planning, region);
     if (spare != null) {
-      return proposeOrBlock(
+      return Proposal.ofOrBlocked(
           planning
               .plan("promote-learner", OperatorKind.REPLICA, region)
               .addVoter(spare.getStoreId())
@@ -179,7 +174,7 @@ public final class ReplicaChecker {
     if (target == null) {
       return Proposal.blocked(choice.reason());
     }
-    return proposeOrBlock(
+    return Proposal.ofOrBlocked(
         planning
             .plan("make-up-replica", OperatorKind.REPLICA, region)
             .addVoter(target.id())
@@ -200,7 +195,7 @@ public final class ReplicaChecker {
     Peer worst = spare == null ? worstPeer(planning.image(), region, true) : spare;
     return worst == null
         ? Proposal.nothing("no peer can be removed")
-        : proposeOrBlock(
+        : Proposal.ofOrBlocked(
             planning
                 .plan("remove-extra-replica", OperatorKind.REPLICA, region)
                 .remove(worst.getStoreId())
@@ -264,6 +259,6 @@ public final class ReplicaChecker {
             .store();
     return target == null
         ? Proposal.nothing("no better location is available now")
-        : proposeOrBlock(move.apply(target).build(), "no peer id is available");
+        : Proposal.ofOrBlocked(move.apply(target).build(), "no peer id is available");
   }
 }

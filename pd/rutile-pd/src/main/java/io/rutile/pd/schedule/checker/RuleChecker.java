@@ -3,7 +3,6 @@ package io.rutile.pd.schedule.checker;
 import io.rutile.pd.config.ScheduleConfig;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
-import io.rutile.pd.schedule.operator.Operator;
 import io.rutile.pd.schedule.operator.OperatorBuilder;
 import io.rutile.pd.schedule.operator.OperatorKind;
 import io.rutile.pd.schedule.placement.Locations;
@@ -148,10 +147,6 @@ public final class RuleChecker {
     return store != null && !store.isUp();
   }
 
-  private static Proposal proposeOrBlock(@Nullable Operator operator, String blockReason) {
-    return operator == null ? Proposal.blocked(blockReason) : Proposal.of(operator);
-  }
-
   private OperatorBuilder plan(String description) {
     return planning.plan(description, OperatorKind.REPLICA, region);
   }
@@ -171,7 +166,7 @@ public final class RuleChecker {
           ? blocked
           : blocked.or(() -> swapToFreeStore(ruleFit.rule()));
     }
-    return proposeOrBlock(
+    return Proposal.ofOrBlocked(
         addWithRole(plan("add-rule-peer"), ruleFit.rule().role(), target.id()).build(),
         "no peer id is available");
   }
@@ -215,7 +210,7 @@ public final class RuleChecker {
     PlacementRule rule = ruleFit.rule();
     Peer spare = spareOrphan(rule);
     if (spare != null) {
-      return proposeOrBlock(
+      return Proposal.ofOrBlocked(
           addWithRole(
                   plan("replace-" + status + "-peer-with-orphan-peer"),
                   rule.role(),
@@ -233,7 +228,7 @@ public final class RuleChecker {
     StoreInfo target = choice.store();
     return target == null
         ? Proposal.blocked(choice.reason())
-        : proposeOrBlock(move.apply(target).build(), "no peer id is available");
+        : Proposal.ofOrBlocked(move.apply(target).build(), "no peer id is available");
   }
 
   private OperatorBuilder move(String description, PlacementRule rule, long from, StoreInfo to) {
@@ -254,22 +249,22 @@ public final class RuleChecker {
   private Proposal fixRole(PlacementRule rule, Peer peer) {
     long store = peer.getStoreId();
     if (RegionInfo.isLearner(peer)) {
-      return proposeOrBlock(
+      return Proposal.ofOrBlocked(
           plan("fix-peer-role").addVoter(store).build(), "learner cannot be promoted");
     }
     if (rule.role() == RuleRole.LEADER && store != region.leaderStoreId()) {
       return isHealthy(peer) && planning.mayLead(region, store)
-          ? proposeOrBlock(
+          ? Proposal.ofOrBlocked(
               plan("fix-leader-role").leader(store).build(), "cannot transfer the leader")
           : Proposal.nothing("store " + store + " cannot become leader now");
     }
     if (rule.role() == RuleRole.FOLLOWER && store == region.leaderStoreId()) {
-      return proposeOrBlock(
+      return Proposal.ofOrBlocked(
           plan("fix-follower-role").evictLeader().build(), "no other peer can become leader");
     }
     if (rule.role() == RuleRole.LEARNER) {
       return otherRulesHaveAllPeers(rule)
-          ? proposeOrBlock(
+          ? Proposal.ofOrBlocked(
               plan("fix-demote-voter").addLearner(store).build(), "no other peer can become leader")
           : Proposal.nothing("a voter is not demoted until the other rules are satisfied");
     }
@@ -301,7 +296,7 @@ public final class RuleChecker {
             .store();
     return target == null
         ? Proposal.nothing("no better location is available now")
-        : proposeOrBlock(move.apply(target).build(), "no peer id is available");
+        : Proposal.ofOrBlocked(move.apply(target).build(), "no peer id is available");
   }
 
   /** The fullest of the rule's least isolated stores, or null if none can lose a peer now. */
@@ -354,7 +349,7 @@ public final class RuleChecker {
     for (Peer orphan : fit.orphans()) {
       boolean removable = allSatisfied || (fit.orphans().size() > 1 && !isHealthy(orphan));
       if (removable && orphan.getStoreId() != region.leaderStoreId()) {
-        return proposeOrBlock(
+        return Proposal.ofOrBlocked(
             plan(allSatisfied ? "remove-orphan-peer" : "remove-unhealthy-orphan-peer")
                 .remove(orphan.getStoreId())
                 .build(),
@@ -363,7 +358,7 @@ public final class RuleChecker {
     }
     for (Peer orphan : fit.orphans()) {
       if (allSatisfied && orphan.getStoreId() == region.leaderStoreId()) {
-        return proposeOrBlock(
+        return Proposal.ofOrBlocked(
             plan("remove-orphan-peer").remove(orphan.getStoreId()).build(),
             "no peer can become leader");
       }

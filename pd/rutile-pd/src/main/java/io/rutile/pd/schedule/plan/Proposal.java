@@ -3,6 +3,7 @@ package io.rutile.pd.schedule.plan;
 import io.rutile.pd.schedule.operator.Operator;
 import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The output of a checker or scheduler.
@@ -14,6 +15,11 @@ import java.util.function.Supplier;
 public record Proposal(List<List<Operator>> groups, String reason, boolean blocked) {
   public static Proposal of(Operator operator) {
     return new Proposal(List.of(List.of(operator)), "", false);
+  }
+
+  /** The operator, or a blocked proposal if none could be built. */
+  public static Proposal ofOrBlocked(@Nullable Operator operator, String reason) {
+    return operator == null ? blocked(reason) : of(operator);
   }
 
   /** Operators that must start together. */
