@@ -100,7 +100,7 @@ public abstract class Collation {
   }
 
   /** The end of the string, excluding trailing spaces. */
-  static int unpaddedEnd(byte[] text, int from, int to) {
+  public static int unpaddedEnd(byte[] text, int from, int to) {
     int end = to;
     while (end > from && text[end - 1] == ' ') {
       end--;

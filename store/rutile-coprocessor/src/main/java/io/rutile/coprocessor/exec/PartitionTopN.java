@@ -1,10 +1,8 @@
 package io.rutile.coprocessor.exec;
 
 import io.rutile.coprocessor.eval.EvalContext;
-import io.rutile.coprocessor.expr.ValueOrder;
-import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.ByItem;
-import java.util.Arrays;
+import io.rutile.proto.tipb.Expr;
 import java.util.List;
 
 /**
@@ -14,10 +12,7 @@ import java.util.List;
 final class PartitionTopN extends Executor {
   private final Executor source;
   private final long limit;
-  private final Term[] partition;
-  private final ValueOrder[] orders;
-  private final Column[] currentKey;
-  private final Column[] partitionValues;
+  private final RunKey partitionKey;
   private final TopNHeap heap;
   private final Batch output;
 
@@ -30,17 +25,8 @@ final class PartitionTopN extends Executor {
     super(execution, source.schema());
     this.source = source;
     this.limit = limit;
-    this.partition =
-        execution.compileTerms(partition.stream().map(ByItem::getExpr).toList(), source.schema());
-    this.orders =
-        Arrays.stream(this.partition)
-            .map(term -> new ValueOrder(term.type()))
-            .toArray(ValueOrder[]::new);
-    this.currentKey =
-        Arrays.stream(this.partition)
-            .map(term -> Column.of(term.type().evalType()))
-            .toArray(Column[]::new);
-    this.partitionValues = new Column[currentKey.length];
+    List<Expr> keys = partition.stream().map(ByItem::getExpr).toList();
+    this.partitionKey = new RunKey(execution.compileTerms(keys, source.schema()));
     this.heap = new TopNHeap(execution, source.schema(), order, limit);
     this.output = new Batch(source.schema());
   }
@@ -63,13 +49,11 @@ final class PartitionTopN extends Executor {
     if (batch.size() > 0) {
       EvalContext context = execution().context();
       heap.evaluateKeys(context, batch);
-      for (int i = 0; i < partition.length; i++) {
-        partitionValues[i] = partition[i].evaluate(context, batch);
-      }
+      partitionKey.evaluate(context, batch);
       for (int row = 0; row < batch.size(); row++) {
-        if (!isInCurrentPartition(row)) {
+        if (!partitionKey.matches(row)) {
           heap.finish();
-          setCurrentKey(row);
+          partitionKey.set(row);
         }
         heap.offer(batch, row);
       }
@@ -91,22 +75,5 @@ final class PartitionTopN extends Executor {
       output.reset(0, end);
     }
     return output;
-  }
-
-  private boolean isInCurrentPartition(int row) {
-    for (int i = 0; i < currentKey.length; i++) {
-      if (currentKey[i].size() == 0
-          || orders[i].compare(currentKey[i], 0, partitionValues[i], row) != 0) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  private void setCurrentKey(int row) {
-    for (int i = 0; i < currentKey.length; i++) {
-      currentKey[i].clear();
-      currentKey[i].appendFrom(partitionValues[i], row);
-    }
   }
 }

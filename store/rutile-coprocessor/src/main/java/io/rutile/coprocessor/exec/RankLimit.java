@@ -1,10 +1,6 @@
 package io.rutile.coprocessor.exec;
 
-import io.rutile.coprocessor.eval.EvalContext;
-import io.rutile.coprocessor.expr.ValueOrder;
-import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.Expr;
-import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -12,24 +8,14 @@ import java.util.List;
  */
 final class RankLimit extends Executor {
   private final Executor source;
-  private final Term[] keys;
-  private final ValueOrder[] orders;
-  private final Column[] lastKey;
-  private final Column[] values;
+  private final RunKey lastKey;
   private long remaining;
 
   RankLimit(Execution execution, Executor source, long limit, List<Expr> keys) {
     super(execution, source.schema());
     this.source = source;
     this.remaining = limit;
-    this.keys = execution.compileTerms(keys, source.schema());
-    this.orders =
-        Arrays.stream(this.keys).map(key -> new ValueOrder(key.type())).toArray(ValueOrder[]::new);
-    this.lastKey =
-        Arrays.stream(this.keys)
-            .map(key -> Column.of(key.type().evalType()))
-            .toArray(Column[]::new);
-    this.values = new Column[lastKey.length];
+    this.lastKey = new RunKey(execution.compileTerms(keys, source.schema()));
   }
 
   @Override
@@ -45,16 +31,14 @@ final class RankLimit extends Executor {
     if (batch.size() == 0) {
       return batch;
     }
-    EvalContext context = execution().context();
-    for (int i = 0; i < keys.length; i++) {
-      values[i] = keys[i].evaluate(context, batch);
-    }
+    lastKey.evaluate(execution().context(), batch);
     int rowCount = (int) remaining;
     if (remaining > 0) {
-      setLastKey(rowCount - 1);
+      lastKey.set(rowCount - 1);
       remaining = 0;
     }
-    while (rowCount < batch.size() && tiesWithLastKey(rowCount)) {
+    // With a limit of 0 there is no last row, so nothing ties with it.
+    while (rowCount < batch.size() && lastKey.matches(rowCount)) {
       rowCount++;
     }
     if (rowCount < batch.size()) {
@@ -63,22 +47,5 @@ final class RankLimit extends Executor {
       batch.setFailure(null);
     }
     return batch;
-  }
-
-  private void setLastKey(int row) {
-    for (int i = 0; i < lastKey.length; i++) {
-      lastKey[i].clear();
-      lastKey[i].appendFrom(values[i], row);
-    }
-  }
-
-  /** With a limit of 0 there is no last row, so nothing ties with it. */
-  private boolean tiesWithLastKey(int row) {
-    for (int i = 0; i < lastKey.length; i++) {
-      if (lastKey[i].size() == 0 || orders[i].compare(lastKey[i], 0, values[i], row) != 0) {
-        return false;
-      }
-    }
-    return true;
   }
 }

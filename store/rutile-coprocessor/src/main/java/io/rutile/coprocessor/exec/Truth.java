@@ -58,8 +58,7 @@ final class Truth {
       case DATETIME -> !Times.isZero(values.longAt(row));
       case DURATION -> Durations.nanos(values.longAt(row)) != 0;
       case VECTOR -> values.endAt(row) - values.startAt(row) > Integer.BYTES;
-      case JSON ->
-          Json.of(values.bytes(), values.startAt(row), values.endAt(row)).compareTo(ZERO) != 0;
+      case JSON -> values.jsonAt(row).compareTo(ZERO) != 0;
       case BYTES ->
           throw new IllegalStateException(
               "text must be cast to a number before it is used as a condition");

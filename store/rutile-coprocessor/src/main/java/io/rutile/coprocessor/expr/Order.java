@@ -4,7 +4,6 @@ import io.rutile.coprocessor.collation.Collation;
 import io.rutile.coprocessor.eval.EvalType;
 import io.rutile.coprocessor.eval.FieldType;
 import io.rutile.coprocessor.type.Durations;
-import io.rutile.coprocessor.type.Json;
 import io.rutile.coprocessor.type.Times;
 import io.rutile.coprocessor.type.Vectors;
 import io.rutile.coprocessor.vector.Column;
@@ -34,7 +33,7 @@ public interface Order {
           -SIGNED_AND_UNSIGNED.compare(right, rightRow, left, leftRow);
 
   Order JSON =
-      (left, leftRow, right, rightRow) -> json(left, leftRow).compareTo(json(right, rightRow));
+      (left, leftRow, right, rightRow) -> left.jsonAt(leftRow).compareTo(right.jsonAt(rightRow));
 
   Order VECTOR =
       (left, leftRow, right, rightRow) ->
@@ -95,10 +94,6 @@ public interface Order {
       return right.isUnsigned() ? OfLongs.UNSIGNED : UNSIGNED_AND_SIGNED;
     }
     return right.isUnsigned() ? SIGNED_AND_UNSIGNED : OfLongs.SIGNED;
-  }
-
-  private static Json json(Column column, int row) {
-    return Json.of(column.bytes(), column.startAt(row), column.endAt(row));
   }
 
   /**

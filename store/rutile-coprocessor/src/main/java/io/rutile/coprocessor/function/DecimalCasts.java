@@ -93,9 +93,7 @@ public final class DecimalCasts {
         table,
         ScalarFuncSig.CastJsonAsDecimal,
         JSON,
-        site ->
-            (context, column, row) ->
-                ofJson(context, Json.of(column.bytes(), column.startAt(row), column.endAt(row))));
+        site -> (context, column, row) -> ofJson(context, column.jsonAt(row)));
   }
 
   private static void define(

@@ -108,7 +108,7 @@ public final class DurationCasts {
   }
 
   private static long ofJson(EvalContext context, Column values, int row, int fsp) {
-    Json json = Json.of(values.bytes(), values.startAt(row), values.endAt(row));
+    Json json = values.jsonAt(row);
     return switch (json.type()) {
       case DATE, DATETIME, TIMESTAMP -> rounded(Durations.of(json.longValue()), fsp);
       case TIME -> Durations.ofNanos(json.durationNanos(), json.durationFraction());

@@ -71,11 +71,7 @@ public final class IntCasts {
         ScalarFuncSig.CastJsonAsInt,
         JSON,
         (site, unsigned) ->
-            (context, column, row) ->
-                ofJson(
-                    context,
-                    Json.of(column.bytes(), column.startAt(row), column.endAt(row)),
-                    unsigned));
+            (context, column, row) -> ofJson(context, column.jsonAt(row), unsigned));
   }
 
   private static void define(

@@ -194,14 +194,9 @@ public final class JsonFunctions {
     };
   }
 
-  /** A view of the row's document, without a copy. */
-  static Json json(Column column, int row) {
-    return Json.of(column.bytes(), column.startAt(row), column.endAt(row));
-  }
-
-  /** Like {@link #json}, but maps SQL NULL to JSON null. */
+  /** Like {@link Column#jsonAt}, but maps SQL NULL to JSON null. */
   private static Json jsonOrNull(Column column, int row) {
-    return column.isNull(row) ? Json.NULL : json(column, row);
+    return column.isNull(row) ? Json.NULL : column.jsonAt(row);
   }
 
   private static void append(Column result, @Nullable Json value) {
@@ -213,7 +208,7 @@ public final class JsonFunctions {
   }
 
   private static void type(EvalContext context, Column[] arguments, int row, Column result) {
-    Json json = json(arguments[0], row);
+    Json json = arguments[0].jsonAt(row);
     String name =
         switch (json.type()) {
           case OBJECT -> "OBJECT";
@@ -247,7 +242,7 @@ public final class JsonFunctions {
   }
 
   private static void depth(EvalContext context, Column[] arguments, int row, Column result) {
-    result.appendLong(json(arguments[0], row).depth());
+    result.appendLong(arguments[0].jsonAt(row).depth());
   }
 
   private static void quote(EvalContext context, Column[] arguments, int row, Column result) {
@@ -259,7 +254,7 @@ public final class JsonFunctions {
   }
 
   private static void memberOf(EvalContext context, Column[] arguments, int row, Column result) {
-    result.appendBoolean(JsonSearch.isMemberOf(json(arguments[0], row), json(arguments[1], row)));
+    result.appendBoolean(JsonSearch.isMemberOf(arguments[0].jsonAt(row), arguments[1].jsonAt(row)));
   }
 
   /** A JSON argument is always valid, a string is parsed, and any other type is invalid. */
@@ -275,7 +270,7 @@ public final class JsonFunctions {
 
   private static void extract(PathCache pathCache, Column[] arguments, int row, Column result) {
     List<JsonPath> paths = arguments[0].isNull(row) ? null : pathCache.getFrom(1, arguments, row);
-    append(result, paths == null ? null : JsonPath.extract(json(arguments[0], row), paths));
+    append(result, paths == null ? null : JsonPath.extract(arguments[0].jsonAt(row), paths));
   }
 
   private static void remove(PathCache pathCache, Column[] arguments, int row, Column result) {
@@ -287,7 +282,7 @@ public final class JsonFunctions {
     for (JsonPath path : paths) {
       JsonEdits.checkRemovable(path);
     }
-    Json json = json(arguments[0], row);
+    Json json = arguments[0].jsonAt(row);
     for (JsonPath path : paths) {
       json = JsonEdits.remove(json, path);
     }
@@ -300,7 +295,7 @@ public final class JsonFunctions {
       result.appendNull();
       return;
     }
-    Json json = json(arguments[0], row);
+    Json json = arguments[0].jsonAt(row);
     if (!paths.isEmpty()) {
       if (paths.getFirst().hasAsterisk()) {
         throw new EvalException(
@@ -313,7 +308,7 @@ public final class JsonFunctions {
 
   private static void length(PathCache pathCache, Column[] arguments, int row, Column result) {
     List<JsonPath> paths = arguments[0].isNull(row) ? null : pathCache.getFrom(1, arguments, row);
-    Json json = paths == null ? null : valueAtPath(json(arguments[0], row), paths);
+    Json json = paths == null ? null : valueAtPath(arguments[0].jsonAt(row), paths);
     if (json == null) {
       result.appendNull();
     } else {
@@ -328,11 +323,11 @@ public final class JsonFunctions {
       return;
     }
     List<JsonPath> paths = pathCache.getFrom(2, arguments, row);
-    Json json = paths == null ? null : valueAtPath(json(arguments[0], row), paths);
+    Json json = paths == null ? null : valueAtPath(arguments[0].jsonAt(row), paths);
     if (json == null) {
       result.appendNull();
     } else {
-      result.appendBoolean(JsonSearch.contains(json, json(arguments[1], row)));
+      result.appendBoolean(JsonSearch.contains(json, arguments[1].jsonAt(row)));
     }
   }
 
@@ -373,7 +368,7 @@ public final class JsonFunctions {
       result.appendNull();
       return;
     }
-    Json json = json(arguments[0], row);
+    Json json = arguments[0].jsonAt(row);
     for (int i = 1; i < arguments.length; i += 2) {
       JsonPath path = pathCache.get(arguments, i, row);
       if (path == null) {
@@ -431,16 +426,16 @@ public final class JsonFunctions {
     int first = arguments.length - 1;
     while (first > 0
         && !arguments[first].isNull(row)
-        && json(arguments[first], row).type() == Json.Type.OBJECT) {
+        && arguments[first].jsonAt(row).type() == Json.Type.OBJECT) {
       first--;
     }
     if (arguments[first].isNull(row)) {
       result.appendNull();
       return;
     }
-    Json merged = json(arguments[first], row);
+    Json merged = arguments[first].jsonAt(row);
     for (int i = first + 1; i < arguments.length; i++) {
-      merged = JsonEdits.mergePatch(merged, json(arguments[i], row));
+      merged = JsonEdits.mergePatch(merged, arguments[i].jsonAt(row));
     }
     append(result, merged);
   }

@@ -119,10 +119,7 @@ public final class OperatorFunctions {
     Truth integer = (column, row) -> column.longAt(row) != 0;
     Truth real = (column, row) -> column.doubleAt(row) != 0;
     Truth decimal = (column, row) -> !column.decimalAt(row).isZero();
-    Truth json =
-        (column, row) ->
-            Json.of(column.bytes(), column.startAt(row), column.endAt(row)).compareTo(JSON_ZERO)
-                != 0;
+    Truth json = (column, row) -> column.jsonAt(row).compareTo(JSON_ZERO) != 0;
 
     table.define(ScalarFuncSig.UnaryNotInt, truthTest(INT, integer, false, true));
     table.define(ScalarFuncSig.UnaryNotReal, truthTest(REAL, real, false, true));

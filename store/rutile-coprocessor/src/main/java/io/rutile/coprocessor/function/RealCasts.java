@@ -68,9 +68,7 @@ public final class RealCasts {
         table,
         ScalarFuncSig.CastJsonAsReal,
         JSON,
-        site ->
-            (context, column, row) ->
-                ofJson(context, Json.of(column.bytes(), column.startAt(row), column.endAt(row))));
+        site -> (context, column, row) -> ofJson(context, column.jsonAt(row)));
   }
 
   private static void define(

@@ -20,7 +20,6 @@ import io.rutile.coprocessor.expr.CallSite;
 import io.rutile.coprocessor.expr.FunctionTable;
 import io.rutile.coprocessor.expr.Signature;
 import io.rutile.coprocessor.type.Durations;
-import io.rutile.coprocessor.type.Json;
 import io.rutile.coprocessor.type.Reals;
 import io.rutile.coprocessor.type.Times;
 import io.rutile.coprocessor.type.Utf8;
@@ -72,8 +71,7 @@ public final class StringCasts {
             BYTES,
             List.of(JSON),
             (context, arguments, row, result) -> {
-              Column json = arguments[0];
-              result.appendBytes(Json.of(json.bytes(), json.startAt(row), json.endAt(row)).text());
+              result.appendBytes(arguments[0].jsonAt(row).text());
             }));
   }
 

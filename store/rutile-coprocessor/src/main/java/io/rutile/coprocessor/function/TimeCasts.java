@@ -141,7 +141,7 @@ public final class TimeCasts {
     }
 
     long ofJson(EvalContext context, Column values, int row) {
-      Json json = Json.of(values.bytes(), values.startAt(row), values.endAt(row));
+      Json json = values.jsonAt(row);
       switch (json.type()) {
         case DATE, DATETIME, TIMESTAMP -> {
           return convertType(json.longValue());

@@ -5,6 +5,7 @@ import static io.rutile.coprocessor.eval.EvalType.INT;
 import static io.rutile.coprocessor.function.Texts.ofText;
 import static io.rutile.coprocessor.function.Texts.ofTwoTexts;
 
+import io.rutile.coprocessor.collation.Collation;
 import io.rutile.coprocessor.eval.EvalException;
 import io.rutile.coprocessor.eval.EvalType;
 import io.rutile.coprocessor.expr.FunctionTable;
@@ -37,14 +38,14 @@ public final class TrimFunctions {
         ofText(
             BYTES,
             (text, from, to, result) ->
-                result.appendBytes(text, from, trimmedEnd(text, from, to))));
+                result.appendBytes(text, from, Collation.unpaddedEnd(text, from, to))));
     table.define(
         ScalarFuncSig.Trim1Arg,
         ofText(
             BYTES,
             (text, from, to, result) -> {
               int start = trimmedStart(text, from, to);
-              result.appendBytes(text, start, trimmedEnd(text, start, to));
+              result.appendBytes(text, start, Collation.unpaddedEnd(text, start, to));
             }));
     table.define(
         ScalarFuncSig.Trim2Args,
@@ -84,14 +85,6 @@ public final class TrimFunctions {
       start++;
     }
     return start;
-  }
-
-  private static int trimmedEnd(byte[] text, int from, int to) {
-    int end = to;
-    while (end > from && text[end - 1] == ' ') {
-      end--;
-    }
-    return end;
   }
 
   private static void trim(

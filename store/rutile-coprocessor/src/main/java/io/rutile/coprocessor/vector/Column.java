@@ -6,6 +6,7 @@ import io.rutile.base.threshold.Threshold;
 import io.rutile.coprocessor.eval.EvalType;
 import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.type.Decimal;
+import io.rutile.coprocessor.type.Json;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -168,6 +169,11 @@ public final class Column {
   /** Where the row's bytes end in {@link #bytes()}. */
   public int endAt(int row) {
     return ends[(row & rowMask) + 1];
+  }
+
+  /** A view of the row's document, without a copy. */
+  public Json jsonAt(int row) {
+    return Json.of(bytes, startAt(row), endAt(row));
   }
 
   /** A copy of the row's bytes. */
