@@ -13,6 +13,8 @@ import io.rutile.proto.importsstpb.MultiIngestRequest;
 import io.rutile.proto.importsstpb.Range;
 import io.rutile.proto.importsstpb.SSTMeta;
 import io.rutile.proto.metapb.Peer;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
@@ -30,6 +32,22 @@ final class SstRestore {
   private final CipherInfo cipher;
   private final RandomGenerator random;
 
+  /**
+   * The downloads that await their ingest. A retry repeats only those that failed, because a store
+   * keeps an unused copy until its region changes.
+   */
+  private static final class Staged {
+    final Map<File, ByteString> uuids = new HashMap<>();
+    final Map<Download, DownloadResponse> downloads = new HashMap<>();
+
+    void clear() {
+      uuids.clear();
+      downloads.clear();
+    }
+  }
+
+  private record Download(long storeId, DownloadRequest request) {}
+
   SstRestore(ClusterClient cluster, CoordinatorContext context, Backup backup, CipherInfo cipher) {
     this.cluster = cluster;
     this.regions = context.regionWalk(cluster);
@@ -41,23 +59,28 @@ final class SstRestore {
 
   void restore(FileGroup group) {
     KeyRange span = group.span();
+    Staged staged = new Staged();
     regions
-        .run(keys.encode(span.start()), keys.encode(span.end()), slice -> restore(group, slice))
+        .run(
+            keys.encode(span.start()),
+            keys.encode(span.end()),
+            slice -> restore(group, slice, staged))
         .ifPresent(reason -> {
           throw StoreErrors.failed("restore", reason);
         });
   }
 
-  private Optional<String> restore(FileGroup group, RegionWalk.Slice slice) {
+  private Optional<String> restore(FileGroup group, RegionWalk.Slice slice, Staged staged) {
     MultiIngestRequest.Builder ingest = MultiIngestRequest.newBuilder().setContext(slice.context());
     for (File file : group.files()) {
-      DownloadRequest request = downloadRequest(file, slice);
-      DownloadResponse response = download(slice.leader(), request);
+      DownloadRequest request =
+          downloadRequest(file, slice, staged.uuids.computeIfAbsent(file, _ -> newUuid()));
+      DownloadResponse response = download(slice.leader(), request, staged);
       if (response.hasError()) {
         return Optional.of(response.getError().getMessage());
       }
       if (!response.getIsEmpty()) {
-        Optional<String> failure = downloadToFollowers(slice, request);
+        Optional<String> failure = downloadToFollowers(slice, request, staged);
         if (failure.isPresent()) {
           return failure;
         }
@@ -67,9 +90,21 @@ final class SstRestore {
                 .setEndKeyExclusive(false));
       }
     }
-    return ingest.getSstsCount() == 0
-        ? Optional.empty()
-        : cluster.ingest(ingest.build()).map(Error::getMessage);
+    return ingest.getSstsCount() == 0 ? Optional.empty() : ingest(ingest.build(), staged);
+  }
+
+  /** Forgets the files unless the ingest was refused, since applying it deletes them. */
+  private Optional<String> ingest(MultiIngestRequest request, Staged staged) {
+    boolean isRefused = false;
+    try {
+      Optional<Error> error = cluster.ingest(request);
+      isRefused = error.filter(e -> e.hasServerIsBusy() || e.hasNotLeader()).isPresent();
+      return error.map(Error::getMessage);
+    } finally {
+      if (!isRefused) {
+        staged.clear();
+      }
+    }
   }
 
   /**
@@ -77,10 +112,11 @@ final class SstRestore {
    * sends the file to any follower that lacks it, or a snapshot later. A TiKV leader sends no file,
    * and a TiKV follower panics at an ingest whose file it lacks.
    */
-  private Optional<String> downloadToFollowers(RegionWalk.Slice slice, DownloadRequest request) {
+  private Optional<String> downloadToFollowers(
+      RegionWalk.Slice slice, DownloadRequest request, Staged staged) {
     for (Peer peer : slice.region().getPeersList()) {
       if (peer.getStoreId() != slice.leader().getStoreId()) {
-        DownloadResponse response = download(peer, request);
+        DownloadResponse response = download(peer, request, staged);
         if (response.hasError()
             && !(cluster.runsRutile(peer.getStoreId())
                 && cluster.runsRutile(slice.leader().getStoreId()))) {
@@ -93,8 +129,12 @@ final class SstRestore {
   }
 
   /** Downloads a file to a peer. Returns a transient failure, and throws a permanent one. */
-  private DownloadResponse download(Peer peer, DownloadRequest request) {
-    DownloadResponse response;
+  private DownloadResponse download(Peer peer, DownloadRequest request, Staged staged) {
+    Download download = new Download(peer.getStoreId(), request);
+    DownloadResponse response = staged.downloads.get(download);
+    if (response != null) {
+      return response;
+    }
     try {
       response = cluster.download(peer.getStoreId(), request);
     } catch (RutileException e) {
@@ -106,14 +146,17 @@ final class SstRestore {
     if (StoreErrors.isPermanent(error)) {
       throw StoreErrors.failed("restore", "store " + peer.getStoreId() + ": " + error);
     }
+    if (!response.hasError()) {
+      staged.downloads.put(download, response);
+    }
     return response;
   }
 
-  private DownloadRequest downloadRequest(File file, RegionWalk.Slice slice) {
+  private DownloadRequest downloadRequest(File file, RegionWalk.Slice slice, ByteString uuid) {
     return DownloadRequest.newBuilder()
         .setSst(
             SSTMeta.newBuilder()
-                .setUuid(newUuid())
+                .setUuid(uuid)
                 .setCfName(file.getCf())
                 .setApiVersion(backup.meta().getApiVersion())
                 .setLength(file.getSize())

@@ -10,6 +10,10 @@ import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.File;
 import io.rutile.proto.backup.StorageBackend;
+import io.rutile.proto.errorpb.Error;
+import io.rutile.proto.errorpb.NotLeader;
+import io.rutile.proto.errorpb.ServerIsBusy;
+import io.rutile.proto.errorpb.StaleCommand;
 import io.rutile.proto.importsstpb.DownloadRequest;
 import io.rutile.proto.importsstpb.DownloadResponse;
 import io.rutile.proto.importsstpb.MultiIngestRequest;
@@ -18,11 +22,13 @@ import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
 import java.lang.reflect.Proxy;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -35,6 +41,7 @@ class SstRestoreTest {
 
   private final Map<ByteString, List<Long>> storesByUuid = new HashMap<>();
   private final List<SSTMeta> ingested = new ArrayList<>();
+  private final Queue<Error> ingestErrors = new ArrayDeque<>();
   private boolean hasFailed;
 
   @ParameterizedTest
@@ -49,6 +56,21 @@ class SstRestoreTest {
   void aRutileFollowerOfARutileLeaderMayLackTheFile(long tikvStore) {
     SSTMeta file = restore(tikvStore);
     assertThat(storesByUuid.get(file.getUuid())).containsExactly(1L, 2L);
+  }
+
+  @Test
+  void retriesLeaveOneCopyOnEachStore() {
+    ingestErrors.add(Error.newBuilder().setServerIsBusy(ServerIsBusy.getDefaultInstance()).build());
+    ingestErrors.add(Error.newBuilder().setNotLeader(NotLeader.getDefaultInstance()).build());
+    restore(FAILING);
+    assertThat(storesByUuid.values()).containsExactly(List.of(1L, 2L, 3L));
+  }
+
+  @Test
+  void aFileThatMayHaveBeenIngestedIsDownloadedAgain() {
+    ingestErrors.add(Error.newBuilder().setStaleCommand(StaleCommand.getDefaultInstance()).build());
+    restore(FAILING);
+    assertThat(storesByUuid.values()).containsExactly(List.of(1L, 2L, 3L), List.of(1L, 2L, 3L));
   }
 
   /** In API V2, TiKV accepts only TiDB's keys from a file of any other version. */
@@ -85,12 +107,16 @@ class SstRestoreTest {
                   case "scanRegions" -> List.of(info);
                   case "runsRutile" -> (long) arguments[0] != tikvStore;
                   case "download" -> download((long) arguments[0], (DownloadRequest) arguments[1]);
-                  case "ingest" -> {
-                    ingested.addAll(((MultiIngestRequest) arguments[0]).getSstsList());
-                    yield Optional.empty();
-                  }
+                  case "ingest" -> ingest((MultiIngestRequest) arguments[0]);
                   default -> throw new UnsupportedOperationException(method.getName());
                 });
+  }
+
+  private Optional<Error> ingest(MultiIngestRequest request) {
+    if (ingestErrors.isEmpty()) {
+      ingested.addAll(request.getSstsList());
+    }
+    return Optional.ofNullable(ingestErrors.poll());
   }
 
   private DownloadResponse download(long storeId, DownloadRequest request) {
