@@ -33,6 +33,11 @@ public interface RecordReader {
    */
   long lockStartTs(byte[] value);
 
+  /** Whether the API version lets raw values have a TTL. */
+  default boolean supportsTtl() {
+    return false;
+  }
+
   /**
    * Whether this default CF value can expire, so that a replica may drop it according to its local
    * clock.

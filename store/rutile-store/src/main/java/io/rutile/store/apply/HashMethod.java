@@ -61,7 +61,10 @@ public final class HashMethod {
       RecordReader records,
       Supplier<OptionalLong> gcSafePoint) {
     if (RawHash.isSelectedBy(context)) {
-      // This hash covers old versions too, which replicas collect at different times.
+      // This hash covers old versions and expiring values too, in which healthy replicas differ.
+      if (records.supportsTtl()) {
+        return null;
+      }
       RegionHash hash = RawHash.of(data, region);
       return ConsistencyHash.isComparable(0, gcSafePoint.get()) ? hash : null;
     }

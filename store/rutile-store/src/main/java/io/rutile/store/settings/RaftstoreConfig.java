@@ -366,7 +366,7 @@ public record RaftstoreConfig(
               key = "coprocessor.consistency-check-method",
               about =
                   "Method of the replica consistency check; must match any TiKV stores in the"
-                      + " cluster.",
+                      + " cluster. Beside them, raw compares nothing after GC or with TTL enabled.",
               byDefault = "mvcc",
               oneOf = {"mvcc", "raw"})
           String consistencyMethod) {}

@@ -8,6 +8,7 @@ import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.memory.MemoryKvEngine;
+import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.region.LocalKeys;
@@ -19,6 +20,7 @@ import io.rutile.txn.record.WriteType;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 import java.util.zip.CRC32;
@@ -172,5 +174,19 @@ class MvccHashTest {
             HashMethod.hash(engine, REGION, MvccHash.context(0), new StoredRecords(), atSafePoint))
         .as("TiKV compares nothing before it has a safe point")
         .isNull();
+  }
+
+  @Test
+  void noRawHashIsComputedWhereValuesMayExpire() {
+    assertThat(List.of(APIVersion.V1, APIVersion.V1TTL, APIVersion.V2))
+        .filteredOn(api ->
+            HashMethod.hash(
+                    engine,
+                    REGION,
+                    RawHash.CONTEXT,
+                    new StoredRecords(api),
+                    () -> OptionalLong.of(0))
+                != null)
+        .containsExactly(APIVersion.V1);
   }
 }

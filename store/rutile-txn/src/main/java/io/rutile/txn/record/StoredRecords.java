@@ -42,6 +42,11 @@ public final class StoredRecords implements RecordReader {
         && value[value.length - 1] == flags;
   }
 
+  @Override
+  public boolean supportsTtl() {
+    return api != APIVersion.V1;
+  }
+
   /** A value of API V1TTL ends with its expiry, or 0. */
   @Override
   public boolean mayExpire(byte[] value) {

@@ -143,7 +143,9 @@ final class ConsistencyCheck {
     pending.removeAll(checks);
     RegionHash hash = computed.hash();
     if (hash == null) {
-      skip(checks, "the data is unreadable, or GC has passed the check's safe point");
+      skip(
+          checks,
+          "the data is unreadable, GC has passed the check's safe point, or the raw method cannot compare values with a TTL");
       return;
     }
     localHash = new LocalHash(index, hash);
