@@ -341,6 +341,42 @@ class IngestTest {
     }
   }
 
+  /**
+   * The source peer on store 1 lacks an SST, and its snapshot arrives after PrepareMerge. That
+   * store leads the target, so CommitMerge lacks the entries that store 2 has missed.
+   */
+  @Test
+  void aMergeSurvivesASnapshotInsideItsLogGap() {
+    try (SimCluster cluster = cluster(6, 5)) {
+      SimClient client = splitInTwo(cluster);
+      var target = ReplicationTest.locate(cluster, "z").getRegion();
+      ReplicationTest.transferLeader(cluster, target.getId(), target.getPeers(1));
+      cluster.runNanos(3 * SECOND);
+      ReplicationTest.isolate(cluster, 2);
+      SSTMeta file = sstMeta(cluster, "b");
+      upload(file, "b", 0, 2, 3, 4);
+      cluster.latency(0).stall("snap-generator");
+      assertThat(ingest(cluster, file)).isCompleted();
+      client.put("c", "2");
+      cluster.runNanos(4 * SECOND);
+
+      cluster.network().cut(cluster.storeId(1), cluster.storeId(0));
+      cluster.latency(0).resume("snap-generator");
+      cluster.runNanos(SECOND / 10);
+      MergeTest.sendMergeOperator(cluster, "a", "z");
+      cluster.runNanos(SECOND / 10);
+      cluster.network().heal();
+      ReplicationTest.isolate(cluster, 2);
+      cluster.runNanos(30 * SECOND);
+      assertThat(ReplicationTest.locate(cluster, "a").getRegion().getId())
+          .isEqualTo(target.getId());
+
+      cluster.network().heal();
+      assertThat(client.get("b") + client.get("c")).isEqualTo("b2");
+      ReplicationTest.awaitEqualReplicas(cluster);
+    }
+  }
+
   private static SimClient splitInTwo(SimCluster cluster) {
     SimClient client = new SimClient(cluster);
     client.put("a", "1");

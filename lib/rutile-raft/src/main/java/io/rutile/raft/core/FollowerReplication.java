@@ -179,7 +179,8 @@ final class FollowerReplication {
     if (!missing.isEmpty()) {
       long prevIndex = missing.getFirst().getIndex() - 1;
       long prevTerm = peer.log.termAt(prevIndex);
-      if (prevTerm == -1) {
+      // An entry of a later term is not the one that precedes them.
+      if (prevTerm == -1 || prevTerm > missing.getFirst().getTerm()) {
         return false;
       }
       Entry last = missing.getLast();

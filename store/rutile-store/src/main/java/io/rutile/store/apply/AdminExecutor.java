@@ -131,13 +131,10 @@ final class AdminExecutor {
   }
 
   /**
-   * Puts the region into the Merging state. Rejected if entries that peers may lack are already
-   * compacted.
+   * Puts the region into the Merging state. The outcome must not depend on where this peer's log
+   * starts, since a snapshot changes that on one replica only.
    */
   private AdminOutcome prepareMerge(Entry entry, PrepareMergeRequest request) {
-    if (request.getMinIndex() <= region.truncated().getIndex()) {
-      return rejected(entry, RegionErrors.staleCommand());
-    }
     RegionImage before = region.image();
     RegionImage image = before.with(MergePlan.prepared(before.region()));
     MergeState state =

@@ -30,10 +30,11 @@ import org.jspecify.annotations.Nullable;
  * that some peer may lack. So every peer must be nearly up to date, and those entries must be
  * ordinary writes or log compactions.
  *
- * <p>Each peer must also still have those entries when it applies PrepareMerge. Without them, a
- * Rutile peer rejects a command that the others accept, and a TiKV peer crashes its store. So every
- * peer's log must reach the last snapshot that this leader has sent. It must also reach this
- * leader's term, which covers any snapshot from an earlier leader.
+ * <p>A TiKV peer crashes its store unless it still has those entries when it applies PrepareMerge.
+ * So every peer's log must reach the last snapshot that this leader has sent. It must also reach
+ * this leader's term, which covers any snapshot from an earlier leader. A Rutile peer can still
+ * request a snapshot later. A CommitMerge from its store then lacks part of the gap, and a store
+ * that needed that part gets a snapshot of the target.
  */
 final class MergeChecks {
   /** The share of the maximum entry size that CommitMerge may fill with the source's entries. */

@@ -385,7 +385,8 @@ public final class MergeSource {
       } else {
         LOG.atInfo()
             .addKeyValue("region_id", replica.regionId())
-            .log("merge is waiting for the source peer to catch up on its log");
+            .log("merge source peer cannot catch up from CommitMerge, the target needs a snapshot");
+        onDataMissing();
       }
       return;
     }
