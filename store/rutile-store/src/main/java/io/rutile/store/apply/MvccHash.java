@@ -22,14 +22,15 @@ import org.jspecify.annotations.Nullable;
  * TiKV's default consistency hash. It covers all versions and locks above a safe point that is two
  * minutes ahead of the leader's GC safe point. Used once, by one thread.
  *
- * <p>It must match TiKV bit for bit, including these quirks of TiKV's scan of the three CFs:
+ * <p>It must match TiKV bit for bit, so at the first lock it hashes all remaining locks too. Two
+ * more quirks make TiKV's hash depend on how far a replica has run GC. A mismatch stops a store, so
+ * no hash is computed for data that could trigger them:
  *
  * <ul>
- *   <li>When the scan reaches the first lock, it hashes all remaining locks too.
  *   <li>After a value in the default CF that belongs to no scanned key, no later value is hashed.
+ *       The value of a lock can be one, since its key's old versions may have been collected.
  *   <li>A key's list of start_ts values, which is binary-searched for each value, is sorted only
- *       for the first key that has values. For unsorted lists the result depends on the search
- *       algorithm, which Rust changed between TiKV 8.1 and 8.5, so both results are computed.
+ *       for the first key that has values, even old ones.
  * </ul>
  */
 final class MvccHash {
@@ -40,11 +41,11 @@ final class MvccHash {
 
   private final long safePoint;
   private final CRC32 checksum = new CRC32();
-  private final CRC32 legacyChecksum = new CRC32();
   private final RecordReader records;
-  private long[] startTimestamps = new long[8];
-  private int startTsCount;
-  private boolean sorted;
+  private int recentWrites;
+  private long lastStartTs;
+  private long valuesExpected;
+  private boolean mayDependOnGc;
 
   private MvccHash(long safePoint, RecordReader records) {
     this.records = records;
@@ -72,7 +73,7 @@ final class MvccHash {
     return context.asReadOnlyByteBuffer().order(ByteOrder.LITTLE_ENDIAN).getLong(1);
   }
 
-  /** The hash, or null where TiKV computes none: with no safe point, or for unreadable records. */
+  /** The hash, or null with no safe point, for unreadable records, or if it may depend on GC. */
   static @Nullable RegionHash of(
       EngineReader data, Region region, long safePoint, RecordReader records) {
     if (Long.compareUnsigned(safePoint, TimeStamp.compose(WINDOW_MILLIS, 0)) <= 0) {
@@ -90,12 +91,14 @@ final class MvccHash {
       while (locks.valid() || writes.valid()) {
         hash.addRow(locks, values, writes);
       }
+      if (hash.mayDependOnGc || (values.valid() && hash.valuesExpected > 0)) {
+        return null;
+      }
     } catch (CorruptionException e) {
       return null;
     }
     RawHash.addState(hash.checksum, data, region.getId());
-    RawHash.addState(hash.legacyChecksum, data, region.getId());
-    return RegionHash.of(hash.checksum.getValue(), hash.legacyChecksum.getValue());
+    return RegionHash.of(hash.checksum.getValue());
   }
 
   private void addRow(EngineIterator locks, EngineIterator values, EngineIterator writes) {
@@ -106,7 +109,7 @@ final class MvccHash {
             ? 1
             : writeKey == null ? -1 : Integer.signum(Bytes.compare(lockKey, writeKey));
     byte[] row = order < 0 ? lockKey : writeKey;
-    startTsCount = 0;
+    recentWrites = 0;
     if (order >= 0) {
       for (; writes.valid() && isVersionOf(row, writes.key()); writes.next()) {
         addWrite(writes.key(), writes.value());
@@ -135,64 +138,31 @@ final class MvccHash {
       return;
     }
     records.readWrite(value);
-    add(checksum, key, value);
-    add(legacyChecksum, key, value);
-    if (startTsCount == startTimestamps.length) {
-      startTimestamps = Arrays.copyOf(startTimestamps, 2 * startTsCount);
+    add(key, value);
+    recentWrites++;
+    lastStartTs = records.startTs();
+    if (!isOld(lastStartTs) && records.hasValueAt(lastStartTs) && !records.hasShortValue()) {
+      valuesExpected++;
     }
-    startTimestamps[startTsCount++] = records.startTs();
   }
 
   private void addLock(byte[] key, byte[] value) {
     if (!isOld(records.lockStartTs(value))) { // TiKV does not hash shared locks either.
-      add(checksum, key, value);
-      add(legacyChecksum, key, value);
+      add(key, value);
     }
   }
 
   private void addValue(byte[] key, byte[] value) {
-    if (!sorted) {
-      Arrays.sort(startTimestamps, 0, startTsCount);
-      sorted = true;
-    }
     long startTs = KeyCodec.timestamp(key);
-    if (isOld(startTs)) {
-      return;
-    }
-    if (binarySearch(startTs)) {
-      add(checksum, key, value);
-    }
-    if (legacyBinarySearch(startTs)) {
-      add(legacyChecksum, key, value);
+    if (!isOld(startTs)) {
+      mayDependOnGc |= recentWrites != 1 || startTs != lastStartTs;
+      valuesExpected--;
+      add(key, value);
     }
   }
 
-  private static void add(CRC32 checksum, byte[] key, byte[] value) {
+  private void add(byte[] key, byte[] value) {
     checksum.update(key);
     checksum.update(value);
-  }
-
-  private boolean binarySearch(long startTs) {
-    int base = 0;
-    for (int size = startTsCount; size > 1; size -= size / 2) {
-      int middle = base + size / 2;
-      base = Long.compareUnsigned(startTimestamps[middle], startTs) > 0 ? base : middle;
-    }
-    return startTsCount > 0 && startTimestamps[base] == startTs;
-  }
-
-  private boolean legacyBinarySearch(long startTs) {
-    int left = 0;
-    int right = startTsCount;
-    while (left < right) {
-      int middle = left + (right - left) / 2;
-      int order = Long.compareUnsigned(startTimestamps[middle], startTs);
-      if (order == 0) {
-        return true;
-      }
-      left = order < 0 ? middle + 1 : left;
-      right = order > 0 ? middle : right;
-    }
-    return false;
   }
 }

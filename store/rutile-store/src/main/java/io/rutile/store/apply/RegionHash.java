@@ -8,19 +8,13 @@ import java.util.Arrays;
  * The hash of a replica's data, for a consistency check.
  *
  * @param hash the hash as current releases compute it
- * @param legacyHash the hash as older releases compute it. TiKV up to 8.1 may hash a key with many
- *     recent versions differently (see {@link MvccHash}), and Rutile up to 0.3.0 hashes other RawKV
- *     versions
+ * @param legacyHash the hash as Rutile up to 0.3.0 computes it, over other RawKV versions
  * @param isExchanged whether this is Rutile's own kind of hash, which all replicas send to each
  *     other
  */
 public record RegionHash(byte[] hash, byte[] legacyHash, boolean isExchanged) {
   static RegionHash of(long checksum) {
-    return of(checksum, checksum);
-  }
-
-  static RegionHash of(long checksum, long legacyHash) {
-    return new RegionHash(bytes(checksum), bytes(legacyHash), false);
+    return new RegionHash(bytes(checksum), bytes(checksum), false);
   }
 
   static RegionHash exchanged(long checksum, long legacyHash) {
@@ -29,11 +23,6 @@ public record RegionHash(byte[] hash, byte[] legacyHash, boolean isExchanged) {
 
   private static byte[] bytes(long checksum) {
     return ByteBuffer.allocate(Integer.BYTES).putInt((int) checksum).array();
-  }
-
-  /** Whether the hash is the same in all releases, and so can be sent to any replica. */
-  public boolean isSameInAllReleases() {
-    return Arrays.equals(hash, legacyHash);
   }
 
   /** Whether a leader with the same data could have sent this hash. */

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 import java.util.zip.CRC32;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Checks that a region's records are hashed in the same order as in TiKV. */
@@ -120,44 +121,45 @@ class MvccHashTest {
     lock(false, "c", -3);
     lock(true, "z", 5);
     write(true, "c", 9, 8);
-    value(false, "c", 9);
     value(true, "c", 8);
     write(true, "d", 9, 8);
 
-    RegionHash hash = MvccHash.of(engine, REGION, SAFE_POINT, new StoredRecords());
-    assertThat(hash).isNotNull();
     byte[] expected = expected();
-    hash = MvccHash.of(engine, REGION, SAFE_POINT, new StoredRecords());
-    assertThat(hash.hash()).isEqualTo(expected);
-    assertThat(hash.isSameInAllReleases()).isTrue();
+    assertThat(hash()).isNotNull().extracting(RegionHash::hash).isEqualTo(expected);
   }
 
+  private @Nullable RegionHash hash() {
+    return MvccHash.of(engine, REGION, SAFE_POINT, new StoredRecords());
+  }
+
+  /** TiKV would hash no later value, unlike on a replica that has deleted the orphan. */
   @Test
-  void anOrphanValueExcludesAllLaterValues() {
-    write(true, "a", 3, 2);
-    value(true, "a", 2);
-    value(false, "b", 2);
+  void noHashIsComputedWithAnOrphanValue() {
+    value(false, "b", -2);
     write(true, "c", 3, 2);
     value(false, "c", 2);
-    byte[] expected = expected();
-    assertThat(MvccHash.of(engine, REGION, SAFE_POINT, new StoredRecords()).hash())
-        .isEqualTo(expected);
+    assertThat(hash()).isNull();
   }
 
-  /** Only the first row's start_ts list is sorted, so the search may miss in later rows. */
+  /** TiKV would hash both values only on a replica where no earlier key has an old one. */
   @Test
-  void tikvsReleasesMayDisagreeAboutManyVersions() {
-    write(true, "a", 3, 2);
-    value(true, "a", 2);
-    for (int ts = 1; ts < 12; ts += 2) {
-      write(false, "b", ts + 1, ts);
-      value(false, "b", ts);
-    }
-    RegionHash hash = MvccHash.of(engine, REGION, SAFE_POINT, new StoredRecords());
-    assertThat(hash.isSameInAllReleases()).isFalse();
-    assertThat(hash.matches(hash.hash())).isTrue();
-    assertThat(hash.matches(hash.legacyHash())).isTrue();
-    assertThat(hash.matches(new byte[4])).isFalse();
+  void noHashIsComputedForAKeyWithTwoRecentValues() {
+    write(true, "b", 3, 2);
+    value(true, "b", 2);
+    assertThat(hash()).isNotNull();
+    write(true, "b", 5, 4);
+    value(true, "b", 4);
+    assertThat(hash()).isNull();
+  }
+
+  /** Where the old version has been collected, TiKV takes the lock's value for an orphan. */
+  @Test
+  void noHashIsComputedWithTheValueOfALock() {
+    lock(true, "a", 2);
+    lock(true, "b", 2);
+    write(false, "b", -1, -2);
+    value(false, "b", 2);
+    assertThat(hash()).isNull();
   }
 
   @Test

@@ -219,17 +219,13 @@ class TikvLogTest {
         RegionLocalState.parseFrom(engine.get(Cf.RAFT, LocalKeys.regionState(TABLE_REGION_ID)))
             .getRegion();
     Region unbounded = region.toBuilder().clearStartKey().clearEndKey().build();
-    Map<Long, List<String>> hashes =
-        Map.of(
-            471288374851010000L, List.of("132A55F4", "5BC02550"),
-            471288374994927629L, List.of("132A55F4", "BDB82C4B"),
-            471288378979254275L, List.of("EFB62F9D", "B9B792E0"));
-    hashes.forEach((safePoint, expected) -> {
-      RecordReader records = new StoredRecords();
-      assertThat(hex(MvccHash.of(engine, region, safePoint, records))).isEqualTo(expected.get(0));
-      assertThat(hex(MvccHash.of(engine, unbounded, safePoint, records)))
-          .isEqualTo(expected.get(1));
-    });
+    RecordReader records = new StoredRecords();
+    long safePoint = 471288378979254275L;
+    assertThat(hex(MvccHash.of(engine, region, safePoint, records))).isEqualTo("EFB62F9D");
+    assertThat(hex(MvccHash.of(engine, unbounded, safePoint, records))).isEqualTo("B9B792E0");
+    assertThat(MvccHash.of(engine, region, 471288374994927629L, records))
+        .as("with more recent rows, TiKV's hash could depend on GC")
+        .isNull();
     assertThat(hex(RawHash.of(engine, region))).isEqualTo("A386E4CF");
     assertThat(hex(RawHash.of(engine, unbounded))).isEqualTo("6F3FCDCD");
   }

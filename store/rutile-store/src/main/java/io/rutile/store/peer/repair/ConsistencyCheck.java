@@ -145,7 +145,8 @@ final class ConsistencyCheck {
     if (hash == null) {
       skip(
           checks,
-          "the data is unreadable, GC has passed the check's safe point, or the raw method cannot compare values with a TTL");
+          "the data is unreadable, GC has passed the check's safe point,"
+              + " or TiKV's hash of this data could differ between healthy replicas");
       return;
     }
     localHash = new LocalHash(index, hash);
@@ -154,8 +155,6 @@ final class ConsistencyCheck {
       complete(checks, index, votes.onComputed(index, hash.hash()), true);
     } else if (!replica.node().isLeader()) {
       skip(checks, "this peer is not the leader");
-    } else if (!hash.isSameInAllReleases()) {
-      skip(checks, "TiKV releases hash this data differently");
     } else {
       proposeVerifyHash(index, hash, checks);
     }
