@@ -53,6 +53,10 @@ final class Outages {
   private final Fault[] faults;
   private final long[] startedNanos;
   private final long[] pausedNanos;
+
+  /** Whether a store has been cut off ever since it started, and so has granted no support. */
+  private final boolean[] isUnknown;
+
   private final List<String> history = new ArrayList<>();
   private long changedNanos;
   private long graceUntilNanos;
@@ -67,6 +71,7 @@ final class Outages {
     this.faults = new Fault[sim.size()];
     this.startedNanos = new long[sim.size()];
     this.pausedNanos = new long[sim.size()];
+    this.isUnknown = new boolean[sim.size()];
     Arrays.fill(faults, Fault.NONE);
     Arrays.fill(startedNanos, cluster.now());
   }
@@ -119,6 +124,10 @@ final class Outages {
       if (sim.isPaused(store) && pausedNanos[store] < startedNanos[store] + RESTART_EMBARGO_NANOS) {
         startedNanos[store] += cluster.now() - pausedNanos[store]; // the embargo counts ticks
       }
+      if (faults[store] == Fault.MUTE && isUnknown[store]) {
+        startedNanos[store] = cluster.now(); // its leader's messages have renewed the embargo
+      }
+      isUnknown[store] = fault != Fault.NONE && (isUnknown[store] || !sim.isUp(store));
       faults[store] = fault;
       sim.resume(store);
       if (fault == Fault.CRASHED) {
