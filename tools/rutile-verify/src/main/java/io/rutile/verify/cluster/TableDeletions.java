@@ -24,7 +24,7 @@ record TableDeletions(TableCluster cluster, History history) {
    * clients see the table partly deleted in between.
    */
   void deleteRange(Table table, String key, SplittableRandom random) {
-    long fromTs = cluster.world().timestamp();
+    long fromTs = cluster.world().timestampAfterCommits();
     byte[] start = random.nextInt(4) == 0 ? table.range().start() : Latin1.bytes(key);
     byte[] end = random.nextInt(4) == 0 ? table.range().end() : Bytes.next(Latin1.bytes(key));
     deleteByRegion(table, new KeyRange(start, end));
@@ -53,7 +53,7 @@ record TableDeletions(TableCluster cluster, History history) {
   /** Deletes store by store. No replica may lag, or it would apply older writes afterwards. */
   void destroyRange(Table table) {
 
-    long fromTs = cluster.world().timestamp();
+    long fromTs = cluster.world().timestampAfterCommits();
     UnsafeDestroyRangeRequest request =
         UnsafeDestroyRangeRequest.newBuilder()
             .setStartKey(ByteString.copyFrom(table.range().start()))

@@ -34,7 +34,7 @@ final class TableImport {
 
   /** The caller must have exclusive use of the table. */
   static void run(TableCluster cluster, History history, Table table, SplittableRandom random) {
-    long commitTs = cluster.world().timestamp();
+    long commitTs = cluster.world().timestampAfterCommits();
     cluster.gc.acquireHold(commitTs);
     Map<String, Optional<String>> writes = new TreeMap<>();
     table.keys().forEach(key -> writes.put(key, Table.randomValue(random, key)));

@@ -128,7 +128,7 @@ final class TableWorkload {
     drain();
     source.run("the last queries", _ -> layout.txnTables().forEach(reader::fillCache));
     feeds.forEach(FeedConsumer::onStoreLoss);
-    lossTs = world.timestamp();
+    lossTs = world.timestampAfterCommits();
     source.hasLostStores = true;
   }
 

@@ -46,6 +46,15 @@ abstract class World {
 
   abstract long timestamp();
 
+  /**
+   * Returns a timestamp above every finished commit. The next one is not enough: async commit and
+   * 1PC may have chosen it as their commit ts.
+   */
+  long timestampAfterCommits() {
+    timestamp();
+    return timestamp();
+  }
+
   /** Returns the region of a key according to PD, or null if PD knows no leader for it. */
   abstract @Nullable RegionInfo locate(byte[] key);
 
