@@ -4,6 +4,7 @@ import static io.rutile.cli.testing.OneNode.LONG_TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rutile.base.codec.TimeStamp;
 import io.rutile.client.Bytes;
 import io.rutile.client.Change;
 import io.rutile.client.Rutile;
@@ -26,6 +27,13 @@ final class Watchers {
   private static final Bytes PREFIX = Bytes.of(RecordedTxn.PREFIX);
   private static final int COMMITS_PER_REOPENING = 10;
 
+  /**
+   * The commit time that a watch covers before it is reopened. Behind a proxy, a reopened watch
+   * waits a second for its first resolved ts, so more frequent reopenings would fall ever further
+   * behind.
+   */
+  private static final long MIN_OPEN_MILLIS = 2_000;
+
   private final Watch polledWatch;
   private final Watch listenerWatch;
   private volatile Watch reopenedWatch;
@@ -47,13 +55,18 @@ final class Watchers {
   }
 
   private void take(Rutile db, Random random) {
+    long openedTs = reopenedWatch.checkpoint();
     try {
       while (true) {
         Change change =
             random.nextBoolean() ? reopenedWatch.take() : reopenedWatch.iterator().next();
         takenChanges.add(change);
-        if (change.lastInCommit() && random.nextInt(COMMITS_PER_REOPENING) == 0) {
+        long openMillis = TimeStamp.physicalMillis(change.commitTimestamp() - openedTs);
+        if (change.lastInCommit()
+            && openMillis >= MIN_OPEN_MILLIS
+            && random.nextInt(COMMITS_PER_REOPENING) == 0) {
           reopenedWatch.close();
+          openedTs = reopenedWatch.checkpoint();
           reopenedWatch =
               Connections.withRetries(() -> db.watch(PREFIX, reopenedWatch.checkpoint()));
         }
