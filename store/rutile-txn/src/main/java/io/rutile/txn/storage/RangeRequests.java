@@ -1,6 +1,7 @@
 package io.rutile.txn.storage;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.error.Async;
@@ -19,6 +20,7 @@ import io.rutile.region.WriteBatchData;
 import io.rutile.region.WriteBatchData.DiskFull;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.gc.RangeDestroyer;
+import io.rutile.txn.scheduler.RangeWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -30,12 +32,15 @@ final class RangeRequests {
   private static final String UNBOUNDED = "the range needs a start key and an end key";
 
   private final RaftKv raftKv;
+  private final RangeWriter writer;
   private final RangeDestroyer destroyer;
   private final TxnGate checks;
   private final Clock clock;
 
-  RangeRequests(RaftKv raftKv, RangeDestroyer destroyer, TxnGate checks, Clock clock) {
+  RangeRequests(
+      RaftKv raftKv, RangeWriter writer, RangeDestroyer destroyer, TxnGate checks, Clock clock) {
     this.raftKv = raftKv;
+    this.writer = writer;
     this.destroyer = destroyer;
     this.checks = checks;
     this.clock = clock;
@@ -64,7 +69,9 @@ final class RangeRequests {
     WriteBatchData data = WriteBatchData.of(modifies).withDiskFull(DiskFull.ALMOST_FULL);
     CompletableFuture<DeleteRangeResponse> reply = new CompletableFuture<>();
     Async.whenComplete(
-        raftKv.propose(RegionContext.withDeadline(context, clock), data),
+        request.getNotifyOnly()
+            ? raftKv.propose(RegionContext.withDeadline(context, clock), data)
+            : writer.write(context, new KeyRange(start, end), data),
         (applied, failure) -> completeDelete(reply, failure));
     return reply;
   }

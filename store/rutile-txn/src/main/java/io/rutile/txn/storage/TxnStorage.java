@@ -42,6 +42,7 @@ import io.rutile.txn.read.ResponseBackpressure;
 import io.rutile.txn.request.Dispatcher;
 import io.rutile.txn.resolvedts.PipelinedTxns;
 import io.rutile.txn.scheduler.EngineFlowControl;
+import io.rutile.txn.scheduler.RangeWriter;
 import io.rutile.txn.scheduler.SchedulerMetrics;
 import io.rutile.txn.scheduler.TxnScheduler;
 import io.rutile.txn.scheduler.TxnStatusCache;
@@ -196,7 +197,12 @@ public final class TxnStorage implements AutoCloseable {
                 pipelined,
                 lockManager,
                 checks,
-                new RangeRequests(options.raftKv(), destroyer, checks, options.clock()),
+                new RangeRequests(
+                    options.raftKv(),
+                    new RangeWriter(scheduler),
+                    destroyer,
+                    checks,
+                    options.clock()),
                 new FlashbackRequests(options.raftKv(), checks, retention, options.clock()),
                 options.clock(),
                 metrics));

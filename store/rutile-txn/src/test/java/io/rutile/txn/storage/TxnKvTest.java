@@ -14,6 +14,7 @@ import io.rutile.proto.kvrpcpb.CommitRequest;
 import io.rutile.proto.kvrpcpb.CommitResponse;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.DeleteRangeRequest;
+import io.rutile.proto.kvrpcpb.DeleteRangeResponse;
 import io.rutile.proto.kvrpcpb.GetRequest;
 import io.rutile.proto.kvrpcpb.GetResponse;
 import io.rutile.proto.kvrpcpb.Mutation;
@@ -36,6 +37,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -471,6 +473,36 @@ class TxnKvTest {
     assertThat(value("a", store.tso())).isNull();
     assertThat(value("b", store.tso())).isNull();
     assertThat(await(txn().deleteRange(request.clearEndKey().build())).getError()).isNotEmpty();
+  }
+
+  @Test
+  void aLockIsNotCommittedAfterDeleteRangeHasErasedIt() {
+    long start = store.tso();
+    prewrite(prewriteOf(start, "a", "1".repeat(1_000)));
+    store.raftKv().holdProposals();
+    var deletion =
+        txn()
+            .deleteRange(
+                DeleteRangeRequest.newBuilder()
+                    .setContext(CONTEXT)
+                    .setStartKey(bytes("a"))
+                    .setEndKey(bytes("z"))
+                    .build());
+    Awaitility.await().until(() -> store.raftKv().heldProposals() == 1);
+    var commit =
+        txn()
+            .commit(
+                CommitRequest.newBuilder()
+                    .setContext(CONTEXT)
+                    .setStartVersion(start)
+                    .setCommitVersion(store.tso())
+                    .addKeys(bytes("a"))
+                    .build());
+    store.raftKv().releaseProposals();
+
+    assertThat(await(deletion)).isEqualTo(DeleteRangeResponse.getDefaultInstance());
+    assertThat(await(commit).hasError()).isTrue();
+    assertThat(value("a", store.tso())).isNull();
   }
 
   @Test
