@@ -5,24 +5,18 @@ import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.error.Async;
-import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.DeleteRangeRequest;
 import io.rutile.proto.kvrpcpb.DeleteRangeResponse;
 import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeRequest;
 import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeResponse;
-import io.rutile.region.Modify;
 import io.rutile.region.RaftKv;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
-import io.rutile.region.WriteBatchData;
-import io.rutile.region.WriteBatchData.DiskFull;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.gc.RangeDestroyer;
-import io.rutile.txn.scheduler.RangeWriter;
-import java.util.ArrayList;
-import java.util.List;
+import io.rutile.txn.scheduler.RangeDeleter;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -32,15 +26,15 @@ final class RangeRequests {
   private static final String UNBOUNDED = "the range needs a start key and an end key";
 
   private final RaftKv raftKv;
-  private final RangeWriter writer;
+  private final RangeDeleter deleter;
   private final RangeDestroyer destroyer;
   private final TxnGate checks;
   private final Clock clock;
 
   RangeRequests(
-      RaftKv raftKv, RangeWriter writer, RangeDestroyer destroyer, TxnGate checks, Clock clock) {
+      RaftKv raftKv, RangeDeleter deleter, RangeDestroyer destroyer, TxnGate checks, Clock clock) {
     this.raftKv = raftKv;
-    this.writer = writer;
+    this.deleter = deleter;
     this.destroyer = destroyer;
     this.checks = checks;
     this.clock = clock;
@@ -62,17 +56,14 @@ final class RangeRequests {
     if (Bytes.compare(start, end) >= 0) {
       return CompletableFuture.completedFuture(DeleteRangeResponse.getDefaultInstance());
     }
-    List<Modify> modifies = new ArrayList<>();
-    for (Cf cf : Cf.data()) {
-      modifies.add(new Modify.DeleteRange(cf, start, end, request.getNotifyOnly()));
-    }
-    WriteBatchData data = WriteBatchData.of(modifies).withDiskFull(DiskFull.ALMOST_FULL);
-    CompletableFuture<DeleteRangeResponse> reply = new CompletableFuture<>();
-    Async.whenComplete(
+    KeyRange range = new KeyRange(start, end);
+    CompletionStage<?> deleted =
         request.getNotifyOnly()
-            ? raftKv.propose(RegionContext.withDeadline(context, clock), data)
-            : writer.write(context, new KeyRange(start, end), data),
-        (applied, failure) -> completeDelete(reply, failure));
+            ? raftKv.propose(
+                RegionContext.withDeadline(context, clock), RangeDeleter.deletion(range, true))
+            : deleter.delete(context, range);
+    CompletableFuture<DeleteRangeResponse> reply = new CompletableFuture<>();
+    Async.whenComplete(deleted, (_, failure) -> completeDelete(reply, failure));
     return reply;
   }
 

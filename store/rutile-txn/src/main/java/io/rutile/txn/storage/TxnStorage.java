@@ -42,7 +42,7 @@ import io.rutile.txn.read.ResponseBackpressure;
 import io.rutile.txn.request.Dispatcher;
 import io.rutile.txn.resolvedts.PipelinedTxns;
 import io.rutile.txn.scheduler.EngineFlowControl;
-import io.rutile.txn.scheduler.RangeWriter;
+import io.rutile.txn.scheduler.RangeDeleter;
 import io.rutile.txn.scheduler.SchedulerMetrics;
 import io.rutile.txn.scheduler.TxnScheduler;
 import io.rutile.txn.scheduler.TxnStatusCache;
@@ -199,7 +199,7 @@ public final class TxnStorage implements AutoCloseable {
                 checks,
                 new RangeRequests(
                     options.raftKv(),
-                    new RangeWriter(scheduler),
+                    new RangeDeleter(scheduler),
                     destroyer,
                     checks,
                     options.clock()),

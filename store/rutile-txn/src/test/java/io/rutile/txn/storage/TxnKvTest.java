@@ -37,6 +37,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -503,6 +504,24 @@ class TxnKvTest {
     assertThat(await(deletion)).isEqualTo(DeleteRangeResponse.getDefaultInstance());
     assertThat(await(commit).hasError()).isTrue();
     assertThat(value("a", store.tso())).isNull();
+  }
+
+  @Test
+  void deleteRangeErasesManyLocksInBatches() {
+    long start = store.tso();
+    List<String> keys = IntStream.range(1_000, 2_200).mapToObj(i -> "k".repeat(4_000) + i).toList();
+    keys.forEach(
+        key -> assertThat(prewrite(prewriteOf(start, key, "1")).getErrorsList()).isEmpty());
+    DeleteRangeRequest request =
+        DeleteRangeRequest.newBuilder()
+            .setContext(CONTEXT)
+            .setStartKey(bytes("a"))
+            .setEndKey(bytes("z"))
+            .build();
+    assertThat(await(txn().deleteRange(request)))
+        .isEqualTo(DeleteRangeResponse.getDefaultInstance());
+    long now = store.tso();
+    keys.forEach(key -> assertThat(value(key, now)).isNull());
   }
 
   @Test
