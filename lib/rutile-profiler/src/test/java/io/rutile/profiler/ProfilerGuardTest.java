@@ -4,9 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.charset.StandardCharsets;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 
 class ProfilerGuardTest {
@@ -83,18 +82,15 @@ class ProfilerGuardTest {
 
   @Test
   void aVirtualThreadMayTakeAProfile() throws Exception {
-    CompletableFuture<ProfileReport> report = new CompletableFuture<>();
-    Thread.ofVirtual()
-        .start(() -> {
+    FutureTask<ProfileReport> report =
+        new FutureTask<>(() -> {
           try (ProfilerGuard guard = ProfilerGuard.start(1000)) {
             spinRecognizably();
-            report.complete(guard.stop());
-          } catch (Throwable e) {
-            report.completeExceptionally(e);
+            return guard.stop();
           }
         });
-    assertThat(new String(report.get(30, TimeUnit.SECONDS).flameGraph(), StandardCharsets.UTF_8))
-        .contains("spinRecognizably");
+    Thread.startVirtualThread(report);
+    assertThat(text(report.get().flameGraph())).contains("spinRecognizably");
   }
 
   @Test
