@@ -24,6 +24,9 @@ final class Outages {
   /** An election timeout, counted in ticks on a slow clock. */
   private static final long RESTART_EMBARGO_NANOS = 11 * SECOND;
 
+  /** The longest pause between two campaigns of a fast failover. */
+  private static final long MAX_BACKOFF_NANOS = 8 * SECOND;
+
   /** How long a store remembers a stall. */
   private static final long STALL_MEMORY_NANOS = 130 * SECOND;
 
@@ -177,6 +180,8 @@ final class Outages {
     if (lostMajority && faults[cluster.newestLeader()] != Fault.CRASHED) {
       // The others may no longer remember that the leader's store was down.
       since = Math.max(since, startedNanos[cluster.newestLeader()] + RESTART_EMBARGO_NANOS);
+      // It may have campaigned in vain while an embargo ran, doubling its pause each time.
+      since += Math.min(since - changedNanos, MAX_BACKOFF_NANOS);
     }
     long gracePeriod = cluster.config.election().storeLivenessMaxTimeout().toNanos();
     return since + PROMISE_NANOS + (since < graceUntilNanos ? gracePeriod : 0);
