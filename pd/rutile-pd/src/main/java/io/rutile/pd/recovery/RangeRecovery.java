@@ -1,5 +1,6 @@
 package io.rutile.pd.recovery;
 
+import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * applies the rest of its log, removes the peer and keeps its data, which is then called a remnant.
  * Once a gap has no peers left, each of its keys gets a new region on the store with the
  * {@linkplain CopySelector best} remnant. No step deletes data, and each step depends only on the
- * latest reports, so an interrupted recovery can simply be run again.
+ * latest reports, so an interrupted recovery can simply be run again. TiFlash's learners cannot
+ * lead, so they are stopped without leaving a remnant.
  *
  * <p>A region that has a quorum gets a grace period to elect a leader, finish a merge or bring a
  * lagging member up to date. Replacing the region after that time is also safe, since the most
@@ -66,11 +69,13 @@ final class RangeRecovery {
   }
 
   /**
-   * Whether all stores can recover by key range. TiKV, TiFlash and earlier releases support only
-   * force leaders.
+   * Whether all stores can take part in a recovery by key range. TiKV and earlier releases support
+   * only force leaders. TiFlash need only destroy its learners, which TiKV's protocol provides for.
    */
-  static boolean isSupported(Map<Long, StoreReport> reports) {
-    return reports.values().stream().allMatch(StoreReport::hasRanges);
+  static boolean isSupported(Map<Long, StoreReport> reports, LongPredicate isTiFlash) {
+    return !withoutTiFlash(reports).isEmpty()
+        && reports.entrySet().stream()
+            .allMatch(report -> report.getValue().hasRanges() || isTiFlash.test(report.getKey()));
   }
 
   /** Returns why no plan can be made from these reports, or null if one can. */
@@ -146,12 +151,18 @@ final class RangeRecovery {
 
   private static List<RangeSource.Copy> copies(Map<Long, StoreReport> reports) {
     List<RangeSource.Copy> copies = RangeSource.remnants(reports);
-    reports.forEach((store, report) -> {
-      for (var peer : report.getPeerReportsList()) {
-        copies.add(new RangeSource.Copy(store, new ReportedPeer(store, peer).asRemnant()));
-      }
-    });
+    withoutTiFlash(reports)
+        .forEach((store, report) -> {
+          for (var peer : report.getPeerReportsList()) {
+            copies.add(new RangeSource.Copy(store, new ReportedPeer(store, peer).asRemnant()));
+          }
+        });
     return copies;
+  }
+
+  /** The reports of the stores that can lead a region. */
+  private static Map<Long, StoreReport> withoutTiFlash(Map<Long, StoreReport> reports) {
+    return Maps.filterValues(reports, StoreReport::hasRanges);
   }
 
   Step next(RangeSurvey survey, Map<Long, StoreReport> reports) {
@@ -182,11 +193,12 @@ final class RangeRecovery {
 
   private Map<Long, RecoveryPlan> createPlans(RangeSurvey survey, Map<Long, StoreReport> reports) {
     long version = newVersion(cluster, reports);
+    Set<Long> stores = withoutTiFlash(reports).keySet();
     Map<Long, RecoveryPlan.Builder> plans = new TreeMap<>();
     for (RangeSource source :
         selector.choose(survey.gapsWithoutPeers(), RangeSource.remnants(reports))) {
       RangeSource.Copy copy = source.copy();
-      long store = copy == null ? storeForEmpty(source.range(), reports.keySet()) : copy.storeId();
+      long store = copy == null ? storeForEmpty(source.range(), stores) : copy.storeId();
       if (planFor(plans, store).getCreatesCount() < MAX_ACTIONS_PER_STORE) {
         Region region = source.region(store, version, cluster::newId);
         planFor(plans, store).addCreates(region);

@@ -286,7 +286,8 @@ public final class UnsafeRecovery {
 
   /** Enters the next stage that has work, once all stores have reported. */
   private void advance() {
-    if (stage == RecoveryStage.COLLECT_REPORT && RangeRecovery.isSupported(reports)) {
+    boolean supportsRanges = RangeRecovery.isSupported(reports, this::isTiFlash);
+    if (stage == RecoveryStage.COLLECT_REPORT && supportsRanges) {
       rangeRecovery = new RangeRecovery(cluster, affected);
     }
     String error = failure == null ? RangeRecovery.blockingError(reports) : null;
@@ -294,7 +295,7 @@ public final class UnsafeRecovery {
       fail(error);
     } else if (rangeRecovery == null) {
       advanceForceLeader();
-    } else if (!RangeRecovery.isSupported(reports)) {
+    } else if (!supportsRanges) {
       fail("a store was downgraded");
     } else if (dryRun) {
       advanceDryRun(rangeRecovery);
@@ -367,15 +368,11 @@ public final class UnsafeRecovery {
 
   private void advanceForceLeader() {
     Set<Long> live = reports.keySet();
-    ClusterImage image = cluster.image();
     RecoverySurvey survey =
         new RecoverySurvey(
             reports,
             id -> failedStores.contains(id) || (autoDetect && !live.contains(id)),
-            id -> {
-              StoreInfo store = image.store(id);
-              return store != null && store.isTiFlash();
-            });
+            this::isTiFlash);
     if (!planShown && failure == null) {
       showPlan(PlanDigest.previewForceLeader(survey, reports));
     }
@@ -387,6 +384,11 @@ public final class UnsafeRecovery {
     } catch (RecoveryException e) {
       fail(String.valueOf(e.getMessage()));
     }
+  }
+
+  private boolean isTiFlash(long storeId) {
+    StoreInfo store = cluster.image().store(storeId);
+    return store != null && store.isTiFlash();
   }
 
   /** Enters the first stage at or after {@code from} that has work. Returns false if none has. */

@@ -10,6 +10,7 @@ import io.rutile.pd.core.RegionFlow;
 import io.rutile.pd.core.RegionImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
+import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.pdpb.PeerReport;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -33,6 +35,7 @@ class RangeRecoveryTest {
   private final SimRecoveryCluster cluster = new SimRecoveryCluster();
   private final StoreReport.Builder store1 = StoreReport.newBuilder();
   private final StoreReport.Builder store2 = StoreReport.newBuilder();
+  private final StoreReport.Builder tiFlash = StoreReport.newBuilder();
   private long step;
 
   @BeforeEach
@@ -288,6 +291,62 @@ class RangeRecoveryTest {
   }
 
   @Test
+  void tiFlashLearnersInALostRangeAreStoppedAndNeverBecomeItsSource() {
+    cluster.addStore(9, false, true);
+    Region region = withTiFlash(voters(10, "", "m", 3, 1, 3, 4));
+    peer(store1, region).getRaftStateBuilder().setLastIndex(5);
+    peer(tiFlash, region).getRaftStateBuilder().setLastIndex(200);
+    peer(tiFlash, withTiFlash(voters(11, "m", "", 3, 3, 4)));
+    peer(tiFlash, Region.newBuilder().setId(12).build());
+    cluster.recovery.begin(Set.of(3L, 4L), 600, false);
+
+    Map<Long, RecoveryPlan> stops = exchangeReportsWithTiFlash();
+    assertThat(stops.get(1L).getTombstonesList()).containsExactly(10L);
+    assertThat(stops.get(9L).getTombstonesList()).containsExactly(10L, 11L, 12L);
+    assertThat(cluster.recovery.show().get(1).details())
+        .startsWith(
+            "[, 6D) comes from region 10 on store 1 (version 3, log index 5)",
+            "[6D, ) has no copy and is recreated empty");
+
+    remnant(store1.clearPeerReports(), region);
+    assertThat(exchangeReportsWithTiFlash()).as("until TiFlash has stopped").containsOnlyKeys(9L);
+    tiFlash.clearPeerReports();
+    assertThat(exchangeReportsWithTiFlash()).isEmpty();
+    Map<Long, RecoveryPlan> creates = exchangeReportsWithTiFlash();
+    assertThat(creates).containsOnlyKeys(1L);
+    assertThat(creates.get(1L).getCreatesList()).hasSize(2);
+  }
+
+  @Test
+  void workingRegionLosesItsTiFlashLearnerThatMissedASplit() {
+    Region region = withTiFlash(voters(10, "m", "", 4, 1));
+    peer(store1, region).setIsServing(true);
+    store1.getRangesBuilder();
+    peer(tiFlash, withTiFlash(voters(10, "", "", 3, 1)));
+    Supplier<RangeSurvey> survey =
+        () -> new RangeSurvey(Map.of(1L, store1.build(), 9L, tiFlash.build()));
+    assertThat(survey.get().peersToStop()).isEqualTo(Map.of(10L, List.of(9L)));
+    assertThat(survey.get().stoppedMembers()).isEmpty();
+
+    tiFlash.clearPeerReports();
+
+    assertThat(survey.get().stoppedMembers()).isEqualTo(Map.of(region.getPeers(1), 10L));
+  }
+
+  private static Region withTiFlash(Region region) {
+    return region.toBuilder().addPeers(SimRecoveryCluster.peer(9, PeerRole.Learner)).build();
+  }
+
+  private Map<Long, RecoveryPlan> exchangeReportsWithTiFlash() {
+    cluster.recovery.onHeartbeat(
+        SimRecoveryCluster.heartbeat(9).setStoreReport(tiFlash.setStep(step + 1)).build());
+    Map<Long, RecoveryPlan> plans = exchangeReports();
+    plans.put(9L, cluster.sendHeartbeat(9));
+    plans.values().removeIf(RangeRecoveryTest::onlyRequestsAReport);
+    return plans;
+  }
+
+  @Test
   void regionWhoseQuorumNeedsASnapshotCountsAsAGap() {
     Region region = voters(10, "", "", 3, 1, 2, 3);
     peer(store1, region).setIsServing(true).addPendingPeers(region.getPeers(1).getId());
@@ -360,12 +419,13 @@ class RangeRecoveryTest {
     cluster.recovery.onHeartbeat(heartbeatWithReport(1, store1));
     plans.put(2L, cluster.recovery.onHeartbeat(heartbeatWithReport(2, store2)));
     plans.put(1L, cluster.sendHeartbeat(1));
-    plans
-        .values()
-        .removeIf(plan ->
-            plan == null
-                || plan.getTombstonesCount() + plan.getCreatesCount() + plan.getChecksCount() == 0);
+    plans.values().removeIf(RangeRecoveryTest::onlyRequestsAReport);
     return plans;
+  }
+
+  private static boolean onlyRequestsAReport(@Nullable RecoveryPlan plan) {
+    return plan == null
+        || plan.getTombstonesCount() + plan.getCreatesCount() + plan.getChecksCount() == 0;
   }
 
   private StoreHeartbeatRequest heartbeatWithReport(long store, StoreReport.Builder report) {
