@@ -1,6 +1,5 @@
 package io.rutile.pd.recovery;
 
-import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
@@ -15,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -27,13 +25,14 @@ import org.jspecify.annotations.Nullable;
  * applies the rest of its log, removes the peer and keeps its data, which is then called a remnant.
  * Once a gap has no peers left, each of its keys gets a new region on the store with the
  * {@linkplain CopySelector best} remnant. No step deletes data, and each step depends only on the
- * latest reports, so an interrupted recovery can simply be run again. TiFlash's learners cannot
- * lead, so they are stopped without leaving a remnant.
+ * latest reports, so an interrupted recovery can simply be run again.
  *
  * <p>A region that has a quorum gets a grace period to elect a leader, finish a merge or bring a
  * lagging member up to date. Replacing the region after that time is also safe, since the most
  * up-to-date log in a quorum has every acknowledged write. If a region has a quorum without its
  * lagging member, only that member is removed.
+ *
+ * <p>TiFlash's learners neither vote nor lead, so they take no part until {@link #cleanUpTiFlash}.
  *
  * <p>Guarded by the lock of {@link UnsafeRecovery}.
  */
@@ -69,13 +68,11 @@ final class RangeRecovery {
   }
 
   /**
-   * Whether all stores can take part in a recovery by key range. TiKV and earlier releases support
-   * only force leaders. TiFlash need only destroy its learners, which TiKV's protocol provides for.
+   * Whether all these stores can recover by key range. TiKV and earlier releases support only force
+   * leaders.
    */
-  static boolean isSupported(Map<Long, StoreReport> reports, LongPredicate isTiFlash) {
-    return !withoutTiFlash(reports).isEmpty()
-        && reports.entrySet().stream()
-            .allMatch(report -> report.getValue().hasRanges() || isTiFlash.test(report.getKey()));
+  static boolean isSupported(Map<Long, StoreReport> reports) {
+    return !reports.isEmpty() && reports.values().stream().allMatch(StoreReport::hasRanges);
   }
 
   /** Returns why no plan can be made from these reports, or null if one can. */
@@ -151,18 +148,12 @@ final class RangeRecovery {
 
   private static List<RangeSource.Copy> copies(Map<Long, StoreReport> reports) {
     List<RangeSource.Copy> copies = RangeSource.remnants(reports);
-    withoutTiFlash(reports)
-        .forEach((store, report) -> {
-          for (var peer : report.getPeerReportsList()) {
-            copies.add(new RangeSource.Copy(store, new ReportedPeer(store, peer).asRemnant()));
-          }
-        });
+    reports.forEach((store, report) -> {
+      for (var peer : report.getPeerReportsList()) {
+        copies.add(new RangeSource.Copy(store, new ReportedPeer(store, peer).asRemnant()));
+      }
+    });
     return copies;
-  }
-
-  /** The reports of the stores that can lead a region. */
-  private static Map<Long, StoreReport> withoutTiFlash(Map<Long, StoreReport> reports) {
-    return Maps.filterValues(reports, StoreReport::hasRanges);
   }
 
   Step next(RangeSurvey survey, Map<Long, StoreReport> reports) {
@@ -175,6 +166,16 @@ final class RangeRecovery {
     // stop, and so miss a merge that completed before that stop.
     Map<Long, RecoveryPlan> createPlans = shouldWait ? Map.of() : createPlans(survey, reports);
     return createPlans.isEmpty() ? WAIT : new Step(RecoveryStage.CREATE_REGION, createPlans);
+  }
+
+  /** Plans the step that follows once no gaps are left, or returns null if none is needed. */
+  @Nullable Step cleanUpTiFlash(RangeSurvey survey, Map<Long, StoreReport> tiFlashReports) {
+    TiFlashCleanup cleanup = new TiFlashCleanup(survey.leaders(), tiFlashReports);
+    blockingRegions = cleanup.blockingRegions();
+    if (!cleanup.plans().isEmpty()) {
+      return new Step(RecoveryStage.TOMBSTONE_TIFLASH_LEARNER, cleanup.plans());
+    }
+    return blockingRegions.isEmpty() ? null : WAIT;
   }
 
   private static Map<Long, RecoveryPlan> stopPlans(RangeSurvey survey) {
@@ -193,12 +194,11 @@ final class RangeRecovery {
 
   private Map<Long, RecoveryPlan> createPlans(RangeSurvey survey, Map<Long, StoreReport> reports) {
     long version = newVersion(cluster, reports);
-    Set<Long> stores = withoutTiFlash(reports).keySet();
     Map<Long, RecoveryPlan.Builder> plans = new TreeMap<>();
     for (RangeSource source :
         selector.choose(survey.gapsWithoutPeers(), RangeSource.remnants(reports))) {
       RangeSource.Copy copy = source.copy();
-      long store = copy == null ? storeForEmpty(source.range(), stores) : copy.storeId();
+      long store = copy == null ? storeForEmpty(source.range(), reports.keySet()) : copy.storeId();
       if (planFor(plans, store).getCreatesCount() < MAX_ACTIONS_PER_STORE) {
         Region region = source.region(store, version, cluster::newId);
         planFor(plans, store).addCreates(region);

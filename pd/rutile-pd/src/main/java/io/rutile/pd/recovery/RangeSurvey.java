@@ -26,7 +26,6 @@ final class RangeSurvey {
   private KeyRanges gaps;
   private final Map<Long, ReportedPeer> working = new TreeMap<>();
   private final Set<Long> stoppedPeers = new HashSet<>();
-  private final Set<Long> tiFlashStores = new HashSet<>();
   private final Map<Long, List<Long>> peersToStop = new TreeMap<>();
   private final Set<Long> recoverable = new TreeSet<>();
 
@@ -36,9 +35,6 @@ final class RangeSurvey {
   RangeSurvey(Map<Long, StoreReport> reports) {
     reports.forEach((store, report) -> {
       stoppedPeers.addAll(report.getRanges().getStoppedPeersList());
-      if (!report.hasRanges()) {
-        tiFlashStores.add(store);
-      }
       for (var peerReport : report.getPeerReportsList()) {
         ReportedPeer peer = new ReportedPeer(store, peerReport);
         peers.computeIfAbsent(peer.regionId(), _ -> new ArrayList<>()).add(peer);
@@ -61,9 +57,7 @@ final class RangeSurvey {
         .removeIf(leader -> !hasQuorum(leader.region(), laggingPeers(leader))));
     for (List<ReportedPeer> regionPeers : peers.values()) {
       for (ReportedPeer peer : regionPeers) {
-        if (!peer.isInitialized()) {
-          stopUninitialized(peer.regionId(), peer.storeId());
-        } else if (isInGap(peer.region())) {
+        if (isInGap(peer.region())) {
           classify(peer);
         }
       }
@@ -72,18 +66,12 @@ final class RangeSurvey {
       report.getRanges().getChangingList().stream()
           .filter(this::isInGap)
           .forEach(regionsInGaps::add);
-      report.getRanges().getUninitializedList().forEach(region -> stopUninitialized(region, store));
+      // Stop the uninitialized peers of regions that do not work: their ranges are unknown, and a
+      // late snapshot could revive a replaced region.
+      report.getRanges().getUninitializedList().stream()
+          .filter(region -> !working.containsKey(region))
+          .forEach(region -> markToStop(region, store));
     });
-  }
-
-  /**
-   * Stops an uninitialized peer unless its region works: its range is unknown, and a late snapshot
-   * could revive a replaced region.
-   */
-  private void stopUninitialized(long regionId, long storeId) {
-    if (!working.containsKey(regionId)) {
-      markToStop(regionId, storeId);
-    }
   }
 
   /**
@@ -106,18 +94,12 @@ final class RangeSurvey {
         .findAny();
   }
 
-  /**
-   * The members of working regions that a recovery has stopped, with their region IDs. TiFlash
-   * keeps no record of that, so each of its learners without data counts. Its rule replaces the
-   * learner.
-   */
+  /** The members of working regions that a recovery has stopped, with their region IDs. */
   Map<Peer, Long> stoppedMembers() {
     Map<Peer, Long> stopped = new LinkedHashMap<>();
     for (ReportedPeer leader : working.values()) {
       for (Peer member : leader.region().getPeersList()) {
-        boolean mayBeStopped =
-            stoppedPeers.contains(member.getId()) || tiFlashStores.contains(member.getStoreId());
-        if (mayBeStopped && reportOf(leader, member).isEmpty()) {
+        if (stoppedPeers.contains(member.getId()) && reportOf(leader, member).isEmpty()) {
           stopped.put(member, leader.regionId());
         }
       }
@@ -163,6 +145,11 @@ final class RangeSurvey {
 
   Set<Long> working() {
     return working.keySet();
+  }
+
+  /** The leaders of the working regions, by region ID. */
+  Map<Long, ReportedPeer> leaders() {
+    return working;
   }
 
   List<KeyRange> gaps() {

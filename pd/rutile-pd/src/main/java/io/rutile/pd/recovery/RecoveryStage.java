@@ -19,7 +19,7 @@ public enum RecoveryStage {
   STOP_PEERS("stop peers"),
   /** New regions are created on the newest data of lost ranges. */
   CREATE_REGION("create region"),
-  /** TiFlash learners with a lost region's newest log are removed, because they cannot lead. */
+  /** TiFlash's learners of lost regions are destroyed, because they cannot lead. */
   TOMBSTONE_TIFLASH_LEARNER("tombstone TiFlash learner"),
   /**
    * The targets of committed merges become force leaders first, before any other force leader

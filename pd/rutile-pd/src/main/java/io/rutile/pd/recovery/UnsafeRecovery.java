@@ -2,6 +2,7 @@ package io.rutile.pd.recovery;
 
 import com.google.common.collect.Interner;
 import com.google.common.collect.Interners;
+import com.google.common.collect.Maps;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.text.Texts;
@@ -286,7 +287,8 @@ public final class UnsafeRecovery {
 
   /** Enters the next stage that has work, once all stores have reported. */
   private void advance() {
-    boolean supportsRanges = RangeRecovery.isSupported(reports, this::isTiFlash);
+    Map<Long, StoreReport> withoutTiFlash = Maps.filterKeys(reports, store -> !isTiFlash(store));
+    boolean supportsRanges = RangeRecovery.isSupported(withoutTiFlash);
     if (stage == RecoveryStage.COLLECT_REPORT && supportsRanges) {
       rangeRecovery = new RangeRecovery(cluster, affected);
     }
@@ -298,57 +300,64 @@ public final class UnsafeRecovery {
     } else if (!supportsRanges) {
       fail("a store was downgraded");
     } else if (dryRun) {
-      advanceDryRun(rangeRecovery);
+      advanceDryRun(rangeRecovery, withoutTiFlash);
     } else {
-      advance(rangeRecovery);
+      advance(rangeRecovery, withoutTiFlash);
     }
   }
 
-  private void advanceDryRun(RangeRecovery recovery) {
-    RangeSurvey survey = recovery.survey(reports);
+  private void advanceDryRun(RangeRecovery recovery, Map<Long, StoreReport> withoutTiFlash) {
+    RangeSurvey survey = recovery.survey(withoutTiFlash);
     if (dryRunRounds == null) {
       dryRunRounds = new DryRun(survey, clock.monotonicNanos());
     }
     if (dryRunRounds.addRoundAndCheckGracePeriod(survey, clock.monotonicNanos())) {
       enter(RecoveryStage.WAIT_FOR_REGIONS, Map.of());
-    } else if (!tryEnterCheckStage(recovery, dryRunRounds.gaps())) {
+    } else if (!tryEnterCheckStage(recovery, dryRunRounds.gaps(), withoutTiFlash)) {
       warnedCorruptReplicas.clear();
-      warnedCorruptReplicas.addAll(recovery.skippedCorruptCopies(dryRunRounds.gaps(), reports));
-      showPlan(recovery.preview(dryRunRounds.gaps(), reports));
+      warnedCorruptReplicas.addAll(
+          recovery.skippedCorruptCopies(dryRunRounds.gaps(), withoutTiFlash));
+      showPlan(recovery.preview(dryRunRounds.gaps(), withoutTiFlash));
       finish();
     }
   }
 
-  private void advance(RangeRecovery recovery) {
-    RangeSurvey survey = recovery.survey(reports);
+  private void advance(RangeRecovery recovery, Map<Long, StoreReport> withoutTiFlash) {
+    RangeSurvey survey = recovery.survey(withoutTiFlash);
     stoppedPeers.add(survey);
     if (recovery.isAnyRegionInGracePeriod(survey, clock.monotonicNanos())) {
       enter(RecoveryStage.WAIT_FOR_REGIONS, Map.of());
       return;
     }
-    if (tryEnterCheckStage(recovery, survey.gaps())) {
+    if (tryEnterCheckStage(recovery, survey.gaps(), withoutTiFlash)) {
       return;
     }
     if (!planShown) {
-      showPlan(recovery.preview(survey.gaps(), reports));
+      showPlan(recovery.preview(survey.gaps(), withoutTiFlash));
     }
-    List<String> skippedReplicas = recovery.skippedCorruptCopies(survey.gaps(), reports);
+    List<String> skippedReplicas = recovery.skippedCorruptCopies(survey.gaps(), withoutTiFlash);
     if (warnedCorruptReplicas.addAll(skippedReplicas)) {
       fail(
           "older copies would replace the corrupt ones of "
               + skippedReplicas
               + ". Copy those stores' data directories, then run it again");
-    } else if (survey.gaps().isEmpty()) {
+      return;
+    }
+    RangeRecovery.Step next =
+        survey.gaps().isEmpty()
+            ? recovery.cleanUpTiFlash(survey, Maps.filterKeys(reports, this::isTiFlash))
+            : recovery.next(survey, withoutTiFlash);
+    if (next == null) {
       finish();
     } else {
-      RangeRecovery.Step next = recovery.next(survey, reports);
       enter(next.stage(), next.plans());
     }
   }
 
   /** Enters the check stage if any store must verify its data first, and returns whether it did. */
-  private boolean tryEnterCheckStage(RangeRecovery recovery, List<KeyRange> gaps) {
-    Map<Long, RecoveryPlan> checks = recovery.planChecks(gaps, reports);
+  private boolean tryEnterCheckStage(
+      RangeRecovery recovery, List<KeyRange> gaps, Map<Long, StoreReport> withoutTiFlash) {
+    Map<Long, RecoveryPlan> checks = recovery.planChecks(gaps, withoutTiFlash);
     if (!checks.isEmpty()) {
       planShown = false; // The results of the checks may change the plan.
       enter(RecoveryStage.CHECK_COPIES, checks);

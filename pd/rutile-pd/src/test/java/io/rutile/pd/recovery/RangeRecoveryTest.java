@@ -291,7 +291,7 @@ class RangeRecoveryTest {
   }
 
   @Test
-  void tiFlashLearnersInALostRangeAreStoppedAndNeverBecomeItsSource() {
+  void tiFlashIsNeverASourceAndLosesItsLearnersOfReplacedRegionsLast() {
     cluster.addStore(9, false, true);
     Region region = withTiFlash(voters(10, "", "m", 3, 1, 3, 4));
     peer(store1, region).getRaftStateBuilder().setLastIndex(5);
@@ -300,37 +300,40 @@ class RangeRecoveryTest {
     peer(tiFlash, Region.newBuilder().setId(12).build());
     cluster.recovery.begin(Set.of(3L, 4L), 600, false);
 
-    Map<Long, RecoveryPlan> stops = exchangeReportsWithTiFlash();
-    assertThat(stops.get(1L).getTombstonesList()).containsExactly(10L);
-    assertThat(stops.get(9L).getTombstonesList()).containsExactly(10L, 11L, 12L);
+    assertThat(exchangeReportsWithTiFlash()).containsOnlyKeys(1L);
     assertThat(cluster.recovery.show().get(1).details())
         .startsWith(
             "[, 6D) comes from region 10 on store 1 (version 3, log index 5)",
             "[6D, ) has no copy and is recreated empty");
-
     remnant(store1.clearPeerReports(), region);
-    assertThat(exchangeReportsWithTiFlash()).as("until TiFlash has stopped").containsOnlyKeys(9L);
-    tiFlash.clearPeerReports();
     assertThat(exchangeReportsWithTiFlash()).isEmpty();
     Map<Long, RecoveryPlan> creates = exchangeReportsWithTiFlash();
     assertThat(creates).containsOnlyKeys(1L);
-    assertThat(creates.get(1L).getCreatesList()).hasSize(2);
+
+    creates.get(1L).getCreatesList().forEach(created -> peer(store1, created).setIsServing(true));
+    assertThat(exchangeReportsWithTiFlash().get(9L).getTombstonesList())
+        .containsExactly(10L, 11L, 12L);
+    tiFlash.clearPeerReports();
+    exchangeReportsWithTiFlash();
+    assertThat(cluster.recovery.stage()).isEqualTo(RecoveryStage.FINISHED);
   }
 
   @Test
-  void workingRegionLosesItsTiFlashLearnerThatMissedASplit() {
-    Region region = withTiFlash(voters(10, "m", "", 4, 1));
-    peer(store1, region).setIsServing(true);
-    store1.getRangesBuilder();
-    peer(tiFlash, withTiFlash(voters(10, "", "", 3, 1)));
-    Supplier<RangeSurvey> survey =
-        () -> new RangeSurvey(Map.of(1L, store1.build(), 9L, tiFlash.build()));
-    assertThat(survey.get().peersToStop()).isEqualTo(Map.of(10L, List.of(9L)));
-    assertThat(survey.get().stoppedMembers()).isEmpty();
+  void tiFlashKeepsAMergeSourceWhileItsTargetMayReplayTheMerge() {
+    cluster.addStore(9, false, true);
+    Region target = withTiFlash(voters(10, "", "", 5, 1));
+    PeerReport.Builder leader = peer(store1, target).setIsServing(true);
+    peer(tiFlash, withTiFlash(voters(10, "m", "", 3, 1)));
+    peer(tiFlash, withTiFlash(voters(11, "", "m", 4, 1)));
+    cluster.recovery.begin(Set.of(3L, 4L), 600, false);
 
-    tiFlash.clearPeerReports();
+    assertThat(exchangeReportsWithTiFlash()).isEmpty();
+    assertThat(cluster.recovery.stage()).isEqualTo(RecoveryStage.WAIT_FOR_REGIONS);
 
-    assertThat(survey.get().stoppedMembers()).isEqualTo(Map.of(region.getPeers(1), 10L));
+    leader.addPendingPeers(target.getPeers(1).getId());
+    assertThat(exchangeReportsWithTiFlash().get(9L).getTombstonesList())
+        .as("once the target needs a snapshot")
+        .containsExactly(11L);
   }
 
   private static Region withTiFlash(Region region) {
