@@ -41,7 +41,7 @@ final class RangeRecovery {
   static final long GRACE_NANOS = 30_000_000_000L;
 
   /** Bounds a heartbeat response, and the work that one step gives a store. */
-  private static final int MAX_ACTIONS_PER_STORE = 8192;
+  static final int MAX_ACTIONS_PER_STORE = 8192;
 
   /**
    * Added to the highest known epoch version, because clients may have cached versions that only

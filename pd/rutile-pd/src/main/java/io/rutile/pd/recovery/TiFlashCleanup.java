@@ -12,10 +12,10 @@ import java.util.TreeSet;
  * The last stage of a recovery by key range, once every key has a working region again. It destroys
  * TiFlash's learners of the replaced regions, which would block the new regions' snapshots.
  *
- * <p>Learners of working regions are left to catch up, since destroying one while it applies a
- * snapshot crashes its store. A store is cleaned up only after they have replayed the splits and
- * merges in their logs: a split may create a learner of a replaced region, and a merge would wait
- * forever for a source that was destroyed. Immutable once built.
+ * <p>Members of working regions are left to catch up, since destroying one while it applies a
+ * snapshot crashes its store. A store is cleaned up only after they have caught up on splits and
+ * merges: a split may create a learner of a replaced region, and a merge would wait forever for a
+ * source that was destroyed. Immutable once built.
  */
 final class TiFlashCleanup {
   private final Map<Long, RecoveryPlan> plans = new TreeMap<>();
@@ -26,31 +26,37 @@ final class TiFlashCleanup {
    */
   TiFlashCleanup(Map<Long, ReportedPeer> leaders, Map<Long, StoreReport> tiFlashReports) {
     tiFlashReports.forEach((store, report) -> {
-      Set<Long> replaced = new TreeSet<>();
-      Set<Long> replaying = new TreeSet<>();
+      Set<Long> stale = new TreeSet<>();
+      Set<Long> lagging = new TreeSet<>();
       for (var peerReport : report.getPeerReportsList()) {
         ReportedPeer learner = new ReportedPeer(store, peerReport);
         ReportedPeer leader = leaders.get(learner.regionId());
-        if (leader == null) {
-          replaced.add(learner.regionId());
-        } else if (willReplaySplitOrMerge(learner, leader)) {
-          replaying.add(learner.regionId());
+        if (leader == null || wasRemoved(learner, leader)) {
+          stale.add(learner.regionId());
+        } else if (hasMissedSplitOrMerge(learner, leader)) {
+          lagging.add(learner.regionId());
         }
       }
-      blockingRegions.addAll(replaying.isEmpty() ? replaced : replaying);
-      if (replaying.isEmpty() && !replaced.isEmpty()) {
-        plans.put(store, RecoveryPlan.newBuilder().addAllTombstones(replaced).build());
+      blockingRegions.addAll(lagging.isEmpty() ? stale : lagging);
+      if (lagging.isEmpty() && !stale.isEmpty()) {
+        List<Long> batch = stale.stream().limit(RangeRecovery.MAX_ACTIONS_PER_STORE).toList();
+        plans.put(store, RecoveryPlan.newBuilder().addAllTombstones(batch).build());
       }
     });
   }
 
-  private static boolean willReplaySplitOrMerge(ReportedPeer learner, ReportedPeer leader) {
-    List<Long> needingSnapshot = leader.report().getPendingPeersList();
-    return learner.region().getRegionEpoch().getVersion()
-            < leader.region().getRegionEpoch().getVersion()
+  /** A removed learner cannot find that out if all the voters that it knows are lost. */
+  private static boolean wasRemoved(ReportedPeer learner, ReportedPeer leader) {
+    return learner.isInitialized()
+        && learner.compareEpoch(leader) < 0
         && leader.region().getPeersList().stream()
-            .anyMatch(
-                member -> learner.isMember(member) && !needingSnapshot.contains(member.getId()));
+            .noneMatch(member -> member.getStoreId() == learner.storeId());
+  }
+
+  private static boolean hasMissedSplitOrMerge(ReportedPeer learner, ReportedPeer leader) {
+    return leader.region().getPeersList().stream().anyMatch(learner::isMember)
+        && learner.region().getRegionEpoch().getVersion()
+            < leader.region().getRegionEpoch().getVersion();
   }
 
   Map<Long, RecoveryPlan> plans() {

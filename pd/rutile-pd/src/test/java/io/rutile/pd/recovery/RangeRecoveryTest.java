@@ -319,10 +319,11 @@ class RangeRecoveryTest {
   }
 
   @Test
-  void tiFlashKeepsAMergeSourceWhileItsTargetMayReplayTheMerge() {
+  void tiFlashKeepsAMergeSourceUntilItsTargetHasCaughtUp() {
     cluster.addStore(9, false, true);
     Region target = withTiFlash(voters(10, "", "", 5, 1));
-    PeerReport.Builder leader = peer(store1, target).setIsServing(true);
+    // After an election, a learner is pending even if it needs no snapshot.
+    peer(store1, target).setIsServing(true).addPendingPeers(target.getPeers(1).getId());
     peer(tiFlash, withTiFlash(voters(10, "m", "", 3, 1)));
     peer(tiFlash, withTiFlash(voters(11, "", "m", 4, 1)));
     cluster.recovery.begin(Set.of(3L, 4L), 600, false);
@@ -330,10 +331,18 @@ class RangeRecoveryTest {
     assertThat(exchangeReportsWithTiFlash()).isEmpty();
     assertThat(cluster.recovery.stage()).isEqualTo(RecoveryStage.WAIT_FOR_REGIONS);
 
-    leader.addPendingPeers(target.getPeers(1).getId());
-    assertThat(exchangeReportsWithTiFlash().get(9L).getTombstonesList())
-        .as("once the target needs a snapshot")
-        .containsExactly(11L);
+    tiFlash.getPeerReportsBuilder(0).getRegionStateBuilder().setRegion(target);
+    assertThat(exchangeReportsWithTiFlash().get(9L).getTombstonesList()).containsExactly(11L);
+  }
+
+  @Test
+  void tiFlashLosesALearnerThatMissedItsRemoval() {
+    cluster.addStore(9, false, true);
+    peer(store1, voters(10, "", "", 4, 1)).setIsServing(true);
+    peer(tiFlash, withTiFlash(voters(10, "", "", 3, 3, 4)));
+    cluster.recovery.begin(Set.of(3L, 4L), 600, false);
+
+    assertThat(exchangeReportsWithTiFlash().get(9L).getTombstonesList()).containsExactly(10L);
   }
 
   private static Region withTiFlash(Region region) {
