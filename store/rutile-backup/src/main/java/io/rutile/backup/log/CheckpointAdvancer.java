@@ -5,13 +5,15 @@ import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import io.rutile.proto.kvrpcpb.APIVersion;
+import java.time.Duration;
 import java.util.List;
 
 /**
  * Advances log backup's global checkpoint, which is the lowest checkpoint of any key. It runs on
- * the store that leads the region with the task's first key. Several advancers, including TiDB's,
- * may run at once, because each publishes only valid checkpoints and never lowers the published
- * checkpoint.
+ * the store that leads the region with the task's first key. That may be a TiKV store, which has no
+ * advancer, so in a mixed cluster the first Rutile store stands in. Several advancers, including
+ * TiDB's, may run at once, because each publishes only valid checkpoints and never lowers the
+ * published checkpoint.
  *
  * <p>A restore relies on the order of publication: first the {@code LogGap}s (changes that the log
  * misses) and keyspaces known so far, then the checkpoint in external storage, and last the
@@ -19,11 +21,14 @@ import java.util.List;
  */
 final class CheckpointAdvancer {
   private static final int ROUNDS_PER_FLUSH = 10;
+  private static final Duration STAND_IN_CHECK_INTERVAL = Duration.ofSeconds(10);
 
   private final TaskContext context;
   private final CheckpointSpans spans = new CheckpointSpans();
   private final GapStore gaps;
   private long nextRoundNanos;
+  private long nextStandInCheckNanos;
+  private boolean standsIn;
   private long collectedTs;
   private long publishedTs;
   private String bottleneck = "";
@@ -33,11 +38,12 @@ final class CheckpointAdvancer {
     this.context = context;
     this.gaps = new GapStore(context.deps.metaStore());
     this.nextRoundNanos = context.clock.monotonicNanos();
+    this.nextStandInCheckNanos = nextRoundNanos;
   }
 
   void tick() {
     List<KeyRange> ranges = context.task().ranges();
-    if (!context.regions.leadsFirstKey()) {
+    if (!context.regions.leadsFirstKey() && !standsIn()) {
       context.health.onSuccess(Job.ADVANCE);
       return;
     }
@@ -60,6 +66,15 @@ final class CheckpointAdvancer {
     if (roundDue || advanced) {
       updateHealth(checkpointTs);
     }
+  }
+
+  private boolean standsIn() {
+    long now = context.clock.monotonicNanos();
+    if (now - nextStandInCheckNanos >= 0) {
+      standsIn = context.cluster.firstStoreBesideTikv() == context.deps.storeId();
+      nextStandInCheckNanos = now + STAND_IN_CHECK_INTERVAL.toNanos();
+    }
+    return standsIn;
   }
 
   private void publish(long checkpoint) {

@@ -4,6 +4,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.storage.KeyCodec;
+import io.rutile.base.release.StoreProgram;
 import io.rutile.client.bulk.BulkClient;
 import io.rutile.client.internal.route.Cluster;
 import io.rutile.client.internal.route.Futures;
@@ -17,6 +18,7 @@ import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.proto.logbackuppb.RegionCheckpoint;
 import io.rutile.proto.logbackuppb.RegionIdentity;
+import io.rutile.proto.metapb.Store;
 import io.rutile.rpc.channel.ChannelPool;
 import java.time.Duration;
 import java.util.List;
@@ -64,6 +66,18 @@ public final class RemoteLogCluster implements LogCluster {
       }
     }
     return highest;
+  }
+
+  @Override
+  public long firstStoreBesideTikv() {
+    List<Store> all = stores.dataStores();
+    List<Long> rutile =
+        all.stream()
+            .filter(store -> StoreProgram.of(store.getGitHash(), "").isRutile())
+            .map(Store::getId)
+            .sorted()
+            .toList();
+    return rutile.isEmpty() || rutile.size() == all.size() ? 0 : rutile.getFirst();
   }
 
   @Override

@@ -80,6 +80,7 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
   List<KeyspaceMeta> keyspaces = List.of();
   long startTs;
   long gcSafePoint;
+  long firstStoreBesideTikv;
   Runnable whileScanWaits = this::flush;
   Runnable afterCheckpointResponse = () -> {};
   Predicate<LockInfo> resolver = lock -> false;
@@ -264,6 +265,14 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
     return region;
   }
 
+  /** Hands the leadership of a region to another store, which has flushed up to the present. */
+  void leadElsewhere(long id) {
+    Region region = requireNonNull(regions.get(id));
+    log.onRoleChange(region, 2, false);
+    Peer leader = region.getPeers(0).toBuilder().setStoreId(STORE + 1).build();
+    regions.put(id, region.toBuilder().setPeers(0, leader).build());
+  }
+
   /** Makes the store lose and regain the leadership of every region. */
   void reelect() {
     for (Region region : regions.values()) {
@@ -393,6 +402,11 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
   }
 
   @Override
+  public long firstStoreBesideTikv() {
+    return firstStoreBesideTikv;
+  }
+
+  @Override
   public List<KeyspaceMeta> keyspaces() {
     return keyspaces;
   }
@@ -415,6 +429,10 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
 
   @Override
   public List<RegionCheckpoint> checkpoints(long storeId, List<RegionIdentity> requested) {
+    if (storeId != STORE) {
+      RegionCheckpoint.Builder present = RegionCheckpoint.newBuilder().setCheckpoint(timestamp());
+      return requested.stream().map(region -> present.setRegion(region).build()).toList();
+    }
     List<RegionCheckpoint> results = log.checkpoints(requested);
     afterCheckpointResponse.run();
     return results;

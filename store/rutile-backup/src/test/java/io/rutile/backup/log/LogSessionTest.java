@@ -441,6 +441,20 @@ class LogSessionTest {
   }
 
   @Test
+  void firstRutileStoreAdvancesWhileTikvLeadsTheFirstKey() {
+    long before = store.round();
+    store.leadElsewhere(1);
+    store.firstStoreBesideTikv = LogFixture.STORE + 2;
+    store.round();
+    assertThat(store.task().globalCheckpoint()).isEqualTo(before);
+
+    store.firstStoreBesideTikv = LogFixture.STORE;
+    store.advanceClock(Duration.ofSeconds(10));
+    long now = store.round();
+    assertThat(store.task().globalCheckpoint()).isGreaterThanOrEqualTo(now);
+  }
+
+  @Test
   void slowAdvancerDoesNotLowerTheCheckpoint() {
     store.round();
     LogTask stale = store.task();

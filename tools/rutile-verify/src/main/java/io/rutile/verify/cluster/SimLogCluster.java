@@ -28,6 +28,11 @@ record SimLogCluster(MovementCluster cluster, long caller) implements LogCluster
   }
 
   @Override
+  public long firstStoreBesideTikv() {
+    return 0;
+  }
+
+  @Override
   public List<KeyspaceMeta> keyspaces() {
     return cluster.pd.keyspaces();
   }
