@@ -3,6 +3,7 @@ package io.rutile.backup.log;
 import io.rutile.backup.log.TaskHealth.Job;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.codec.TimeStamp;
 import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import java.time.Duration;
@@ -11,9 +12,9 @@ import java.util.List;
 /**
  * Advances log backup's global checkpoint, which is the lowest checkpoint of any key. It runs on
  * the store that leads the region with the task's first key. That may be a TiKV store, which has no
- * advancer, so in a mixed cluster the first Rutile store stands in. Several advancers, including
- * TiDB's, may run at once, because each publishes only valid checkpoints and never lowers the
- * published checkpoint.
+ * advancer, so in a mixed cluster every store stands in while the checkpoint is overdue. Several
+ * advancers, including TiDB's, may run at once, because each publishes only valid checkpoints and
+ * never lowers the published checkpoint.
  *
  * <p>A restore relies on the order of publication: first the {@code LogGap}s (changes that the log
  * misses) and keyspaces known so far, then the checkpoint in external storage, and last the
@@ -71,7 +72,10 @@ final class CheckpointAdvancer {
   private boolean standsIn() {
     long now = context.clock.monotonicNanos();
     if (now - nextStandInCheckNanos >= 0) {
-      standsIn = context.cluster.firstStoreBesideTikv() == context.deps.storeId();
+      long ageMillis =
+          context.clock.wallMillis() - TimeStamp.physicalMillis(context.task().resumeTs());
+      boolean isOverdue = ageMillis > context.settings().flushInterval().toMillis() * 3 / 2;
+      standsIn = isOverdue && context.cluster.hasTikvStores();
       nextStandInCheckNanos = now + STAND_IN_CHECK_INTERVAL.toNanos();
     }
     return standsIn;

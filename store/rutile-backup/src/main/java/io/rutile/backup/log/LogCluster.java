@@ -26,8 +26,7 @@ public interface LogCluster {
   /** Returns the highest GC safe point that applies to any key of the ranges. */
   long gcSafePoint(List<KeyRange> ranges);
 
-  /** Returns the Rutile store with the lowest ID, or 0 unless the cluster also has TiKV stores. */
-  long firstStoreBesideTikv();
+  boolean hasTikvStores();
 
   /** Returns all keyspaces, ordered by ID. */
   List<KeyspaceMeta> keyspaces();

@@ -18,7 +18,6 @@ import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.proto.logbackuppb.RegionCheckpoint;
 import io.rutile.proto.logbackuppb.RegionIdentity;
-import io.rutile.proto.metapb.Store;
 import io.rutile.rpc.channel.ChannelPool;
 import java.time.Duration;
 import java.util.List;
@@ -69,15 +68,9 @@ public final class RemoteLogCluster implements LogCluster {
   }
 
   @Override
-  public long firstStoreBesideTikv() {
-    List<Store> all = stores.dataStores();
-    List<Long> rutile =
-        all.stream()
-            .filter(store -> StoreProgram.of(store.getGitHash(), "").isRutile())
-            .map(Store::getId)
-            .sorted()
-            .toList();
-    return rutile.isEmpty() || rutile.size() == all.size() ? 0 : rutile.getFirst();
+  public boolean hasTikvStores() {
+    return stores.dataStores().stream()
+        .anyMatch(store -> StoreProgram.of(store.getGitHash(), "") == StoreProgram.TIKV);
   }
 
   @Override

@@ -80,7 +80,7 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
   List<KeyspaceMeta> keyspaces = List.of();
   long startTs;
   long gcSafePoint;
-  long firstStoreBesideTikv;
+  boolean hasTikvStores;
   Runnable whileScanWaits = this::flush;
   Runnable afterCheckpointResponse = () -> {};
   Predicate<LockInfo> resolver = lock -> false;
@@ -402,8 +402,8 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
   }
 
   @Override
-  public long firstStoreBesideTikv() {
-    return firstStoreBesideTikv;
+  public boolean hasTikvStores() {
+    return hasTikvStores;
   }
 
   @Override

@@ -441,14 +441,14 @@ class LogSessionTest {
   }
 
   @Test
-  void firstRutileStoreAdvancesWhileTikvLeadsTheFirstKey() {
+  void anyStoreAdvancesAnOverdueCheckpointWhileTikvLeadsTheFirstKey() {
     long before = store.round();
     store.leadElsewhere(1);
-    store.firstStoreBesideTikv = LogFixture.STORE + 2;
+    store.advanceClock(Duration.ofSeconds(10));
     store.round();
     assertThat(store.task().globalCheckpoint()).isEqualTo(before);
 
-    store.firstStoreBesideTikv = LogFixture.STORE;
+    store.hasTikvStores = true;
     store.advanceClock(Duration.ofSeconds(10));
     long now = store.round();
     assertThat(store.task().globalCheckpoint()).isGreaterThanOrEqualTo(now);

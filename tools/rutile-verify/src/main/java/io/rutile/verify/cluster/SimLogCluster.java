@@ -28,8 +28,8 @@ record SimLogCluster(MovementCluster cluster, long caller) implements LogCluster
   }
 
   @Override
-  public long firstStoreBesideTikv() {
-    return 0;
+  public boolean hasTikvStores() {
+    return false;
   }
 
   @Override
