@@ -604,6 +604,24 @@ class FailoverTest extends LivenessScenario {
     assertThat(leader()).isEqualTo(leader);
   }
 
+  @Test
+  void aHibernatedLeaderWakesForALearnerThatStartsLateAndLacksLiveness() {
+    start(3, DEFAULTS);
+    int added = cluster.add(DEFAULTS.with(TIMEOUT, "0s"));
+    cluster.start(added);
+    cluster.crash(added);
+    Peer.Builder peer =
+        Peer.newBuilder().setId(cluster.pd().allocId()).setStoreId(cluster.storeId(added));
+    ReplicationTest.changePeer(
+        cluster, region(), ConfChangeType.AddLearnerNode, peer.setRole(PeerRole.Learner).build());
+    cluster.runNanos(15 * SECOND);
+    assertThat(hibernates(0)).isTrue();
+
+    cluster.start(added);
+
+    await(() -> cluster.store(added).region(region()).isPresent(), 10 * SECOND);
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void anUnfitStoreCountsNeitherRemovedStoresNorLearnersWithoutLiveness(boolean removed) {

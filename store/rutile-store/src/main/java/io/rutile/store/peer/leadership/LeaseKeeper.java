@@ -190,9 +190,12 @@ public final class LeaseKeeper {
       // Messages of this loop iteration may have left with the old stamps.
       rebindLease(replica.host().iterationNanos() + 1);
     }
-    if (covered != wasCovered || suspended != wasSuspended || (covered && hasNewEpoch(before))) {
-      // Followers need the new stamps, and a returning follower has to catch up. A suspended leader
-      // only wakes up, for check-quorum.
+    if (covered != wasCovered
+        || suspended != wasSuspended
+        || (covered && hasNewEpoch(before))
+        || !down.containsAll(wasDown)) {
+      // Followers need the new stamps, and a returning member has to catch up, even a learner
+      // that turns out to lack store liveness. A suspended leader only wakes up, for check-quorum.
       node.ping();
     }
     Peer transferee = image.peer(node.leaderTransferee());
