@@ -10,6 +10,7 @@ import io.rutile.backup.log.LogMetaStore.Delete;
 import io.rutile.backup.log.LogMetaStore.DeletePrefix;
 import io.rutile.backup.log.LogMetaStore.Edit;
 import io.rutile.backup.log.LogMetaStore.Put;
+import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.gap.LogTaskKeys;
@@ -35,6 +36,9 @@ record LogTasks(LogMetaStore metaStore) {
   private static final String SEVERITY_ERROR = "ERROR";
   private static final int MAX_RAISE_ATTEMPTS = 5;
 
+  /** Stands for "no end" in a task's range. TiKV takes an empty end key for an empty range. */
+  private static final ByteString NO_END = ByteString.copyFrom("\u00ff".repeat(64), ISO_8859_1);
+
   List<LogTask> all() {
     SortedMap<String, ByteString> entries = metaStore.get(LogTaskKeys.ROOT);
     return entriesUnder(entries, LogTaskKeys.TASKS).values().stream()
@@ -56,7 +60,7 @@ record LogTasks(LogMetaStore metaStore) {
             ranges.add(
                 new KeyRange(
                     KeyCodec.encodeBound(start.getBytes(ISO_8859_1)),
-                    KeyCodec.encodeBound(end.toByteArray()))));
+                    end.equals(NO_END) ? Bytes.EMPTY : KeyCodec.encodeBound(end.toByteArray()))));
     ByteString global = entries.get(keys.globalCheckpoint());
     long globalCheckpoint = global == null ? 0 : decode(global);
     long storageCheckpoint =
@@ -120,7 +124,7 @@ record LogTasks(LogMetaStore metaStore) {
             new DeletePrefix(keys.checkpointPrefix()),
             new DeletePrefix(keys.storageCheckpointPrefix()),
             new DeletePrefix(keys.lastErrorPrefix()),
-            new Put(keys.rangePrefix(), ByteString.EMPTY),
+            new Put(keys.rangePrefix(), NO_END),
             new Put(keys.info(), info.toByteString())));
   }
 

@@ -455,6 +455,15 @@ class LogSessionTest {
   }
 
   @Test
+  void taskCoversAllKeysWithAnEndKeyThatTikvUnderstands() {
+    assertThat(store.metaStore.entries.get(ROOT + "ranges/rutile/")).startsWith((byte) 0xff);
+    assertThat(store.task().ranges()).containsExactly(LogFixture.ALL_KEYS);
+
+    store.metaStore.entries.put(ROOT + "ranges/rutile/", ByteString.EMPTY);
+    assertThat(store.task().ranges()).as("as 0.5.0 wrote it").containsExactly(LogFixture.ALL_KEYS);
+  }
+
+  @Test
   void slowAdvancerDoesNotLowerTheCheckpoint() {
     store.round();
     LogTask stale = store.task();
