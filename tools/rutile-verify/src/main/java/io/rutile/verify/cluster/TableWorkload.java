@@ -241,6 +241,9 @@ final class TableWorkload {
               self.sleep(World.SECOND);
             }
           });
+      if (source.coverage.hasTikv()) {
+        drain(); // TiKV leaves that to TiDB.
+      }
       backups.awaitCheckpoint(world.timestamp());
       drain();
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.client.Range;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.verify.workload.Connections;
@@ -40,6 +41,10 @@ final class LogBackup implements Workload {
   /** The log backup's checkpoint. */
   @Override
   public long progress() {
+    if (bed.plan().hasTikv()) {
+      // TiKV leaves the abandoned locks that hold back its checkpoints to TiDB.
+      bed.connections().resolveLocks(bed.api().keyspace(false), KeyRange.ALL);
+    }
     Matcher checkpoint = TIMESTAMP.matcher(rutile("log-backup", "status"));
     return checkpoint.find() ? Long.parseLong(checkpoint.group(1)) : 0;
   }
