@@ -3,9 +3,9 @@ package io.rutile.verify.swarm;
 import static io.rutile.verify.workload.Connections.withRetries;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.client.Range;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.verify.workload.Connections;
