@@ -11,15 +11,12 @@ import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.eraftpb.ConfChangeType;
 import io.rutile.proto.metapb.Peer;
-import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.Merge;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.proto.pdpb.RegionHeartbeatResponse;
 import io.rutile.proto.pdpb.TransferLeader;
-import io.rutile.proto.raftserverpb.ExtraMessageType;
 import io.rutile.proto.raftserverpb.PeerState;
-import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.region.LocalKeys;
 import io.rutile.store.settings.RaftstoreConfig;
@@ -118,32 +115,6 @@ class MergeTest {
       }
     }
     throw new AssertionError("region " + sourceId + " was not merged into " + targetId);
-  }
-
-  /** Until it is told, such a learner on TiKV or TiFlash refuses the target's snapshots. */
-  @Test
-  void aMergedRegionAnswersTheWakeUpOfALearnerThatMissedTheMerge() {
-    try (SimCluster cluster = cluster(1, RaftstoreConfig.defaults())) {
-      splitInTwo(cluster);
-      Region source = locate(cluster, "a").getRegion();
-      merge(cluster, "a", "z");
-      cluster.runNanos(30 * SECOND);
-      RaftMessage.Builder wakeUp =
-          RaftMessage.newBuilder()
-              .setRegionId(source.getId())
-              .setRegionEpoch(source.getRegionEpoch())
-              .setToPeer(source.getPeers(0))
-              .setFromPeer(source.getPeers(1).toBuilder().setRole(PeerRole.Learner));
-      wakeUp.getExtraMsgBuilder().setType(ExtraMessageType.MsgRegionWakeUp);
-      long sent = cluster.network().sentCount();
-
-      cluster
-          .store(cluster.indexOf(source.getPeers(0).getStoreId()))
-          .onRaftMessages(List.of(wakeUp.build()));
-      cluster.runNanos(SECOND / 10);
-
-      assertThat(cluster.network().sentCount()).isEqualTo(sent + 1);
-    }
   }
 
   @Test

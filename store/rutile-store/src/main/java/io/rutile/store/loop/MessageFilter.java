@@ -4,7 +4,6 @@ import com.google.common.primitives.Longs;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.eraftpb.MessageType;
-import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.raftserverpb.ExtraMessageType;
@@ -200,17 +199,12 @@ final class MessageFilter {
 
   /**
    * Whether the message is a vote request or a stale-peer check. A peer sends these when it has no
-   * leader, so it may have been removed. A learner on TiKV or TiFlash sends a wake-up instead if it
-   * blocks a snapshot, as after a merge that it has missed.
+   * leader, so it may have been removed.
    */
   private static boolean isStalenessProbe(RaftMessage message) {
-    if (!message.hasExtraMsg()) {
-      return isVote(message.getMessage());
-    }
-    ExtraMessageType type = message.getExtraMsg().getType();
-    return type == ExtraMessageType.MsgCheckStalePeer
-        || (type == ExtraMessageType.MsgRegionWakeUp
-            && message.getFromPeer().getRole() == PeerRole.Learner);
+    return isVote(message.getMessage())
+        || (message.hasExtraMsg()
+            && message.getExtraMsg().getType() == ExtraMessageType.MsgCheckStalePeer);
   }
 
   private static boolean isVote(Message message) {
