@@ -75,7 +75,10 @@ final class CheckpointAdvancer {
       long ageMillis =
           context.clock.wallMillis() - TimeStamp.physicalMillis(context.task().resumeTs());
       boolean isOverdue = ageMillis > context.settings().flushInterval().toMillis() * 3 / 2;
-      standsIn = isOverdue && context.cluster.hasTikvStores();
+      standsIn =
+          isOverdue
+              && context.cluster.hasTikvStores()
+              && context.tasks.isLoggedByTikv(context.task());
       nextStandInCheckNanos = now + STAND_IN_CHECK_INTERVAL.toNanos();
     }
     return standsIn;

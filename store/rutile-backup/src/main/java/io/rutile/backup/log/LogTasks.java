@@ -46,6 +46,12 @@ record LogTasks(LogMetaStore metaStore) {
         .toList();
   }
 
+  /** False for a task from 0.5.0 or earlier, of which TiKV reports progress but logs nothing. */
+  boolean isLoggedByTikv(LogTask task) {
+    String ranges = new LogTaskKeys(task.info().getName()).rangePrefix();
+    return metaStore.get(ranges).values().stream().noneMatch(ByteString::isEmpty);
+  }
+
   /** Returns the current state of a task, or empty if it has been stopped. */
   Optional<LogTask> reload(LogTask task) {
     return all().stream().filter(task::isSameTask).findFirst();

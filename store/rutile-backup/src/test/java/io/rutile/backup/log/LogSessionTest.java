@@ -455,6 +455,17 @@ class LogSessionTest {
   }
 
   @Test
+  void noStoreStandsInForATaskThatTikvDoesNotLog() {
+    long before = store.round();
+    store.metaStore.entries.put(ROOT + "ranges/rutile/", ByteString.EMPTY);
+    store.leadElsewhere(1);
+    store.hasTikvStores = true;
+    store.advanceClock(Duration.ofSeconds(10));
+    store.round();
+    assertThat(store.task().globalCheckpoint()).isEqualTo(before);
+  }
+
+  @Test
   void taskCoversAllKeysWithAnEndKeyThatTikvUnderstands() {
     assertThat(store.metaStore.entries.get(ROOT + "ranges/rutile/")).startsWith((byte) 0xff);
     assertThat(store.task().ranges()).containsExactly(LogFixture.ALL_KEYS);
