@@ -209,11 +209,21 @@ class TransportMemoryTest {
       ManagedChannel busy = connect(echo);
       Call multiplexed = new Call(busy, 1);
       multiplexed.grpc.request(2);
+      multiplexed.accepted.get(); // While the channel connects, calls can overtake each other.
       List<Call> uploads = Stream.generate(() -> new Call(busy, 3 * MB)).limit(12).toList();
       uploads.getFirst().grpc.request(1);
       assertThat(uploads.getFirst().responseBytes.take()).isEqualTo(3 * MB);
-      uploads.getLast().grpc.request(1);
-      assertThat(uploads.getLast().status.get()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+      // At most four of the other responses fit. Which ones depends on when each upload arrives.
+      int evicted = 7;
+      cancelled.acquire(evicted);
+      uploads.forEach(upload -> upload.grpc.request(1));
+      await()
+          .untilAsserted(() ->
+              assertThat(uploads)
+                  .filteredOn(upload -> upload.status.isDone())
+                  .hasSizeGreaterThanOrEqualTo(evicted)
+                  .extracting(upload -> upload.status.join())
+                  .containsOnly(Status.Code.RESOURCE_EXHAUSTED));
 
       multiplexed.grpc.sendMessage(new byte[2]);
       assertThat(List.of(multiplexed.responseBytes.take(), multiplexed.responseBytes.take()))
