@@ -15,6 +15,8 @@ import io.rutile.proto.metapb.StoreState;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.proto.raftcmdpb.AdminCmdType;
 import io.rutile.proto.raftcmdpb.RaftCmdRequest;
+import io.rutile.proto.raftserverpb.ExtraMessageType;
+import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.region.Applied;
 import io.rutile.region.Modify;
 import io.rutile.region.WriteBatchData;
@@ -207,6 +209,48 @@ class MixedClusterSimTest {
       assertThat(prepared).isCompleted();
       assertThat(ReplicationTest.locate(cluster, "a").getRegion().getId()).isEqualTo(target);
       assertTikvAccepts(commands(cluster));
+    }
+  }
+
+  /** Until it is told, such a learner refuses the target's snapshots. */
+  @Test
+  void aTiFlashLearnerThatMissedAMergeIsToldTheTargetBeforeIt() {
+    try (SimCluster cluster = new SimCluster(1, 3, RaftstoreConfig.defaults(), directory)) {
+      SimClient client = new SimClient(cluster);
+      client.put("a", "1");
+      ReplicationTest.replicate(cluster, "a");
+      long tiFlash = cluster.storeId(addTiFlash(cluster));
+      MergeTest.split(cluster, "a", "m");
+      cluster.runNanos(10 * SECOND);
+      Region source = ReplicationTest.locate(cluster, "a").getRegion();
+      Region target = ReplicationTest.locate(cluster, "z").getRegion();
+      ReplicationTest.isolate(cluster, cluster.indexOf(tiFlash));
+      MergeTest.merge(cluster, "a", "z");
+      cluster.runNanos(10 * SECOND);
+      cluster.crash(cluster.indexOf(tiFlash));
+      cluster.network().heal();
+
+      Peer voter = source.getPeers(0);
+      RaftMessage.Builder wakeUp =
+          RaftMessage.newBuilder()
+              .setRegionId(source.getId())
+              .setRegionEpoch(source.getRegionEpoch())
+              .setFromPeer(source.getPeersList().getLast())
+              .setToPeer(voter);
+      wakeUp.getExtraMsgBuilder().setType(ExtraMessageType.MsgRegionWakeUp);
+      cluster.store(cluster.indexOf(voter.getStoreId())).onRaftMessages(List.of(wakeUp.build()));
+      cluster.runNanos(SECOND);
+
+      List<RaftMessage> reports = cluster.network().mergeReportsToTikv();
+      assertThat(reports)
+          .filteredOn(report -> !report.getIsTombstone())
+          .extracting(RaftMessage::getMergeTarget)
+          .containsExactly(target);
+      assertThat(reports)
+          .as("a tombstone with a newer epoch would destroy a peer that the target needs")
+          .filteredOn(RaftMessage::getIsTombstone)
+          .extracting(RaftMessage::getRegionEpoch)
+          .containsExactly(source.getRegionEpoch());
     }
   }
 

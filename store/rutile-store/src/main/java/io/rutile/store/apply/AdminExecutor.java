@@ -192,7 +192,7 @@ final class AdminExecutor {
     RegionLocalState tombstone =
         source.toBuilder()
             .setState(PeerState.Tombstone)
-            .setMergeState(source.getMergeState().toBuilder().setTarget(image.region()))
+            .setMergeState(source.getMergeState().toBuilder().setTarget(before.region()))
             .build();
     context
         .batch()

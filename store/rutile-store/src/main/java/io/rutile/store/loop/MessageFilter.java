@@ -4,6 +4,7 @@ import com.google.common.primitives.Longs;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.eraftpb.MessageType;
+import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.raftserverpb.ExtraMessageType;
@@ -85,6 +86,9 @@ final class MessageFilter {
     }
     if (message.getIsTombstone()) {
       return classifyTombstone(peer, message);
+    }
+    if (message.hasMergeTarget()) {
+      return Action.DROP; // TiKV's report of a merge. The peer learns of it from PD instead.
     }
     if (isSenderRemoved(peer, message)) {
       return isStalenessProbe(message) ? Action.SENDER_STALE : Action.DROP;
@@ -169,42 +173,28 @@ final class MessageFilter {
     return LocalRecords.regionState(store.engine(), regionId);
   }
 
-  /** Builds the reply that tells a stale sender that it was removed. */
-  RaftMessage tombstoneFor(@Nullable Peer peer, RaftMessage message) {
-    RaftMessage.Builder reply =
-        RaftMessage.newBuilder()
-            .setRegionId(message.getRegionId())
-            .setFromPeer(message.getToPeer())
-            .setToPeer(message.getFromPeer())
-            .setIsTombstone(true);
-    if (peer == null) {
-      fillFromTombstone(message.getRegionId(), reply);
-    } else {
-      reply.setRegionEpoch(peer.image().epoch());
+  /** Builds the replies to a message that was classified as {@link Action#SENDER_STALE}. */
+  List<RaftMessage> repliesToStaleSender(@Nullable Peer peer, RaftMessage message) {
+    if (peer != null) {
+      return List.of(TombstoneReplies.removed(message, peer.image().epoch()));
     }
-    return reply.build();
-  }
-
-  /** Adds the epoch at which the local peer was removed, and its merge target, if any. */
-  private void fillFromTombstone(long regionId, RaftMessage.Builder reply) {
-    RegionLocalState tombstone = readRegionState(regionId);
-    if (tombstone == null) {
-      return;
-    }
-    reply.setRegionEpoch(tombstone.getRegion().getRegionEpoch());
-    if (tombstone.hasMergeState()) {
-      reply.setMergeTarget(tombstone.getMergeState().getTarget());
-    }
+    RegionLocalState tombstone = readRegionState(message.getRegionId());
+    return tombstone == null ? List.of() : TombstoneReplies.from(tombstone, message);
   }
 
   /**
    * Whether the message is a vote request or a stale-peer check. A peer sends these when it has no
-   * leader, so it may have been removed.
+   * leader, so it may have been removed. A learner on TiKV or TiFlash sends a wake-up instead if it
+   * blocks a snapshot, as after a merge that it has missed.
    */
   private static boolean isStalenessProbe(RaftMessage message) {
-    return isVote(message.getMessage())
-        || (message.hasExtraMsg()
-            && message.getExtraMsg().getType() == ExtraMessageType.MsgCheckStalePeer);
+    if (!message.hasExtraMsg()) {
+      return isVote(message.getMessage());
+    }
+    ExtraMessageType type = message.getExtraMsg().getType();
+    return type == ExtraMessageType.MsgCheckStalePeer
+        || (type == ExtraMessageType.MsgRegionWakeUp
+            && message.getFromPeer().getRole() == PeerRole.Learner);
   }
 
   private static boolean isVote(Message message) {

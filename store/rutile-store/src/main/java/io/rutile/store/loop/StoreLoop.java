@@ -280,7 +280,7 @@ public final class StoreLoop implements Agent, PeerHost {
           destroy(peer, message.getRegionEpoch().getVersion() == peer.image().version());
         }
       }
-      case SENDER_STALE -> send(filter.tombstoneFor(peer, message));
+      case SENDER_STALE -> filter.repliesToStaleSender(peer, message).forEach(this::send);
       case DROP ->
           store
               .metrics()

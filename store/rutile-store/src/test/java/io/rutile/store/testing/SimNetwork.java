@@ -56,6 +56,11 @@ public final class SimNetwork {
     this.random = random;
   }
 
+  /** Returns the messages with a merge target that have reached stores that behave like TiKV. */
+  public List<RaftMessage> mergeReportsToTikv() {
+    return tikv.mergeReports();
+  }
+
   /** Returns the number of Raft messages and snapshots sent so far. */
   public long sentCount() {
     return sent - heartbeats;

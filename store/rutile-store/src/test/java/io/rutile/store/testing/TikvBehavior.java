@@ -29,6 +29,11 @@ final class TikvBehavior {
   private final Set<Long> stores = new HashSet<>();
   private final Map<PeerKey, RaftMessage> pendingTransfers = new HashMap<>();
   private final Set<PeerKey> prechecked = new HashSet<>();
+  private final List<RaftMessage> mergeReports = new ArrayList<>();
+
+  List<RaftMessage> mergeReports() {
+    return mergeReports;
+  }
 
   void addStore(long storeId) {
     stores.add(storeId);
@@ -73,6 +78,9 @@ final class TikvBehavior {
   @Nullable RaftMessage onArrival(RaftMessage message) {
     if (!isTikv(message.getToPeer().getStoreId())) {
       return null;
+    }
+    if (message.hasMergeTarget()) {
+      mergeReports.add(message);
     }
     if (message.hasExtraMsg()
         && message.getExtraMsg().getType() == ExtraMessageType.MsgSnapGenPrecheckResponse
