@@ -4,6 +4,7 @@ import static io.rutile.verify.cluster.ClusterViolation.require;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.cdc.Connection;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.proto.cdcpb.ChangeDataEvent;
@@ -98,7 +99,12 @@ final class FeedConsumer {
    */
   void start(Phase faults) {
     cluster.gc.acquireHold(heldTs);
-    unsubscribed.add(new Span(Bytes.EMPTY, Bytes.EMPTY, startTs));
+    // TiKV never releases a raw subscription from the transactions' locks in its range.
+    unsubscribed.add(
+        kind == KvAPI.RawKV && cluster.coverage.hasTikv()
+            ? new Span(
+                KeyCodec.encode(Latin1.bytes("r")), KeyCodec.encode(Latin1.bytes("s")), startTs)
+            : new Span(Bytes.EMPTY, Bytes.EMPTY, startTs));
     world.startDaemon(
         "feed-consumer",
         self -> {
