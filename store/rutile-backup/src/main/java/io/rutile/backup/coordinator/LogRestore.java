@@ -2,12 +2,16 @@ package io.rutile.backup.coordinator;
 
 import io.rutile.backup.log.LogArchive;
 import io.rutile.backup.log.LogArchive.LogFile;
+import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.client.internal.route.RegionWalk;
 import io.rutile.proto.importsstpb.ApplyRequest;
 import io.rutile.proto.importsstpb.Error;
 import io.rutile.proto.importsstpb.KVMeta;
 import io.rutile.proto.importsstpb.RewriteRule;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.txn.keymode.KeyMode;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -16,6 +20,12 @@ import java.util.Optional;
  * Immutable.
  */
 final class LogRestore {
+  /** TiKV logs the raw keys of API V2 too. Rutile does not, so the log has only some of them. */
+  private static final List<KeyRange> WITHOUT_RAW_KEYS =
+      List.of(
+          new KeyRange(Bytes.EMPTY, new byte[] {KeyMode.RAW_PREFIX}),
+          new KeyRange(new byte[] {KeyMode.RAW_PREFIX + 1}, Bytes.EMPTY));
+
   private final ClusterClient cluster;
   private final CoordinatorContext context;
   private final LogPlan plan;
@@ -36,9 +46,16 @@ final class LogRestore {
 
   private void apply(LogFile file, long fromTs) {
     KeyRange span = LogPlan.span(file).intersection(plan.span());
-    if (span.isEmpty()) {
-      return;
+    List<KeyRange> transactional =
+        cluster.apiVersion() == APIVersion.V2 ? WITHOUT_RAW_KEYS : List.of(KeyRange.ALL);
+    for (KeyRange keys : transactional) {
+      if (keys.overlaps(span)) {
+        apply(file, fromTs, keys.intersection(span));
+      }
     }
+  }
+
+  private void apply(LogFile file, long fromTs, KeyRange span) {
     context
         .regionWalk(cluster)
         .run(
