@@ -22,14 +22,14 @@ import java.util.List;
  */
 final class CheckpointAdvancer {
   private static final int ROUNDS_PER_FLUSH = 10;
-  private static final Duration STAND_IN_CHECK_INTERVAL = Duration.ofSeconds(10);
+  private static final Duration TIKV_CHECK_INTERVAL = Duration.ofSeconds(10);
 
   private final TaskContext context;
   private final CheckpointSpans spans = new CheckpointSpans();
   private final GapStore gaps;
   private long nextRoundNanos;
-  private long nextStandInCheckNanos;
-  private boolean standsIn;
+  private long nextTikvCheckNanos;
+  private boolean affectedByTikv;
   private long collectedTs;
   private long publishedTs;
   private String bottleneck = "";
@@ -39,12 +39,20 @@ final class CheckpointAdvancer {
     this.context = context;
     this.gaps = new GapStore(context.deps.metaStore());
     this.nextRoundNanos = context.clock.monotonicNanos();
-    this.nextStandInCheckNanos = nextRoundNanos;
+    this.nextTikvCheckNanos = nextRoundNanos;
   }
 
   void tick() {
     List<KeyRange> ranges = context.task().ranges();
-    if (!context.regions.leadsFirstKey() && !standsIn()) {
+    if (!context.task().isLoggedByTikv() && isAffectedByTikv()) {
+      context.health.onFatal(
+          new LogBackupException(
+              LogBackupException.Kind.UNSUPPORTED,
+              "TiKV stores log nothing for a task that Rutile 0.5.0 or earlier started;"
+                  + " stop it, start a new one and take a full backup"));
+      return;
+    }
+    if (!context.regions.leadsFirstKey() && !isAffectedByTikv()) {
       context.health.onSuccess(Job.ADVANCE);
       return;
     }
@@ -69,19 +77,17 @@ final class CheckpointAdvancer {
     }
   }
 
-  private boolean standsIn() {
+  /** Whether TiKV stores may be holding the checkpoint back, or logging nothing. */
+  private boolean isAffectedByTikv() {
     long now = context.clock.monotonicNanos();
-    if (now - nextStandInCheckNanos >= 0) {
-      long ageMillis =
-          context.clock.wallMillis() - TimeStamp.physicalMillis(context.task().resumeTs());
+    if (now - nextTikvCheckNanos >= 0) {
+      LogTask task = context.task();
+      long ageMillis = context.clock.wallMillis() - TimeStamp.physicalMillis(task.resumeTs());
       boolean isOverdue = ageMillis > context.settings().flushInterval().toMillis() * 3 / 2;
-      standsIn =
-          isOverdue
-              && context.cluster.hasTikvStores()
-              && context.tasks.isLoggedByTikv(context.task());
-      nextStandInCheckNanos = now + STAND_IN_CHECK_INTERVAL.toNanos();
+      affectedByTikv = (isOverdue || !task.isLoggedByTikv()) && context.cluster.hasTikvStores();
+      nextTikvCheckNanos = now + TIKV_CHECK_INTERVAL.toNanos();
     }
-    return standsIn;
+    return affectedByTikv;
   }
 
   private void publish(long checkpoint) {

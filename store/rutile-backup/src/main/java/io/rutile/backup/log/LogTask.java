@@ -15,6 +15,8 @@ import java.util.List;
  * @param encodedInfo the stored form of {@code info}, which identifies the task. A task that is
  *     stopped and started again under the same name is a different task
  * @param ranges the ranges of encoded keys, in key order
+ * @param isLoggedByTikv false for a task from 0.5.0 or earlier, whose end key is empty. TiKV logs
+ *     nothing for it, but may report progress
  * @param globalCheckpoint the timestamp up to which every change is durably in the log; 0 if there
  *     is none yet
  * @param storageCheckpoint the global checkpoint as last written to external storage, which is how
@@ -25,6 +27,7 @@ public record LogTask(
     StreamBackupTaskInfo info,
     ByteString encodedInfo,
     List<KeyRange> ranges,
+    boolean isLoggedByTikv,
     State state,
     long globalCheckpoint,
     long storageCheckpoint,

@@ -46,12 +46,6 @@ record LogTasks(LogMetaStore metaStore) {
         .toList();
   }
 
-  /** False for a task from 0.5.0 or earlier, of which TiKV reports progress but logs nothing. */
-  boolean isLoggedByTikv(LogTask task) {
-    String ranges = new LogTaskKeys(task.info().getName()).rangePrefix();
-    return metaStore.get(ranges).values().stream().noneMatch(ByteString::isEmpty);
-  }
-
   /** Returns the current state of a task, or empty if it has been stopped. */
   Optional<LogTask> reload(LogTask task) {
     return all().stream().filter(task::isSameTask).findFirst();
@@ -61,12 +55,12 @@ record LogTasks(LogMetaStore metaStore) {
     StreamBackupTaskInfo info = parse(StreamBackupTaskInfo.parser(), encodedInfo);
     LogTaskKeys keys = new LogTaskKeys(info.getName());
     List<KeyRange> ranges = new ArrayList<>();
-    entriesUnder(entries, keys.rangePrefix())
-        .forEach((start, end) ->
-            ranges.add(
-                new KeyRange(
-                    KeyCodec.encodeBound(start.getBytes(ISO_8859_1)),
-                    end.equals(NO_END) ? Bytes.EMPTY : KeyCodec.encodeBound(end.toByteArray()))));
+    SortedMap<String, ByteString> storedRanges = entriesUnder(entries, keys.rangePrefix());
+    storedRanges.forEach((start, end) ->
+        ranges.add(
+            new KeyRange(
+                KeyCodec.encodeBound(start.getBytes(ISO_8859_1)),
+                end.equals(NO_END) ? Bytes.EMPTY : KeyCodec.encodeBound(end.toByteArray()))));
     ByteString global = entries.get(keys.globalCheckpoint());
     long globalCheckpoint = global == null ? 0 : decode(global);
     long storageCheckpoint =
@@ -82,6 +76,7 @@ record LogTasks(LogMetaStore metaStore) {
         info,
         encodedInfo,
         List.copyOf(ranges),
+        !storedRanges.containsValue(ByteString.EMPTY),
         state(entries.get(keys.pause()), errors),
         globalCheckpoint,
         // Cap the value, because stores of earlier releases wrote their own checkpoints under this

@@ -455,13 +455,19 @@ class LogSessionTest {
   }
 
   @Test
-  void noStoreStandsInForATaskThatTikvDoesNotLog() {
-    long before = store.round();
+  void taskOfAnEarlierReleaseIsPausedWhenTikvJoins() {
     store.metaStore.entries.put(ROOT + "ranges/rutile/", ByteString.EMPTY);
-    store.leadElsewhere(1);
+    store.advanceClock(Duration.ofSeconds(10));
+    long before = store.round();
+    assertThat(store.task().globalCheckpoint()).isEqualTo(before);
+
     store.hasTikvStores = true;
     store.advanceClock(Duration.ofSeconds(10));
     store.round();
+    store.round();
+
+    assertThat(store.task().state()).isEqualTo(LogTask.State.FAILED);
+    assertThat(errors()).contains("start a new one");
     assertThat(store.task().globalCheckpoint()).isEqualTo(before);
   }
 
