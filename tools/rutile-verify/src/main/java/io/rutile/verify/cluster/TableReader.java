@@ -156,7 +156,14 @@ final class TableReader {
           context
               .setReplicaRead(true)
               .setPeer(RandomChoices.oneOf(random, followers.isEmpty() ? peers : followers));
-      case STALE_READ -> context.setStaleRead(true).setPeer(RandomChoices.oneOf(random, peers));
+      case STALE_READ -> {
+        // A TiKV leader serves it above its safe ts without raising max_ts, so a later one-phase or
+        // async commit can land at or below the read's timestamp.
+        boolean avoidsLeader = cluster.coverage.hasTikv() && !followers.isEmpty();
+        yield context
+            .setStaleRead(true)
+            .setPeer(RandomChoices.oneOf(random, avoidsLeader ? followers : peers));
+      }
       default -> context;
     };
   }
