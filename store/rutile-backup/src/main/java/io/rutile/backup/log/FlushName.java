@@ -37,6 +37,14 @@ record FlushName(long flushTs, long storeId, long minBeginTs, long minTs, long m
     return parse(path).map(name -> name.maxTs >= fromTs && name.minTs <= toTs).orElse(true);
   }
 
+  /**
+   * Whether TiKV has logged raw keys of API V1 in this flush, beside changes that may be in
+   * [fromTs, toTs]. It takes a raw key's last bytes for a timestamp, which for text is negative.
+   */
+  boolean mixesInRawKeys(long fromTs, long toTs) {
+    return maxTs < 0 && minTs >= 0 && minTs <= toTs && flushTs >= fromTs;
+  }
+
   String path() {
     return LogLayout.METADATA
         + Texts.format(

@@ -259,6 +259,13 @@ public final class LogArchive {
    */
   public Window window(long fromTs, long toTs) {
     FlushIndex index = new FlushIndex(storage, truncatedTs);
+    for (String path : index.paths()) {
+      if (FlushName.parse(path).filter(name -> name.mixesInRawKeys(fromTs, toTs)).isPresent()) {
+        throw new LogBackupException(
+            LogBackupException.Kind.CORRUPT,
+            "a TiKV store has logged raw keys in " + path + "; restore from a later full backup");
+      }
+    }
     List<LogFile> files = new ArrayList<>();
     index.paths().stream()
         .filter(path -> FlushName.mayOverlap(path, fromTs, toTs))

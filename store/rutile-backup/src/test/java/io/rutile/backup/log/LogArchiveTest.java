@@ -51,6 +51,16 @@ class LogArchiveTest {
   }
 
   @Test
+  void flushInWhichTikvLoggedRawKeysIsRefused() {
+    long flushTs = store.archive().checkpoint();
+    long rawKeyAsTs = ~0x6b65792d30303031L; // "key-0001"
+    objects.put(new FlushName(flushTs, 9, 0, flushTs - 1, rawKeyAsTs, 0).path(), new byte[0]);
+
+    assertUnrestorable("a TiKV store has logged raw keys");
+    assertThat(store.archive().window(flushTs + 1, flushTs + 2).commits()).isEmpty();
+  }
+
+  @Test
   void emptiedMetadataIsDetected() {
     objects.put(firstMetadata(), new byte[0]);
     assertUnrestorable("checksum mismatch");
