@@ -81,8 +81,8 @@ public final class BulkClient {
         .filter(store -> store.getState() != StoreState.Tombstone)
         .filter(store ->
             store.getLabelsList().stream()
-                .noneMatch(
-                    label -> label.getKey().equals("engine") && label.getValue().equals("tiflash")))
+                .noneMatch(label ->
+                    label.getKey().equals("engine") && label.getValue().startsWith("tiflash")))
         .toList();
   }
 
