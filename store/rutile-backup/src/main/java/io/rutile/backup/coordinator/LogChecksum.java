@@ -105,6 +105,9 @@ final class LogChecksum {
         reader.read(
             file,
             event -> {
+              if (KeyCodec.timestamp(event.key()) < 0) {
+                return; // A raw key that TiKV has logged.
+              }
               byte[] key = LogPlan.userKey(event.key());
               if (isPutFile && event.value().length > 0 && Bytes.inRange(key, start, end)) {
                 visitor.accept(key, event);

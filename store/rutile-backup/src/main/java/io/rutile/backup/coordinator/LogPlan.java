@@ -115,6 +115,9 @@ record LogPlan(
 
   /** Returns the range of user keys that a file covers. */
   static KeyRange span(LogFile file) {
+    if (file.hasRawKeys()) {
+      return KeyRange.ALL;
+    }
     return new KeyRange(
         userKey(file.info().getStartKey().toByteArray()),
         Bytes.next(userKey(file.info().getEndKey().toByteArray())));

@@ -34,15 +34,15 @@ record FlushName(long flushTs, long storeId, long minBeginTs, long minTs, long m
 
   /** Returns whether the flush at this metadata path may have a timestamp in [fromTs, toTs]. */
   static boolean mayOverlap(String path, long fromTs, long toTs) {
-    return parse(path).map(name -> name.maxTs >= fromTs && name.minTs <= toTs).orElse(true);
+    return parse(path).map(name -> overlaps(name.minTs, name.maxTs, fromTs, toTs)).orElse(true);
   }
 
   /**
-   * Whether TiKV has logged raw keys of API V1 in this flush, beside changes that may be in
-   * [fromTs, toTs]. It takes a raw key's last bytes for a timestamp, which for text is negative.
+   * Compares unsigned, because TiKV also logs the raw keys of API V1, and takes their last bytes
+   * for a timestamp. For text, that has its top bit set.
    */
-  boolean mixesInRawKeys(long fromTs, long toTs) {
-    return maxTs < 0 && minTs >= 0 && minTs <= toTs && flushTs >= fromTs;
+  static boolean overlaps(long minTs, long maxTs, long fromTs, long toTs) {
+    return Long.compareUnsigned(maxTs, fromTs) >= 0 && Long.compareUnsigned(minTs, toTs) <= 0;
   }
 
   String path() {

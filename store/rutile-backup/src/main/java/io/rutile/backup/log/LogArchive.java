@@ -42,6 +42,15 @@ public final class LogArchive {
       return info.getCf().equals(Cf.WRITE.wireName());
     }
 
+    boolean overlaps(long fromTs, long toTs) {
+      return FlushName.overlaps(info.getMinTs(), info.getMaxTs(), fromTs, toTs);
+    }
+
+    /** Whether TiKV has logged raw keys of API V1 in it, which are not encoded. */
+    public boolean hasRawKeys() {
+      return info.getMaxTs() < 0;
+    }
+
     /** Returns the range of the file's keys, which are encoded and end with a timestamp. */
     KeyRange keys() {
       return new KeyRange(
@@ -259,13 +268,6 @@ public final class LogArchive {
    */
   public Window window(long fromTs, long toTs) {
     FlushIndex index = new FlushIndex(storage, truncatedTs);
-    for (String path : index.paths()) {
-      if (FlushName.parse(path).filter(name -> name.mixesInRawKeys(fromTs, toTs)).isPresent()) {
-        throw new LogBackupException(
-            LogBackupException.Kind.CORRUPT,
-            "a TiKV store has logged raw keys in " + path + "; restore from a later full backup");
-      }
-    }
     List<LogFile> files = new ArrayList<>();
     index.paths().stream()
         .filter(path -> FlushName.mayOverlap(path, fromTs, toTs))
@@ -300,7 +302,7 @@ public final class LogArchive {
       List<LogFile> files, boolean commits, long minTs, long maxTs) {
     return files.stream()
         .filter(file -> file.isWriteCf() == commits)
-        .filter(file -> file.info().getMaxTs() >= minTs && file.info().getMinTs() <= maxTs)
+        .filter(file -> file.overlaps(minTs, maxTs))
         .toList();
   }
 

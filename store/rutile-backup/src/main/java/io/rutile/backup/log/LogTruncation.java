@@ -75,7 +75,7 @@ public final class LogTruncation {
     return index.paths().stream()
         .filter(path -> FlushName.mayOverlap(path, untilTs, Long.MAX_VALUE))
         .flatMap(path -> index.read(path).stream())
-        .filter(file -> file.isWriteCf() && file.info().getMaxTs() >= untilTs)
+        .filter(file -> file.isWriteCf() && file.overlaps(untilTs, Long.MAX_VALUE))
         .mapToLong(file -> file.info().getMinBeginTsInDefaultCf())
         .reduce(untilTs, Math::min);
   }
@@ -109,7 +109,7 @@ public final class LogTruncation {
    * transaction, and earlier releases logged such a transaction's values before its commit.
    */
   private boolean isNeeded(String path, LogFile file, long keepFromTs) {
-    if (file.info().getMaxTs() >= keepFromTs) {
+    if (file.overlaps(keepFromTs, Long.MAX_VALUE)) {
       return true;
     }
     FlushReceipt receipt = index.receipts().get(path);

@@ -19,6 +19,7 @@ import io.rutile.txn.record.LastChange;
 import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -71,6 +72,8 @@ class LogChecksumTest {
             .setType(FileType.Put)
             .setStartKey(ByteString.copyFrom(keys.getFirst()))
             .setEndKey(ByteString.copyFrom(keys.getLast()))
+            .setMaxTs(
+                keys.stream().map(KeyCodec::timestamp).max(Long::compareUnsigned).orElseThrow())
             .build());
   }
 
@@ -127,6 +130,16 @@ class LogChecksumTest {
     assertThat(expected.keys()).isGreaterThan(50);
     assertThat(compute(files(values, random), files(commits, random), memoryBytes))
         .isEqualTo(expected);
+  }
+
+  @Test
+  void ignoresRawKeysThatTikvLoggedAmongTheValues() {
+    LogEvent raw = new LogEvent("raw-key-0001".getBytes(StandardCharsets.UTF_8), new byte[1]);
+    LogEvent value = new LogEvent(KeyCodec.encode(key(20), 299), new byte[300]);
+    List<LogFile> values = List.of(file(List.of(raw, value)));
+    List<LogFile> commits = List.of(file(List.of(commit(key(20), 300, WriteType.PUT, null))));
+
+    assertThat(compute(values, commits, LogChecksum.MEMORY_BYTES).keys()).isOne();
   }
 
   @Test

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rutile.backup.storage.StorageException;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.proto.backup.CipherInfo;
+import io.rutile.proto.backup.DataFileInfo;
+import io.rutile.proto.backup.Metadata;
 import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import io.rutile.proto.keyspacepb.KeyspaceState;
 import io.rutile.proto.kvrpcpb.APIVersion;
@@ -51,13 +53,22 @@ class LogArchiveTest {
   }
 
   @Test
-  void flushInWhichTikvLoggedRawKeysIsRefused() {
-    long flushTs = store.archive().checkpoint();
+  void rawKeysThatTikvLoggedDoNotHideTheRestOfTheirFlush() {
+    long commitTs = store.archive().checkpoint();
     long rawKeyAsTs = ~0x6b65792d30303031L; // "key-0001"
-    objects.put(new FlushName(flushTs, 9, 0, flushTs - 1, rawKeyAsTs, 0).path(), new byte[0]);
+    DataFileInfo mixed =
+        DataFileInfo.newBuilder().setPath("mixed").setMinTs(commitTs).setMaxTs(rawKeyAsTs).build();
+    DataFileInfo raw = mixed.toBuilder().setPath("raw").setMinTs(rawKeyAsTs).build();
+    objects.put("mixed", new byte[0]);
+    objects.put(
+        new FlushName(1, 9, 0, commitTs, rawKeyAsTs, 0).path(),
+        Metadata.newBuilder().addFiles(mixed).addFiles(raw).build().toByteArray());
 
-    assertUnrestorable("a TiKV store has logged raw keys");
-    assertThat(store.archive().window(flushTs + 1, flushTs + 2).commits()).isEmpty();
+    LogTruncation.run(store.storage, commitTs - 1);
+
+    assertThat(store.archive().window(commitTs - 1, commitTs).values())
+        .extracting(LogArchive.LogFile::object)
+        .containsExactly("mixed");
   }
 
   @Test
