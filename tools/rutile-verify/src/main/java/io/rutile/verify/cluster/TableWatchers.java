@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class TableWatchers {
   private static final long MAX_POLL_NANOS = 400 * World.MILLI;
   private static final long MAX_RESTART_NANOS = 4 * World.SECOND;
+  private static final long LIMIT_BYTES_BESIDE_TIKV = 4 << 20;
 
   private final TableCluster cluster;
   private final World world;
@@ -47,7 +48,12 @@ final class TableWatchers {
     this.checker = checker;
     this.random = random;
     this.feeds = new SimFeeds(cluster);
-    this.group = new WatchGroup(feeds, tasks::add, 4 * MovementStore.Settings.quota(random));
+    // TiKV does not advance its resolved ts on request, so each refill of a full buffer takes a
+    // second. A tiny one would need minutes for another workload's large transaction.
+    long limitBytes = 4 * MovementStore.Settings.quota(random);
+    this.group =
+        new WatchGroup(
+            feeds, tasks::add, cluster.coverage.hasTikv() ? LIMIT_BYTES_BESIDE_TIKV : limitBytes);
     watchers.add(new Watcher(KeyRange.ALL, cluster.layout.keys()));
     for (Table table : cluster.layout.txnTables()) {
       byte[] start =
