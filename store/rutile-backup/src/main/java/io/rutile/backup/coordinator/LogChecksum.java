@@ -158,7 +158,7 @@ final class LogChecksum {
           BackupException.Kind.CORRUPT,
           Texts.format(
               "%s has two values for key %s, committed at %s, and cannot tell which is final."
-                  + " Releases up to 0.5.0 logged a row that way if a transaction wrote it twice;"
+                  + " TiKV, and Rutile up to 0.5.0, log a row that way if it is written twice;"
                   + " restore with --to %d or earlier, or from a backup taken after that commit",
               plan.source(),
               Bytes.hex(key),

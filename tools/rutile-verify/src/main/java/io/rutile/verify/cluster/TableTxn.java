@@ -261,7 +261,10 @@ final class TableTxn {
     for (int generation = 2; generation <= generations; generation++) {
       keepAlive();
       for (String key : RandomChoices.someOf(random, keys, MAX_KEYS)) {
-        writes.put(key, randomValue(key));
+        // TiKV logs every value of a key, and a restore refuses a log that has two.
+        if (cluster.coverage != Coverage.STREAMS) {
+          writes.put(key, randomValue(key));
+        }
         flush(key, generation);
         world.probes.hit("key flushed again");
       }
