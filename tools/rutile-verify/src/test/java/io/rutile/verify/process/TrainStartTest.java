@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class TrainStartTest {
   private static final String WRITE_CACHE =
-      "[ -z \"$RUTILE_JAVA_OPTS\" ] || touch \"${RUTILE_JAVA_OPTS#*=}\"";
+      "[ -z \"$RUTILE_JAVA_OPTS\" ] || echo cache >\"${RUTILE_JAVA_OPTS#*=}\"";
   private static final String SERVE = WRITE_CACHE + "; echo Ctrl-C stops it.; exec sleep 600";
 
   @TempDir Path home;
@@ -37,6 +37,13 @@ class TrainStartTest {
   void failedLoadIsReported() throws Exception {
     assertThat(train(SERVE, "echo request timed out; exit 1", 1))
         .contains("the training failed", "request timed out");
+  }
+
+  @Test
+  void emptyCacheIsNotInstalled() throws Exception {
+    assertThat(train(SERVE.replace("echo cache", ":"), WRITE_CACHE, 1))
+        .contains("the training failed");
+    assertThat(home.resolve("lib/start.aot")).doesNotExist();
   }
 
   /** Returns the output of a training in which the given scripts stand in for the commands. */
