@@ -380,7 +380,8 @@ final class TxnCalls {
    *
    * <p>A slow client may try to resolve a lock that is long gone. If one of the transaction's keys
    * was a deletion that GC has since removed, the client infers the wrong outcome, or finds neither
-   * lock nor commit. Its request then fails, and it reads again.
+   * lock nor commit. Its request then fails, and it reads again. So does a client that met the lock
+   * of a flashback on TiKV, whose primary key does not exist.
    */
   private void resolveLock(LockInfo lock, long commitTs, long untilNanos) {
     world.probes.hit(commitTs > 0 ? "lock resolved by commit" : "lock resolved by rollback");
@@ -399,7 +400,7 @@ final class TxnCalls {
             r -> r.hasRegionError() ? r.getRegionError() : null);
     KeyError error = resolved.getError();
     boolean alreadyResolved =
-        commitTs == 0 ? error.getAbort().startsWith("Committed") : error.hasTxnLockNotFound();
+        commitTs == 0 ? error.getAbort().contains("Committed") : error.hasTxnLockNotFound();
     if (resolved.hasError() && !alreadyResolved) {
       throw new IllegalStateException("a lock could not be resolved: " + resolved);
     }
