@@ -44,6 +44,9 @@ import java.util.function.Consumer;
 final class ClientHistory implements AutoCloseable {
   private static final Duration GC_STEP = Duration.ofMillis(100);
 
+  /** The rarest required event happens about once a minute, and less often on a busy machine. */
+  private static final Duration RARE_EVENT_TIMEOUT = Duration.ofMinutes(10);
+
   /** The client assumes that the safe point is more than a second old. */
   private static final int GC_LAG_STEPS = 15;
 
@@ -161,7 +164,7 @@ final class ClientHistory implements AutoCloseable {
   void run(Duration time, Set<String> events) {
     long endNanos = System.nanoTime() + time.toNanos();
     await()
-        .atMost(time.plus(LONG_TIMEOUT))
+        .atMost(time.plus(RARE_EVENT_TIMEOUT))
         .untilAsserted(() -> {
           if (!stopping) {
             assertThat(System.nanoTime() - endNanos).isPositive();
