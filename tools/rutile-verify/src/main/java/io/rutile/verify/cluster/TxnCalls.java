@@ -35,12 +35,16 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The RPCs with which a simulated client commits transactions and resolves locks. */
 final class TxnCalls {
   private static final long LOCK_WAIT_NANOS = 500 * World.MILLI;
   private static final int MAX_TS_READ_ONE_IN = 12;
+
+  /** The refusal of a rollback after the commit. TiKV wraps it in the errors of its layers. */
+  private static final Pattern COMMITTED = Pattern.compile("(^|Mvcc\\(Error\\()Committed \\{");
 
   /** Thrown when the client times out and does not know the outcome. */
   static final class TimedOut extends RuntimeException {
@@ -400,7 +404,7 @@ final class TxnCalls {
             r -> r.hasRegionError() ? r.getRegionError() : null);
     KeyError error = resolved.getError();
     boolean alreadyResolved =
-        commitTs == 0 ? error.getAbort().contains("Committed") : error.hasTxnLockNotFound();
+        commitTs == 0 ? COMMITTED.matcher(error.getAbort()).find() : error.hasTxnLockNotFound();
     if (resolved.hasError() && !alreadyResolved) {
       throw new IllegalStateException("a lock could not be resolved: " + resolved);
     }
