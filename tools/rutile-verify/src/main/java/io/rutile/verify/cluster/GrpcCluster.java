@@ -56,10 +56,16 @@ final class GrpcCluster extends TableCluster {
       SplittableRandom random,
       Probes probes) {
     super(layout, coverage, random, probes);
-    this.world = new GrpcWorld(endpoints, random.split(), probes);
+    this.world = new GrpcWorld(endpoints, coverage, random.split(), probes);
     this.endpoints = endpoints;
     this.storage = storage;
     gc.setRegistry(new PdSafePoints());
+  }
+
+  /** Expires before the swarm's own timeout, which cannot say what was awaited. */
+  @Override
+  long waitTimeoutNanos() {
+    return Duration.ofMinutes(4).toNanos();
   }
 
   @Override

@@ -40,14 +40,24 @@ final class GrpcWorld extends World {
 
   private static final long ROUTE_TTL_NANOS = 500 * MILLI;
 
+  /**
+   * Async commit picks a commit_ts just above an earlier timestamp, so it can equal the next
+   * start_ts. If that transaction rolls back on the same key, a TiKV leader keeps tracking its
+   * lock, and the region's resolved ts or its change feeds freeze. Beside TiKV, clients therefore
+   * use only every so many timestamps.
+   */
+  private static final int TIKV_TIMESTAMP_STRIDE = 64;
+
   private final Endpoints endpoints;
+  private final int timestampStride;
   private final Semaphore completions = new Semaphore(0);
   private List<RegionInfo> regions = List.of();
   private long regionsLoadedNanos;
 
-  GrpcWorld(Endpoints endpoints, SplittableRandom random, Probes probes) {
+  GrpcWorld(Endpoints endpoints, Coverage coverage, SplittableRandom random, Probes probes) {
     super(Clock.system(), random, probes);
     this.endpoints = endpoints;
+    this.timestampStride = coverage.hasTikv() ? TIKV_TIMESTAMP_STRIDE : 1;
   }
 
   @Override
@@ -57,7 +67,7 @@ final class GrpcWorld extends World {
 
   @Override
   long timestamp() {
-    return callPd(PdClient::tso);
+    return callPd(pd -> pd.tsoBatch(timestampStride)).last();
   }
 
   @Override

@@ -117,8 +117,12 @@ abstract class TableCluster {
     runUntil(done::get, () -> name + " does not finish");
   }
 
+  long waitTimeoutNanos() {
+    return RECOVERY_TIMEOUT_NANOS;
+  }
+
   void runUntil(BooleanSupplier condition, Supplier<String> timeoutMessage) {
-    long deadline = world().now() + RECOVERY_TIMEOUT_NANOS;
+    long deadline = world().now() + waitTimeoutNanos();
     while (!condition.getAsBoolean()) {
       if (world().now() >= deadline) {
         throw new ClusterViolation(timeoutMessage.get());
