@@ -97,6 +97,7 @@ public final class HttpServer implements AutoCloseable {
     private final HttpPipeline http;
     private final @Nullable TlsIdentity tls;
     private final ChannelGroup connections;
+    private final TlsHandshakes handshakes = new TlsHandshakes();
     private final ConnectionLimit limit =
         new ConnectionLimit(
             Math.min(
@@ -118,9 +119,7 @@ public final class HttpServer implements AutoCloseable {
         channel.pipeline().addLast(http.handlers(null).toArray(ChannelHandler[]::new));
         return;
       }
-      channel
-          .pipeline()
-          .addLast(new SslHandler(tls.httpServerContext().newEngine(channel.alloc())));
+      channel.pipeline().addLast(handshakes.newHandler(tls.httpServerContext(), channel));
       channel.pipeline().addLast(new AfterHandshake(http));
     }
   }

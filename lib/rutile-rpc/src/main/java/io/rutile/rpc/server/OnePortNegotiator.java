@@ -7,6 +7,7 @@ import io.netty.util.AsciiString;
 import io.rutile.rpc.buffers.NetworkBuffers;
 import io.rutile.rpc.http.ConnectionLimit;
 import io.rutile.rpc.http.HttpPipeline;
+import io.rutile.rpc.http.TlsHandshakes;
 import io.rutile.rpc.tls.TlsIdentity;
 import java.util.List;
 import java.util.function.Function;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 record OnePortNegotiator(
     HttpPipeline http,
     @Nullable TlsIdentity tls,
+    TlsHandshakes handshakes,
     ConnectionLimit limit,
     NetworkBuffers buffers,
     ConnectionCalls.Limits calls,

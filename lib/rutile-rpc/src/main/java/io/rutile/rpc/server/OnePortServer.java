@@ -22,6 +22,7 @@ import io.rutile.rpc.channel.CancelledStreams;
 import io.rutile.rpc.http.ConnectionLimit;
 import io.rutile.rpc.http.HttpPipeline;
 import io.rutile.rpc.http.Router;
+import io.rutile.rpc.http.TlsHandshakes;
 import io.rutile.rpc.netty.EventLoops;
 import io.rutile.rpc.netty.ServerStartException;
 import io.rutile.rpc.tls.TlsIdentity;
@@ -320,6 +321,7 @@ public final class OnePortServer implements AutoCloseable {
       return new OnePortNegotiator(
           new HttpPipeline(router, virtualThreads, maxBodyBytes, tls, access),
           tls,
+          new TlsHandshakes(),
           new ConnectionLimit(maxConnections),
           buffers,
           new ConnectionCalls.Limits(

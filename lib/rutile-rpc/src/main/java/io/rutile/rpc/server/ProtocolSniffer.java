@@ -55,7 +55,7 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
     account = negotiator.buffers().open(ctx.channel());
     TlsIdentity tls = negotiator.tls();
     if (tls != null) {
-      SslHandler handler = new SslHandler(tls.serverContext().newEngine(ctx.alloc()));
+      SslHandler handler = negotiator.handshakes().newHandler(tls.serverContext(), ctx.channel());
       handler.setDiscardAfterReads(1); // keeps its buffer small
       ctx.pipeline().addBefore(ctx.name(), null, handler);
     }
