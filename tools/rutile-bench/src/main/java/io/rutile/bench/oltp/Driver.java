@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -38,7 +39,7 @@ import tools.jackson.databind.json.JsonMapper;
  *   <li>{@code mixed CALLERS RATE READ_PERCENT} starts gets and single-row updates on the first
  *       table. A rate of 0 means no limit.
  *   <li>{@code queries LONG} starts short queries of 100 rows, while {@code LONG} other sessions
- *       run sums over the whole second table. Only the short queries are measured.
+ *       run sums over the whole second table. Of those, only the throughput is reported.
  *   <li>{@code stop} ends the load and reports its results.
  *   <li>{@code touch} returns once a write to every region has succeeded.
  * </ul>
@@ -99,11 +100,20 @@ public final class Driver {
       case "queries" -> startQueries(numbers[0]);
       case "touch" -> touchAllRegions();
       case "stop" -> {
-        return running.stream().map(Callers::stop).toList().getFirst();
+        return stop();
       }
       default -> throw new IllegalArgumentException("unknown command: " + command[0]);
     }
     return Map.of();
+  }
+
+  private Map<String, Number> stop() {
+    List<Map<String, Number>> results = running.stream().map(Callers::stop).toList();
+    Map<String, Number> report = new HashMap<>(results.getFirst());
+    if (results.size() > 1) {
+      report.put("long_per_second", results.getLast().get("per_second"));
+    }
+    return report;
   }
 
   private void load() {
