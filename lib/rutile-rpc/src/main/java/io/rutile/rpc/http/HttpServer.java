@@ -97,7 +97,7 @@ public final class HttpServer implements AutoCloseable {
     private final HttpPipeline http;
     private final @Nullable TlsIdentity tls;
     private final ChannelGroup connections;
-    private final TlsHandshakes handshakes = new TlsHandshakes();
+    private final TlsHandshakes handshakes;
     private final ConnectionLimit limit =
         new ConnectionLimit(
             Math.min(
@@ -108,6 +108,7 @@ public final class HttpServer implements AutoCloseable {
       this.http = http;
       this.tls = tls;
       this.connections = connections;
+      this.handshakes = TlsHandshakes.forPort(tls != null);
     }
 
     @Override

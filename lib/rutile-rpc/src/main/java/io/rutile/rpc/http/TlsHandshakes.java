@@ -1,6 +1,8 @@
 package io.rutile.rpc.http;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.rutile.base.clock.DaemonThreads;
@@ -9,6 +11,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the cryptography of one port's TLS handshakes off the event loops. It takes milliseconds per
@@ -18,14 +21,25 @@ import java.util.concurrent.TimeUnit;
  * therefore waits in the kernel's backlog, where it takes no memory of ours and its handshake
  * timeouts have not started. Only steps count, so silent connections hold nothing up.
  *
+ * <p>Netty buffers whatever arrives behind a pending step. If that exceeds {@link
+ * #MAX_BUFFERED_BYTES}, the event loop runs the step itself.
+ *
  * <p>Thread-safe.
  */
 public final class TlsHandshakes {
-  private static final int THREADS = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-  private static final int IDLE_SECONDS = 10;
+  static final int MAX_BUFFERED_BYTES = 64 << 10;
 
-  /** Shared by all ports of the process. Its threads exit when idle, so it needs no closing. */
-  private static final Executor POOL = createPool();
+  private static final int THREADS = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+
+  /** Shared by all ports of the process. */
+  private static final ThreadPoolExecutor POOL =
+      new ThreadPoolExecutor(
+          THREADS,
+          THREADS,
+          0,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(),
+          new DaemonThreads("tls-handshake"));
 
   private final Executor executor;
   private final int maxPending;
@@ -33,42 +47,40 @@ public final class TlsHandshakes {
   // Guarded by the monitor.
   private int pending;
 
-  public TlsHandshakes() {
-    this(POOL, 2 * THREADS);
-  }
-
   TlsHandshakes(Executor executor, int maxPending) {
     this.executor = executor;
     this.maxPending = maxPending;
   }
 
-  private static Executor createPool() {
-    ThreadPoolExecutor pool =
-        new ThreadPoolExecutor(
-            THREADS,
-            THREADS,
-            IDLE_SECONDS,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            new DaemonThreads("tls-handshake"));
-    pool.allowCoreThreadTimeOut(true);
-    return pool;
+  /**
+   * @param hasTls whether the port uses TLS. If so, the threads start now, because a later failure
+   *     to start one would leave steps pending forever.
+   */
+  public static TlsHandshakes forPort(boolean hasTls) {
+    if (hasTls) {
+      POOL.prestartAllCoreThreads();
+    }
+    return new TlsHandshakes(POOL, 2 * THREADS);
   }
 
   /** Returns the TLS handler for a connection that the port has accepted. */
   public SslHandler newHandler(SslContext context, Channel connection) {
-    return context.newHandler(connection.alloc(), step -> submit(step, connection.parent()));
-  }
-
-  void submit(Runnable step, Channel listener) {
-    addPending(1, listener);
-    executor.execute(() -> {
-      try {
-        step.run();
-      } finally {
-        addPending(-1, listener);
+    Steps steps = new Steps(connection.parent());
+    return new SslHandler(context.newEngine(connection.alloc()), steps) {
+      @Override
+      public void channelRead(ChannelHandlerContext ctx, Object bytes) throws Exception {
+        steps.onRead(((ByteBuf) bytes).readableBytes());
+        super.channelRead(ctx, bytes);
       }
-    });
+
+      @Override
+      public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) throws Exception {
+        // A step can fail after its client has left, when no handler remains to take the error.
+        if (!ctx.isRemoved()) {
+          super.exceptionCaught(ctx, cause);
+        }
+      }
+    };
   }
 
   private synchronized void addPending(int delta, Channel listener) {
@@ -77,6 +89,51 @@ public final class TlsHandshakes {
       listener.config().setAutoRead(pending < maxPending);
     } catch (RejectedExecutionException e) {
       // The listener's event loop has stopped, so there is nothing left to accept.
+    }
+  }
+
+  /** The steps of one connection, of which Netty submits one at a time, on the event loop. */
+  final class Steps implements Executor {
+    private final Channel listener;
+
+    /** Set until the step has finished. Written under the monitor. */
+    private volatile @Nullable Runnable step;
+
+    /** Owned by the event loop. */
+    private long bufferedBytes;
+
+    Steps(Channel listener) {
+      this.listener = listener;
+    }
+
+    @Override
+    public synchronized void execute(Runnable next) {
+      step = next;
+      bufferedBytes = 0;
+      addPending(1, listener);
+      executor.execute(this::finishStep);
+    }
+
+    void onRead(int bytes) {
+      if (step != null) {
+        bufferedBytes += bytes;
+        if (bufferedBytes > MAX_BUFFERED_BYTES) {
+          finishStep();
+        }
+      }
+    }
+
+    /** Runs the step, or waits for the thread that is running it. */
+    private synchronized void finishStep() {
+      Runnable current = step;
+      if (current != null) {
+        try {
+          current.run();
+        } finally {
+          step = null;
+          addPending(-1, listener);
+        }
+      }
     }
   }
 }

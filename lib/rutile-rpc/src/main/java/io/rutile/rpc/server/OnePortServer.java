@@ -321,7 +321,7 @@ public final class OnePortServer implements AutoCloseable {
       return new OnePortNegotiator(
           new HttpPipeline(router, virtualThreads, maxBodyBytes, tls, access),
           tls,
-          new TlsHandshakes(),
+          TlsHandshakes.forPort(tls != null),
           new ConnectionLimit(maxConnections),
           buffers,
           new ConnectionCalls.Limits(
