@@ -11,6 +11,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,9 +44,7 @@ public final class TlsHandshakes {
 
   private final Executor executor;
   private final int maxPending;
-
-  // Guarded by the monitor.
-  private int pending;
+  private final AtomicInteger pending = new AtomicInteger();
 
   TlsHandshakes(Executor executor, int maxPending) {
     this.executor = executor;
@@ -83,10 +82,11 @@ public final class TlsHandshakes {
     };
   }
 
-  private synchronized void addPending(int delta, Channel listener) {
-    pending += delta;
+  private void addPending(int delta, Channel listener) {
+    pending.addAndGet(delta);
     try {
-      listener.config().setAutoRead(pending < maxPending);
+      // From another thread, Netty's NIO transport may apply a pause after a later resume.
+      listener.eventLoop().execute(() -> listener.config().setAutoRead(pending.get() < maxPending));
     } catch (RejectedExecutionException e) {
       // The listener's event loop has stopped, so there is nothing left to accept.
     }

@@ -3,7 +3,6 @@ package io.rutile.rpc.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.netty.channel.Channel;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -12,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class TlsHandshakesTest {
   private final Queue<Runnable> pool = new ArrayDeque<>();
-  private final Channel listener = new EmbeddedChannel();
+  private final EmbeddedChannel listener = new EmbeddedChannel();
   private final AtomicInteger runs = new AtomicInteger();
 
   @Test
@@ -66,6 +65,7 @@ class TlsHandshakesTest {
   }
 
   private boolean isAccepting() {
+    listener.runPendingTasks();
     return listener.config().isAutoRead();
   }
 }
