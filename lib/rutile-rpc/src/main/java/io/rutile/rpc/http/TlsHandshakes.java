@@ -3,6 +3,7 @@ package io.rutile.rpc.http;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.rutile.base.clock.DaemonThreads;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * timeouts have not started. Only steps count, so silent connections hold nothing up.
  *
  * <p>Netty buffers whatever arrives behind a pending step. If that exceeds {@link
- * #MAX_BUFFERED_BYTES}, the event loop runs the step itself.
+ * #MAX_BUFFERED_BYTES}, the event loop runs the step itself. If the client closes first, those bytes are dropped unread.
  *
  * <p>Thread-safe.
  */
@@ -70,6 +71,16 @@ public final class TlsHandshakes {
       public void channelRead(ChannelHandlerContext ctx, Object bytes) throws Exception {
         steps.onRead(((ByteBuf) bytes).readableBytes());
         super.channelRead(ctx, bytes);
+      }
+
+      @Override
+      public void close(ChannelHandlerContext ctx, ChannelPromise promise) throws Exception {
+        // Behind a pending step, close_notify is never flushed, and would delay a shutdown.
+        if (handshakeFuture().isDone()) {
+          super.close(ctx, promise);
+        } else {
+          ctx.close(promise);
+        }
       }
 
       @Override
