@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * timeouts have not started. Only steps count, so silent connections hold nothing up.
  *
  * <p>Netty buffers whatever arrives behind a pending step. If that exceeds {@link
- * #MAX_BUFFERED_BYTES}, the event loop runs the step itself. If the client closes first, those bytes are dropped unread.
+ * #MAX_BUFFERED_BYTES}, the event loop runs the step itself. If the client closes first, those
+ * bytes are dropped unread.
  *
  * <p>Thread-safe.
  */

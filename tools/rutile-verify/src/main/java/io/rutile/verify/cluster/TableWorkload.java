@@ -2,6 +2,7 @@ package io.rutile.verify.cluster;
 
 import static io.rutile.verify.cluster.ClusterViolation.require;
 
+import io.rutile.base.codec.TimeStamp;
 import io.rutile.proto.cdcpb.ChangeDataRequest.KvAPI;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.verify.pairs.Change;
@@ -24,6 +25,9 @@ import java.util.function.LongSupplier;
  */
 final class TableWorkload {
   private static final int WRITERS = 4;
+
+  /** TiKV stamps raw writes from a cache of timestamps, which can be a few seconds old. */
+  private static final long TIKV_RAW_TIMESTAMP_LAG = TimeStamp.compose(10_000, 0);
 
   final History history = new History();
   final ResultChecker checker = new ResultChecker(history);
@@ -93,7 +97,8 @@ final class TableWorkload {
       feeds.add(startFeed(KvAPI.TiDB, world.timestamp(), phase));
     }
     if (layout.api() == APIVersion.V2) {
-      feeds.add(startFeed(KvAPI.RawKV, world.timestamp(), phase));
+      long lag = source.coverage.hasTikv() ? TIKV_RAW_TIMESTAMP_LAG : 0;
+      feeds.add(startFeed(KvAPI.RawKV, world.timestamp() - lag, phase));
     }
     watchers.start();
   }
