@@ -164,12 +164,14 @@ class BinaryKeysTest {
         V1 + "/operators",
         "{\"name\":\"split-region\",\"region_id\":%d,\"policy\":\"usekey\",\"keys\":[\"%s\"]}"
             .formatted(100 + region, inside));
+    // PD may also split this region by itself, at the bounds of the default keyspace.
+    List<ByteString> splitKeys = List.of(ByteString.fromHex(inside));
     RegionHeartbeatResponse command;
     do {
       command = pd.commands.poll(30, TimeUnit.SECONDS);
-      assertThat(command).isNotNull();
-    } while (command.getRegionId() != 100 + region);
-    assertThat(Bytes.hex(command.getSplitRegion().getKeys(0).toByteArray())).isEqualTo(inside);
+      assertThat(command).as("a split at %s", inside).isNotNull();
+    } while (!command.getSplitRegion().getKeysList().equals(splitKeys));
+    assertThat(command.getRegionId()).isEqualTo(100 + region);
     pd.send("DELETE", V1 + "/operators/" + (100 + region), "");
   }
 
