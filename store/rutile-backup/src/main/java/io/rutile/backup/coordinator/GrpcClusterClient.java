@@ -178,10 +178,15 @@ public final class GrpcClusterClient implements ClusterClient {
   public void resolveLocks(List<KeyError> locks, long timestamp, List<Long> resolved) {
     Router router =
         new Router(new Cluster(channels, pd, Clock.system()), Keyspace.wholeCluster(apiVersion()));
+    LockResolver resolver = new LockResolver(router);
+    // A store reports one lock per region, but an abandoned transaction may have left thousands.
+    for (KeyError error : locks) {
+      if (error.hasLocked()) {
+        Futures.await(resolver.resolveRegion(error.getLocked(), router.backoff(RESOLVE_TIMEOUT)));
+      }
+    }
     resolved.addAll(
-        Futures.await(
-            new LockResolver(router)
-                .resolveForRead(locks, timestamp, router.backoff(RESOLVE_TIMEOUT))));
+        Futures.await(resolver.resolveForRead(locks, timestamp, router.backoff(RESOLVE_TIMEOUT))));
   }
 
   @Override
