@@ -27,6 +27,7 @@ import io.rutile.proto.importsstpb.SwitchMode;
 import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.KeyError;
+import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.proto.kvrpcpb.SplitRegionRequest;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.pdpb.OperatorStatus;
@@ -179,14 +180,16 @@ public final class GrpcClusterClient implements ClusterClient {
     Router router =
         new Router(new Cluster(channels, pd, Clock.system()), Keyspace.wholeCluster(apiVersion()));
     LockResolver resolver = new LockResolver(router);
-    // A store reports one lock per region, but an abandoned transaction may have left thousands.
+    List<Long> bypassed =
+        Futures.await(resolver.resolveForRead(locks, timestamp, router.backoff(RESOLVE_TIMEOUT)));
+    resolved.addAll(bypassed);
+    // A store reports one lock per region, but a committed transaction may have left thousands.
     for (KeyError error : locks) {
-      if (error.hasLocked()) {
-        Futures.await(resolver.resolveRegion(error.getLocked(), router.backoff(RESOLVE_TIMEOUT)));
+      LockInfo lock = error.getLocked();
+      if (error.hasLocked() && !bypassed.contains(lock.getLockVersion())) {
+        Futures.await(resolver.resolveRegion(lock, router.backoff(RESOLVE_TIMEOUT)));
       }
     }
-    resolved.addAll(
-        Futures.await(resolver.resolveForRead(locks, timestamp, router.backoff(RESOLVE_TIMEOUT))));
   }
 
   @Override

@@ -28,7 +28,7 @@ class BackupLocksTest {
   void aBackupResolvesTheLocksOfAnAbandonedLargeCommitRegionByRegion() {
     String location = directory.resolve("backup").toString();
     try (OneNode source = OneNode.start(directory.resolve("source"), Map.of())) {
-      commitOnlyThePrimaryKey(source);
+      commitOnlyThePrimaryKey(source, prewriteAllRows(source));
       source.splitAt("row-3");
       assertThat(CommandRun.of("backup", location, "--pd", source.endpoint()).err()).isEmpty();
       assertThat(source.locks(Bytes.of("row-"))).isEmpty();
@@ -40,7 +40,18 @@ class BackupLocksTest {
     }
   }
 
-  private static void commitOnlyThePrimaryKey(OneNode cluster) {
+  @Test
+  void aBackupDoesNotWaitForTheCleanupOfARolledBackTransaction() {
+    String location = directory.resolve("backup").toString();
+    try (OneNode source = OneNode.start(directory.resolve("source"), Map.of())) {
+      source.rollBack(PRIMARY.toByteArray(), prewriteAllRows(source));
+      assertThat(CommandRun.of("backup", location, "--pd", source.endpoint()).err()).isEmpty();
+      assertThat(source.locks(Bytes.of("row-"))).hasSizeGreaterThan(ROWS / 2);
+    }
+  }
+
+  /** Returns the transaction's start_ts. */
+  private static long prewriteAllRows(OneNode cluster) {
     ByteString primary = ByteString.copyFrom(PRIMARY.toByteArray());
     long startTs = cluster.db().timestamp();
     PrewriteRequest.Builder prewrite =
@@ -55,10 +66,13 @@ class BackupLocksTest {
     var prewritten =
         cluster.send(PRIMARY, Rpc.PREWRITE, context -> prewrite.setContext(context).build());
     assertThat(prewritten.getErrorsList()).isEmpty();
+    return startTs;
+  }
 
+  private static void commitOnlyThePrimaryKey(OneNode cluster, long startTs) {
     CommitRequest.Builder commit =
         CommitRequest.newBuilder()
-            .addKeys(primary)
+            .addKeys(ByteString.copyFrom(PRIMARY.toByteArray()))
             .setStartVersion(startTs)
             .setCommitVersion(cluster.db().timestamp());
     var committed =
