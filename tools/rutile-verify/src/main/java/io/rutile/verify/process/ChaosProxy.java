@@ -12,17 +12,23 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A TCP proxy in front of one server, which injects the faults set in {@link Links}. It identifies
- * the connecting process by its source port.
+ * A TCP proxy in front of one server, which injects the faults set in {@link Links}. It looks up
+ * who opened a connection only while some link has a fault. A lookup is costly, and servers that
+ * reconnect after each timeout would otherwise keep a busy machine overloaded.
  *
  * <p>It runs one accept thread and two threads per connection. They are platform threads, because
  * finding a process blocks in {@code /proc}, which would stall every link that shares its carrier
  * thread.
  */
 public final class ChaosProxy implements AutoCloseable {
+  /** Names the process that opened a connection. */
+  public interface Owners {
+    String ownerOf(Socket accepted, long acceptedNanos);
+  }
+
   private static final int CHUNK_BYTES = 64 * 1024;
   private static final int CONNECT_MILLIS = 2_000;
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -30,21 +36,20 @@ public final class ChaosProxy implements AutoCloseable {
   private final String server;
   private volatile int serverPort;
   private final Links links;
-  private final IntFunction<String> ownerOfPort;
+  private final Owners owners;
   private final ServerSocket listener;
   private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
 
   /**
    * @param port the port to listen on
    * @param server the server's name in {@code links}
-   * @param ownerOfPort returns the name of the process that connected from a local port
    */
   public ChaosProxy(
-      int port, String server, int serverPort, Links links, IntFunction<String> ownerOfPort) {
+      int port, String server, int serverPort, Links links, Owners owners) {
     this.server = server;
     this.serverPort = serverPort;
     this.links = links;
-    this.ownerOfPort = ownerOfPort;
+    this.owners = owners;
     try {
       this.listener = new ServerSocket(port, 128, InetAddress.getLoopbackAddress());
     } catch (IOException e) {
@@ -82,7 +87,6 @@ public final class ChaosProxy implements AutoCloseable {
   private void open(Socket client) {
     Socket target = new Socket();
     try {
-      // Connect first, to skip the costly process lookup when the server is down.
       target.connect(
           new InetSocketAddress(InetAddress.getLoopbackAddress(), serverPort), CONNECT_MILLIS);
       client.setTcpNoDelay(true);
@@ -91,13 +95,10 @@ public final class ChaosProxy implements AutoCloseable {
       close(client, target);
       return;
     }
-    String from = ownerOfPort.apply(client.getPort());
-    Connection connection = new Connection(from, client, target);
+    Connection connection = new Connection(client, target);
     connections.add(connection);
-    while (links.state(from, server) == Links.State.STALL && !client.isClosed()) {
-      LockSupport.parkNanos(POLL_NANOS);
-    }
-    if (links.state(from, server) == Links.State.CUT) {
+    connection.awaitEndOfStall();
+    if (connection.state() == Links.State.CUT) {
       connection.close();
       return;
     }
@@ -117,7 +118,7 @@ public final class ChaosProxy implements AutoCloseable {
   /** Closes the connections on cut links, including idle ones. */
   private void cutConnections() {
     for (Connection connection : connections) {
-      if (links.state(connection.from, server) == Links.State.CUT) {
+      if (connection.state() == Links.State.CUT) {
         connection.close();
       }
     }
@@ -134,14 +135,25 @@ public final class ChaosProxy implements AutoCloseable {
   }
 
   private final class Connection {
-    private final String from;
+    private final long acceptedNanos = System.nanoTime();
     private final Socket client;
     private final Socket target;
+    private @Nullable String from;
 
-    Connection(String from, Socket client, Socket target) {
-      this.from = from;
+    Connection(Socket client, Socket target) {
       this.client = client;
       this.target = target;
+    }
+
+    private synchronized String from() {
+      if (from == null) {
+        from = owners.ownerOf(client, acceptedNanos);
+      }
+      return from;
+    }
+
+    Links.State state() {
+      return links.hasFaults() ? links.state(from(), server) : Links.State.PASS;
     }
 
     /** Copies one direction until an end closes or the link is cut; then both ends close. */
@@ -164,11 +176,15 @@ public final class ChaosProxy implements AutoCloseable {
     }
 
     private void applyLinkFaults() {
-      long delay = links.delayMillis(from, server);
+      long delay = links.hasFaults() ? links.delayMillis(from(), server) : 0;
       if (delay > 0) {
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(delay));
       }
-      while (links.state(from, server) == Links.State.STALL && !client.isClosed()) {
+      awaitEndOfStall();
+    }
+
+    void awaitEndOfStall() {
+      while (state() == Links.State.STALL && !client.isClosed()) {
         LockSupport.parkNanos(POLL_NANOS);
       }
     }

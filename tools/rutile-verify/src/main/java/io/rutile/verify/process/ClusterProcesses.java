@@ -51,6 +51,7 @@ public final class ClusterProcesses implements AutoCloseable {
   private final Links links = new Links();
   private final List<ServerProcess> stores = new CopyOnWriteArrayList<>();
   private final List<ServerProcess> pds = new ArrayList<>();
+  private final SocketOwners owners = new SocketOwners(() -> stores);
 
   /** The launcher of another release; empty for this build. */
   private Optional<Path> release = Optional.empty();
@@ -149,7 +150,7 @@ public final class ClusterProcesses implements AutoCloseable {
         new ServerProcess(
             name, isPd, directory.resolve(name), directory.resolve(name + ".out"), jvm);
     if (proxied) {
-      server.addProxy(links, port -> ServerProcess.ownerOf(port, stores));
+      server.addProxy(links, owners);
     }
     return server;
   }

@@ -44,6 +44,10 @@ public final class Links {
     delays.clear();
   }
 
+  boolean hasFaults() {
+    return !states.isEmpty() || !delays.isEmpty();
+  }
+
   State state(String from, String to) {
     return states.getOrDefault(new Link(from, to), State.PASS);
   }

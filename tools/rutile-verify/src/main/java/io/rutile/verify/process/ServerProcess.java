@@ -10,9 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntFunction;
 
@@ -58,25 +56,16 @@ public class ServerProcess {
   /**
    * Makes the server advertise a proxy, so that {@code links} can cut it off. Call this before
    * starting the server.
-   *
-   * @param ownerOf returns the name of the server that opened a connection from a port
    */
-  public void addProxy(Links links, IntFunction<String> ownerOf) {
+  public void addProxy(Links links, ChaosProxy.Owners owners) {
     advertisedPort = FreePorts.next();
-    proxies.add(new ChaosProxy(advertisedPort, name, port, links, ownerOf));
+    proxies.add(new ChaosProxy(advertisedPort, name, port, links, owners));
   }
 
   /** Like {@link #addProxy}, for a PD member's peer port. */
-  public void addPeerProxy(Links links, IntFunction<String> ownerOf) {
+  public void addPeerProxy(Links links, ChaosProxy.Owners owners) {
     advertisedPeerPort = FreePorts.next();
-    proxies.add(new ChaosProxy(advertisedPeerPort, name, statusOrPeerPort, links, ownerOf));
-  }
-
-  /** The name of the server that opened a connection from {@code port}. */
-  public static String ownerOf(int port, List<? extends ServerProcess> servers) {
-    Map<String, Long> pids = new HashMap<>();
-    servers.forEach(server -> server.pid().ifPresent(pid -> pids.put(server.name, pid)));
-    return SocketOwners.ownerOf(port, pids);
+    proxies.add(new ChaosProxy(advertisedPeerPort, name, statusOrPeerPort, links, owners));
   }
 
   /**

@@ -1,71 +1,70 @@
 package io.rutile.verify.process;
 
 import java.io.IOException;
+import java.net.Socket;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /**
- * Finds out which process holds the local end of a TCP connection, from Linux's {@code /proc}.
- * Stateless.
+ * Finds out which server opened a loopback connection, from Linux's {@code /proc}. A scan takes
+ * tens of milliseconds of CPU, so it serves all connections that were open when it began.
+ * Thread-safe.
  */
-public final class SocketOwners {
+public final class SocketOwners implements ChaosProxy.Owners {
   private static final int LOCAL_ADDRESS = 1;
+  private static final int REMOTE_ADDRESS = 2;
   private static final int INODE = 9;
 
-  private SocketOwners() {}
+  private record Ports(int from, int to) {}
 
-  /**
-   * Returns the name of the process that has a connection from {@code port}, or "client" if none of
-   * them does.
-   */
-  public static String ownerOf(int port, Map<String, Long> pids) {
-    try {
-      for (String inode : inodes(port)) {
-        for (Map.Entry<String, Long> process : pids.entrySet()) {
-          if (ownsSocket(process.getValue(), "socket:[" + inode + "]")) {
-            return process.getKey();
-          }
-        }
-      }
-    } catch (IOException e) {
-      // Without /proc, every connection counts as a client's.
-    }
-    return "client";
+  private final Supplier<? extends List<? extends ServerProcess>> servers;
+  private Map<Ports, String> owners = Map.of();
+  private long scannedNanos = System.nanoTime();
+
+  public SocketOwners(Supplier<? extends List<? extends ServerProcess>> servers) {
+    this.servers = servers;
   }
 
-  private static List<String> inodes(int port) throws IOException {
-    String suffix = String.format(Locale.ROOT, ":%04X", port);
-    List<String> found = new java.util.ArrayList<>();
+  /** Returns "client" if no server has the connection. */
+  @Override
+  public synchronized String ownerOf(Socket accepted, long acceptedNanos) {
+    if (acceptedNanos - scannedNanos >= 0) {
+      scannedNanos = System.nanoTime();
+      owners = scan();
+    }
+    return owners.getOrDefault(new Ports(accepted.getPort(), accepted.getLocalPort()), "client");
+  }
+
+  private Map<Ports, String> scan() {
+    Map<String, String> openFiles = new HashMap<>();
+    for (ServerProcess server : servers.get()) {
+      server.pid().ifPresent(pid -> addOpenFiles(pid, server.name, openFiles));
+    }
+    Map<Ports, String> found = new HashMap<>();
     for (String table : List.of("/proc/net/tcp", "/proc/net/tcp6")) {
-      for (String line : Files.readAllLines(Path.of(table))) {
-        if (!line.contains(suffix)) {
-          continue;
-        }
-        String[] fields = line.trim().split("\\s+");
-        if (fields.length > INODE && fields[LOCAL_ADDRESS].endsWith(suffix)) {
-          found.add(fields[INODE]);
+      for (String line : lines(table)) {
+        String[] fields = line.trim().split("\\s+", -1);
+        String owner = openFiles.get("socket:[" + fields[INODE] + "]");
+        if (owner != null) {
+          found.put(new Ports(port(fields[LOCAL_ADDRESS]), port(fields[REMOTE_ADDRESS])), owner);
         }
       }
     }
     return found;
   }
 
-  private static boolean ownsSocket(long pid, String socket) {
+  private static void addOpenFiles(long pid, String owner, Map<String, String> openFiles) {
     try (DirectoryStream<Path> descriptors =
         Files.newDirectoryStream(Path.of("/proc/" + pid + "/fd"))) {
-      for (Path descriptor : descriptors) {
-        if (Files.isSymbolicLink(descriptor) && target(descriptor).equals(socket)) {
-          return true;
-        }
-      }
-      return false;
+      descriptors.forEach(descriptor -> openFiles.put(target(descriptor), owner));
     } catch (IOException | DirectoryIteratorException e) {
-      return false; // The process has exited.
+      // The process has exited.
     }
   }
 
@@ -75,5 +74,17 @@ public final class SocketOwners {
     } catch (IOException e) {
       return ""; // The descriptor was closed concurrently.
     }
+  }
+
+  private static List<String> lines(String table) {
+    try {
+      return Files.readAllLines(Path.of(table));
+    } catch (IOException e) {
+      return List.of(); // This system lacks /proc, or IPv6.
+    }
+  }
+
+  private static int port(String address) {
+    return Integer.parseInt(address.substring(address.indexOf(':') + 1), 16);
   }
 }

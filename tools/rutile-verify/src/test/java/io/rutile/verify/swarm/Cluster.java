@@ -6,7 +6,7 @@ import io.grpc.Channel;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.verify.process.Links;
 import io.rutile.verify.process.ServerJvm;
-import io.rutile.verify.process.ServerProcess;
+import io.rutile.verify.process.SocketOwners;
 import io.rutile.verify.workload.Connections;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -76,6 +76,7 @@ final class Cluster implements AutoCloseable {
       stores.getLast().isMember = i < plan.stores();
       stores.getLast().isTikv = plan.tikvStores().contains(i);
     }
+    SocketOwners owners = new SocketOwners(this::all);
     for (Server server : all()) {
       server.launcher =
           server.isTikv
@@ -84,9 +85,9 @@ final class Cluster implements AutoCloseable {
                   .previous()
                   .filter(_ -> server.isMember && plan.has(Plan.Kind.UPGRADE))
                   .or(environment::launcher);
-      server.addProxy(links, this::ownerOf);
+      server.addProxy(links, owners);
       if (server.isPd) {
-        server.addPeerProxy(links, this::ownerOf);
+        server.addPeerProxy(links, owners);
       }
       if (plan.events()
           .filter(event -> environment.substitute(event.kind()).needsLoopDisk())
@@ -124,14 +125,6 @@ final class Cluster implements AutoCloseable {
     }
     command.addAll(plan.topology().storeFlags(stores.indexOf(server)));
     return command;
-  }
-
-  /**
-   * Returns the name of the server that opened a connection from this port. The lookup takes tens
-   * of milliseconds, so it is skipped unless the plan has a network partition.
-   */
-  private String ownerOf(int port) {
-    return plan.has(Plan.Kind.PARTITION) ? ServerProcess.ownerOf(port, all()) : "";
   }
 
   List<String> pdEndpoints() {
