@@ -53,6 +53,9 @@ public final class Driver {
   private static final int SHORT_QUERY_SESSIONS = 16;
   private static final int SHORT_QUERIES_PER_SECOND = 50;
 
+  /** With a session per region, the retries would take the CPU from the stores that are starting. */
+  private static final int TOUCHING_SESSIONS = 16;
+
   /** A long query lists only every Nth row key, which is enough to find the table's regions. */
   private static final int LONG_QUERY_STRIDE = 1000;
 
@@ -175,7 +178,7 @@ public final class Driver {
 
   private void touchAllRegions() {
     long deadline = Clock.system().monotonicNanos() + 5 * Database.TIMEOUT.toNanos();
-    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+    try (ExecutorService executor = Executors.newFixedThreadPool(TOUCHING_SESSIONS)) {
       regionStarts()
           .mapToObj(id -> CompletableFuture.runAsync(() -> touch(id, deadline), executor))
           .toList()
