@@ -53,7 +53,9 @@ public final class Driver {
   private static final int SHORT_QUERY_SESSIONS = 16;
   private static final int SHORT_QUERIES_PER_SECOND = 50;
 
-  /** With a session per region, the retries would take the CPU from the stores that are starting. */
+  /**
+   * With a session per region, the retries would take the CPU from the stores that are starting.
+   */
   private static final int TOUCHING_SESSIONS = 16;
 
   /** A long query lists only every Nth row key, which is enough to find the table's regions. */

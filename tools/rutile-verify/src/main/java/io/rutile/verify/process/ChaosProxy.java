@@ -44,8 +44,7 @@ public final class ChaosProxy implements AutoCloseable {
    * @param port the port to listen on
    * @param server the server's name in {@code links}
    */
-  public ChaosProxy(
-      int port, String server, int serverPort, Links links, Owners owners) {
+  public ChaosProxy(int port, String server, int serverPort, Links links, Owners owners) {
     this.server = server;
     this.serverPort = serverPort;
     this.links = links;
