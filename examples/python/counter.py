@@ -1,10 +1,13 @@
 """Counts its runs in a transaction: python3 counter.py [PD_ADDRESS]"""
 
+import asyncio
 import os
 import sys
 
 from tikv_client import TransactionClient
 
+# tikv-client expects an event loop, which Python no longer creates by itself.
+asyncio.set_event_loop(asyncio.new_event_loop())
 client = TransactionClient.connect([sys.argv[1] if len(sys.argv) > 1 else "127.0.0.1:2379"])
 
 txn = client.begin(pessimistic=True)
@@ -14,5 +17,5 @@ txn.commit()
 
 print(visits, flush=True)
 
-# tikv-client 0.0.4 can abort if Python shuts down right after a call, so skip the shutdown.
+# tikv-client can abort if Python shuts down right after a call, so skip the shutdown.
 os._exit(0)

@@ -1,6 +1,6 @@
 module rutile.io/verify/commits
 
-go 1.21
+go 1.27
 
 require (
 	github.com/pingcap/log v1.1.1-0.20221110025148-ca232912c9f3

@@ -1,10 +1,13 @@
 """Runs the commands of ClientSession.java with PyPI's tikv-client. The argument is PD's address."""
 
+import asyncio
 import sys
 import traceback
 
 from tikv_client import RawClient, TransactionClient
 
+# tikv-client expects an event loop, which Python no longer creates by itself.
+asyncio.set_event_loop(asyncio.new_event_loop())
 raw = RawClient.connect(sys.argv[1:])
 txns = TransactionClient.connect(sys.argv[1:])
 
