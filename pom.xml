@@ -70,53 +70,51 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
-    <agrona.version>2.6.0</agrona.version>
-    <archunit.version>1.5.0</archunit.version>
+    <agrona.version>2.7.2</agrona.version>
+    <archunit.version>1.5.1</archunit.version>
     <asyncprofiler.version>4.6</asyncprofiler.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
+    <awaitility.version>4.4.1</awaitility.version>
     <awssdk.version>2.59.7</awssdk.version>
-    <azure.blob.version>12.37.2</azure.blob.version>
-    <azure.core.version>1.61.0</azure.core.version>
-    <azure.http.version>1.1.7</azure.http.version>
-    <azure.identity.version>1.19.0</azure.identity.version>
+    <azure.blob.version>12.37.3</azure.blob.version>
+    <azure.core.version>1.62.0</azure.core.version>
+    <azure.http.version>1.4.0</azure.http.version>
+    <azure.identity.version>1.19.1</azure.identity.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <errorprone.version>2.52.0</errorprone.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <fdb.version>7.4.1</fdb.version>
     <google.api.version>2.9.4</google.api.version>
     <google.auth.version>1.61.0</google.auth.version>
     <google.http.version>2.2.1</google.http.version>
     <google.kms.version>v1-rev20260319-2.0.0</google.kms.version>
-    <google.storage.version>v1-rev20261107-2.9.2</google.storage.version>
-    <grpc.version>1.85.1</grpc.version>
-    <gson.version>2.14.0</gson.version>
-    <guava.version>33.6.0-jre</guava.version>
+    <google.storage.version>v1-rev20261117-2.9.4</google.storage.version>
+    <grpc.version>1.86.0</grpc.version>
+    <gson.version>2.15.0</gson.version>
+    <guava.version>33.8.0-jre</guava.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <jackson.version>3.2.4</jackson.version>
+    <jackson.version>3.3.1</jackson.version>
     <!-- For Azure's libraries only. Its packages differ from those of Jackson 3. -->
-    <jackson2.version>2.21.2</jackson2.version>
+    <jackson2.version>2.23.1</jackson2.version>
     <jq.version>2.0.0-alpha1</jq.version>
     <jctools.version>4.0.7</jctools.version>
     <jfrconverter.version>4.5</jfrconverter.version>
-    <jetcd.version>0.8.5</jetcd.version>
-    <jline.version>4.5.0</jline.version>
+    <jetcd.version>0.8.7</jetcd.version>
+    <jline.version>4.7.1</jline.version>
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <lincheck.version>3.7</lincheck.version>
     <locals3.version>2.4</locals3.version>
-    <logback.version>1.6.6</logback.version>
-    <mariadb.version>3.5.6</mariadb.version>
-    <!-- The version that grpc.version was built with. -->
-    <netty.version>4.2.17.Final</netty.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <logback.version>1.6.10</logback.version>
+    <mariadb.version>4.0.0</mariadb.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <picocli.version>4.7.7</picocli.version>
     <progressbar.version>0.10.2</progressbar.version>
     <prometheus.version>1.10.0</prometheus.version>
-    <protobuf.version>4.36.2</protobuf.version>
-    <protoc.grpc.version>1.83.1</protoc.grpc.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
-    <selenium.version>4.35.0</selenium.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
+    <selenium.version>4.55.0</selenium.version>
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml.version>2.7</snakeyaml.version>
     <tikvclient.version>3.3.5</tikvclient.version>
@@ -676,7 +674,7 @@
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>5.1.12</version>
+          <version>5.1.14</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -686,12 +684,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.9.0</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
           <executions>
             <!-- The default execution would run before the work of libraries.phase. This one runs where a module lists the plugin. -->
             <execution>
@@ -709,7 +707,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.4.2</version>
+          <version>3.5.1</version>
           <configuration>
             <archive>
               <manifest>
@@ -742,12 +740,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.2</version>
+          <version>3.8.1</version>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -755,7 +753,7 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
+        <version>3.12.0</version>
         <configuration>
           <java>
             <includes>
@@ -789,7 +787,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
+        <version>3.16.0</version>
         <configuration>
           <parameters>true</parameters>
           <showWarnings>true</showWarnings>
@@ -813,7 +811,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.2</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>build-environment</id>
@@ -823,8 +821,8 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.9.6,)</version>
-                  <message>Rutile needs Maven 3.9.6 or newer: run ./mvnw, which brings its own.</message>
+                  <version>[3.10,)</version>
+                  <message>Rutile needs Maven 3.10 or newer: run ./mvnw, which brings its own.</message>
                 </requireMavenVersion>
                 <requireJavaVersion>
                   <version>[25,)</version>
@@ -845,7 +843,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.4</version>
+        <version>3.7.0</version>
         <configuration>
           <argLine>${test.jvmArgs} ${test.compiler}</argLine>
           <groups>${test.groups}</groups>
@@ -1023,7 +1021,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.3.1</version>
+            <version>3.5.0</version>
             <executions>
               <execution>
                 <goals>
@@ -1036,7 +1034,7 @@
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>flatten-maven-plugin</artifactId>
-            <version>1.7.3</version>
+            <version>1.10.2</version>
             <executions>
               <execution>
                 <goals>

@@ -7,7 +7,7 @@
   <version>1.0</version>
 
   <properties>
-    <junit.version>5.11.4</junit.version>
+    <junit.version>6.1.3</junit.version>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <rutile.version>0.6.0-SNAPSHOT</rutile.version>
@@ -37,11 +37,11 @@
     <plugins>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
+        <version>3.16.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.4</version>
+        <version>3.7.0</version>
       </plugin>
     </plugins>
   </build>

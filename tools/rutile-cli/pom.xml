@@ -183,7 +183,7 @@
             <phase>package</phase>
             <configuration>
               <outputDirectory>${project.build.directory}/rutile</outputDirectory>
-              <overwrite>true</overwrite>
+              <changeDetection>always</changeDetection>
               <resources>
                 <resource>
                   <directory>src/main/dist</directory>
@@ -276,7 +276,7 @@
           <plugin>
             <groupId>org.cyclonedx</groupId>
             <artifactId>cyclonedx-maven-plugin</artifactId>
-            <version>2.9.1</version>
+            <version>2.9.3</version>
             <executions>
               <execution>
                 <goals>

@@ -96,13 +96,13 @@
     <dependency>
       <groupId>com.code-intelligence</groupId>
       <artifactId>jazzer-api</artifactId>
-      <version>0.26.0</version>
+      <version>0.30.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>com.code-intelligence</groupId>
       <artifactId>jazzer</artifactId>
-      <version>0.26.0</version>
+      <version>0.30.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>

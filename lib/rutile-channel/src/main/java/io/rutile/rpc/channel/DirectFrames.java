@@ -27,9 +27,9 @@ public final class DirectFrames {
   /**
    * Direct frames rely on internals of these versions; docs/internals/unsafe-code.md lists them.
    */
-  private static final String AUDITED_NETTY = "4.2.17.Final";
+  private static final String AUDITED_NETTY = "4.2.22.Final";
 
-  private static final String AUDITED_GRPC = "1.85.1";
+  private static final String AUDITED_GRPC = "1.86.0";
 
   private DirectFrames() {}
 

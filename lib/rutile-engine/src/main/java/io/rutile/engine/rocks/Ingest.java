@@ -41,7 +41,6 @@ record Ingest(RocksDB database, ColumnFamilyHandle cfHandle, List<String> files,
     try (IngestExternalFileOptions options = new IngestExternalFileOptions()) {
       options.setMoveFiles(move);
       options.setAllowBlockingFlush(blockingFlush);
-      options.setWriteGlobalSeqno(false); // the file may have other hard links
       database.ingestExternalFile(cfHandle, files, options);
     }
   }

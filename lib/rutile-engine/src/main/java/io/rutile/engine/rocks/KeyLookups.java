@@ -45,7 +45,7 @@ final class KeyLookups {
       return new byte[0][];
     }
     if (CacheOnlyReads.isActive()) {
-      // RocksDB's MultiGet reads blocks from files even in the cache-only tier.
+      // MultiGet would return null for a key that is not cached.
       return EngineReader.readMissing(
           new byte[keys.size()] @Nullable [], i -> read(cf, reads, keys.get(i)));
     }

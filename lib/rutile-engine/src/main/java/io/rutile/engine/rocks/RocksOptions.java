@@ -62,6 +62,12 @@ final class RocksOptions implements AutoCloseable {
    */
   private static final long NO_SLOWDOWN_BYTES_PER_SECOND = 1L << 46;
 
+  /**
+   * How often an idle database looks for compactions. Releasing a snapshot starts none, even if it
+   * kept tombstones in the last level.
+   */
+  private static final long COMPACTION_CHECK_SECONDS = 10;
+
   private static final long INFO_LOG_BYTES = 16L << 20;
   private static final long INFO_LOG_FILES = 4;
 
@@ -186,6 +192,7 @@ final class RocksOptions implements AutoCloseable {
         .setMaxOpenFiles(OpenFiles.clampToProcessLimit(config.maxOpenFiles()))
         .setMaxBackgroundJobs(config.maxBackgroundJobs())
         .setMaxSubcompactions(config.maxSubCompactions())
+        .setMaxCompactionTriggerWakeupSeconds(COMPACTION_CHECK_SECONDS)
         .setBytesPerSync(config.bytesPerSync())
         .setWalBytesPerSync(config.walBytesPerSync())
         .setCompactionReadaheadSize(config.compactionReadaheadBytes())

@@ -2,6 +2,7 @@ package io.rutile.engine.rocks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
+import static org.awaitility.Awaitility.await;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.Numbers;
@@ -17,6 +18,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -88,6 +90,18 @@ class DeletedSpaceTest {
     assertThat(reclaimSpace()).as("in the same pass").isFalse();
     assertThat(reclaimSpace()).isTrue();
     assertThat(engine.diskUsage().usedBytes()).isLessThan(fullBytes / 10);
+  }
+
+  @Test
+  @Tag("night")
+  void anIdleEngineFreesWhatAReleasedSnapshotKept() {
+    try (var _ = engine.snapshot()) {
+      deleteEvery(1);
+      engine.compactRange(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, true);
+      assertThat(engine.diskUsage().usedBytes()).isGreaterThan(fullBytes / 2);
+    }
+
+    await().until(() -> engine.diskUsage().usedBytes() < fullBytes / 10);
   }
 
   @Test

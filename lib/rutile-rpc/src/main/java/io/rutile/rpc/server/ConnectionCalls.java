@@ -8,6 +8,7 @@ import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
@@ -226,6 +227,8 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
 
   void install(Channel channel) {
     grpc.decoder().frameListener(this);
+    // gRPC's own cumulator would keep the read buffer of every piece of a partial frame.
+    grpc.setCumulator(ByteToMessageDecoder.MERGE_CUMULATOR);
     // Otherwise reads that end within a frame grow the buffer to a megabyte.
     grpc.setDiscardAfterReads(1);
     http2.addListener(

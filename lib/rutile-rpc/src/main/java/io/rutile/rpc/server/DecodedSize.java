@@ -74,7 +74,7 @@ public final class DecodedSize {
           return;
         }
         if (WireFormat.getTagWireType(tag) != WireFormat.WIRETYPE_LENGTH_DELIMITED) {
-          // Skipping would reject an overlong varint that the decoder accepts.
+          // Read a varint as the decoder does, so that both reject the same overlong ones.
           if (WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_VARINT) {
             in.readUInt64();
           } else {

@@ -64,7 +64,9 @@ public final class OnePortServer implements AutoCloseable {
   private static final int HEAP_BYTES_PER_CALL = 32 << 10;
   private static final int MAX_BODY_BYTES = 8 << 20;
   private static final int MAX_UNROUTED_BODY_BYTES = 4 << 10;
-  private static final long CLOSE_TIMEOUT_MILLIS = 1_000;
+
+  /** Exceeds the second for which gRPC lets a closing connection drain. */
+  private static final long CLOSE_TIMEOUT_MILLIS = 2_000;
 
   private final Server server;
   private final HealthStatusManager health;

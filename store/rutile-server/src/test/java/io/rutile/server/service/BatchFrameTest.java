@@ -74,13 +74,15 @@ class BatchFrameTest {
   }
 
   @Test
-  void overlongVarintsDecodeLikeProtobuf() throws IOException {
+  void overlongVarintsAreRejectedAsByProtobuf() {
     byte[] bytes =
         HexFormat.of()
             .parseHex(
                 "120108"
                     + "9802afbf92ffafbf92ff81bdea826b12036b65791a036b65790a246a220a1b0884021204080110051a0508850210019802afbf92ff81bdea826b12036b65790a05fa0f0208091203010203");
-    assertSame(bytes, "overlong");
+    assertThatThrownBy(() -> BatchCommandsRequest.parseFrom(bytes))
+        .isInstanceOf(InvalidProtocolBufferException.class);
+    assertThatThrownBy(() -> decode(bytes)).isInstanceOf(InvalidProtocolBufferException.class);
   }
 
   @Test

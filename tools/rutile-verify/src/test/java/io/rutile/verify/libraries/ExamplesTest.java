@@ -81,7 +81,7 @@ class ExamplesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"bank", "booking", "orders", "queue", "spring-boot"})
-  void passesOnJava17WithJunit5(String example) throws Exception {
+  void passesOnJava17WithJunit6(String example) throws Exception {
     Optional<Path> java17 = findJava17();
     assumeTrue(java17.isPresent(), "needs a JDK 17 in /usr/lib/jvm");
 
@@ -89,10 +89,8 @@ class ExamplesTest {
   }
 
   @Test
-  void passesOnJava25WithJunit6() throws Exception {
-    String junit = Test.class.getPackage().getImplementationVersion();
-
-    mavenTest("queue", Path.of(System.getProperty("java.home")), "-Djunit.version=" + junit);
+  void passesOnJava25WithJunit5() throws Exception {
+    mavenTest("queue", Path.of(System.getProperty("java.home")), "-Djunit.version=5.14.5");
   }
 
   private static Optional<Path> findJava17() throws IOException {

@@ -88,6 +88,10 @@ public final class JsonLines {
         throw new MalformedJsonException("more follows the object");
       }
     } catch (IOException e) {
+      // Gson has no exception type for this.
+      if (String.valueOf(e.getMessage()).startsWith("Unpaired surrogate")) {
+        throw new IllegalArgumentException("a string is not valid Unicode", e);
+      }
       throw new IllegalArgumentException(
           "incomplete or invalid JSON; expected one object per line, as in " + EXAMPLE_LINE, e);
     }

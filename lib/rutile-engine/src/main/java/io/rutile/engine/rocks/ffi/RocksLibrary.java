@@ -12,7 +12,7 @@ import org.rocksdb.util.Environment;
 /**
  * Loads RocksDB's native library.
  *
- * <p>RocksDB unpacks 17 MB into a temporary file that it deletes only on a clean exit, so a server
+ * <p>RocksDB unpacks 19 MB into a temporary file that it deletes only on a clean exit, so a server
  * in a crash loop would fill the disk. Here the file is deleted as soon as it is loaded, unless
  * {@code ROCKSDB_SHAREDLIB_DIR} names a directory, where a single copy is kept.
  */
@@ -21,7 +21,7 @@ public final class RocksLibrary {
    * The release whose block format, object layouts and vtables this code was checked against.
    * Change it only by the checklist in {@code docs/internals/unsafe-code.md}.
    */
-  public static final String AUDITED_VERSION = "11.8.1";
+  public static final String AUDITED_VERSION = "11.14.0";
 
   private static final String DIRECTORY_VARIABLE = "ROCKSDB_SHAREDLIB_DIR";
 
@@ -82,7 +82,7 @@ public final class RocksLibrary {
     }
   }
 
-  /** The version of the loaded library, such as {@code 11.8.1}. */
+  /** The version of the loaded library, such as {@code 11.14.0}. */
   public static String version() {
     return RocksDB.rocksdbVersion().toString();
   }
