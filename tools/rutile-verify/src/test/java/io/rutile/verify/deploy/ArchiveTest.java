@@ -59,7 +59,8 @@ class ArchiveTest {
     assertThat(home.resolve("runtime/legal/java.base/LICENSE")).isRegularFile();
     assertThat(nativeLibraries())
         .map(name -> name.replaceAll(".*/lib|^lib|(?<=[a-z])[-_.][^/]*$", ""))
-        .containsExactlyInAnyOrder("asyncProfiler", "jlinenative", "netty", "rocksdbjni", "zstd");
+        .containsExactlyInAnyOrder(
+            "agrona", "asyncProfiler", "jlinenative", "netty", "rocksdbjni", "zstd");
   }
 
   private static List<String> nativeLibraries() throws IOException {
