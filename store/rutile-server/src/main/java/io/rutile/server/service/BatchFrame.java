@@ -303,8 +303,8 @@ final class BatchFrame {
   }
 
   /**
-   * Skips an unknown field. A varint is read the way generated messages read it, so that both reject
-   * the same overlong ones.
+   * Skips an unknown field. A varint is read the way generated messages read it, so that both
+   * reject the same overlong ones.
    */
   private static void skipUnknown(CodedInputStream in, int tag) throws IOException {
     if (WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_VARINT) {

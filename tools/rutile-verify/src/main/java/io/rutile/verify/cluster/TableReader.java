@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -29,6 +30,9 @@ final class TableReader {
   private static final List<View> RAW_RPCS = List.of(View.GET, View.SCAN, View.CHECKSUM);
   private static final List<View> VIEWS =
       Stream.concat(RPCS.stream(), Stream.of(View.FOLLOWER_READ, View.STALE_READ)).toList();
+
+  private static final Pattern VALUE_NOT_FOUND =
+      Pattern.compile("default not found|DefaultNotFound");
 
   private static final long MAX_PAUSE_NANOS = 600 * World.MILLI;
   private static final long READ_NANOS = 5 * World.SECOND;
@@ -139,11 +143,22 @@ final class TableReader {
               checker.reportRefusal(Change.GC_PAST_READER, view);
               return true;
             }
-            resolveConflict(e.error, isProtectedFromGc ? readTs : 0, pushed);
+            if (!mayOverlapTikvsRangeDeletion(e.error)) {
+              resolveConflict(e.error, isProtectedFromGc ? readTs : 0, pushed);
+            }
             return false;
           }
         });
     cluster.gc.releaseHold(holdTs);
+  }
+
+  /**
+   * TiKV deletes a range from one column family after another, so a read can find a version whose
+   * value is gone. If it stays that way, {@link #verify} fails.
+   */
+  private boolean mayOverlapTikvsRangeDeletion(KeyError error) {
+    return cluster.coverage == Coverage.TABLE_CHANGES
+        && VALUE_NOT_FOUND.matcher(error.getAbort()).find();
   }
 
   private Context.Builder contextFor(View view, Slice slice) {
