@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Only peers that reach a threshold are cached, so a quiet region's heartbeat costs little. On a
  * store with many hot peers, the threshold rises to 80% of the {@value #TOP_N}th highest load. A
  * cached peer's hot degree rises by one with each hot report and falls by one with each cold
- * report, and the peer is evicted at zero. A peer that moves keeps its history.
+ * report. The peer is evicted at zero, or after {@value #COOL_DOWN_SECONDS} seconds of cold reports,
+ * however long it was hot. A peer that moves keeps its history.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -40,6 +41,9 @@ public final class HotPeers {
   private static final double TOP_N_RATIO = 0.8;
   private static final int MAX_DEGREE = 1000;
 
+  /** As in PD, where it is two region heartbeats or twelve store heartbeats. */
+  private static final int COOL_DOWN_SECONDS = 120;
+
   /** A peer is evicted after this many missed reports. */
   private static final int MISSED_REPORTS = 5;
 
@@ -49,6 +53,9 @@ public final class HotPeers {
   private static final class Entry {
     private final RollingLoad window = new RollingLoad();
     private HotPeer peer;
+
+    /** The total interval of the reports since the last one that reached the threshold. */
+    private long coldSeconds;
 
     private Entry(HotPeer peer) {
       this.peer = peer;
@@ -186,7 +193,8 @@ public final class HotPeers {
     Load load = entry.window.perSecond();
     boolean hot = load.reachesAny(threshold);
     int degree = entry.peer.degree() + (hot ? 1 : -1);
-    if (degree <= 0) {
+    entry.coldSeconds = hotNow ? 0 : entry.coldSeconds + seconds;
+    if (degree <= 0 || entry.coldSeconds >= COOL_DOWN_SECONDS) {
       evict(table, region.id(), peer.getStoreId());
       return;
     }
