@@ -6,6 +6,7 @@ import io.rutile.base.log.LogConfig;
 import io.rutile.base.log.Logging;
 import io.rutile.base.tls.AllowedNames;
 import io.rutile.base.tls.TlsFiles;
+import io.rutile.bench.oltp.Transaction.Priority;
 import io.rutile.client.Bytes;
 import io.rutile.client.ClientOptions;
 import io.rutile.client.Rutile;
@@ -40,6 +41,8 @@ import tools.jackson.databind.json.JsonMapper;
  *       table. A rate of 0 means no limit.
  *   <li>{@code queries LONG} starts short queries of 100 rows, while {@code LONG} other sessions
  *       run sums over the whole second table. Of those, only the throughput is reported.
+ *   <li>{@code priority LONG} repeats that sum at high priority in one session, while {@code LONG}
+ *       others run it at low priority.
  *   <li>{@code stop} ends the load and reports its results.
  *   <li>{@code touch} returns once a write to every region has succeeded.
  * </ul>
@@ -103,6 +106,7 @@ public final class Driver {
       case "load" -> load();
       case "mixed" -> startMixed(numbers[0], numbers[1], numbers[2]);
       case "queries" -> startQueries(numbers[0]);
+      case "priority" -> startPriorityQueries(numbers[0]);
       case "touch" -> touchAllRegions();
       case "stop" -> {
         return stop();
@@ -156,26 +160,37 @@ public final class Driver {
   }
 
   private void startQueries(int longSessions) {
-    List<ByteString> wholeTable =
-        IntStream.iterate(1, id -> id <= rows, id -> id + LONG_QUERY_STRIDE)
-            .mapToObj(QUERY_TABLE::rowKey)
-            .toList();
     Consumer<SplittableRandom> shortQuery =
         random -> {
           int first = random.nextInt(rows) + 1;
           sum(
               IntStream.range(first, first + RangeQuery.ROWS)
                   .mapToObj(QUERY_TABLE::rowKey)
-                  .toList());
+                  .toList(),
+              Priority.DEFAULT);
         };
     running =
         List.of(
             new Callers(SHORT_QUERY_SESSIONS, SHORT_QUERIES_PER_SECOND, seeds, shortQuery),
-            new Callers(longSessions, 0, seeds, _ -> sum(wholeTable)));
+            startLongQueries(longSessions, Priority.DEFAULT));
   }
 
-  private void sum(List<ByteString> keys) {
-    new Transaction(database, database.timestamp()).query(RangeQuery.SUM.plan(QUERY_TABLE), keys);
+  private void startPriorityQueries(int lowSessions) {
+    running =
+        List.of(startLongQueries(1, Priority.HIGH), startLongQueries(lowSessions, Priority.LOW));
+  }
+
+  private Callers startLongQueries(int sessions, Priority priority) {
+    List<ByteString> wholeTable =
+        IntStream.iterate(1, id -> id <= rows, id -> id + LONG_QUERY_STRIDE)
+            .mapToObj(QUERY_TABLE::rowKey)
+            .toList();
+    return new Callers(sessions, 0, seeds, _ -> sum(wholeTable, priority));
+  }
+
+  private void sum(List<ByteString> keys, Priority priority) {
+    new Transaction(database, database.timestamp())
+        .query(RangeQuery.SUM.plan(QUERY_TABLE), keys, priority);
   }
 
   private void touchAllRegions() {

@@ -76,7 +76,8 @@ final class Session {
       int first = randomId();
       transaction.query(
           query.plan(table),
-          IntStream.range(first, first + RangeQuery.ROWS).mapToObj(table::rowKey).toList());
+          IntStream.range(first, first + RangeQuery.ROWS).mapToObj(table::rowKey).toList(),
+          Transaction.Priority.DEFAULT);
     }
     return transaction;
   }

@@ -46,6 +46,19 @@ final class Transaction {
     }
   }
 
+  /** A resource group's priority, as TiDB sends it with each request. */
+  enum Priority {
+    DEFAULT(0),
+    LOW(1),
+    HIGH(16);
+
+    private final int rank;
+
+    Priority(int rank) {
+      this.rank = rank;
+    }
+  }
+
   private static final int REQ_TYPE_DAG = 103;
   private static final int FIRST_PAGE_ROWS = 128;
   private static final long LOCK_TTL_MILLIS = 20_000;
@@ -86,16 +99,23 @@ final class Transaction {
   }
 
   /** Runs a plan over the given row keys, which are consecutive. */
-  void query(ByteString plan, List<ByteString> keys) {
+  void query(ByteString plan, List<ByteString> keys, Priority priority) {
     for (boolean locked = true; locked; ) {
       locked = false;
-      for (Response regionResponse : database.send(keys, (ctx, rows) -> query(plan, ctx, rows))) {
+      for (Response regionResponse :
+          database.send(keys, (ctx, rows) -> query(plan, withPriority(ctx, priority), rows))) {
         if (regionResponse.getCoprocessor().getData().isEmpty()) {
           backOff(regionResponse.getCoprocessor().hasLocked(), regionResponse);
           locked = true;
         }
       }
     }
+  }
+
+  private static Context withPriority(Context context, Priority priority) {
+    Context.Builder builder = context.toBuilder();
+    builder.getResourceControlContextBuilder().setOverridePriority(priority.rank);
+    return builder.build();
   }
 
   private Request.Builder query(ByteString plan, Context context, List<ByteString> keys) {
