@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Only peers that reach a threshold are cached, so a quiet region's heartbeat costs little. On a
  * store with many hot peers, the threshold rises to 80% of the {@value #TOP_N}th highest load. A
  * cached peer's hot degree rises by one with each hot report and falls by one with each cold
- * report. The peer is evicted at zero, or after {@value #COOL_DOWN_SECONDS} seconds of cold reports,
- * however long it was hot. A peer that moves keeps its history.
+ * report. The peer is evicted at zero, or after {@value #COOL_DOWN_SECONDS} seconds of cold
+ * reports, however long it was hot. A peer that moves keeps its history.
  *
  * <p>Owned by: the cluster loop.
  */
