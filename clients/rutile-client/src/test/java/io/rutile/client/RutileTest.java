@@ -306,6 +306,23 @@ class RutileTest {
   }
 
   @Test
+  void followsALeaderTransferToAnUnusedStoreWithoutPd() {
+    db.raw().get(KEY);
+    await().until(() -> cluster.storeLookups.get() == 2);
+    cluster.failsStoreLookups = true;
+    Response.Builder notLeader = Response.newBuilder();
+    notLeader.getRawPutBuilder().getRegionErrorBuilder().getNotLeaderBuilder().setLeader(SECOND);
+    respondOnceWith(completedFuture(notLeader));
+
+    db.raw().put(KEY, KEY);
+
+    assertThat(cluster.received)
+        .filteredOn(Request::hasRawPut)
+        .map(r -> r.getRawPut().getContext().getPeer())
+        .containsExactly(FIRST, SECOND);
+  }
+
+  @Test
   void waitsForUnresponsiveLeaderUntilPdReportsANewOne() {
     respondOnceWith(new CompletableFuture<>());
     CompletableFuture<Void> put = db.raw().putAsync(KEY, KEY);

@@ -3,6 +3,7 @@ package io.rutile.client;
 import io.grpc.Attributes;
 import io.grpc.Server;
 import io.grpc.ServerTransportFilter;
+import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.rutile.proto.kvrpcpb.RawScanRequest;
@@ -53,6 +54,8 @@ final class ScriptedCluster implements AutoCloseable {
   final List<Request> received = new CopyOnWriteArrayList<>();
   final AtomicInteger messages = new AtomicInteger();
   final AtomicInteger regionLookups = new AtomicInteger();
+  final AtomicInteger storeLookups = new AtomicInteger();
+  volatile boolean failsStoreLookups;
   volatile Peer leader = FIRST;
   volatile long safePoint;
   final AtomicInteger connections = new AtomicInteger();
@@ -182,9 +185,14 @@ final class ScriptedCluster implements AutoCloseable {
 
     @Override
     public void getStore(GetStoreRequest request, StreamObserver<GetStoreResponse> call) {
+      if (failsStoreLookups) {
+        call.onError(Status.UNAVAILABLE.asRuntimeException());
+        return;
+      }
       reply(
           call,
           GetStoreResponse.newBuilder().setStore(Store.newBuilder().setAddress(address())).build());
+      storeLookups.incrementAndGet();
     }
 
     @Override

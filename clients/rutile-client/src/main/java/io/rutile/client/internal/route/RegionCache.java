@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * wrong result, because stores check the epoch.
  *
  * <p>Failover does not depend on PD. A region's other peers learn the new leader before PD does, so
- * they are tried one after another while PD is queried in the background. Thread-safe; lookups take
- * no lock.
+ * they are tried one after another while PD is queried in the background. Their stores' addresses
+ * are loaded with the region. Thread-safe; lookups take no lock.
  */
 public final class RegionCache {
   /** How long an unreachable store is skipped, even if followers still report it as the leader. */
@@ -118,6 +118,7 @@ public final class RegionCache {
     if (meta.getPeersCount() == 0) {
       return Optional.empty();
     }
+    meta.getPeersList().forEach(peer -> address(peer.getStoreId()));
     Peer leader = info.leader();
     Route reported = new Route(meta, leader != null ? leader : meta.getPeers(0), keyspace);
     Route route = isAvoided(reported.leader()) ? reported.withNextPeer(this::isAvoided) : reported;
