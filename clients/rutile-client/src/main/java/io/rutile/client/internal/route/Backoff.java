@@ -7,7 +7,6 @@ import io.rutile.client.internal.route.RequestException.Kind;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * get a {@link #fork}.
  */
 public final class Backoff {
+  /** Why an attempt failed, and when. */
+  private record Failure(String reason, @Nullable Throwable cause, long nanos) {}
+
   private static final long BASE_DELAY_MILLIS = 2;
   private static final long MAX_DELAY_MILLIS = 100;
 
@@ -27,6 +29,12 @@ public final class Backoff {
 
   /** More redirects than this in a row suggest that two stores point at each other. */
   private static final int MAX_IMMEDIATE_REDIRECTS = 3;
+
+  /**
+   * The deadline can cut any attempt short. A server is blamed for the timeout only if it had this
+   * long to respond, or if no earlier attempt failed.
+   */
+  private static final long MIN_SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private final Cluster cluster;
   private final @Nullable Backoff parent;
@@ -37,9 +45,7 @@ public final class Backoff {
   private int redirects;
   private volatile boolean undetermined;
 
-  private volatile String lastReason = "";
-
-  private volatile @Nullable Throwable lastCause;
+  private volatile @Nullable Failure lastFailure;
 
   /** The user's key whose lock the request last waited for. */
   private volatile byte @Nullable [] lockedKey;
@@ -113,25 +119,28 @@ public final class Backoff {
     if (cluster.isClosed()) {
       return closedException();
     }
-    String reason = lastReason.isEmpty() ? "" : ": " + lastReason;
-    return failure(
-            Kind.TIMEOUT, "timed out after " + timeout.toMillis() + " ms" + reason, lastCause)
+    String message = "timed out after " + timeout.toMillis() + " ms";
+    Failure last = lastFailure;
+    return (last == null
+            ? failure(Kind.TIMEOUT, message, null)
+            : failure(Kind.TIMEOUT, message + ": " + last.reason(), last.cause()))
         .withKey(lockedKey);
   }
 
   /** Returns the result of a request to PD, or fails with a timeout at the deadline. */
   <T> CompletableFuture<T> awaitPd(CompletableFuture<T> future) {
-    return await(future, () -> cluster.describePdFailure("no response from PD"));
+    return await(
+        future, () -> recordServerFailure(cluster.describePdFailure("no response from PD"), null));
   }
 
   /** Waits in the queue for a key's lock, and times out at the deadline. */
   public <T> CompletableFuture<T> awaitLock(
       CompletableFuture<T> future, String reason, byte[] key) {
     lockedKey = key;
-    return await(future, () -> reason);
+    return await(future, () -> recordFailure(reason, null));
   }
 
-  private <T> CompletableFuture<T> await(CompletableFuture<T> future, Supplier<String> reason) {
+  private <T> CompletableFuture<T> await(CompletableFuture<T> future, Runnable onTimeout) {
     if (future.isDone()) {
       return future;
     }
@@ -140,7 +149,7 @@ public final class Backoff {
         .watchdog()
         .watch(now -> {
           if (!bounded.isDone() && isPastDeadline(now)) {
-            lastReason = reason.get();
+            onTimeout.run();
             bounded.completeExceptionally(timeoutException());
           }
           return bounded.isDone();
@@ -150,11 +159,13 @@ public final class Backoff {
 
   /** Completes when the next attempt is due, or fails if the deadline comes first. */
   public CompletableFuture<Void> pause(String reason) {
-    return pause(reason, null, MAX_DELAY_MILLIS);
+    recordFailure(reason, null);
+    return pauseUpTo(MAX_DELAY_MILLIS);
   }
 
   public CompletableFuture<Void> pause(String reason, Throwable cause) {
-    return pause(reason, cause, MAX_DELAY_MILLIS);
+    recordFailure(reason, cause);
+    return pauseUpTo(MAX_DELAY_MILLIS);
   }
 
   /** Pauses while a user key is locked. A timeout reports that key. */
@@ -165,20 +176,32 @@ public final class Backoff {
 
   /** Pauses with a lower maximum delay, because the next attempt may find a new leader. */
   CompletableFuture<Void> pauseForLeader(String reason, @Nullable Throwable cause) {
-    return pause(reason, cause, MAX_LEADER_DELAY_MILLIS);
+    recordServerFailure(reason, cause);
+    return pauseUpTo(MAX_LEADER_DELAY_MILLIS);
   }
 
   /** Retries at once, because the store named a new target. Backs off after repeated redirects. */
   CompletableFuture<Void> redirect(String reason) {
-    lastReason = reason;
+    recordFailure(reason, null);
     return ++redirects <= MAX_IMMEDIATE_REDIRECTS
         ? completedFuture(null)
-        : pauseForLeader(reason, null);
+        : pauseUpTo(MAX_LEADER_DELAY_MILLIS);
   }
 
-  private CompletableFuture<Void> pause(String reason, @Nullable Throwable cause, long maxMillis) {
-    lastReason = reason;
-    lastCause = cause;
+  private void recordFailure(String reason, @Nullable Throwable cause) {
+    lastFailure = new Failure(reason, cause, cluster.clock().monotonicNanos());
+  }
+
+  /** Records a failure to reach a server, unless it may be only the deadline's doing. */
+  private void recordServerFailure(String reason, @Nullable Throwable cause) {
+    long now = cluster.clock().monotonicNanos();
+    Failure last = lastFailure;
+    if (last == null || !isPastDeadline(now) || deadlineNanos - last.nanos() >= MIN_SILENCE_NANOS) {
+      recordFailure(reason, cause);
+    }
+  }
+
+  private CompletableFuture<Void> pauseUpTo(long maxMillis) {
     long now = cluster.clock().monotonicNanos();
     if (isPastDeadline(now)) {
       return failedFuture(timeoutException());
