@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * get a {@link #fork}.
  */
 public final class Backoff {
-  /** Why an attempt failed, and when. */
-  private record Failure(String reason, @Nullable Throwable cause, long nanos) {}
+  /** Why an attempt failed or had to wait, and when. */
+  private record Failure(String reason, @Nullable Throwable cause, boolean isLock, long nanos) {}
 
   private static final long BASE_DELAY_MILLIS = 2;
   private static final long MAX_DELAY_MILLIS = 100;
@@ -31,8 +31,8 @@ public final class Backoff {
   private static final int MAX_IMMEDIATE_REDIRECTS = 3;
 
   /**
-   * The deadline can cut any attempt short. A server is blamed for the timeout only if it had this
-   * long to respond, or if no earlier attempt failed.
+   * A lock wait keeps sending requests, so the deadline usually cuts one short. Its server is
+   * blamed for the timeout only if it had this long to respond.
    */
   private static final long MIN_SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -136,8 +136,11 @@ public final class Backoff {
   /** Waits in the queue for a key's lock, and times out at the deadline. */
   public <T> CompletableFuture<T> awaitLock(
       CompletableFuture<T> future, String reason, byte[] key) {
-    lockedKey = key;
-    return await(future, () -> recordFailure(reason, null));
+    return await(future, () -> recordLock(reason, key))
+        .thenApply(result -> {
+          recordLock(reason, key);
+          return result;
+        });
   }
 
   private <T> CompletableFuture<T> await(CompletableFuture<T> future, Runnable onTimeout) {
@@ -170,8 +173,8 @@ public final class Backoff {
 
   /** Pauses while a user key is locked. A timeout reports that key. */
   public CompletableFuture<Void> pauseForLock(String reason, byte[] key) {
-    lockedKey = key;
-    return pause(reason);
+    recordLock(reason, key);
+    return pauseUpTo(MAX_DELAY_MILLIS);
   }
 
   /** Pauses with a lower maximum delay, because the next attempt may find a new leader. */
@@ -189,14 +192,20 @@ public final class Backoff {
   }
 
   private void recordFailure(String reason, @Nullable Throwable cause) {
-    lastFailure = new Failure(reason, cause, cluster.clock().monotonicNanos());
+    lastFailure = new Failure(reason, cause, false, cluster.clock().monotonicNanos());
   }
 
-  /** Records a failure to reach a server, unless it may be only the deadline's doing. */
+  private void recordLock(String reason, byte[] key) {
+    lockedKey = key;
+    lastFailure = new Failure(reason, null, true, cluster.clock().monotonicNanos());
+  }
+
+  /** Records a failure to reach a server, unless the deadline merely ended a lock wait. */
   private void recordServerFailure(String reason, @Nullable Throwable cause) {
-    long now = cluster.clock().monotonicNanos();
     Failure last = lastFailure;
-    if (last == null || !isPastDeadline(now) || deadlineNanos - last.nanos() >= MIN_SILENCE_NANOS) {
+    boolean isRecentLock =
+        last != null && last.isLock() && deadlineNanos - last.nanos() < MIN_SILENCE_NANOS;
+    if (!isRecentLock || !isPastDeadline(cluster.clock().monotonicNanos())) {
       recordFailure(reason, cause);
     }
   }

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests which reason a timeout reports. */
 class BackoffTest {
+  private static final byte[] KEY = {'k'};
   private static final String LOCKED = "key \"k\" is locked";
   private static final String SILENT = "store 1: no response";
 
@@ -52,14 +53,29 @@ class BackoffTest {
   }
 
   @Test
-  void theOnlyFailureIsReported() {
+  void aWaiterThatIsAdmittedJustBeforeItsDeadlineReportsTheLock() {
+    CompletableFuture<Boolean> admission = new CompletableFuture<>();
+    CompletableFuture<Long> timestamp =
+        backoff
+            .awaitLock(admission, LOCKED, KEY)
+            .thenCompose(admitted -> backoff.awaitPd(new CompletableFuture<>()));
+    nowMillis = 9_990;
+    admission.complete(true);
     nowMillis = 10_020;
-    assertTimesOut(backoff.awaitPd(new CompletableFuture<>()), "no response from PD");
+    assertTimesOut(timestamp, LOCKED);
+  }
+
+  @Test
+  void aRedirectDoesNotHideASilentStore() {
+    nowMillis = 9_900;
+    backoff.redirect("not leader").join();
+    nowMillis = 10_020;
+    assertTimesOut(backoff.pauseForLeader(SILENT, null), SILENT);
   }
 
   private void meetLockAt(long millis) {
     nowMillis = millis;
-    backoff.pauseForLock(LOCKED, new byte[] {'k'}).join();
+    backoff.pauseForLock(LOCKED, KEY).join();
   }
 
   private static void assertTimesOut(CompletableFuture<?> request, String reason) {
