@@ -308,8 +308,22 @@ class RutileTest {
   @Test
   void followsALeaderTransferToAnUnusedStoreWithoutPd() {
     db.raw().get(KEY);
-    await().until(() -> cluster.storeLookups.get() == 2);
+    await().until(() -> cluster.storeLookups.contains(SECOND.getStoreId()));
     cluster.failsStoreLookups = true;
+    putAcrossLeaderTransfer();
+  }
+
+  @Test
+  void asksPdForAStoresCurrentAddressAtItsFirstUse() {
+    db.raw().get(KEY);
+    await().until(() -> cluster.storeLookups.contains(SECOND.getStoreId()));
+    db.snapshot().get(KEY); // PD responds in order, so the lookup is then complete.
+    cluster.storeLookups.clear();
+    putAcrossLeaderTransfer();
+    assertThat(cluster.storeLookups).contains(SECOND.getStoreId());
+  }
+
+  private void putAcrossLeaderTransfer() {
     Response.Builder notLeader = Response.newBuilder();
     notLeader.getRawPutBuilder().getRegionErrorBuilder().getNotLeaderBuilder().setLeader(SECOND);
     respondOnceWith(completedFuture(notLeader));

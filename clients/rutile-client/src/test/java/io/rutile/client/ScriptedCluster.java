@@ -54,7 +54,7 @@ final class ScriptedCluster implements AutoCloseable {
   final List<Request> received = new CopyOnWriteArrayList<>();
   final AtomicInteger messages = new AtomicInteger();
   final AtomicInteger regionLookups = new AtomicInteger();
-  final AtomicInteger storeLookups = new AtomicInteger();
+  final List<Long> storeLookups = new CopyOnWriteArrayList<>();
   volatile boolean failsStoreLookups;
   volatile Peer leader = FIRST;
   volatile long safePoint;
@@ -192,7 +192,7 @@ final class ScriptedCluster implements AutoCloseable {
       reply(
           call,
           GetStoreResponse.newBuilder().setStore(Store.newBuilder().setAddress(address())).build());
-      storeLookups.incrementAndGet();
+      storeLookups.add(request.getStoreId());
     }
 
     @Override

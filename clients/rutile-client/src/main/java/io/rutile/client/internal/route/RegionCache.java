@@ -26,18 +26,28 @@ import org.jspecify.annotations.Nullable;
  * wrong result, because stores check the epoch.
  *
  * <p>Failover does not depend on PD. A region's other peers learn the new leader before PD does, so
- * they are tried one after another while PD is queried in the background. Their stores' addresses
- * are loaded with the region. Thread-safe; lookups take no lock.
+ * they are tried one after another while PD is queried in the background. Thread-safe; lookups take
+ * no lock.
  */
 public final class RegionCache {
   /** How long an unreachable store is skipped, even if followers still report it as the leader. */
   private static final long AVOID_STORE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** How long PD has to confirm a store's address before a request uses the fallback. */
+  private static final long FALLBACK_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private final Cluster cluster;
   private final Keyspace keyspace;
   private final ConcurrentSkipListMap<byte[], Route> byStart =
       new ConcurrentSkipListMap<>(Bytes.ORDER);
   private final Map<Long, CompletableFuture<String>> addresses = new ConcurrentHashMap<>();
+
+  /**
+   * The addresses of followers' stores, in case PD is down when a request first needs one. They may
+   * be months old by then, so PD is asked first.
+   */
+  private final Map<Long, String> fallbackAddresses = new ConcurrentHashMap<>();
+
   private final Map<Long, Long> unreachableSinceNanos = new ConcurrentHashMap<>();
   private final SharedLookups<String> storeLookups = new SharedLookups<>();
   private final SharedLookups<Optional<RegionInfo>> regionLookups = new SharedLookups<>();
@@ -118,12 +128,21 @@ public final class RegionCache {
     if (meta.getPeersCount() == 0) {
       return Optional.empty();
     }
-    meta.getPeersList().forEach(peer -> address(peer.getStoreId()));
     Peer leader = info.leader();
     Route reported = new Route(meta, leader != null ? leader : meta.getPeers(0), keyspace);
     Route route = isAvoided(reported.leader()) ? reported.withNextPeer(this::isAvoided) : reported;
     insert(route);
+    loadFallbackAddresses(route);
     return Optional.of(route);
+  }
+
+  private void loadFallbackAddresses(Route route) {
+    for (Peer peer : route.meta().getPeersList()) {
+      long storeId = peer.getStoreId();
+      if (storeId != route.leader().getStoreId() && !fallbackAddresses.containsKey(storeId)) {
+        lookUpAddress(storeId);
+      }
+    }
   }
 
   /** Caches a route, and drops the regions that have been merged into its region. */
@@ -138,10 +157,25 @@ public final class RegionCache {
   /** Returns the address of a store. Fails with a {@link PdException} if the lookup in PD fails. */
   public CompletableFuture<String> address(long storeId) {
     CompletableFuture<String> cachedAddress = addresses.get(storeId);
-    return cachedAddress != null ? cachedAddress : loadAddress(storeId);
+    if (cachedAddress != null) {
+      return cachedAddress;
+    }
+    CompletableFuture<String> lookup = lookUpAddress(storeId);
+    String fallback = fallbackAddresses.get(storeId);
+    if (fallback != null) {
+      cluster.watchdog().schedule(() -> lookup.complete(fallback), FALLBACK_DELAY_NANOS);
+    }
+    return cacheAddress(storeId, lookup);
   }
 
-  private CompletableFuture<String> loadAddress(long storeId) {
+  private CompletableFuture<String> cacheAddress(long storeId, CompletableFuture<String> lookup) {
+    return lookup.thenApply(address -> {
+      addresses.put(storeId, completedFuture(address));
+      return address;
+    });
+  }
+
+  private CompletableFuture<String> lookUpAddress(long storeId) {
     return storeLookups.get(
         storeId,
         () ->
@@ -149,7 +183,7 @@ public final class RegionCache {
                 .pd()
                 .getStore(storeId)
                 .thenApply(store -> {
-                  addresses.put(storeId, completedFuture(store.getAddress()));
+                  fallbackAddresses.put(storeId, store.getAddress());
                   return store.getAddress();
                 }));
   }
@@ -169,7 +203,7 @@ public final class RegionCache {
 
   void markUnreachable(Peer peer) {
     unreachableSinceNanos.put(peer.getStoreId(), cluster.clock().monotonicNanos());
-    loadAddress(peer.getStoreId());
+    cacheAddress(peer.getStoreId(), lookUpAddress(peer.getStoreId()));
   }
 
   void tryNextPeer(Route route) {
@@ -210,7 +244,8 @@ public final class RegionCache {
 
     CompletableFuture<T> get(long id, Supplier<CompletableFuture<T>> lookup) {
       CompletableFuture<T> shared = inFlight.computeIfAbsent(id, key -> lookup.get());
-      return shared.whenComplete((result, failure) -> inFlight.remove(id, shared));
+      // A copy, so that a caller may complete it early.
+      return shared.whenComplete((result, failure) -> inFlight.remove(id, shared)).copy();
     }
   }
 }
