@@ -7,6 +7,7 @@ import io.rutile.client.internal.route.RequestException.Kind;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,9 +19,6 @@ import org.jspecify.annotations.Nullable;
  * get a {@link #fork}.
  */
 public final class Backoff {
-  /** Why an attempt failed or had to wait, and when. */
-  private record Failure(String reason, @Nullable Throwable cause, boolean isLock, long nanos) {}
-
   private static final long BASE_DELAY_MILLIS = 2;
   private static final long MAX_DELAY_MILLIS = 100;
 
@@ -29,12 +27,6 @@ public final class Backoff {
 
   /** More redirects than this in a row suggest that two stores point at each other. */
   private static final int MAX_IMMEDIATE_REDIRECTS = 3;
-
-  /**
-   * A lock wait keeps sending requests, so the deadline usually cuts one short. Its server is
-   * blamed for the timeout only if it had this long to respond.
-   */
-  private static final long MIN_SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private final Cluster cluster;
   private final @Nullable Backoff parent;
@@ -45,7 +37,9 @@ public final class Backoff {
   private int redirects;
   private volatile boolean undetermined;
 
-  private volatile @Nullable Failure lastFailure;
+  private volatile String lastReason = "";
+
+  private volatile @Nullable Throwable lastCause;
 
   /** The user's key whose lock the request last waited for. */
   private volatile byte @Nullable [] lockedKey;
@@ -119,31 +113,25 @@ public final class Backoff {
     if (cluster.isClosed()) {
       return closedException();
     }
-    String message = "timed out after " + timeout.toMillis() + " ms";
-    Failure last = lastFailure;
-    return (last == null
-            ? failure(Kind.TIMEOUT, message, null)
-            : failure(Kind.TIMEOUT, message + ": " + last.reason(), last.cause()))
+    String reason = lastReason.isEmpty() ? "" : ": " + lastReason;
+    return failure(
+            Kind.TIMEOUT, "timed out after " + timeout.toMillis() + " ms" + reason, lastCause)
         .withKey(lockedKey);
   }
 
   /** Returns the result of a request to PD, or fails with a timeout at the deadline. */
   <T> CompletableFuture<T> awaitPd(CompletableFuture<T> future) {
-    return await(
-        future, () -> recordServerFailure(cluster.describePdFailure("no response from PD"), null));
+    return await(future, () -> cluster.describePdFailure("no response from PD"));
   }
 
   /** Waits in the queue for a key's lock, and times out at the deadline. */
   public <T> CompletableFuture<T> awaitLock(
       CompletableFuture<T> future, String reason, byte[] key) {
-    return await(future, () -> recordLock(reason, key))
-        .thenApply(result -> {
-          recordLock(reason, key);
-          return result;
-        });
+    lockedKey = key;
+    return await(future, () -> reason);
   }
 
-  private <T> CompletableFuture<T> await(CompletableFuture<T> future, Runnable onTimeout) {
+  private <T> CompletableFuture<T> await(CompletableFuture<T> future, Supplier<String> reason) {
     if (future.isDone()) {
       return future;
     }
@@ -152,7 +140,7 @@ public final class Backoff {
         .watchdog()
         .watch(now -> {
           if (!bounded.isDone() && isPastDeadline(now)) {
-            onTimeout.run();
+            lastReason = reason.get();
             bounded.completeExceptionally(timeoutException());
           }
           return bounded.isDone();
@@ -162,55 +150,35 @@ public final class Backoff {
 
   /** Completes when the next attempt is due, or fails if the deadline comes first. */
   public CompletableFuture<Void> pause(String reason) {
-    recordFailure(reason, null);
-    return pauseUpTo(MAX_DELAY_MILLIS);
+    return pause(reason, null, MAX_DELAY_MILLIS);
   }
 
   public CompletableFuture<Void> pause(String reason, Throwable cause) {
-    recordFailure(reason, cause);
-    return pauseUpTo(MAX_DELAY_MILLIS);
+    return pause(reason, cause, MAX_DELAY_MILLIS);
   }
 
   /** Pauses while a user key is locked. A timeout reports that key. */
   public CompletableFuture<Void> pauseForLock(String reason, byte[] key) {
-    recordLock(reason, key);
-    return pauseUpTo(MAX_DELAY_MILLIS);
+    lockedKey = key;
+    return pause(reason);
   }
 
   /** Pauses with a lower maximum delay, because the next attempt may find a new leader. */
   CompletableFuture<Void> pauseForLeader(String reason, @Nullable Throwable cause) {
-    recordServerFailure(reason, cause);
-    return pauseUpTo(MAX_LEADER_DELAY_MILLIS);
+    return pause(reason, cause, MAX_LEADER_DELAY_MILLIS);
   }
 
   /** Retries at once, because the store named a new target. Backs off after repeated redirects. */
   CompletableFuture<Void> redirect(String reason) {
-    recordFailure(reason, null);
+    lastReason = reason;
     return ++redirects <= MAX_IMMEDIATE_REDIRECTS
         ? completedFuture(null)
-        : pauseUpTo(MAX_LEADER_DELAY_MILLIS);
+        : pauseForLeader(reason, null);
   }
 
-  private void recordFailure(String reason, @Nullable Throwable cause) {
-    lastFailure = new Failure(reason, cause, false, cluster.clock().monotonicNanos());
-  }
-
-  private void recordLock(String reason, byte[] key) {
-    lockedKey = key;
-    lastFailure = new Failure(reason, null, true, cluster.clock().monotonicNanos());
-  }
-
-  /** Records a failure to reach a server, unless the deadline merely ended a lock wait. */
-  private void recordServerFailure(String reason, @Nullable Throwable cause) {
-    Failure last = lastFailure;
-    boolean isRecentLock =
-        last != null && last.isLock() && deadlineNanos - last.nanos() < MIN_SILENCE_NANOS;
-    if (!isRecentLock || !isPastDeadline(cluster.clock().monotonicNanos())) {
-      recordFailure(reason, cause);
-    }
-  }
-
-  private CompletableFuture<Void> pauseUpTo(long maxMillis) {
+  private CompletableFuture<Void> pause(String reason, @Nullable Throwable cause, long maxMillis) {
+    lastReason = reason;
+    lastCause = cause;
     long now = cluster.clock().monotonicNanos();
     if (isPastDeadline(now)) {
       return failedFuture(timeoutException());

@@ -132,11 +132,12 @@ public final class RegionCache {
     Route reported = new Route(meta, leader != null ? leader : meta.getPeers(0), keyspace);
     Route route = isAvoided(reported.leader()) ? reported.withNextPeer(this::isAvoided) : reported;
     insert(route);
-    loadFallbackAddresses(route);
     return Optional.of(route);
   }
 
-  private void loadFallbackAddresses(Route route) {
+  /** Caches a route, and loads the fallback addresses of its followers. */
+  private void insert(Route route) {
+    put(route);
     for (Peer peer : route.meta().getPeersList()) {
       long storeId = peer.getStoreId();
       if (storeId != route.leader().getStoreId() && !fallbackAddresses.containsKey(storeId)) {
@@ -146,7 +147,7 @@ public final class RegionCache {
   }
 
   /** Caches a route, and drops the regions that have been merged into its region. */
-  private synchronized void insert(Route route) {
+  private synchronized void put(Route route) {
     if (!route.isEmpty()) {
       byStart.put(route.start(), route);
       NavigableMap<byte[], Route> after = byStart.tailMap(route.start(), false);
