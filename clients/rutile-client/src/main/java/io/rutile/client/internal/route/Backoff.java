@@ -19,6 +19,10 @@ import org.jspecify.annotations.Nullable;
  * get a {@link #fork}.
  */
 public final class Backoff {
+  /** A wait for the lock on a user key. */
+  @SuppressWarnings("ArrayRecordComponent") // Never compared.
+  private record LockWait(String reason, byte[] key) {}
+
   private static final long BASE_DELAY_MILLIS = 2;
   private static final long MAX_DELAY_MILLIS = 100;
 
@@ -41,8 +45,7 @@ public final class Backoff {
 
   private volatile @Nullable Throwable lastCause;
 
-  /** The user's key whose lock the request last waited for. */
-  private volatile byte @Nullable [] lockedKey;
+  private volatile @Nullable LockWait lastLockWait;
 
   public Backoff(Cluster cluster, Duration timeout) {
     this(cluster, timeout, null);
@@ -113,10 +116,22 @@ public final class Backoff {
     if (cluster.isClosed()) {
       return closedException();
     }
-    String reason = lastReason.isEmpty() ? "" : ": " + lastReason;
-    return failure(
-            Kind.TIMEOUT, "timed out after " + timeout.toMillis() + " ms" + reason, lastCause)
-        .withKey(lockedKey);
+    LockWait lock = lastLockWait;
+    String message = "timed out after " + timeout.toMillis() + " ms" + describeDelay(lock);
+    return failure(Kind.TIMEOUT, message, lastCause).withKey(lock == null ? null : lock.key());
+  }
+
+  /**
+   * A lock comes first, because a lock wait keeps sending requests, and the deadline usually cuts
+   * the last one short. That failure still follows, since a server may really have stopped.
+   */
+  private String describeDelay(@Nullable LockWait lock) {
+    String last = lastReason;
+    if (lock == null) {
+      return last.isEmpty() ? "" : ": " + last;
+    }
+    boolean isLockLast = last.isEmpty() || last.equals(lock.reason());
+    return ": " + lock.reason() + (isLockLast ? "" : " (last attempt: " + last + ")");
   }
 
   /** Returns the result of a request to PD, or fails with a timeout at the deadline. */
@@ -127,7 +142,7 @@ public final class Backoff {
   /** Waits in the queue for a key's lock, and times out at the deadline. */
   public <T> CompletableFuture<T> awaitLock(
       CompletableFuture<T> future, String reason, byte[] key) {
-    lockedKey = key;
+    lastLockWait = new LockWait(reason, key);
     return await(future, () -> reason);
   }
 
@@ -159,7 +174,7 @@ public final class Backoff {
 
   /** Pauses while a user key is locked. A timeout reports that key. */
   public CompletableFuture<Void> pauseForLock(String reason, byte[] key) {
-    lockedKey = key;
+    lastLockWait = new LockWait(reason, key);
     return pause(reason);
   }
 

@@ -31,51 +31,41 @@ class BackoffTest {
   }
 
   @Test
-  void aStoreIsNotBlamedForAnAttemptThatTheDeadlineCutShort() {
-    meetLockAt(9_900);
-    nowMillis = 10_020;
-    assertTimesOut(backoff.pauseForLeader(SILENT, null), LOCKED);
+  void aLockComesBeforeAnAttemptThatTheDeadlineCutShort() {
+    backoff.pauseForLock(LOCKED, KEY).join();
+    backoff.redirect("not leader").join();
+    passDeadline();
+    assertTimesOut(
+        backoff.pauseForLeader(SILENT, null), LOCKED + " (last attempt: " + SILENT + ")");
   }
 
   @Test
-  void pdIsNotBlamedForARequestThatTheDeadlineCutShort() {
-    meetLockAt(9_900);
-    CompletableFuture<Long> timestamp = backoff.awaitPd(new CompletableFuture<>());
-    nowMillis = 10_020;
-    assertTimesOut(timestamp, LOCKED);
-  }
-
-  @Test
-  void aStoreThatHadTimeToRespondIsBlamed() {
-    meetLockAt(9_000);
-    nowMillis = 10_020;
-    assertTimesOut(backoff.pauseForLeader(SILENT, null), SILENT);
-  }
-
-  @Test
-  void aWaiterThatIsAdmittedJustBeforeItsDeadlineReportsTheLock() {
+  void aWaiterThatWasAdmittedReportsBothTheLockAndASilentPd() {
     CompletableFuture<Boolean> admission = new CompletableFuture<>();
     CompletableFuture<Long> timestamp =
         backoff
             .awaitLock(admission, LOCKED, KEY)
             .thenCompose(admitted -> backoff.awaitPd(new CompletableFuture<>()));
-    nowMillis = 9_990;
     admission.complete(true);
-    nowMillis = 10_020;
-    assertTimesOut(timestamp, LOCKED);
+    passDeadline();
+    assertTimesOut(timestamp, LOCKED + " (last attempt: no response from PD)");
   }
 
   @Test
-  void aRedirectDoesNotHideASilentStore() {
-    nowMillis = 9_900;
+  void aLockIsReportedOnce() {
+    passDeadline();
+    assertTimesOut(backoff.pauseForLock(LOCKED, KEY), LOCKED);
+  }
+
+  @Test
+  void withoutALockOnlyTheLastFailureIsReported() {
     backoff.redirect("not leader").join();
-    nowMillis = 10_020;
+    passDeadline();
     assertTimesOut(backoff.pauseForLeader(SILENT, null), SILENT);
   }
 
-  private void meetLockAt(long millis) {
-    nowMillis = millis;
-    backoff.pauseForLock(LOCKED, KEY).join();
+  private void passDeadline() {
+    nowMillis = 10_020;
   }
 
   private static void assertTimesOut(CompletableFuture<?> request, String reason) {
