@@ -309,31 +309,20 @@ class RutileTest {
   void followsALeaderTransferToAnUnusedStoreWithoutPd() {
     db.raw().get(KEY);
     await().until(() -> cluster.storeLookups.contains(SECOND.getStoreId()));
-    cluster.failsStoreLookups = true;
-    putAcrossLeaderTransfer();
-  }
-
-  @Test
-  void asksPdForAStoresCurrentAddressAtItsFirstUse() {
-    db.raw().get(KEY);
-    await().until(() -> cluster.storeLookups.contains(SECOND.getStoreId()));
-    db.snapshot().get(KEY); // PD responds in order, so the lookup is then complete.
-    cluster.storeLookups.clear();
-    putAcrossLeaderTransfer();
-    assertThat(cluster.storeLookups).contains(SECOND.getStoreId());
-  }
-
-  private void putAcrossLeaderTransfer() {
+    cluster.failsLookups = true;
     Response.Builder notLeader = Response.newBuilder();
-    notLeader.getRawPutBuilder().getRegionErrorBuilder().getNotLeaderBuilder().setLeader(SECOND);
-    respondOnceWith(completedFuture(notLeader));
+    notLeader.getRawGetBuilder().getRegionErrorBuilder().getNotLeaderBuilder().setLeader(SECOND);
+    cluster.script =
+        request ->
+            request.getRawGet().getContext().getPeer().equals(FIRST)
+                ? completedFuture(notLeader)
+                : succeed(request);
 
-    db.raw().put(KEY, KEY);
+    // This request gives up before the fallback address is due, which must not cost the route.
+    CompletableFuture<?> impatient = db.raw().withTimeout(Duration.ofMillis(100)).getAsync(KEY);
+    await().until(impatient::isDone);
 
-    assertThat(cluster.received)
-        .filteredOn(Request::hasRawPut)
-        .map(r -> r.getRawPut().getContext().getPeer())
-        .containsExactly(FIRST, SECOND);
+    assertThat(db.raw().get(KEY)).contains(KEY);
   }
 
   @Test

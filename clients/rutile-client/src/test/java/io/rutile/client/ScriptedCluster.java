@@ -55,7 +55,7 @@ final class ScriptedCluster implements AutoCloseable {
   final AtomicInteger messages = new AtomicInteger();
   final AtomicInteger regionLookups = new AtomicInteger();
   final List<Long> storeLookups = new CopyOnWriteArrayList<>();
-  volatile boolean failsStoreLookups;
+  volatile boolean failsLookups;
   volatile Peer leader = FIRST;
   volatile long safePoint;
   final AtomicInteger connections = new AtomicInteger();
@@ -179,20 +179,25 @@ final class ScriptedCluster implements AutoCloseable {
     @Override
     public void getRegion(GetRegionRequest request, StreamObserver<GetRegionResponse> call) {
       regionLookups.incrementAndGet();
+      if (failsLookups) {
+        call.onError(Status.UNAVAILABLE.asRuntimeException());
+        return;
+      }
       Region.Builder region = Region.newBuilder().setId(3).addPeers(FIRST).addPeers(SECOND);
       reply(call, GetRegionResponse.newBuilder().setRegion(region).setLeader(leader).build());
     }
 
     @Override
     public void getStore(GetStoreRequest request, StreamObserver<GetStoreResponse> call) {
-      if (failsStoreLookups) {
+      boolean fails = failsLookups;
+      storeLookups.add(request.getStoreId());
+      if (fails) {
         call.onError(Status.UNAVAILABLE.asRuntimeException());
         return;
       }
       reply(
           call,
           GetStoreResponse.newBuilder().setStore(Store.newBuilder().setAddress(address())).build());
-      storeLookups.add(request.getStoreId());
     }
 
     @Override

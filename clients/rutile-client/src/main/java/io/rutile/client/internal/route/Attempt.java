@@ -8,6 +8,7 @@ import io.rutile.base.error.Async;
 import io.rutile.client.internal.route.RequestException.Kind;
 import io.rutile.client.internal.rpc.Call;
 import io.rutile.client.internal.rpc.Rpc;
+import io.rutile.client.pd.PdException;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
@@ -63,7 +64,11 @@ final class Attempt<Q extends MessageLite, R> {
   }
 
   private CompletableFuture<Optional<R>> onUnknownStore(Throwable failure) {
-    router.regions().invalidate(route);
+    // While PD is down or slow, the route could not be reloaded.
+    if (Futures.unwrap(failure) instanceof PdException e
+        && e.kind() != PdException.Kind.UNAVAILABLE) {
+      router.regions().invalidate(route);
+    }
     return Futures.retryAfter(router.cluster().onPdFailure(failure, backoff));
   }
 

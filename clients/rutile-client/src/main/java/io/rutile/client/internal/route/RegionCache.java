@@ -166,12 +166,8 @@ public final class RegionCache {
     if (fallback != null) {
       cluster.watchdog().schedule(() -> lookup.complete(fallback), FALLBACK_DELAY_NANOS);
     }
-    return cacheAddress(storeId, lookup);
-  }
-
-  private CompletableFuture<String> cacheAddress(long storeId, CompletableFuture<String> lookup) {
     return lookup.thenApply(address -> {
-      addresses.put(storeId, completedFuture(address));
+      addresses.putIfAbsent(storeId, completedFuture(address));
       return address;
     });
   }
@@ -185,6 +181,7 @@ public final class RegionCache {
                 .getStore(storeId)
                 .thenApply(store -> {
                   fallbackAddresses.put(storeId, store.getAddress());
+                  addresses.replace(storeId, completedFuture(store.getAddress()));
                   return store.getAddress();
                 }));
   }
@@ -204,7 +201,7 @@ public final class RegionCache {
 
   void markUnreachable(Peer peer) {
     unreachableSinceNanos.put(peer.getStoreId(), cluster.clock().monotonicNanos());
-    cacheAddress(peer.getStoreId(), lookUpAddress(peer.getStoreId()));
+    lookUpAddress(peer.getStoreId());
   }
 
   void tryNextPeer(Route route) {
