@@ -308,7 +308,7 @@ class RutileTest {
   @Test
   void followsALeaderTransferToAnUnusedStoreWithoutPd() {
     db.raw().get(KEY);
-    await().until(() -> cluster.storeLookups.contains(SECOND.getStoreId()));
+    await().atMost(TIMEOUT).until(() -> cluster.storeLookups.contains(SECOND.getStoreId()));
     cluster.failsLookups = true;
     Response.Builder notLeader = Response.newBuilder();
     notLeader.getRawGetBuilder().getRegionErrorBuilder().getNotLeaderBuilder().setLeader(SECOND);
@@ -320,7 +320,7 @@ class RutileTest {
 
     // This request gives up before the fallback address is due, which must not cost the route.
     CompletableFuture<?> impatient = db.raw().withTimeout(Duration.ofMillis(100)).getAsync(KEY);
-    await().until(impatient::isDone);
+    await().atMost(TIMEOUT).until(impatient::isDone);
 
     assertThat(db.raw().get(KEY)).contains(KEY);
   }
