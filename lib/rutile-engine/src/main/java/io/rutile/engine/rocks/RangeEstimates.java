@@ -28,6 +28,13 @@ final class RangeEstimates {
    */
   private static final double MIN_SAMPLED_FRACTION = 0.01;
 
+  /**
+   * Nor is a file that holds less than this of the range on disk. Sampling takes milliseconds, and
+   * each new leader measures its region. Even compressed a hundredfold, such a part is only 5% of a
+   * region of the default size.
+   */
+  private static final long MIN_SAMPLED_BYTES = 128 << 10;
+
   private final RocksDB database;
   private final RocksMetrics metrics;
   private final SstCatalog catalog;
@@ -131,7 +138,7 @@ final class RangeEstimates {
         SstSummary fileSummary = catalog.summary(file.name());
         double bytes = remainingBytes * weights[i] / totalWeight;
         SstSummary sample =
-            bytes < MIN_SAMPLED_FRACTION * fileBytes
+            bytes < Math.max(MIN_SAMPLED_BYTES, MIN_SAMPLED_FRACTION * fileBytes)
                 ? fileSummary
                 : catalog.summaryForRange(file, start, end);
         double rate = property.applyAsLong(sample) / (double) Math.max(1, sample.fileBytes());

@@ -70,6 +70,23 @@ class RangeEstimatesTest {
     }
   }
 
+  @Test
+  void aTinyRangeIsNotSampled() {
+    RocksConfig config =
+        RocksConfig.small().with(Map.of("rocksdb.defaultcf.target-file-size-base", "64MB"));
+    try (RocksKvEngine engine = RocksKvEngine.open(directory, config)) {
+      write(engine, 1, RANDOM_ROWS, VALUE_BYTES);
+      write(engine, 2, PADDED_ROWS, VALUE_BYTES / 50);
+      engine.compactRange(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, true);
+      assertRows(engine, key(1, 0), key(2, 0), RANDOM_ROWS);
+      ReadCounters before = engine.readCounters();
+
+      assertThat(engine.approximateSize(Cf.DEFAULT, key(1, 100), key(1, 108))).isPositive();
+
+      assertThat(engine.readCounters().since(before).blockReads()).isZero();
+    }
+  }
+
   private static void assertRows(RocksKvEngine engine, byte[] start, byte[] end, long rows) {
     assertThat(engine.approximateSize(Cf.DEFAULT, start, end))
         .isCloseTo(rows * VALUE_BYTES, withinPercentage(30));
