@@ -48,6 +48,7 @@ import io.rutile.store.region.RegionSpread;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.snapshot.SnapshotSink;
 import io.rutile.store.snapshot.SnapshotThrottle;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -466,10 +467,10 @@ final class MultiRaftStore implements Store {
   }
 
   @Override
-  public CompletionStage<Void> transferAllLeaders() {
+  public CompletionStage<Void> transferAllLeaders(Duration spread) {
     return agents.failure().isPresent() || agents.isClosed()
         ? CompletableFuture.completedFuture(null)
-        : agents.transferAllLeaders();
+        : agents.transferAllLeaders(spread);
   }
 
   @Override

@@ -21,6 +21,7 @@ import io.rutile.store.region.LocalKeys;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.snapshot.SnapshotSink;
 import io.rutile.store.snapshot.SnapshotThrottle;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -127,9 +128,11 @@ public interface Store extends RaftKv, AutoCloseable {
   /**
    * Transfers this store's leaders away before a shutdown. The stage completes when the new leaders
    * have taken over, and does not wait for regions that no other peer can lead. The store keeps
-   * serving meanwhile.
+   * serving meanwhile, but declines offers of leadership.
+   *
+   * @param spread the longest time over which to spread the transfers
    */
-  CompletionStage<Void> transferAllLeaders();
+  CompletionStage<Void> transferAllLeaders(Duration spread);
 
   /**
    * Applies changed settings online. Most election and thread pool settings keep their startup

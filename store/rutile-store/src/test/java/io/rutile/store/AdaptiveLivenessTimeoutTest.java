@@ -5,6 +5,7 @@ import static io.rutile.store.ReplicationTest.locate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.proto.metapb.Peer;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,8 +18,10 @@ class AdaptiveLivenessTimeoutTest extends LivenessScenario {
     start(3, DEFAULTS);
     stall(0, 2 * SECOND);
     assertThat(leader()).isNotZero();
-    CompletableFuture<Void> first = cluster.store(1).transferAllLeaders().toCompletableFuture();
-    CompletableFuture<Void> second = cluster.store(2).transferAllLeaders().toCompletableFuture();
+    CompletableFuture<Void> first =
+        cluster.store(1).transferAllLeaders(Duration.ofSeconds(4)).toCompletableFuture();
+    CompletableFuture<Void> second =
+        cluster.store(2).transferAllLeaders(Duration.ofSeconds(4)).toCompletableFuture();
     await(() -> first.isDone() && second.isDone() && leader() == 0, 5 * SECOND);
     long term = term();
     for (int i = 0; i < 60; i++) {

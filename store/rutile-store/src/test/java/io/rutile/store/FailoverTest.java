@@ -75,7 +75,7 @@ class FailoverTest extends LivenessScenario {
     cluster.runNanos(8 * SECOND);
     assertThat(hibernates(0)).as("has heard from every leader").isTrue();
     CompletableFuture<Void> transfersDone =
-        cluster.store(1).transferAllLeaders().toCompletableFuture();
+        cluster.store(1).transferAllLeaders(Duration.ofSeconds(4)).toCompletableFuture();
     await(transfersDone::isDone, 5 * SECOND);
     assertThat(leaderCount(1)).isZero();
   }
@@ -333,7 +333,7 @@ class FailoverTest extends LivenessScenario {
     }
     assertThat(hibernates(0) && hibernates(1) && hibernates(2)).isTrue();
     CompletableFuture<Void> transfersDone =
-        cluster.store(0).transferAllLeaders().toCompletableFuture();
+        cluster.store(0).transferAllLeaders(Duration.ofSeconds(4)).toCompletableFuture();
     await(transfersDone::isDone, 5 * SECOND);
     assertThat(leaderCount(0)).isZero();
   }
@@ -549,7 +549,7 @@ class FailoverTest extends LivenessScenario {
     isolate(cluster, 0);
     cluster.runNanos(FAILOVER_NANOS);
     CompletableFuture<Void> transfersDone =
-        cluster.store(0).transferAllLeaders().toCompletableFuture();
+        cluster.store(0).transferAllLeaders(Duration.ofSeconds(4)).toCompletableFuture();
     await(transfersDone::isDone, 2 * SECOND);
   }
 

@@ -13,6 +13,7 @@ import io.rutile.store.snapshot.SnapshotFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -32,7 +33,8 @@ class RestartTest extends LivenessScenario {
     for (int round = 0; round < 2; round++) {
       all(store -> {
         if (drained) {
-          var left = cluster.store(store).transferAllLeaders().toCompletableFuture();
+          var left =
+              cluster.store(store).transferAllLeaders(Duration.ofSeconds(4)).toCompletableFuture();
           cluster.runUntil(left::isDone, 3 * SECOND);
         }
         cluster.stop(store);

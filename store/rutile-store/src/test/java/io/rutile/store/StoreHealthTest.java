@@ -15,6 +15,7 @@ import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
 import io.rutile.store.testing.SimLatency;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -481,7 +482,7 @@ class StoreHealthTest {
     cluster.stop(follower(1));
     cluster.start(follower(1));
     writeFor(3 * SECOND);
-    cluster.store(leader).transferAllLeaders();
+    cluster.store(leader).transferAllLeaders(Duration.ofSeconds(4));
     assertThat(cluster.runUntil(this::leaderHasChanged, SECOND)).isTrue();
     assertThat(currentLeader()).isEqualTo(follower(2));
   }

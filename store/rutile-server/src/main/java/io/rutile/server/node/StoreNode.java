@@ -122,9 +122,14 @@ public final class StoreNode implements AutoCloseable {
   }
 
   private void transferLeaders() throws Exception {
-    long timeoutMillis = config().current().server().gracefulShutdownTimeout().toMillis();
+    Duration timeout = config().current().server().gracefulShutdownTimeout();
+    // Most of the timeout is left for retries and for followers that lag.
+    Duration spread = timeout.dividedBy(5);
     try {
-      store.transferAllLeaders().toCompletableFuture().get(timeoutMillis, TimeUnit.MILLISECONDS);
+      store
+          .transferAllLeaders(spread)
+          .toCompletableFuture()
+          .get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
       LOG.atWarn()
           .addKeyValue("store_id", storeId())

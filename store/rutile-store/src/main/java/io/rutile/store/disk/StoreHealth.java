@@ -37,6 +37,7 @@ public final class StoreHealth {
   private final DiskActivity disk;
   private volatile Condition condition = Condition.HEALTHY;
   private volatile boolean reachable = true;
+  private volatile boolean stopping;
 
   public StoreHealth(DiskActivity disk) {
     this.disk = disk;
@@ -64,6 +65,15 @@ public final class StoreHealth {
 
   public void setReachable(boolean reachable) {
     this.reachable = reachable;
+  }
+
+  /** Whether the store is transferring its leaders before a shutdown. */
+  public boolean isStopping() {
+    return stopping;
+  }
+
+  public void markStopping() {
+    stopping = true;
   }
 
   public DiskStatus diskStatus() {

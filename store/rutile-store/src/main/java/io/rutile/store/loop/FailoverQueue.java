@@ -20,6 +20,12 @@ final class FailoverQueue {
    */
   private static final int MAX_CONCURRENT_ELECTIONS = 128;
 
+  /**
+   * The limit for peers that have had no leader since the store started. When a whole cluster
+   * restarts, every store runs such elections at once, in code that is not compiled yet.
+   */
+  private static final int MAX_CONCURRENT_FIRST_ELECTIONS = 32;
+
   private record Attempt(long dueNanos, Peer peer) {}
 
   private final PriorityQueue<Attempt> waiting =
@@ -48,9 +54,7 @@ final class FailoverQueue {
       return;
     }
     electing.removeIf(attempt -> attempt.dueNanos() <= nowNanos || !attempt.peer().isElecting());
-    while (electing.size() < MAX_CONCURRENT_ELECTIONS
-        && !waiting.isEmpty()
-        && waiting.element().dueNanos() <= nowNanos) {
+    while (!waiting.isEmpty() && !isAtLimit() && waiting.element().dueNanos() <= nowNanos) {
       Peer peer = waiting.remove().peer();
       Attempt retry = new Attempt(peer.attemptFailover(), peer);
       if (retry.dueNanos() != Failover.NEVER) {
@@ -64,9 +68,17 @@ final class FailoverQueue {
 
   /** When {@link #run} has work even if no message arrives. */
   long nextNanos() {
-    if (electing.size() >= MAX_CONCURRENT_ELECTIONS) {
-      return electing.stream().mapToLong(Attempt::dueNanos).min().orElseThrow();
+    if (waiting.isEmpty()) {
+      return Long.MAX_VALUE;
     }
-    return waiting.isEmpty() ? Long.MAX_VALUE : waiting.element().dueNanos();
+    return isAtLimit()
+        ? electing.stream().mapToLong(Attempt::dueNanos).min().orElseThrow()
+        : waiting.element().dueNanos();
+  }
+
+  /** Whether the next peer has to wait for an election in flight to end. */
+  private boolean isAtLimit() {
+    boolean isFirst = !waiting.element().peer().hasHadLeader();
+    return electing.size() >= (isFirst ? MAX_CONCURRENT_FIRST_ELECTIONS : MAX_CONCURRENT_ELECTIONS);
   }
 }

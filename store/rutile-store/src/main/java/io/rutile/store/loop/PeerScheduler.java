@@ -30,6 +30,11 @@ final class PeerScheduler {
   /** The pause between batches if the recipient has just started and is not JIT-compiled yet. */
   private static final long WAKE_PACE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
+  /** The pause between two batches of leader transfers, and their minimum size. */
+  private static final long TRANSFER_PACE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  private static final int MIN_TRANSFERS_PER_BATCH = 4;
+
   private final StoreContext store;
   private final Collection<Peer> peers;
   private final BiConsumer<Peer, Consumer<Peer>> runOnPeer;
@@ -61,6 +66,18 @@ final class PeerScheduler {
   /** Visits all peers at a pace at which other servers can absorb their messages. */
   void startPacedSweep(Object reason, Consumer<Peer> visit, Runnable done) {
     sweeps.start(reason, PACE_NANOS, visit, done);
+  }
+
+  List<Peer> leaders() {
+    return peers.stream().filter(Peer::isLeader).toList();
+  }
+
+  /** Visits the leaders in small batches, which are spread over at most the given time. */
+  void startTransferSweep(
+      List<Peer> leaders, Duration spread, Consumer<Peer> visit, Runnable done) {
+    long batches = Math.max(1, spread.toNanos() / TRANSFER_PACE_NANOS);
+    int batchSize = (int) Math.max(MIN_TRANSFERS_PER_BATCH, Math.ceilDiv(leaders.size(), batches));
+    sweeps.startOver(leaders, batchSize, TRANSFER_PACE_NANOS, visit, done);
   }
 
   long nextNanos() {

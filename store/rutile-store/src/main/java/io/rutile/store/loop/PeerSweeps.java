@@ -23,11 +23,14 @@ final class PeerSweeps<P> {
   private final class Sweep {
     final Consumer<P> visit;
     Runnable done;
+    final int batchSize;
     final long pauseNanos;
-    final Iterator<P> remaining = new ArrayList<>(peers).iterator();
+    final Iterator<P> remaining;
     long dueNanos = clock.monotonicNanos();
 
-    Sweep(long pauseNanos, Consumer<P> visit, Runnable done) {
+    Sweep(Collection<P> subset, int batchSize, long pauseNanos, Consumer<P> visit, Runnable done) {
+      this.remaining = new ArrayList<>(subset).iterator();
+      this.batchSize = batchSize;
       this.pauseNanos = pauseNanos;
       this.visit = visit;
       this.done = done;
@@ -68,7 +71,16 @@ final class PeerSweeps<P> {
       sweep.done = () -> start(reason, pauseNanos, visit, done);
       return;
     }
-    sweep = new Sweep(pauseNanos, visit, done);
+    add(reason, new Sweep(peers, BATCH_SIZE, pauseNanos, visit, done));
+  }
+
+  /** Starts a sweep over only some peers, with a batch size of its own. */
+  void startOver(
+      Collection<P> subset, int batchSize, long pauseNanos, Consumer<P> visit, Runnable done) {
+    add(new Object(), new Sweep(subset, batchSize, pauseNanos, visit, done));
+  }
+
+  private void add(Object reason, Sweep sweep) {
     running.put(reason, sweep);
     nextNanos = Math.min(nextNanos, sweep.dueNanos);
   }
@@ -90,7 +102,7 @@ final class PeerSweeps<P> {
   private void advance(Object reason, Sweep sweep, long nowNanos) {
     if (sweep.dueNanos <= nowNanos) {
       long batches = 1 + (nowNanos - sweep.dueNanos) / Math.max(sweep.pauseNanos, CATCH_UP_NANOS);
-      for (long i = 0; i < batches * BATCH_SIZE && sweep.remaining.hasNext(); i++) {
+      for (long i = 0; i < batches * sweep.batchSize && sweep.remaining.hasNext(); i++) {
         runOnPeer.accept(sweep.remaining.next(), sweep.visit);
       }
       sweep.dueNanos = Math.max(nowNanos + sweep.pauseNanos, clock.monotonicNanos());

@@ -2,7 +2,9 @@ package io.rutile.store.loop;
 
 import io.rutile.store.peer.Peer;
 import io.rutile.store.peer.api.PeerCommand;
+import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -10,10 +12,14 @@ import org.jspecify.annotations.Nullable;
  * Transfers a store loop's leaders away before the store stops, so that their regions need not wait
  * for an election. Owned by: the store loop.
  *
- * <p>A transfer pauses writes, so the peers are visited in rate-limited passes until none of them
- * leads. The drain does not wait for a region that has no other live voter.
+ * <p>The leaders move a few at a time, because requests on the other stores would queue behind a
+ * burst of elections. A pass over all peers on each tick retries the transfers that have not
+ * completed. The drain does not wait for a region whose other voters are all down or stopping.
  */
 final class ShutdownDrain {
+  /** The leaders whose turn has not come yet. */
+  private final Set<Peer> waiting = new HashSet<>();
+
   private final Set<Peer> leaders = new HashSet<>();
   private final PeerScheduler scheduler;
   private @Nullable Runnable done;
@@ -27,12 +33,20 @@ final class ShutdownDrain {
   /**
    * Starts the drain.
    *
+   * @param spread the longest time over which to spread the transfers
    * @param whenDone runs when no region is left that another store could lead
    */
-  void begin(Runnable whenDone) {
+  void begin(Duration spread, Runnable whenDone) {
     done = whenDone;
     rechecked = false;
-    tick();
+    List<Peer> current = scheduler.leaders();
+    waiting.addAll(current);
+    scheduler.startTransferSweep(current, spread, this::takeTurn, waiting::clear);
+  }
+
+  private void takeTurn(Peer peer) {
+    waiting.remove(peer);
+    drain(peer);
   }
 
   void tick() {
@@ -43,7 +57,7 @@ final class ShutdownDrain {
   }
 
   private void drain(Peer peer) {
-    if (peer.isLeader()) {
+    if (peer.isLeader() && !waiting.contains(peer)) {
       leaders.add(peer);
       peer.onCommand(new PeerCommand.DrainLeader(peer.regionId(), () -> leaders.remove(peer)));
     }
@@ -52,7 +66,7 @@ final class ShutdownDrain {
   /** Called at the end of each loop iteration. */
   void checkDone() {
     Runnable callback = done;
-    if (callback == null || sweeping) {
+    if (callback == null || sweeping || !waiting.isEmpty()) {
       return;
     }
     leaders.removeIf(peer -> !peer.isLeader());

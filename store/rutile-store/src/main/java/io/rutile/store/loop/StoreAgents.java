@@ -222,13 +222,13 @@ public final class StoreAgents implements AutoCloseable {
   }
 
   /** Transfers all leaders away. Completes once no region is left that another store could lead. */
-  public CompletableFuture<Void> transferAllLeaders() {
-    reporter.onStopping();
+  public CompletableFuture<Void> transferAllLeaders(Duration spread) {
+    context.health().markStopping();
     List<CompletableFuture<Void>> loops = new ArrayList<>();
     for (Mailbox<StoreCommand> loop : loopMailboxes) {
       CompletableFuture<Void> done = new CompletableFuture<>();
       loops.add(done);
-      loop.offer(new StoreCommand.DrainLeaders(() -> done.complete(null)));
+      loop.offer(new StoreCommand.DrainLeaders(spread, () -> done.complete(null)));
     }
     return CompletableFuture.allOf(loops.toArray(CompletableFuture[]::new));
   }

@@ -232,7 +232,8 @@ public final class StoreLoop implements Agent, PeerHost {
         boolean isIdFree = !peers.containsKey(id) && !removing.contains(id);
         RecoveredRegions.create(store, request, isIdFree, mailbox);
       }
-      case StoreCommand.DrainLeaders request -> shutdownDrain.begin(request.done());
+      case StoreCommand.DrainLeaders request ->
+          shutdownDrain.begin(request.spread(), request.done());
       case StoreCommand.Removed removed -> onRemoved(removed.regionId());
     }
   }

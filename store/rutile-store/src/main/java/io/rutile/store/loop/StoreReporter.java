@@ -40,7 +40,6 @@ public final class StoreReporter {
   private final RemnantSweep sweep;
   private long lastSeconds;
   private long nextNanos;
-  private volatile boolean stopping;
   private boolean reportedStopping;
   private Condition reportedCondition = Condition.HEALTHY;
   private Usage reportedUsage = Usage.NORMAL;
@@ -79,17 +78,13 @@ public final class StoreReporter {
     pendingRecoveryReport.set(report);
   }
 
-  /** Makes the next tick tell PD that the store is stopping. Thread-safe. */
-  public void onStopping() {
-    stopping = true;
-  }
-
   public void tick() {
     long now = store.clock().monotonicNanos();
     StoreReport recoveryReport = pendingRecoveryReport.getAndSet(null);
     boolean replicationChanged =
         !Objects.equals(store.replication().appliedStatus(), reportedReplication);
     Condition condition = store.health().condition();
+    boolean stopping = store.health().isStopping();
     List<Long> corrupt = store.quarantine().regionIds();
     Usage usage = store.disk().usage();
     boolean changed =

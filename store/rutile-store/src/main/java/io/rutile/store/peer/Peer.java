@@ -518,6 +518,10 @@ public final class Peer {
     return next;
   }
 
+  public boolean hasHadLeader() {
+    return leadership.failover().hasHadLeader();
+  }
+
   public boolean isElecting() {
     return leadership.failover().isElecting();
   }

@@ -6,6 +6,7 @@ import io.rutile.proto.pdpb.PeerReport;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.apply.ApplyResult;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -143,9 +144,10 @@ public sealed interface StoreCommand
   /**
    * Transfers all leaders away, since the store is stopping.
    *
+   * @param spread the longest time over which to spread the transfers
    * @param done runs once no region is left that another store could lead
    */
-  record DrainLeaders(Runnable done) implements StoreCommand {}
+  record DrainLeaders(Duration spread, Runnable done) implements StoreCommand {}
 
   /**
    * Checks that the loop is responsive. If the store is not fit to lead, the loop also transfers

@@ -275,6 +275,11 @@ public final class Failover {
     return scheduled ? waitUntilNanos : NEVER;
   }
 
+  /** Whether this peer has led, or has heard from a leader, since it was loaded. */
+  public boolean hasHadLeader() {
+    return stamp.term() != 0 || lease.term() != 0;
+  }
+
   /** Whether this peer has started an election that is still undecided. */
   public boolean isElecting() {
     return campaigns > 0 && node.leaderId() == 0 && isWaiting() && !closed;

@@ -14,6 +14,7 @@ import io.rutile.store.peer.log.Replica;
 import io.rutile.store.settings.ElectionConfig;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,9 +52,15 @@ public final class LeaderTransfer {
    * An offer of leadership.
    *
    * @param accepted the applied index of each peer that has accepted
+   * @param declined the peers whose stores are stopping
    */
   private record Offer(
-      List<Long> successors, long term, boolean urgent, long sentNanos, Map<Long, Long> accepted) {}
+      List<Long> successors,
+      long term,
+      boolean urgent,
+      long sentNanos,
+      Map<Long, Long> accepted,
+      Set<Long> declined) {}
 
   private final Replica replica;
   private final PeerDisks disks;
@@ -69,6 +76,9 @@ public final class LeaderTransfer {
   /** Transfers leadership to the first of the named peers that accepts. */
   public void onTransferLeader(TransferLeader step) {
     List<Peer> targets = step.getPeersCount() > 0 ? step.getPeersList() : List.of(step.getPeer());
+    if (replica.store().health().isStopping()) {
+      return; // The drain transfers every leader, at its own pace.
+    }
     if (replica.store().regionChangeGate().isSuspended()) {
       logRejected("a volume snapshot backup is in progress");
       return;
@@ -120,13 +130,15 @@ public final class LeaderTransfer {
   /**
    * Moves leadership away at any cost, as before a shutdown. If no follower accepts the offer,
    * leadership goes to the most up-to-date follower anyway, which is better than an election.
-   * Returns false if no other voter is replicating. A voter that merely lags is given time to catch
-   * up.
+   * Returns false if no other voter is replicating, other than those that have declined. A voter
+   * that merely lags is given time to catch up.
    */
   public boolean drain() {
-    Optional<PeerProgress> mostUpToDate =
-        mostUpToDate(progress -> progress.state() == ProgressState.REPLICATE);
     Offer pending = pendingOffer();
+    Set<Long> declined = pending == null ? Set.of() : pending.declined();
+    Optional<PeerProgress> mostUpToDate =
+        mostUpToDate(progress ->
+            progress.state() == ProgressState.REPLICATE && !declined.contains(progress.id()));
     if (pending == null) {
       offerTo(this::isReady, false);
     } else if (age(pending) >= RETRY_NANOS) {
@@ -145,7 +157,14 @@ public final class LeaderTransfer {
         pendingOffer() != null && replica.store().quarantine().isProvenCorrupt(replica.image());
     long priority = lastResort ? TransferTarget.CORRUPT : 0;
     long term = replica.node().term();
-    offer = new Offer(successors, term, urgent, replica.host().iterationNanos(), new HashMap<>());
+    offer =
+        new Offer(
+            successors,
+            term,
+            urgent,
+            replica.host().iterationNanos(),
+            new HashMap<>(),
+            new HashSet<>());
     for (long successor : successors) {
       replica
           .messenger()
@@ -161,8 +180,13 @@ public final class LeaderTransfer {
     return true;
   }
 
-  void onAccepted(Message response) {
+  /** Handles a follower's acceptance, refusal or request of leadership. */
+  void onResponse(Message response) {
     Offer pending = pendingOffer();
+    if (pending != null && response.getReject()) {
+      pending.declined().add(response.getFrom());
+      return;
+    }
     if (response.getPriority() == TransferTarget.REQUEST) {
       if (pending == null) {
         onTransferLeader(

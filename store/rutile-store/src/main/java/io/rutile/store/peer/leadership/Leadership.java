@@ -112,11 +112,11 @@ public final class Leadership {
 
   /**
    * Handles {@code MsgTransferLeader}, which is an offer of leadership if this peer is a follower,
-   * and a follower's acceptance or request if this peer is the leader.
+   * and a follower's response or request if this peer is the leader.
    */
   public void onTransferMessage(Message message) {
     if (isLeading()) {
-      transfer.onAccepted(message);
+      transfer.onResponse(message);
     } else {
       transferTarget.onOffer(message);
     }

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A follower normally ignores offers if its store is not fit to lead, or if its data is corrupt
  * or missing. Otherwise it first proves that it could serve. It writes to the data engine, after
  * the entries that it has yet to apply, then syncs its Raft log, and only then accepts.
+ *
+ * <p>A stopping store declines explicitly, since a leader that is stopping too would otherwise
+ * force the transfer.
  */
 final class TransferTarget {
   /**
@@ -64,6 +67,13 @@ final class TransferTarget {
 
   /** Handles an offer, which carries the leader's term in {@code log_term}. */
   void onOffer(Message offer) {
+    if (isFromLeader(offer) && isDeclined(offer)) {
+      // Without the term, TiKV and older releases cannot mistake this for an acceptance.
+      replica
+          .messenger()
+          .send(acceptance(ByteString.EMPTY).toBuilder().setReject(true).clearLogTerm().build());
+      return;
+    }
     if (!isAcceptable(offer)) {
       return;
     }
@@ -93,12 +103,20 @@ final class TransferTarget {
             ? !condition.isDiskStalled() && usage != DiskSpace.Usage.ALREADY_FULL
             : Admission.acceptsLeaders(condition, usage) && passesCorruptionCheck(offer);
     return fit
-        && offer.getFrom() == replica.node().leaderId()
-        && offer.getLogTerm() == replica.node().term()
+        && isFromLeader(offer)
         && replica.node().elections().promotable()
         && !replica.isDataMissing()
         && !replica.isInstalling()
         && !replica.isFrozen();
+  }
+
+  private boolean isFromLeader(Message offer) {
+    return offer.getFrom() == replica.node().leaderId()
+        && offer.getLogTerm() == replica.node().term();
+  }
+
+  private boolean isDeclined(Message offer) {
+    return replica.store().health().isStopping() && offer.getPriority() != URGENT;
   }
 
   private boolean passesCorruptionCheck(Message offer) {
