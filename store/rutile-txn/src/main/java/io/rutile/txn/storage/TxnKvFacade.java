@@ -1,5 +1,6 @@
 package io.rutile.txn.storage;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.storage.KeyCodec;
@@ -202,9 +203,7 @@ final class TxnKvFacade implements TxnKv {
 
   @Override
   public CompletionStage<BatchGetResponse> batchGet(BatchGetRequest request) {
-    KvBatchGet command = new KvBatchGet(request);
-    return run(
-        command, deps.checks().checkKeys(command.tag(), command.context(), request.getKeysList()));
+    return getKeys(new KvBatchGet(request), request.getKeysList());
   }
 
   @Override
@@ -218,8 +217,9 @@ final class TxnKvFacade implements TxnKv {
                 command.context(),
                 reverse ? request.getEndKey() : request.getStartKey(),
                 reverse ? request.getStartKey() : request.getEndKey());
-    long maxRows = Integer.toUnsignedLong(request.getLimit());
-    return deps.executors().forScan(maxRows).execute(read(command, rejection));
+    long maxRows =
+        Integer.toUnsignedLong(request.getLimit()) * Math.max(1, request.getSampleStep());
+    return deps.executors().forRows(maxRows).execute(read(command, rejection));
   }
 
   @Override
@@ -378,9 +378,7 @@ final class TxnKvFacade implements TxnKv {
 
   @Override
   public CompletionStage<BufferBatchGetResponse> bufferBatchGet(BufferBatchGetRequest request) {
-    BufferBatchGet command = new BufferBatchGet(request);
-    return run(
-        command, deps.checks().checkKeys(command.tag(), command.context(), request.getKeysList()));
+    return getKeys(new BufferBatchGet(request), request.getKeysList());
   }
 
   @Override
@@ -400,6 +398,11 @@ final class TxnKvFacade implements TxnKv {
   private <R> TxnRead<R> read(ReadCommand<R> command, @Nullable TxnError rejection) {
     deps.metrics().recordRequest(command.tag());
     return new TxnRead<>(command, services, rejection);
+  }
+
+  private <R> CompletionStage<R> getKeys(ReadCommand<R> command, List<ByteString> keys) {
+    TxnError rejection = deps.checks().checkKeys(command.tag(), command.context(), keys);
+    return deps.executors().forRows(keys.size()).execute(read(command, rejection));
   }
 
   private <R> CompletionStage<R> run(ReadCommand<R> command, @Nullable TxnError rejection) {

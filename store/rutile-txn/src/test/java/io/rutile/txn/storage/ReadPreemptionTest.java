@@ -7,10 +7,12 @@ import com.google.protobuf.ByteString;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.proto.kvrpcpb.BatchGetRequest;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.GetRequest;
 import io.rutile.proto.kvrpcpb.GetResponse;
 import io.rutile.proto.kvrpcpb.KeyRange;
+import io.rutile.proto.kvrpcpb.RawBatchGetRequest;
 import io.rutile.proto.kvrpcpb.RawBatchPutRequest;
 import io.rutile.proto.kvrpcpb.RawBatchScanRequest;
 import io.rutile.proto.kvrpcpb.RawScanRequest;
@@ -34,6 +36,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -214,6 +217,36 @@ class ReadPreemptionTest {
     assertThat(await(store.storage().txn().get(get)).getNotFound()).isTrue();
     scans(256).forEach(scan -> await(scan));
     disk.complete(null);
+    queries.forEach(query -> assertThat(await(query).hasRegionError()).isFalse());
+  }
+
+  @Test
+  void largeBatchGetsAndSampledScansRunAsQueries() {
+    CompletableFuture<Void> disk = new CompletableFuture<>();
+    List<CompletableFuture<GetResponse>> queries =
+        Stream.generate(() -> query(DAY, _ -> disk.join())).limit(QUERIES).toList();
+    List<ByteString> keys =
+        IntStream.range(0, 2000).mapToObj(i -> ByteString.copyFromUtf8("k" + i)).toList();
+    BatchGetRequest.Builder batch = BatchGetRequest.newBuilder().setVersion(store.tso());
+    ScanRequest sampled =
+        ScanRequest.newBuilder().setVersion(store.tso()).setLimit(100).setSampleStep(100).build();
+    List<CompletionStage<?>> large =
+        List.of(
+            store.storage().txn().batchGet(batch.clone().addAllKeys(keys).build()),
+            store
+                .storage()
+                .raw()
+                .batchGet(RawBatchGetRequest.newBuilder().addAllKeys(keys).build()),
+            store.storage().txn().encodedScan(sampled));
+
+    // As lookups, the large reads would have been served before this one.
+    await(store.storage().txn().batchGet(batch.addAllKeys(keys.subList(0, 1000)).build()));
+    try {
+      assertThat(large).noneMatch(read -> read.toCompletableFuture().isDone());
+    } finally {
+      disk.complete(null);
+    }
+    large.forEach(read -> await(read));
     queries.forEach(query -> assertThat(await(query).hasRegionError()).isFalse());
   }
 
