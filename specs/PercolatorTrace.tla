@@ -45,7 +45,6 @@ Does(e) ==
     [] e.op = "sync" -> Sync(e.keys, e.ts)
     [] e.op = "raise" -> RaiseAll(e.keys, e.ts)
     [] e.op = "publish" -> Publish(e.txn, e.key, e.kind, e.min)
-    [] e.op = "drop" -> Drop(e.txn)
     [] e.op = "one" -> ApplyOne(e.txn)
     [] e.op = "apply" -> Apply(e.txn, e.key) /\ lock'[e.key].min = e.min
     [] e.op = "prewrite" -> Prewrite(e.txn, e.key, e.min)

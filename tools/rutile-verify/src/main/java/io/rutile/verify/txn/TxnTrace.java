@@ -184,7 +184,8 @@ final class TxnTrace {
   // Writes.
 
   /**
-   * Records that the leader is about to replicate a write, whose memory locks are now published.
+   * Records that the leader is about to replicate a write, whose memory locks are now published. A
+   * pessimistic lock counts as acquired already, because pipelined locking acknowledges it now.
    */
   void onProposed(SimRegion region, WriteBatchData data) {
     if (trace == null) {
@@ -198,6 +199,9 @@ final class TxnTrace {
           }
           if (data.flags().onePc()) {
             change.commits().forEach((ts, write) -> publish(key, write.startTs(), "one", ts));
+          }
+          if (change.lock instanceof Lock lock && isAcquisition(key, lock)) {
+            traceLockChange(key, locks.get(key), lock);
           }
         });
   }
@@ -217,22 +221,20 @@ final class TxnTrace {
         new Time(minCommitTs));
   }
 
-  /** Records that a proposed write will never be applied. */
+  /**
+   * Records that a proposed write will never be applied. Its memory locks go when {@linkplain
+   * #onLeaderLost the leader does}.
+   */
   void onProposalLost(WriteBatchData data) {
     if (trace == null) {
       return;
     }
-    Set<Long> owners = new TreeSet<>();
     changes(data)
         .forEach((key, change) -> {
-          if (change.lock instanceof Lock lock && lock.useAsyncCommit() && isNew(key, lock)) {
-            owners.add(lock.startTs());
-          }
-          if (data.flags().onePc()) {
-            change.commits().values().forEach(write -> owners.add(write.startTs()));
+          if (change.lock instanceof Lock lock && isAcquisition(key, lock)) {
+            traceLockChange(key, lock, locks.get(key));
           }
         });
-    owners.forEach(startTs -> step("drop", "txn", new Time(startTs)));
   }
 
   void onApplied(WriteBatchData data) {
@@ -302,6 +304,7 @@ final class TxnTrace {
     }
     addKeyToPlan(after.startTs(), key);
     Plan plan = plan(after.startTs());
+    plan.exclusivelyLocked.add(key);
     plan.primary.clear();
     plan.primary.add(new String(after.primary(), StandardCharsets.UTF_8));
     Time txn = new Time(after.startTs());
@@ -329,6 +332,12 @@ final class TxnTrace {
     return before == null || before.startTs() != lock.startTs() || before.isPessimistic();
   }
 
+  /** Whether the lock is pessimistic, and either new on this key or at a later for_update_ts. */
+  private boolean isAcquisition(String key, Lock lock) {
+    Lock before = locks.get(key);
+    return lock.isPessimistic() && (before == null || before.forUpdateTs() < lock.forUpdateTs());
+  }
+
   private boolean isShared(long startTs, String key) {
     return plan(startTs).shared.contains(key);
   }
@@ -347,7 +356,6 @@ final class TxnTrace {
   private void updateState(String key, KeyChange change) {
     if (change.lock instanceof Lock lock) {
       locks.put(key, lock);
-      plan(lock.startTs()).exclusivelyLocked.add(key);
     } else if (change.lockChanged) {
       locks.remove(key);
     }

@@ -77,14 +77,17 @@ class TraceTest {
     inBatches(5, TraceTest::validateClusterTraces);
   }
 
-  /**
-   * In seed 167 a lost exclusive lock is retaken as a shared one. In seed 294 a lock whose
-   * min_commit_ts was pushed is flushed again.
-   */
   @Test
   @Tag("night")
   void tracesOfRareScenariosConform() {
-    assertAccepted("PercolatorTrace", List.of(transactions(167), transactions(294)));
+    assertAccepted(
+        "PercolatorTrace",
+        List.of(
+            transactions(167), // A lost exclusive lock is retaken as a shared one.
+            transactions(260_156_525), // The same, but the lock was lost before it was applied.
+            transactions(294), // A lock whose min_commit_ts was pushed is flushed again.
+            transactions(260_156_483), // A prewrite overtakes a pipelined lock in another region.
+            transactions(260_156_610))); // Only one of two async prewrites is lost.
   }
 
   /** Checks ranges of seeds for a third of the nightly time, and at least one range. */
