@@ -33,7 +33,7 @@ final class RangeEstimates {
    * each new leader measures its region. Even compressed a hundredfold, such a part is only 5% of a
    * region of the default size.
    */
-  private static final long MIN_SAMPLED_BYTES = 128 << 10;
+  private static final long MIN_SAMPLED_OVERLAP_BYTES = 128 << 10;
 
   private final RocksDB database;
   private final RocksMetrics metrics;
@@ -138,7 +138,7 @@ final class RangeEstimates {
         SstSummary fileSummary = catalog.summary(file.name());
         double bytes = remainingBytes * weights[i] / totalWeight;
         SstSummary sample =
-            bytes < Math.max(MIN_SAMPLED_BYTES, MIN_SAMPLED_FRACTION * fileBytes)
+            bytes < Math.max(MIN_SAMPLED_OVERLAP_BYTES, MIN_SAMPLED_FRACTION * fileBytes)
                 ? fileSummary
                 : catalog.summaryForRange(file, start, end);
         double rate = property.applyAsLong(sample) / (double) Math.max(1, sample.fileBytes());
