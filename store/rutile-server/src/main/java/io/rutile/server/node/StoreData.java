@@ -8,6 +8,7 @@ import io.rutile.engine.api.CachedRows;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CompactionFilter;
 import io.rutile.engine.api.EngineDiskUsage;
+import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.index.IndexedEngine;
@@ -26,6 +27,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A store's on-disk state.
@@ -39,6 +42,8 @@ record StoreData(
     SegmentRaftLog log,
     DiskSpace space,
     StoredFiles imports) {
+  private static final Logger LOG = LoggerFactory.getLogger(StoreData.class);
+
   /** Disk space per unflushed byte: a flush writes an SST and preallocates a new WAL. */
   private static final int FLUSH_SPACE_FACTOR = 2;
 
@@ -98,7 +103,22 @@ record StoreData(
     ThreadTimers timers = new ThreadTimers("disk-space");
     owner.accept(timers);
     space.refreshPeriodically(timers);
+    owner.accept(() -> flushBeforeClose(engine, space));
     return new StoreData(engine, filter, log, space, new StoredFiles(config.importDir()));
+  }
+
+  /** Spares the next start from replaying the WAL. Durability does not depend on it. */
+  private static void flushBeforeClose(KvEngine engine, DiskSpace space) {
+    if (space.usage() != DiskSpace.Usage.NORMAL) {
+      return;
+    }
+    try {
+      engine.flush();
+    } catch (EngineException e) {
+      LOG.atWarn()
+          .addKeyValue("err", e.getMessage())
+          .log("failed to flush before shutdown, the next start will replay the WAL");
+    }
   }
 
   private static Optional<SegmentRaftLog> openExistingLog(

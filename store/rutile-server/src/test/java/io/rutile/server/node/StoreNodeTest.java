@@ -56,6 +56,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -108,6 +109,25 @@ class StoreNodeTest {
       assertThat(pd.stores).hasSize(1);
       assertThat(sidecarsFile.toRealPath())
           .isEqualTo(directory.resolve("store/db/LOG").toRealPath());
+    }
+  }
+
+  @Test
+  void aCleanStopLeavesNoWalToReplay() throws Exception {
+    try (StoreNode node = start(APIVersion.V1);
+        Client client = new Client(node)) {
+      client.write("value");
+    }
+
+    try (Stream<Path> files = Files.list(directory.resolve("store/db"))) {
+      assertThat(files.filter(file -> file.toString().endsWith(".log")))
+          .isNotEmpty()
+          .allSatisfy(wal -> assertThat(wal).isEmptyFile());
+    }
+    pd.regions.clear();
+    try (StoreNode node = start(APIVersion.V1);
+        Client client = new Client(node)) {
+      assertThat(client.get(pd.timestamp()).getValue().toStringUtf8()).isEqualTo("value");
     }
   }
 
