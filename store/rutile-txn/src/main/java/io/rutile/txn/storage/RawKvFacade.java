@@ -94,7 +94,8 @@ final class RawKvFacade implements RawKv {
 
   @Override
   public CompletionStage<RawBatchGetResponse> batchGet(RawBatchGetRequest request) {
-    return readRows("raw_batch_get", request.getKeysCount(), reads.batchGet(request));
+    metrics.recordRequest("raw_batch_get");
+    return executors.forBatchGet(request.getKeysCount()).execute(reads.batchGet(request));
   }
 
   @Override
@@ -135,14 +136,14 @@ final class RawKvFacade implements RawKv {
 
   @Override
   public CompletionStage<Encoded<RawScanResponse>> encodedScan(RawScanRequest request) {
-    return readRows("raw_scan", Integer.toUnsignedLong(request.getLimit()), reads.scan(request));
+    return scan("raw_scan", Integer.toUnsignedLong(request.getLimit()), reads.scan(request));
   }
 
   @Override
   public CompletionStage<Encoded<RawBatchScanResponse>> encodedBatchScan(
       RawBatchScanRequest request) {
     long maxRows = Integer.toUnsignedLong(request.getEachLimit()) * request.getRangesCount();
-    return readRows("raw_batch_scan", maxRows, reads.batchScan(request));
+    return scan("raw_batch_scan", maxRows, reads.batchScan(request));
   }
 
   @Override
@@ -158,7 +159,7 @@ final class RawKvFacade implements RawKv {
 
   @Override
   public CompletionStage<RawChecksumResponse> checksum(RawChecksumRequest request) {
-    return readRows("raw_checksum", Long.MAX_VALUE, reads.checksum(request));
+    return scan("raw_checksum", Long.MAX_VALUE, reads.checksum(request));
   }
 
   private <R> CompletionStage<R> read(String tag, Read<R> read) {
@@ -166,8 +167,8 @@ final class RawKvFacade implements RawKv {
     return executor.execute(read);
   }
 
-  private <R> CompletionStage<R> readRows(String tag, long maxRows, Read<R> read) {
+  private <R> CompletionStage<R> scan(String tag, long maxRows, Read<R> read) {
     metrics.recordRequest(tag);
-    return executors.forRows(maxRows).execute(read);
+    return executors.forScan(maxRows).execute(read);
   }
 }

@@ -219,7 +219,7 @@ final class TxnKvFacade implements TxnKv {
                 reverse ? request.getStartKey() : request.getEndKey());
     long maxRows =
         Integer.toUnsignedLong(request.getLimit()) * Math.max(1, request.getSampleStep());
-    return deps.executors().forRows(maxRows).execute(read(command, rejection));
+    return deps.executors().forScan(maxRows).execute(read(command, rejection));
   }
 
   @Override
@@ -402,7 +402,7 @@ final class TxnKvFacade implements TxnKv {
 
   private <R> CompletionStage<R> getKeys(ReadCommand<R> command, List<ByteString> keys) {
     TxnError rejection = deps.checks().checkKeys(command.tag(), command.context(), keys);
-    return deps.executors().forRows(keys.size()).execute(read(command, rejection));
+    return deps.executors().forBatchGet(keys.size()).execute(read(command, rejection));
   }
 
   private <R> CompletionStage<R> run(ReadCommand<R> command, @Nullable TxnError rejection) {

@@ -225,8 +225,9 @@ class ReadPreemptionTest {
     CompletableFuture<Void> disk = new CompletableFuture<>();
     List<CompletableFuture<GetResponse>> queries =
         Stream.generate(() -> query(DAY, _ -> disk.join())).limit(QUERIES).toList();
+    // The chunk size of client-go's raw BatchGet.
     List<ByteString> keys =
-        IntStream.range(0, 2000).mapToObj(i -> ByteString.copyFromUtf8("k" + i)).toList();
+        IntStream.range(0, 512).mapToObj(i -> ByteString.copyFromUtf8("k" + i)).toList();
     BatchGetRequest.Builder batch = BatchGetRequest.newBuilder().setVersion(store.tso());
     ScanRequest sampled =
         ScanRequest.newBuilder().setVersion(store.tso()).setLimit(100).setSampleStep(100).build();
@@ -240,7 +241,7 @@ class ReadPreemptionTest {
             store.storage().txn().encodedScan(sampled));
 
     // As lookups, the large reads would have been served before this one.
-    await(store.storage().txn().batchGet(batch.addAllKeys(keys.subList(0, 1000)).build()));
+    await(store.storage().txn().batchGet(batch.addAllKeys(keys.subList(0, 100)).build()));
     try {
       assertThat(large).noneMatch(read -> read.toCompletableFuture().isDone());
     } finally {
