@@ -47,6 +47,9 @@ record StoreData(
   /** Disk space per unflushed byte: a flush writes an SST and preallocates a new WAL. */
   private static final int FLUSH_SPACE_FACTOR = 2;
 
+  /** The part of a shutdown's minute that a flush may take. It cannot be interrupted. */
+  private static final int MAX_FLUSH_SECONDS = 10;
+
   /**
    * Opens the engine and the Raft log, which recover in parallel.
    *
@@ -103,16 +106,24 @@ record StoreData(
     ThreadTimers timers = new ThreadTimers("disk-space");
     owner.accept(timers);
     space.refreshPeriodically(timers);
-    owner.accept(() -> flushBeforeClose(engine, space));
+    owner.accept(
+        () -> flushBeforeClose(engine, space, live.current().rocks().rateBytesPerSecond()));
     return new StoreData(engine, filter, log, space, new StoredFiles(config.importDir()));
   }
 
   /** Spares the next start from replaying the WAL. Durability does not depend on it. */
-  private static void flushBeforeClose(KvEngine engine, DiskSpace space) {
+  private static void flushBeforeClose(KvEngine engine, DiskSpace space, long bytesPerSecond) {
     if (space.usage() != DiskSpace.Usage.NORMAL) {
+      LOG.info("skipping the flush before shutdown, because the disk is almost full");
       return;
     }
     try {
+      long bytes = engine.diskUsage().unflushedBytes();
+      if (bytesPerSecond > 0 && bytes / MAX_FLUSH_SECONDS > bytesPerSecond) {
+        LOG.info("skipping the flush before shutdown, because the write rate limit is too low");
+        return;
+      }
+      LOG.atInfo().addKeyValue("bytes", bytes).log("flushing memtables before shutdown");
       engine.flush();
     } catch (EngineException e) {
       LOG.atWarn()

@@ -42,6 +42,7 @@ import io.rutile.server.config.LiveConfig;
 import io.rutile.server.config.Machine;
 import io.rutile.server.config.TikvConfig;
 import io.rutile.store.StoreIdentityException;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -119,16 +120,23 @@ class StoreNodeTest {
       client.write("value");
     }
 
-    try (Stream<Path> files = Files.list(directory.resolve("store/db"))) {
-      assertThat(files.filter(file -> file.toString().endsWith(".log")))
-          .isNotEmpty()
-          .allSatisfy(wal -> assertThat(wal).isEmptyFile());
-    }
+    assertThat(walBytes()).isZero();
     pd.regions.clear();
     try (StoreNode node = start(APIVersion.V1);
         Client client = new Client(node)) {
       assertThat(client.get(pd.timestamp()).getValue().toStringUtf8()).isEqualTo("value");
     }
+  }
+
+  @Test
+  void aStopSkipsAFlushThatTheRateLimitWouldDragOut() throws Exception {
+    try (StoreNode node = start(APIVersion.V1);
+        Client client = new Client(node)) {
+      client.write("value".repeat(100_000));
+      node.config().change(Map.of("rocksdb.rate-bytes-per-sec", "1KB"), false);
+    }
+
+    assertThat(walBytes()).isPositive();
   }
 
   @Test
@@ -328,6 +336,15 @@ class StoreNodeTest {
           .hasMessageContaining(Integer.toString(taken.getLocalPort()))
           .message()
           .doesNotContain("\n");
+    }
+  }
+
+  private long walBytes() throws IOException {
+    try (Stream<Path> files = Files.list(directory.resolve("store/db"))) {
+      return files
+          .filter(file -> file.toString().endsWith(".log"))
+          .mapToLong(wal -> wal.toFile().length())
+          .sum();
     }
   }
 
