@@ -84,11 +84,7 @@ class CorruptDataTest {
 
   @Test
   void corruptionFailsStartupAndNamesTheFile() throws Exception {
-    Set<Path> before = dataFiles();
-    flush();
-    Set<Path> flushed = dataFiles();
-    flushed.removeAll(before);
-    Path sst = flushed.iterator().next();
+    Path sst = largest(dataFiles());
     Path segment = files("raft-engine", ".raftlog").iterator().next();
 
     assertStartFails(segment, file -> flip(file, 200), segment.toString());
@@ -174,11 +170,7 @@ class CorruptDataTest {
 
   @Test
   void aCorruptBlockFailsTheReadAndIsLogged() throws Exception {
-    Set<Path> before = dataFiles();
-    flush();
-    Set<Path> flushed = dataFiles();
-    flushed.removeAll(before);
-    flip(largest(flushed), 100);
+    flip(largest(dataFiles()), 100);
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
     log.start();
@@ -226,12 +218,6 @@ class CorruptDataTest {
 
   private RocksKvEngine engine() {
     return RocksKvEngine.open(data.resolve("db"), node.config.current().rocks());
-  }
-
-  private void flush() {
-    try (RocksKvEngine engine = engine()) {
-      engine.flush();
-    }
   }
 
   private static void put(RocksKvEngine engine, byte[] key, byte[] value) {
