@@ -75,7 +75,7 @@
     <asyncprofiler.version>4.6</asyncprofiler.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.4.1</awaitility.version>
-    <awssdk.version>2.59.7</awssdk.version>
+    <awssdk.version>2.61.10</awssdk.version>
     <azure.blob.version>12.37.3</azure.blob.version>
     <azure.core.version>1.62.0</azure.core.version>
     <azure.http.version>1.4.0</azure.http.version>
