@@ -11,6 +11,10 @@
   <artifactId>rutile-store</artifactId>
   <name>Rutile: multi-raft store</name>
 
+  <properties>
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.rutile</groupId>

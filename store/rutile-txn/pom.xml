@@ -11,6 +11,10 @@
   <artifactId>rutile-txn</artifactId>
   <name>Rutile: transactions</name>
 
+  <properties>
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>com.google.guava</groupId>
