@@ -97,7 +97,9 @@ final class S3Connection implements AutoCloseable {
     return AwsRetryStrategy.standardRetryStrategy().toBuilder()
         .maxAttempts(retries.attempts())
         .circuitBreakerEnabled(false)
-        .treatAsThrottling(AwsServiceException.class::isInstance)
+        // The SDK also retries an expired token. That error should reach the caller in seconds.
+        .treatAsThrottling(
+            failure -> failure instanceof AwsServiceException refusal && !isExpired(refusal))
         .throttlingBackoffStrategy(backoff(retries.maxBackoff()))
         .backoffStrategy(backoff(retries.networkBackoff()))
         .build();

@@ -93,11 +93,17 @@ class UploadTest {
     assertThat(uploadedSizes).containsExactly(5L << 20);
   }
 
+  /** With the backoff for throttling, these attempts would outlast the test's timeout. */
   @Test
-  void anExpiredTokenIsNotANetworkError() throws IOException {
+  void anExpiredTokenIsNeitherThrottlingNorANetworkError() throws IOException {
     StorageBackend backend = serve(S3, Map.of(), exchange -> reject(exchange, 400, "ExpiredToken"));
+    Retries retries =
+        new Retries(20, Duration.ofMillis(10), Duration.ofHours(1), Duration.ofMinutes(1));
 
-    assertThatThrownBy(() -> upload(backend, LARGE_BYTES)).hasMessageContaining("PermissionDenied");
+    try (ObjectStorage storage = Storages.open(backend, Storages.PART_BYTES, retries)) {
+      assertThatThrownBy(() -> storage.write("sst", new byte[LARGE_BYTES]))
+          .hasMessageContaining("PermissionDenied");
+    }
   }
 
   @Test
