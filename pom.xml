@@ -139,8 +139,8 @@
     <!-- Lets -Dtest name one class in a multi-module build. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
 
-    <!-- Fast tests finish before C2 compilation would pay off. -->
-    <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
+    <!-- Fast tests finish before C2 compilation would pay off. Process tests and nightly tests verify the bytecode. -->
+    <test.compiler>-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.compiler>
 
     <!-- Tests with these tags run only in the profile of the same name. -->
     <test.excludedGroups>night,interop</test.excludedGroups>

@@ -244,7 +244,13 @@ public final class PdGroup implements AutoCloseable {
 
   @Override
   public void close() {
-    running.values().forEach(PdServer::close);
+    // In parallel, since each member lets its connections drain for a second.
+    try (ExecutorService threads = Executors.newCachedThreadPool()) {
+      running.values().stream()
+          .map(member -> CompletableFuture.runAsync(member::close, threads))
+          .toList()
+          .forEach(CompletableFuture::join);
+    }
     channels.close();
   }
 
