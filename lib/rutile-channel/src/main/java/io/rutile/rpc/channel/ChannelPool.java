@@ -165,10 +165,10 @@ public final class ChannelPool implements AutoCloseable {
   }
 
   /**
-   * Closes the target's established connections, so that the next call resolves its name again.
-   * Reconnects are rate-limited, and the channels stay usable. Calls in flight finish on their old
-   * connection, since they may have reached the right server; the caller must end any call that
-   * reached the wrong server.
+   * Closes the target's established connections asynchronously, so that later calls resolve its
+   * name again. Reconnects are rate-limited, and the channels stay usable. Calls in flight finish
+   * on their old connection, since they may have reached the right server; the caller must end any
+   * call that reached the wrong server.
    */
   public void reconnect(ServerTarget target) {
     String prefix = keyPrefix(target);

@@ -3,6 +3,7 @@ package io.rutile.rpc.channel;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -55,9 +56,11 @@ class ChannelPoolTest {
     ip = "127.0.0.2";
     assertThat(serverIp(channel)).isEqualTo("127.0.0.1");
 
-    pool.reconnect(target);
-
-    assertThat(serverIp(channel)).isEqualTo("127.0.0.2");
+    await()
+        .until(() -> {
+          pool.reconnect(target);
+          return serverIp(channel).equals("127.0.0.2");
+        });
   }
 
   @Test
