@@ -1,6 +1,7 @@
 package io.rutile.backup.storage;
 
 import io.rutile.proto.backup.S3;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
@@ -10,6 +11,7 @@ import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+import software.amazon.awssdk.identity.spi.AwsCredentialsIdentity;
 import software.amazon.awssdk.services.sts.StsClient;
 import software.amazon.awssdk.services.sts.StsClientBuilder;
 import software.amazon.awssdk.services.sts.auth.StsAssumeRoleCredentialsProvider;
@@ -68,6 +70,12 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
     AwsCredentials resolved = effective.resolveCredentials();
     lastResolved = resolved;
     return resolved;
+  }
+
+  /** The SDK calls this when S3 rejects a token as expired, so that the retry gets a new one. */
+  @Override
+  public CompletableFuture<Void> invalidate(AwsCredentialsIdentity rejected) {
+    return effective.invalidate(rejected);
   }
 
   /** Masks the configured credentials, and those that requests were last signed with. */

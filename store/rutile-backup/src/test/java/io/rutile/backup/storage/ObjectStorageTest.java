@@ -257,7 +257,44 @@ class ObjectStorageTest {
   @Test
   void aRoleIsAssumedOnceAndItsKeysSignRequests() throws Exception {
     List<String> requests = new CopyOnWriteArrayList<>();
-    HttpServer server = serve(exchange -> handleStsOrS3Request(exchange, requests));
+
+    writeTwoObjectsWithARole(exchange -> handleStsOrS3Request(exchange, requests));
+
+    assertThat(requests).hasSize(3);
+    assertThat(requests.getFirst())
+        .contains("Credential=own/", "Action=AssumeRole", "role%2Fbackup", "ExternalId=ticket");
+    assertThat(requests.subList(1, 3)).allMatch(request -> request.contains("Credential=lent/"));
+  }
+
+  @Test
+  void aRoleIsAssumedAgainIfItsTokenExpiresEarly() throws Exception {
+    List<String> requests = new CopyOnWriteArrayList<>();
+
+    writeTwoObjectsWithARole(exchange -> {
+      boolean usesFirstToken = requests.size() == 1 && exchange.getRequestMethod().equals("PUT");
+      if (usesFirstToken) {
+        rejectAsExpired(exchange);
+      } else {
+        handleStsOrS3Request(exchange, requests);
+      }
+    });
+
+    assertThat(requests)
+        .extracting(request -> request.contains("Action=AssumeRole"))
+        .containsExactly(true, true, false, false);
+  }
+
+  private static void rejectAsExpired(HttpExchange exchange) throws IOException {
+    try (exchange) {
+      exchange.sendResponseHeaders(400, 0);
+      exchange
+          .getResponseBody()
+          .write("<Error><Code>ExpiredToken</Code></Error>".getBytes(StandardCharsets.UTF_8));
+    }
+  }
+
+  private static void writeTwoObjectsWithARole(HttpHandler stsAndS3) throws Exception {
+    HttpServer server = serve(stsAndS3);
     String endpoint = "http://127.0.0.1:" + server.getAddress().getPort();
     String url =
         "s3://backups/daily?access-key=own&secret-access-key=secret&external-id=ticket"
@@ -271,10 +308,6 @@ class ObjectStorageTest {
       System.clearProperty(TOKEN_SERVICE);
       server.stop(0);
     }
-    assertThat(requests).hasSize(3);
-    assertThat(requests.getFirst())
-        .contains("Credential=own/", "Action=AssumeRole", "role%2Fbackup", "ExternalId=ticket");
-    assertThat(requests.subList(1, 3)).allMatch(request -> request.contains("Credential=lent/"));
   }
 
   private static void handleStsOrS3Request(HttpExchange exchange, List<String> requests)
