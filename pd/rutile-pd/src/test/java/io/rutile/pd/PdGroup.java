@@ -35,6 +35,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import org.awaitility.Awaitility;
 
 /**
@@ -122,9 +123,13 @@ public final class PdGroup implements AutoCloseable {
     for (String name : names) {
       configs.put(name, config(name, "http://127.0.0.1:" + FreePorts.next(), List.of(), urls));
     }
-    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      names.stream()
-          .map(name -> CompletableFuture.runAsync(() -> start(name), threads))
+    inParallel(names, this::start);
+  }
+
+  private static <T> void inParallel(Collection<T> items, Consumer<T> action) {
+    try (ExecutorService threads = Executors.newCachedThreadPool()) {
+      items.stream()
+          .map(item -> CompletableFuture.runAsync(() -> action.accept(item), threads))
           .toList()
           .forEach(CompletableFuture::join);
     }
@@ -245,12 +250,7 @@ public final class PdGroup implements AutoCloseable {
   @Override
   public void close() {
     // In parallel, since each member lets its connections drain for a second.
-    try (ExecutorService threads = Executors.newCachedThreadPool()) {
-      running.values().stream()
-          .map(member -> CompletableFuture.runAsync(member::close, threads))
-          .toList()
-          .forEach(CompletableFuture::join);
-    }
+    inParallel(running.values(), PdServer::close);
     channels.close();
   }
 

@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ConnectivityState;
+import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
@@ -51,16 +53,14 @@ class ChannelPoolTest {
     int port = serve("127.0.0.1", 0);
     serve("127.0.0.2", port);
     ServerTarget target = new ServerTarget(1, 1, "http://db_tikv:" + port);
-    Channel channel = pool.channel(target, "raft");
+    Channel channel = pool.channel(target);
     assertThat(serverIp(channel)).isEqualTo("127.0.0.1");
     ip = "127.0.0.2";
     assertThat(serverIp(channel)).isEqualTo("127.0.0.1");
 
-    await()
-        .until(() -> {
-          pool.reconnect(target);
-          return serverIp(channel).equals("127.0.0.2");
-        });
+    reconnect(target);
+
+    assertThat(serverIp(channel)).isEqualTo("127.0.0.2");
   }
 
   @Test
@@ -70,7 +70,7 @@ class ChannelPoolTest {
     assertThat(serverIp(channel)).isEqualTo("127.0.0.1");
     dnsDown = true;
 
-    pool.reconnect(target);
+    reconnect(target);
 
     assertThat(serverIp(channel)).isEqualTo("127.0.0.1");
   }
@@ -90,6 +90,15 @@ class ChannelPoolTest {
     assertThat(HostPort.parse("db_tikv.1.9xk")).isEqualTo(new HostPort("db_tikv.1.9xk", -1));
     assertThat(HostPort.parse("http://user:secret@pd:2379")).isEqualTo(new HostPort("pd", 2379));
     assertThat(HostPort.parse("[::1]:0")).isEqualTo(new HostPort("[::1]", 0));
+  }
+
+  /** Reconnects once, and waits until the old connection takes no more calls. */
+  private void reconnect(ServerTarget target) {
+    ManagedChannel connection = pool.channel(target.address(), target.storeId() + "#");
+    // A call can return before gRPC reports its channel as ready.
+    await().until(() -> connection.getState(false) == ConnectivityState.READY);
+    pool.reconnect(target);
+    await().until(() -> connection.getState(false) == ConnectivityState.IDLE);
   }
 
   private InetAddress[] lookUp(String host) throws UnknownHostException {
