@@ -52,7 +52,10 @@ final class Tidb implements AutoCloseable {
     try (Connection connection = connect()) {
       return connection.isValid(0);
     } catch (SQLException e) {
-      return false;
+      if (e.getCause() instanceof IOException) {
+        return false;
+      }
+      throw new AssertionError("TiDB is up, but the login failed", e);
     }
   }
 
@@ -65,7 +68,7 @@ final class Tidb implements AutoCloseable {
     return DriverManager.getConnection(
         "jdbc:mariadb://127.0.0.1:"
             + port
-            + "/test?user=root&socketTimeout="
+            + "/test?user=root&sslMode=disable&socketTimeout="
             + MAX_STATEMENT_MILLIS);
   }
 
