@@ -207,6 +207,7 @@ final class ClusterLifecycleSim {
       }
       case PD_FAILOVER -> {
         sim.failOver();
+        goals.onLoadUnknown();
         goals.record(Goal.COMMANDS_AFTER_FAILOVER, commandsInTenMinutes());
       }
     }
@@ -244,7 +245,7 @@ final class ClusterLifecycleSim {
       sim.traffic.put(
           id, new PdSim.Traffic(MIB, 1000, 1000, MIB / 4, 250).times(0.5 + random.nextDouble()));
     }
-    goals.onTrafficMoved();
+    goals.onLoadUnknown();
   }
 
   private void restart(long store) {

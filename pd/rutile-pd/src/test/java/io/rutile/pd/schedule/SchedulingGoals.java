@@ -3,7 +3,6 @@ package io.rutile.pd.schedule;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.RegionTree;
 import io.rutile.pd.schedule.hot.HotKind;
-import io.rutile.pd.schedule.hot.HotPeer;
 import io.rutile.pd.schedule.operator.Operator;
 import io.rutile.proto.metapb.Peer;
 import java.util.ArrayList;
@@ -107,7 +106,8 @@ final class SchedulingGoals {
     chart.mark(name);
   }
 
-  void onTrafficMoved() {
+  /** Gives PD time to learn the load, after the traffic has moved or PD has lost its cache. */
+  void onLoadUnknown() {
     steadyMinutes = 0;
   }
 
@@ -154,10 +154,12 @@ final class SchedulingGoals {
     copiedBytes = sim.replicas.copiedBytes;
   }
 
+  /** Any peer counts, because one that was just added has no load until the next heartbeat. */
   private boolean isLoadUnderreported(long regionId) {
-    HotPeer hotPeer = sim.scheduling.hot().peer(HotKind.WRITE, sim.leaders.get(regionId), regionId);
-    return hotPeer != null
-        && hotPeer.load().bytes() < sim.traffic.get(regionId).bytesWritten() / 2.0;
+    double half = sim.traffic.get(regionId).bytesWritten() / 2.0;
+    return stores.stream()
+        .map(store -> sim.scheduling.hot().peer(HotKind.WRITE, store, regionId))
+        .noneMatch(peer -> peer != null && peer.load().bytes() >= half);
   }
 
   void checkBalance() {
