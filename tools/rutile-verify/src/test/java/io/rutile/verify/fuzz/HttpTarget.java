@@ -15,7 +15,8 @@ import java.util.List;
 
 /** Fuzzes HTTP request targets. Each must get a response, and never a 5xx. */
 final class HttpTarget implements FuzzTarget {
-  private static final int TIMEOUT_MILLIS = 10_000;
+  /** Generous, because Jazzer instruments the server's classes during the first request. */
+  private static final int TIMEOUT_MILLIS = 60_000;
 
   private final EventLoops loops = EventLoops.create("fuzz-http", 1);
   private final HttpServer server;
