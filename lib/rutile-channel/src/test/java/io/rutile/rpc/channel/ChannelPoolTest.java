@@ -31,6 +31,7 @@ import org.junit.jupiter.api.condition.OS;
 
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
 class ChannelPoolTest {
+  private static final String PURPOSE = "raft";
   private static final MethodDescriptor<String, String> GET_IP =
       MethodDescriptor.newBuilder(new StringMarshaller(), new StringMarshaller())
           .setType(MethodDescriptor.MethodType.UNARY)
@@ -53,7 +54,7 @@ class ChannelPoolTest {
     int port = serve("127.0.0.1", 0);
     serve("127.0.0.2", port);
     ServerTarget target = new ServerTarget(1, 1, "http://db_tikv:" + port);
-    Channel channel = pool.channel(target);
+    Channel channel = pool.channel(target, PURPOSE);
     assertThat(serverIp(channel)).isEqualTo("127.0.0.1");
     ip = "127.0.0.2";
     assertThat(serverIp(channel)).isEqualTo("127.0.0.1");
@@ -66,7 +67,7 @@ class ChannelPoolTest {
   @Test
   void reconnectDuringADnsOutageKeepsTheLastAddress() throws IOException {
     ServerTarget target = new ServerTarget(1, 0, "pd:" + serve("127.0.0.1", 0));
-    Channel channel = pool.channel(target);
+    Channel channel = pool.channel(target, PURPOSE);
     assertThat(serverIp(channel)).isEqualTo("127.0.0.1");
     dnsDown = true;
 
@@ -94,7 +95,7 @@ class ChannelPoolTest {
 
   /** Reconnects once, and waits until the old connection takes no more calls. */
   private void reconnect(ServerTarget target) {
-    ManagedChannel connection = pool.channel(target.address(), target.storeId() + "#");
+    ManagedChannel connection = pool.channel(target.address(), target.storeId() + "#" + PURPOSE);
     // A call can return before gRPC reports its channel as ready.
     await().until(() -> connection.getState(false) == ConnectivityState.READY);
     pool.reconnect(target);
