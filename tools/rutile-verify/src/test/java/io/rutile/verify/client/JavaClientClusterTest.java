@@ -55,6 +55,7 @@ class JavaClientClusterTest {
     try (Playground playground = Playground.start(directory, 3)) {
       TiConfiguration configuration =
           JavaClients.withLongTimeouts(TiConfiguration.createRawDefault(playground.pdEndpoint()));
+      configuration.setTimeout(2_000);
       configuration.setRawKVWriteTimeoutInMS(2_000);
       try (Connections connections = new Connections(playground.pdEndpoint());
           TiSession session = TiSession.create(configuration)) {

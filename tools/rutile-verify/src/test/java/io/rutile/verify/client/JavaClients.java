@@ -9,10 +9,11 @@ public final class JavaClients {
   private JavaClients() {}
 
   /**
-   * Raises the RawKV timeouts. The default of two seconds is too short on a machine that is also
-   * compiling and running other tests.
+   * Raises the timeouts, whose defaults are too short on a machine that is also running other
+   * tests. After 200 ms, the client would even resend a compare-and-set that has been applied.
    */
   public static TiConfiguration withLongTimeouts(TiConfiguration configuration) {
+    configuration.setTimeout(TIMEOUT_MILLIS);
     configuration.setRawKVReadTimeoutInMS(TIMEOUT_MILLIS);
     configuration.setRawKVWriteTimeoutInMS(TIMEOUT_MILLIS);
     configuration.setRawKVBatchReadTimeoutInMS(TIMEOUT_MILLIS);

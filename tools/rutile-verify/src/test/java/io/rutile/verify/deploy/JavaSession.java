@@ -116,7 +116,6 @@ abstract class JavaSession {
 
     private static TiSession connect(TiConfiguration configuration) {
       configuration.setWarmUpEnable(false);
-      configuration.setTimeout(TIMEOUT_MILLIS);
       return TiSession.create(JavaClients.withLongTimeouts(configuration));
     }
 

@@ -132,6 +132,7 @@ class CrashTest {
     Session(Playground playground) {
       TiConfiguration configuration =
           JavaClients.withLongTimeouts(TiConfiguration.createRawDefault(playground.pdEndpoint()));
+      configuration.setTimeout(2_000);
       configuration.setRawKVWriteTimeoutInMS(2_000);
       session = TiSession.create(configuration);
       raw = session.createRawClient();
