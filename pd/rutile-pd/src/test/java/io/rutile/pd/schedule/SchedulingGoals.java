@@ -3,6 +3,7 @@ package io.rutile.pd.schedule;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.RegionTree;
 import io.rutile.pd.schedule.hot.HotKind;
+import io.rutile.pd.schedule.hot.HotPeer;
 import io.rutile.pd.schedule.operator.Operator;
 import io.rutile.proto.metapb.Peer;
 import java.util.ArrayList;
@@ -154,9 +155,13 @@ final class SchedulingGoals {
     copiedBytes = sim.replicas.copiedBytes;
   }
 
-  /** Any peer counts, because one that was just added has no load until the next heartbeat. */
+  /** A leader that was just added has no load until the next heartbeat, so any peer counts then. */
   private boolean isLoadUnderreported(long regionId) {
     double half = sim.traffic.get(regionId).bytesWritten() / 2.0;
+    HotPeer leader = sim.scheduling.hot().peer(HotKind.WRITE, sim.leaders.get(regionId), regionId);
+    if (leader != null) {
+      return leader.load().bytes() < half;
+    }
     return stores.stream()
         .map(store -> sim.scheduling.hot().peer(HotKind.WRITE, store, regionId))
         .noneMatch(peer -> peer != null && peer.load().bytes() >= half);
