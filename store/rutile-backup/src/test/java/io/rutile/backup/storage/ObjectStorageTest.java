@@ -273,7 +273,7 @@ class ObjectStorageTest {
     writeTwoObjectsWithARole(exchange -> {
       boolean usesFirstToken = requests.size() == 1 && exchange.getRequestMethod().equals("PUT");
       if (usesFirstToken) {
-        rejectAsExpired(exchange);
+        S3Errors.reject(exchange, 400, "ExpiredToken");
       } else {
         handleStsOrS3Request(exchange, requests);
       }
@@ -282,15 +282,6 @@ class ObjectStorageTest {
     assertThat(requests)
         .extracting(request -> request.contains("Action=AssumeRole"))
         .containsExactly(true, true, false, false);
-  }
-
-  private static void rejectAsExpired(HttpExchange exchange) throws IOException {
-    try (exchange) {
-      exchange.sendResponseHeaders(400, 0);
-      exchange
-          .getResponseBody()
-          .write("<Error><Code>ExpiredToken</Code></Error>".getBytes(StandardCharsets.UTF_8));
-    }
   }
 
   private static void writeTwoObjectsWithARole(HttpHandler stsAndS3) throws Exception {

@@ -1,6 +1,6 @@
 package io.rutile.backup.storage;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.rutile.backup.storage.S3Errors.reject;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -49,18 +49,6 @@ class UploadTest {
   private static void upload(StorageBackend backend, int bytes) {
     try (ObjectStorage storage = Storages.open(backend)) {
       storage.write("sst", new byte[bytes]);
-    }
-  }
-
-  private static void reject(HttpExchange exchange, int status, String code) throws IOException {
-    try (exchange) {
-      boolean head = exchange.getRequestMethod().equals("HEAD");
-      exchange.sendResponseHeaders(status, head ? -1 : 0);
-      if (!head) {
-        exchange
-            .getResponseBody()
-            .write(("<Error><Code>" + code + "</Code></Error>").getBytes(UTF_8));
-      }
     }
   }
 
