@@ -54,9 +54,8 @@ class JavaClientClusterTest {
   private void run(int kills) throws Exception {
     try (Playground playground = Playground.start(directory, 3)) {
       TiConfiguration configuration =
-          JavaClients.withLongTimeouts(TiConfiguration.createRawDefault(playground.pdEndpoint()));
-      configuration.setTimeout(2_000);
-      configuration.setRawKVWriteTimeoutInMS(2_000);
+          JavaClients.withFailoverTimeouts(
+              TiConfiguration.createRawDefault(playground.pdEndpoint()));
       try (Connections connections = new Connections(playground.pdEndpoint());
           TiSession session = TiSession.create(configuration)) {
         playground.await("three replicas", () -> connections.isReplicated(3));

@@ -5,6 +5,7 @@ import org.tikv.common.TiConfiguration;
 /** Configuration helpers for TiKV's Java client. */
 public final class JavaClients {
   private static final int TIMEOUT_MILLIS = 60_000;
+  private static final int FAILOVER_TIMEOUT_MILLIS = 2_000;
 
   private JavaClients() {}
 
@@ -19,6 +20,14 @@ public final class JavaClients {
     configuration.setRawKVBatchReadTimeoutInMS(TIMEOUT_MILLIS);
     configuration.setRawKVBatchWriteTimeoutInMS(TIMEOUT_MILLIS);
     configuration.setRawKVScanTimeoutInMS(TIMEOUT_MILLIS);
+    return configuration;
+  }
+
+  /** Like {@link #withLongTimeouts}, but an RPC or a write to a killed store fails quickly. */
+  public static TiConfiguration withFailoverTimeouts(TiConfiguration configuration) {
+    withLongTimeouts(configuration);
+    configuration.setTimeout(FAILOVER_TIMEOUT_MILLIS);
+    configuration.setRawKVWriteTimeoutInMS(FAILOVER_TIMEOUT_MILLIS);
     return configuration;
   }
 }

@@ -116,7 +116,8 @@ abstract class JavaSession {
 
     private static TiSession connect(TiConfiguration configuration) {
       configuration.setWarmUpEnable(false);
-      return TiSession.create(JavaClients.withLongTimeouts(configuration));
+      JavaClients.withLongTimeouts(configuration).setTimeout(TIMEOUT_MILLIS);
+      return TiSession.create(configuration);
     }
 
     @Override

@@ -131,9 +131,8 @@ class CrashTest {
 
     Session(Playground playground) {
       TiConfiguration configuration =
-          JavaClients.withLongTimeouts(TiConfiguration.createRawDefault(playground.pdEndpoint()));
-      configuration.setTimeout(2_000);
-      configuration.setRawKVWriteTimeoutInMS(2_000);
+          JavaClients.withFailoverTimeouts(
+              TiConfiguration.createRawDefault(playground.pdEndpoint()));
       session = TiSession.create(configuration);
       raw = session.createRawClient();
     }
