@@ -11,7 +11,7 @@ import me.tongfei.progressbar.ProgressBarStyle;
 import org.jspecify.annotations.Nullable;
 
 /** Times the phases of a run, and shows their progress on standard error. */
-final class Progress {
+class Progress {
   private static final long STEP_MILLIS = 200;
 
   private final boolean showBars;

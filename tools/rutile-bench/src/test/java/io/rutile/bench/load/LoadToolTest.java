@@ -2,6 +2,7 @@ package io.rutile.bench.load;
 
 import static io.rutile.bench.load.LoadConfig.Commit.TWO_PHASE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.grpc.Server;
 import io.rutile.bench.load.LoadConfig.Commit;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,8 +30,25 @@ import tools.jackson.databind.json.JsonMapper;
 
 class LoadToolTest {
   static final Progress QUIET = new Progress(false, _ -> {});
+  private static final int OPERATIONS = 1_000;
 
   @TempDir Path directory;
+
+  /** Ends a run after {@link #OPERATIONS} operations, however long they take. */
+  private static final class FixedOperations extends Progress {
+    FixedOperations() {
+      super(false, _ -> {});
+    }
+
+    @Override
+    void runPhases(
+        Measurement measurement, int warmupSeconds, int seconds, BooleanSupplier aborted) {
+      long target = measurement.operations() + OPERATIONS;
+      measurement.start();
+      await().until(() -> measurement.operations() >= target || aborted.getAsBoolean());
+      measurement.stop();
+    }
+  }
 
   @ParameterizedTest
   @CsvSource({"RAW,GET", "RAW,PUT", "RAW,SCAN", "RAW,MIXED", "TXN,PUT", "TXN,MIXED"})
@@ -48,12 +67,9 @@ class LoadToolTest {
     try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
       Routes routes = new SingleServer("127.0.0.1:" + echo.getPort());
       Measurement result = new Measurement("echo");
-      // A cold start may use up the first run's only second.
-      for (int attempt = 0; attempt < 10 && result.operations() == 0; attempt++) {
-        new LoadRun(result, config, routes, null, channels).run(0, 1, QUIET);
-      }
+      new LoadRun(result, config, routes, null, channels).run(0, 1, new FixedOperations());
       Map<String, Object> metrics = result.toMap();
-      assertThat(result.operations()).isPositive();
+      assertThat(result.operations()).isGreaterThanOrEqualTo(OPERATIONS);
       assertThat(metrics).containsEntry("errors", 0L).containsEntry("retries", 0L);
       assertThat((double) metrics.get("p50Millis")).isPositive();
       assertThat((double) metrics.get("p999Millis"))
@@ -77,6 +93,14 @@ class LoadToolTest {
     } finally {
       echo.shutdownNow();
     }
+  }
+
+  @Test
+  void theTimesOfConsecutiveRunsAddUp() throws Exception {
+    Measurement measurement = new Measurement("cluster");
+    QUIET.runPhases(measurement, 0, 1, () -> false);
+    QUIET.runPhases(measurement, 0, 1, () -> false);
+    assertThat(measurement.seconds()).isGreaterThan(1.9);
   }
 
   @Test
@@ -117,12 +141,11 @@ class LoadToolTest {
   void engineBaselineRunsEveryWorkload(Workload workload) throws Exception {
     LoadConfig config = config(Mode.RAW, workload);
     try (EngineBaseline engine = new EngineBaseline(config, directory.resolve("db"))) {
-      engine.run(0, 1, QUIET);
+      engine.run(0, 1, new FixedOperations());
       long first = engine.measurement().operations();
-      engine.run(0, 1, QUIET);
-      assertThat(first).isGreaterThan(10);
-      assertThat(engine.measurement().operations()).isGreaterThan(first + 10);
-      assertThat(engine.measurement().seconds()).isGreaterThan(1.9);
+      engine.run(0, 1, new FixedOperations());
+      assertThat(first).isGreaterThanOrEqualTo(OPERATIONS);
+      assertThat(engine.measurement().operations()).isGreaterThanOrEqualTo(first + OPERATIONS);
       assertThat(engine.measurement().toMap()).containsEntry("errors", 0L);
     }
   }
