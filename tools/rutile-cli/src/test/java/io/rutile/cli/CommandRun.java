@@ -8,7 +8,7 @@ import picocli.CommandLine;
 /** The exit code and output of a command that ran in this JVM. */
 public record CommandRun(int exitCode, String out, String err) {
   public static CommandRun of(String... arguments) {
-    return of(Main.commandLine(), arguments);
+    return of(Main.commandLineFor(arguments), arguments);
   }
 
   static CommandRun of(CommandLine commands, String... arguments) {
