@@ -149,7 +149,7 @@
     <test.timeout>5m</test.timeout>
     <!-- A test that ignores the interrupt fails when its module's tests have taken this many seconds. -->
     <test.moduleTimeoutSeconds>1800</test.moduleTimeoutSeconds>
-    <!-- JVMs that run the tests of one module. Two modules build at a time; one that all others wait for sets 2. -->
+    <!-- JVMs that run the tests of one module. Three modules build at a time; one that all others wait for sets 2. -->
     <test.forks>1</test.forks>
     <!-- The same for the last modules of the build, which run alone and whose tests often wait for servers. -->
     <test.serverForks>3</test.serverForks>

@@ -11,10 +11,6 @@
   <artifactId>rutile-engine</artifactId>
   <name>Rutile: storage engines</name>
 
-  <properties>
-    <test.forks>2</test.forks>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.rutile</groupId>

@@ -68,6 +68,7 @@
           <compilerArgs combine.self="override">
             <arg>-Xlint:none</arg>
             <arg>-J-XX:+UseSerialGC</arg>
+            <arg>-J-Xms2g</arg>
             <arg>-J-Xmn1g</arg>
             <arg>-J-XX:TieredStopAtLevel=1</arg>
           </compilerArgs>

@@ -11,10 +11,6 @@
   <artifactId>rutile-rpc</artifactId>
   <name>Rutile: gRPC and HTTP servers</name>
 
-  <properties>
-    <test.forks>2</test.forks>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.rutile</groupId>

@@ -75,7 +75,9 @@ final class ClassArchive {
     Map<String, String> options =
         Map.of(
             RutileProcess.JAVA_OPTIONS,
-            "-XX:ArchiveClassesAtExit=" + relative(tempArchive) + " -Xlog:cds*=off");
+            "-XX:ArchiveClassesAtExit="
+                + relative(tempArchive)
+                + " -Xlog:cds*=off -XX:TieredStopAtLevel=1");
     try (Playground playground = Playground.start(Files.createTempDirectory("classes"), options)) {
       playground.process().stop(Duration.ofMinutes(3)); // Writing the archive takes a while.
     }
