@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  * values. Async commit also determines min_commit_ts here, and 1PC commits.
  *
  * <p>Either all keys of the request are locked or none, and all conflicting locks are reported
- * together. A retried request succeeds, even after the transaction has committed.
+ * together. A retried request succeeds, even after the transaction has committed. As in TiKV, it
+ * can still fail on a leading CheckNotExists key, which has no commit record to find.
  */
 public final class Prewrite extends Command<PrewriteResponse> {
   /** Above this many mutations, checking for an empty range is cheaper than checking each key. */

@@ -124,7 +124,8 @@ final class Committer {
             return resolution.thenCompose(done -> prewrite(keys, retriesLeft - 1));
           }
           return kind != Kind.TWO_PHASES
-                  && response.getErrorsList().stream().allMatch(Committer::isBlockedByLock)
+                  && response.getErrorsList().stream()
+                      .allMatch(error -> isBlockedByLock(error) || isExistenceCheckConflict(error))
               ? TxnRun.giveUp("undetermined")
               : rollBackAfter(keys).thenCompose(done -> TxnRun.giveUp("not prewritten"));
         });
@@ -136,6 +137,14 @@ final class Committer {
    */
   private static boolean isBlockedByLock(KeyError error) {
     return error.hasLocked() || error.getAbort().contains("TsMismatch");
+  }
+
+  /**
+   * Whether an existence check met a newer write. The check leaves no commit record, so a retry
+   * fails this way even if an earlier attempt has committed. client-go reports it as undetermined.
+   */
+  private boolean isExistenceCheckConflict(KeyError error) {
+    return error.hasConflict() && !isWritten(error.getConflict().getKey());
   }
 
   /** Checks that a key that this transaction has locked exclusively has not become shared. */
