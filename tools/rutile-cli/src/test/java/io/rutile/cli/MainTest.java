@@ -196,7 +196,8 @@ class MainTest {
       strings = {"--help", "tikv-ctl --help", "help pd-ctl", "tikv-ctl siz", "tikv-ctl raft -h"})
   void lazyCommandTreePrintsTheSameAsTheFullOne(String call) {
     String[] words = call.split(" ");
-    assertThat(CommandRun.of(Main.commandLineFor(words), words)).isEqualTo(CommandRun.of(words));
+    assertThat(CommandRun.of(Main.commandLineFor(words), words))
+        .isEqualTo(CommandRun.of(Main.commandLine(), words));
   }
 
   @Test
