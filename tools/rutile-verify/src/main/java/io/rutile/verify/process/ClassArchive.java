@@ -77,7 +77,8 @@ final class ClassArchive {
             RutileProcess.JAVA_OPTIONS,
             "-XX:ArchiveClassesAtExit="
                 + relative(tempArchive)
-                + " -Xlog:cds*=off -XX:TieredStopAtLevel=1");
+                + " -Xlog:cds*=off"
+                + RutileProcess.compilerOptions());
     try (Playground playground = Playground.start(Files.createTempDirectory("classes"), options)) {
       playground.process().stop(Duration.ofMinutes(3)); // Writing the archive takes a while.
     }
