@@ -146,12 +146,24 @@ class BinaryKeysTest {
     }
   }
 
-  @Seeds(3)
-  void hexadecimalKeysReachRulesAndOperators(long seed) throws InterruptedException {
-    Random random = new Random(seed);
-    int region = random.nextInt(STARTS.size());
+  @Test
+  void hexadecimalKeysReachRulesAndOperators() throws InterruptedException {
+    Random random = new Random(0);
+    int checked = 0;
+    for (int region = 0; region < STARTS.size(); region++) {
+      byte[] inside = Bytes.concat(STARTS.get(region), Bytes.concat(new byte[8], key(random)));
+      // A region that ends at its start key plus zero bytes is too narrow for such a key.
+      if (regionOf(inside) == 100 + region) {
+        sendToRulesAndOperators(region, Bytes.hex(inside));
+        checked++;
+      }
+    }
+    assertThat(checked).isGreaterThan(STARTS.size() / 2);
+  }
+
+  private static void sendToRulesAndOperators(int region, String inside)
+      throws InterruptedException {
     String start = Bytes.hex(STARTS.get(region));
-    String inside = start + "0000000000000000" + Bytes.hex(key(random));
     String range = "\"start_key\":\"%s\",\"end_key\":\"%s\"".formatted(start, inside);
     pd.post(V1 + "/regions/accelerate-schedule", "{" + range + "}");
     pd.post(V1 + "/regions/accelerate-schedule/batch", "[{" + range + "}]");
