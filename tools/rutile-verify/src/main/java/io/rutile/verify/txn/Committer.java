@@ -125,7 +125,7 @@ final class Committer {
           }
           return kind != Kind.TWO_PHASES
                   && response.getErrorsList().stream()
-                      .allMatch(error -> isBlockedByLock(error) || isExistenceCheckConflict(error))
+                      .allMatch(error -> isBlockedByLock(error) || mayHideCommit(error))
               ? TxnRun.giveUp("undetermined")
               : rollBackAfter(keys).thenCompose(done -> TxnRun.giveUp("not prewritten"));
         });
@@ -140,11 +140,14 @@ final class Committer {
   }
 
   /**
-   * Whether an existence check met a newer write. The check leaves no commit record, so a retry
-   * fails this way even if an earlier attempt has committed. client-go reports it as undetermined.
+   * Whether a repeated prewrite's existence check met a newer write. The check leaves no commit
+   * record, so it fails even if another attempt has committed. client-go reports this as
+   * undetermined.
    */
-  private boolean isExistenceCheckConflict(KeyError error) {
-    return error.hasConflict() && !isWritten(error.getConflict().getKey());
+  private boolean mayHideCommit(KeyError error) {
+    return error.hasConflict()
+        && !isWritten(error.getConflict().getKey())
+        && sim.network.hasRepeatedPrewrite(txn.startTs);
   }
 
   /** Checks that a key that this transaction has locked exclusively has not become shared. */

@@ -21,6 +21,7 @@ import io.rutile.proto.kvrpcpb.ScanLockRequest;
 import io.rutile.proto.kvrpcpb.ScanRequest;
 import io.rutile.proto.kvrpcpb.TxnHeartBeatRequest;
 import io.rutile.txn.storage.TxnKv;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -41,6 +42,7 @@ final class SimNetwork {
 
   private final TxnSim sim;
   private final Set<Call> calls = new LinkedHashSet<>();
+  private final Set<Long> repeatedPrewrites = new HashSet<>();
   private long requests;
 
   SimNetwork(TxnSim sim) {
@@ -53,6 +55,11 @@ final class SimNetwork {
 
   boolean isIdle() {
     return calls.isEmpty();
+  }
+
+  /** Whether a prewrite of this transaction was retried or duplicated. */
+  boolean hasRepeatedPrewrite(long startTs) {
+    return repeatedPrewrites.contains(startTs);
   }
 
   String describePending() {
@@ -72,9 +79,14 @@ final class SimNetwork {
     if (!shouldDrop()) {
       deliverLater(addressed, region, startTs, sim.delay(), reply);
     }
-    if (!sim.areFaultsStopped() && sim.random.nextInt(100) < sim.options.duplicatePercent()) {
+    boolean duplicate =
+        !sim.areFaultsStopped() && sim.random.nextInt(100) < sim.options.duplicatePercent();
+    if (duplicate) {
       long delayNanos = sim.random.nextLong(MAX_DUPLICATE_DELAY_NANOS);
       deliverLater(addressed, region, startTs, delayNanos, new CompletableFuture<>());
+    }
+    if ((retry || duplicate) && request instanceof PrewriteRequest) {
+      repeatedPrewrites.add(startTs);
     }
     sim.after(TIMEOUT_NANOS, () -> reply.completeExceptionally(new TxnAbandoned("timed out")));
     return reply;
