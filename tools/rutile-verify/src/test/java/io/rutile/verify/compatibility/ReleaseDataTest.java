@@ -42,7 +42,8 @@ class ReleaseDataTest {
     "0.3.1-wal-bypassed, 2",
     "0.4.0, 2",
     "0.4.1, 2",
-    "0.5.0, 2"
+    "0.5.0, 2",
+    "0.6.0, 2"
   })
   void oldDataIsReadableAndAcceptsNewWrites(String fixture, @Nullable Integer logFormat)
       throws IOException {
