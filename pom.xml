@@ -4,7 +4,7 @@
 
   <groupId>io.rutile</groupId>
   <artifactId>rutile-parent</artifactId>
-  <version>0.6.0</version>
+  <version>0.7.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Rutile</name>
   <description>A distributed, transactional key-value store that speaks TiKV's and PD's protocols.</description>

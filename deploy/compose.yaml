@@ -4,7 +4,7 @@
 name: rutile
 
 x-server: &server
-  image: ${RUTILE_IMAGE:-rutile:0.6.0}
+  image: ${RUTILE_IMAGE:-rutile:0.7.0-SNAPSHOT}
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]

@@ -10,7 +10,7 @@
     <junit.version>6.1.3</junit.version>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <rutile.version>0.6.0</rutile.version>
+    <rutile.version>0.7.0-SNAPSHOT</rutile.version>
   </properties>
 
   <dependencies>

@@ -14,7 +14,7 @@
 
   <properties>
     <java.version>17</java.version>
-    <rutile.version>0.6.0</rutile.version>
+    <rutile.version>0.7.0-SNAPSHOT</rutile.version>
   </properties>
 
   <dependencies>
